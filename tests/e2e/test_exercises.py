@@ -52,7 +52,7 @@ EXCLUSION = {
     "does not move its clock on": ("section->time = stamp[0] > section->time ? stamp[0] : section->time;", ""),
     "lets the first member go first": ("return section->asked < time || (section->asked == time && section->me < sender);",
                                        "return time > 0 && section->me < sender;"),
-    "forgets who waits": ("        if (section->deferred[i]) {", "        if (section->deferred[i] && section->asked < 0) {"),
+    "forgets deferred replies": ("        if (section->deferred[i]) {", "        if (section->deferred[i] && section->asked < 0) {"),
     "takes what comes again for new": (" || stamp[0] <= section->heard[sender]", ""),
     "takes replies to others for its own": ("stamp[1] == (int64_t)section->me && ++section->replies", "section->wanted != NULL && ++section->replies"),
     "has left before it enters": ("        actions_add(out, ACTION_DELIVER, section->wanted);\n",
@@ -60,12 +60,12 @@ EXCLUSION = {
 }
 
 ELECTION = {
-    "leads without asking anybody": ("state->me + 1 == (int64_t)order->options.member_count", "state->me >= 0"),
+    "leads without an election": ("state->me + 1 == (int64_t)order->options.member_count", "state->me >= 0"),
     "does not wait for the answers": ("#define ANSWER_MS 200", "#define ANSWER_MS 50"),
-    "trusts that who has answered will lead": ("state->phase == ANSWERED && now_ms", "state->phase == ANSWERED && now_ms < now_ms && now_ms"),
+    "waits for ever after an answer": ("state->phase == ANSWERED && now_ms", "state->phase == ANSWERED && now_ms < now_ms && now_ms"),
     "answers, and leaves it at that": ("        if (state->phase == IDLE) {\n            hold_election(order, out);\n        }\n", ""),
     "lets the lowest lead": ("stamp[0] == ELECTION && sender < state->me", "stamp[0] == ELECTION && sender > state->me"),
-    "answers everybody": ("stamp[0] == ELECTION && sender < state->me", "stamp[0] == ELECTION && sender != state->me"),
+    "answers higher members, too": ("stamp[0] == ELECTION && sender < state->me", "stamp[0] == ELECTION && sender != state->me"),
     "says only once that it leads": ("        tell(order, LEADER, 0, out);\n    } else {", "        if (state->since_ms == 0) tell(order, LEADER, 0, out);\n    } else {"),
     "stays with the first leader": ("        actions_add(out, ACTION_DELIVER, message);", "        static const struct order *led[64];\n        static int count;\n"
                                     "        for (int i = 0; i < count % 64; i++) if (led[i] == order) return;\n        led[count++ % 64] = order;\n"
@@ -161,9 +161,9 @@ def long_every_seed_tells_right_from_wrong():
     surprises = []
     for name in MISTAKES:
         surprises += [(name, file) for file, rule in right_rules(name).items()
-                      if set(answers(name, rule, seeds, **AS_USUAL)) != {0}]
+                      if f"/{name}/" in rule and set(answers(name, rule, seeds, **AS_USUAL)) != {0}]
         with tempfile.TemporaryDirectory() as folder:
-            for mistake, rule in wrong_rules(name, folder):
+            for mistake, rule in wrong_rules(name, folder):  # a short search is a sample of the usual one
                 missed = [seed for seed, status in zip(seeds, answers(name, rule, seeds)) if status != 1]
                 if set(answers(name, rule, missed, **AS_USUAL)) - {1}:
                     surprises.append((name, mistake))

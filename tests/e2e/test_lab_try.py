@@ -45,6 +45,15 @@ def test_each_part_keeps_what_it_promises():
         assert (part in ("parte1", "parte2")) == (guarantees["total_order"]["outcome"] == "violated"), (part, guarantees)
 
 
+def test_the_answer_is_the_same_on_one_processor():
+    def answer(*prefix):
+        shutil.rmtree(os.path.join(BUILD, "try-parte1-own.found"), ignore_errors=True)
+        return subprocess.run([*prefix, program("lab"), "try", "parte1", "--rule", f"{ROOT}/parte1-multicast/order.c"],
+                              capture_output=True, text=True, check=True, env=os.environ | {"TRY_RUNS": "2000"}).stdout
+
+    assert answer() == answer("taskset", "-c", str(min(os.sched_getaffinity(0))))
+
+
 def test_every_way_to_break_it_is_found():
     """The bugs that the heads of the rules suggest."""
     status, guarantees, _ = try_rule("parte1", ("actions_add(out, ACTION_SEND, command);",

@@ -73,7 +73,8 @@ def with_bug(folder, old, new):
 
 def search(simulation, seed, runs=2000):
     shutil.rmtree(simulation + ".found", ignore_errors=True)
-    return subprocess.run([simulation, "--text", "order.c", str(seed * 1000003)], capture_output=True, text=True, check=False,
+    form = "--text" if seed == 0 else "--json"  # the text needs a further search for a short story
+    return subprocess.run([simulation, form, "order.c", str(seed * 1000003)], capture_output=True, text=True, check=False,
                           env=os.environ | {"TRY_RUNS": str(runs)})
 
 
@@ -86,6 +87,7 @@ def expect_correct(seeds, folders=BUGS):
 
 
 def expect_found(seeds):
+    """A short search is a sample of the usual one, so it goes first."""
     missed = []
     for folder, bugs in BUGS.items():
         for name, change in bugs.items():

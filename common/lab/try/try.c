@@ -8,6 +8,7 @@
 #include "common/document.h"
 #include "common/lab/matrix/matrix.h"
 #include "common/lab/program/checks.h"
+#include "common/lab/try/lookahead.h"
 #include "common/lab/try/story.h"
 #include "common/random.h"
 #include "common/rule_program.h"
@@ -50,8 +51,10 @@ static struct {
     unsigned promises;
     struct page page;
     int warnings; /* the original standard error */
+    uint64_t seed, random_runs;
+    bool alone; /* no workers: lab grade runs several searches at once, and a rule's program has one pipe */
 
-    struct {
+    struct search_state {
         struct try_trial trial;
         bool answered;
     } * shared;
@@ -272,7 +275,16 @@ static bool load_run(unsigned finding, struct try_run *run)
     return valid;
 }
 
-/* ---- the search ---- */
+/* ---- counting runs ---- */
+
+/* The result of a run, without its steps. */
+struct run_summary {
+    unsigned findings, held, unknown; /* TRY_BITs */
+    unsigned called;                  /* checks_called after the run */
+    size_t effort;
+    uint64_t messages, entries;
+    bool endless, repeatable;
+};
 
 /* Milder faults are easier to understand than fewer steps. */
 static size_t effort_of(const struct try_run *run)
@@ -280,36 +292,127 @@ static size_t effort_of(const struct try_run *run)
     return (size_t)run->faults * 4 * TRY_STEPS_MAX + run->count;
 }
 
-static void try_and_count(const struct try_run *like, const struct try_run *replay, struct try_path *path)
+/* Simulates a run. With `twice`, it then checks that a replay writes the same log. */
+static struct run_summary summarize(const struct try_run *like, const struct try_run *replay,
+                                    struct try_path *path, bool twice)
 {
     static struct try_run repeated;
     const struct try_trial *trial = &search.shared->trial;
     unsigned findings = simulate_run(like, replay, path);
+    struct run_summary summary = {.findings = findings,
+                                  .called = checks_called,
+                                  .effort = effort_of(&trial->run),
+                                  .messages = trial->result.messages,
+                                  .entries = trial->result.entries,
+                                  .endless = trial->result.endless,
+                                  .repeatable = true};
+    unsigned excused = trial->result.excused | TRY_BIT(GUARANTEE_LINEARIZABLE); /* the clients never read */
 
-    search.endless += trial->result.endless;
-    search.messages += trial->result.messages;
-    search.entries += trial->result.entries;
-    for (unsigned f = 0; f <= FINDING_PROBLEM; f++) {
-        struct tally *tally = &search.of[f];
-        const struct verdict *verdict = &search.judgement.verdicts[f];
-        if ((findings & TRY_BIT(f)) != 0) {
-            if (tally->broken++ == 0 || effort_of(&trial->run) < effort_of(&tally->smallest)) {
-                tally->smallest = trial->run;
-            }
-        } else if (f >= search.judgement.first && f < search.judgement.end &&
-                   (trial->result.excused & TRY_BIT(f)) == 0 &&
-                   f != GUARANTEE_LINEARIZABLE) { /* the clients never read */
-            tally->unknown += verdict->outcome == OUTCOME_UNKNOWN;
-            tally->held += verdict->outcome == OUTCOME_HOLDS && !verdict->not_applicable;
+    for (enum guarantee g = search.judgement.first; g < search.judgement.end; g++) {
+        const struct verdict *verdict = &search.judgement.verdicts[g];
+        if (verdict->outcome == OUTCOME_UNKNOWN) {
+            summary.unknown |= TRY_BIT(g) & ~excused;
+        } else if (verdict->outcome == OUTCOME_HOLDS && !verdict->not_applicable) {
+            summary.held |= TRY_BIT(g) & ~excused;
         }
     }
-    if (++search.runs % REPEAT_EVERY == 0) {
+    if (twice) {
         uint64_t hash = random_hash(last_log());
         repeated = trial->run;
         simulate_run(&repeated, &repeated, NULL);
-        expect_repeatable(random_hash(last_log()) == hash);
+        summary.repeatable = random_hash(last_log()) == hash;
+    }
+    return summary;
+}
+
+/* A TRY_BIT for each finding that this run shows more simply than all runs before it. */
+static unsigned find_simplest(const struct run_summary *summary)
+{
+    unsigned simplest = 0;
+
+    for (unsigned f = 0; f <= FINDING_PROBLEM; f++) {
+        if (search.of[f].broken == 0 || summary->effort < effort_of(&search.of[f].smallest)) {
+            simplest |= summary->findings & TRY_BIT(f);
+        }
+    }
+    return simplest;
+}
+
+/* If the run is the simplest for a finding, it must be the last one that this process has simulated. */
+static void count_run(struct run_summary summary)
+{
+    unsigned simplest = find_simplest(&summary);
+
+    expect_repeatable(summary.repeatable);
+    checks_called |= summary.called;
+    search.runs++;
+    search.endless += summary.endless;
+    search.messages += summary.messages;
+    search.entries += summary.entries;
+    for (unsigned f = 0; f <= FINDING_PROBLEM; f++) {
+        struct tally *tally = &search.of[f];
+        tally->broken += (summary.findings & TRY_BIT(f)) != 0;
+        tally->held += (summary.held & TRY_BIT(f)) != 0;
+        tally->unknown += (summary.unknown & TRY_BIT(f)) != 0;
+        if ((simplest & TRY_BIT(f)) != 0) {
+            tally->smallest = search.shared->trial.run;
+        }
     }
 }
+
+/* ---- the random runs ---- */
+
+/* Simulates the random run with this index. Later runs have more commands and worse faults. A search with fewer than RUNS
+ * runs takes a sample of the usual ones. */
+static struct run_summary summarize_random(uint64_t index)
+{
+    /* A task without the faults of a stage uses milder ones. The runs add up to RUNS. */
+    static const struct stage {
+        unsigned commands;
+        enum try_faults faults;
+        unsigned runs;
+    } stages[] = {{2, TRY_DELAYS, 100},      {4, TRY_DELAYS, 300},
+                  {2, TRY_LINKS, 200},       {4, TRY_LINKS, 300},
+                  {4, TRY_GAP, 10},          {12, TRY_LINKS, 190},
+                  {2, TRY_CRASHES, 200},     {6, TRY_CRASHES, 300},
+                  {8, TRY_TWO_LEADERS, 300}, {TRY_COMMANDS_MAX, TRY_TWO_LEADERS, 100}};
+    static struct try_run run;
+    const struct stage *stage = stages;
+    uint64_t usual_index = index * RUNS / search.random_runs;
+
+    for (uint64_t end = stage->runs; usual_index >= end; end += stage->runs) {
+        stage++;
+    }
+    run.seed = search.seed + 1 + (search.random_runs < RUNS ? usual_index : index);
+    run.commands = stage->commands;
+    run.faults = stage->faults;
+    while (run.faults != TRY_DELAYS && (search.task->faults & TRY_BIT(run.faults)) == 0) {
+        run.faults--;
+    }
+    return summarize(&run, NULL, NULL, index % REPEAT_EVERY == 0);
+}
+
+/* Runs in a worker, which must not overwrite the current run of the search. */
+static void summarize_ahead(size_t index, void *summary)
+{
+    static struct search_state own;
+
+    search.shared = &own;
+    *(struct run_summary *)summary = summarize_random(index);
+}
+
+static void try_random_runs(void)
+{
+    for (size_t index = 0; index < search.random_runs && search.endless < ENDLESS_MAX; index++) {
+        const struct run_summary *summary = lookahead_take(index);
+        if (summary != NULL && find_simplest(summary) != 0) { /* the search needs the steps of this run */
+            expect_repeatable(summarize_random(index).findings == summary->findings);
+        }
+        count_run(summary != NULL ? *summary : summarize_random(index));
+    }
+}
+
+/* ---- the search ---- */
 
 /* Returns false after the last path. */
 static bool next_path(struct try_path *path)
@@ -330,44 +433,25 @@ static void try_orders(uint64_t most)
 
     settings.commands = 2;
     for (uint64_t count = 1; count <= most && search.orders == 0 && search.endless < ENDLESS_MAX; count++) {
-        try_and_count(&settings, NULL, &path);
+        count_run(summarize(&settings, NULL, &path, count % REPEAT_EVERY == 0));
         search.orders = next_path(&path) ? 0 : count;
     }
 }
 
-static void try_all(uint64_t seed)
+static void try_all(void)
 {
-    /* A task without the faults of a stage uses milder ones. The runs add up to RUNS. */
-    static const struct stage {
-        unsigned commands;
-        enum try_faults faults;
-        unsigned runs;
-    } stages[] = {{2, TRY_DELAYS, 100},      {4, TRY_DELAYS, 300},
-                  {2, TRY_LINKS, 200},       {4, TRY_LINKS, 300},
-                  {4, TRY_GAP, 10},          {12, TRY_LINKS, 190},
-                  {2, TRY_CRASHES, 200},     {6, TRY_CRASHES, 300},
-                  {8, TRY_TWO_LEADERS, 300}, {TRY_COMMANDS_MAX, TRY_TWO_LEADERS, 100}};
-    static struct try_run run;
-    const char *wanted = getenv(TRY_RUNS_VARIABLE);
-    uint64_t runs = wanted != NULL && wanted[0] != '\0' ? strtoul(wanted, NULL, 10) : RUNS;
+    static struct try_run saved;
 
+    if (!search.alone) {
+        lookahead_start(search.random_runs, sizeof(struct run_summary), summarize_ahead);
+    }
     for (unsigned finding = 0; finding < FINDINGS; finding++) {
-        if (load_run(finding, &run)) {
-            try_and_count(&run, &run, NULL);
+        if (load_run(finding, &saved)) {
+            count_run(summarize(&saved, &saved, NULL, false));
         }
     }
-    try_orders(search.task->by_chance ? 0 : runs);
-    for (const struct stage *stage = stages; stage < stages + sizeof stages / sizeof *stages; stage++) {
-        run.commands = stage->commands;
-        for (run.faults = stage->faults;
-             run.faults != TRY_DELAYS && (search.task->faults & TRY_BIT(run.faults)) == 0;) {
-            run.faults--;
-        }
-        for (uint64_t i = 0; i * RUNS < stage->runs * runs && search.endless < ENDLESS_MAX; i++) {
-            run.seed = ++seed;
-            try_and_count(&run, NULL, NULL);
-        }
-    }
+    try_orders(search.task->by_chance ? 0 : search.random_runs);
+    try_random_runs();
 }
 
 /* Removes steps while the run still fails, first many at a time and then fewer ("delta debugging": Zeller and Hildebrandt 2002). */
@@ -659,15 +743,15 @@ static void print_json(void)
 
 /* ---- the two processes ---- */
 
-static _Noreturn void search_and_answer(uint64_t seed, bool json, int errors)
+static _Noreturn void search_and_answer(bool json, int errors)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     mallopt(M_TRIM_THRESHOLD, INT_MAX); /* the judge needs the same memory after each run */
     search.page.out = fdopen(fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3), "w");
-    dup2(open("/dev/null", O_WRONLY | O_CLOEXEC),
-         STDOUT_FILENO); /* the rule may print in thousands of runs */
+    /* The rule may print in thousands of runs. */
+    dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDOUT_FILENO);
     dup2(errors, STDERR_FILENO);
-    try_all(seed);
+    try_all();
     for (unsigned finding = 0; finding <= FINDING_PROBLEM; finding++) {
         struct tally *tally = &search.of[finding];
         if (tally->broken > 0) {
@@ -762,6 +846,7 @@ int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), 
 {
     const struct part_plan *plan = part_plan_find(task->name);
     const char *no_colour = getenv("NO_COLOR");
+    const char *runs = getenv(TRY_RUNS_VARIABLE);
     const char *form = argc > 1 ? argv[1] : "";
     struct buffer tail = {0};
     int errors[2];
@@ -777,6 +862,9 @@ int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), 
         search.promises |= part_promises(plan, g) ? TRY_BIT(g) : 0;
     }
     snprintf(search.folder, sizeof search.folder, "%s.found", argv[0]);
+    search.seed = argc > 3 ? strtoull(argv[3], NULL, 10) : 0;
+    search.random_runs = runs != NULL && runs[0] != '\0' ? strtoul(runs, NULL, 10) : RUNS;
+    search.alone = argc > 3 || getenv(RULE_PROGRAM_VARIABLE) != NULL;
     search.shared =
         mmap(NULL, sizeof *search.shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (search.shared != MAP_FAILED && strncmp(form, AGAIN, strlen(AGAIN)) == 0) {
@@ -788,7 +876,7 @@ int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), 
         return OUTCOME_UNKNOWN;
     }
     if (child == 0) {
-        search_and_answer(argc > 3 ? strtoull(argv[3], NULL, 10) : 0, strcmp(form, "--json") == 0, errors[1]);
+        search_and_answer(strcmp(form, "--json") == 0, errors[1]);
     }
     close(errors[1]);
     int status = wait_for(child, errors[0], &tail);

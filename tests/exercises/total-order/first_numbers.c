@@ -6,13 +6,13 @@
 
 #include <stdlib.h>
 
-#define COMMANDS_MAX 1024
+#define COMMANDS_MAX 256
 
 struct sequence {
     int64_t sent;
     int64_t come[CONFIG_MEMBERS_MAX], done[CONFIG_MEMBERS_MAX]; /* of each member's commands */
     struct message *commands[CONFIG_MEMBERS_MAX][COMMANDS_MAX]; /* references */
-    int64_t next[COMMANDS_MAX];                                 /* whose command is the nth */
+    int64_t next[COMMANDS_MAX];                                 /* the sender of each number */
     int64_t numbered, delivered;
 };
 
@@ -83,7 +83,7 @@ void order_free(struct order *order)
 {
     struct sequence *sequence = order->own;
 
-    for (size_t i = 0; i < CONFIG_MEMBERS_MAX; i++) {
+    for (size_t i = 0; i < order->options.member_count; i++) {
         for (size_t number = 0; number < COMMANDS_MAX; number++) {
             message_unref(sequence->commands[i][number]);
         }

@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-#define ROUNDS_MAX 1024
+#define ROUNDS_MAX 256
 
 struct rounds {
     int64_t sent;      /* the last round in which this node has sent */
@@ -85,8 +85,8 @@ void order_free(struct order *order)
 {
     struct rounds *rounds = order->own;
 
-    for (size_t round = 0; round < ROUNDS_MAX; round++) {
-        for (size_t i = 0; i < CONFIG_MEMBERS_MAX; i++) {
+    for (int64_t round = 1; round <= rounds->sent; round++) {
+        for (size_t i = 0; i < order->options.member_count; i++) {
             message_unref(rounds->commands[round][i]);
         }
     }
