@@ -54,8 +54,8 @@ static void on_crash(int number)
 
     dl_iterate_phdr(find_load_address, &base);
     for (int i = interrupted; i < count; i++) {
-        uintptr_t address =
-            (uintptr_t)frames[i] - base - (i > interrupted); /* a return address follows its call */
+        /* A return address is the one after its call. */
+        uintptr_t address = (uintptr_t)frames[i] - base - (i > interrupted);
         snprintf(command + strlen(command), 20, " %llx", (unsigned long long)address);
     }
     setenv("CRASHED", program_invocation_name, 1);

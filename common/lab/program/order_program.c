@@ -6,10 +6,8 @@
 #include "common/lab/program/places.h"
 #include "common/rule_program.h"
 
-#include <inttypes.h>
-
-static struct buffer event; /* the line that is being written */
-static bool installed;      /* the rule's answer to "install" */
+static struct buffer fields; /* of the next event */
+static bool installed;       /* the rule's answer to "install" */
 
 /* ---- the answer ---- */
 
@@ -32,72 +30,66 @@ static void set_state(void *owner, struct text name, int64_t value)
     }
 }
 
-static void ask(struct order *order, struct actions *out)
-{
-    struct rule_state state = {.set = set_state, .owner = order};
-
-    buffer_add_string(&event, "}\n");
-    rule_answer_take(buffer_text(&event), rule_program_ask(order->options.node_id, buffer_text(&event)), out,
-                     &state);
-}
-
 /* ---- the events ---- */
 
-static void begin(const char *name)
+/* Sends the event with the fields that were added to `fields`. `out` is NULL for events that have no actions. Returns the
+ * answer's "installed". */
+static bool ask(struct order *order, const char *name, struct actions *out)
 {
-    buffer_clear(&event);
-    buffer_add_format(&event, "{\"event\":\"%s\"", name);
-}
+    static struct buffer event;
+    struct rule_state state = {.set = set_state, .owner = order};
+    struct actions ignored = {0};
 
-static void ask_about(const char *name, struct order *order, const struct message *message,
-                      struct actions *out)
-{
-    begin(name);
-    buffer_add_string(&event, ",\"message\":");
-    message_encode(message, &event);
-    ask(order, out);
+    buffer_clear(&event);
+    json_add_string(&event, "{\"event\":", text_of(name));
+    buffer_add(&event, fields.bytes, fields.length);
+    buffer_add_string(&event, "}\n");
+    buffer_clear(&fields);
+    installed = false;
+    rule_answer_take(buffer_text(&event), rule_program_ask(order->options.node_id, buffer_text(&event)),
+                     out != NULL ? out : &ignored, &state);
+    actions_free(&ignored);
+    return installed;
 }
 
 void order_init(struct order *order, const struct order_options *options)
 {
-    struct actions none = {0};
-
     *order = (struct order){.options = *options};
 #if PARTE >= 3
     order->next_seq = 1;
 #endif
-    begin("init");
-    json_add_string(&event, ",\"node_id\":", options->node_id);
-    buffer_add_string(&event, ",\"members\":[");
+    json_add_string(&fields, ",\"node_id\":", options->node_id);
+    buffer_add_string(&fields, ",\"members\":[");
     for (size_t i = 0; i < options->member_count; i++) {
-        json_add_string(&event, i > 0 ? "," : "", options->members[i]);
+        json_add_string(&fields, i > 0 ? "," : "", options->members[i]);
     }
-    buffer_add_char(&event, ']');
-    ask(order, &none);
-    actions_free(&none);
+    buffer_add_char(&fields, ']');
+    ask(order, "init", NULL);
 }
 
 void order_submit(struct order *order, struct message *command, struct actions *out)
 {
-    ask_about("submit", order, command, out);
+    buffer_add_string(&fields, ",\"message\":");
+    message_encode(command, &fields);
+    ask(order, "submit", out);
 }
 
 void order_receive(struct order *order, struct message *message, struct actions *out)
 {
-    ask_about("receive", order, message, out);
+    buffer_add_string(&fields, ",\"message\":");
+    message_encode(message, &fields);
+    ask(order, "receive", out);
 }
 
 void order_tick(struct order *order, uint64_t now_ms, struct actions *out)
 {
-    begin("tick");
-    buffer_add_format(&event, ",\"now_ms\":%" PRIu64, now_ms);
-    ask(order, out);
+    json_add_int(&fields, ",\"now_ms\":", (int64_t)now_ms);
+    ask(order, "tick", out);
 }
 
 void order_free(struct order *order)
 {
     (void)order;
-    buffer_free(&event);
 }
 
 #if PARTE >= 3
@@ -111,67 +103,47 @@ static bool is_news(int64_t epoch, int64_t seq)
     last_seq = seq;
     return news;
 }
+
+void order_give_up(struct order *order, struct actions *out)
+{
+    ask(order, "give_up", out);
+}
 #endif
 
 #if PARTE == 3
 void order_hear(struct order *order, int64_t seq)
 {
-    struct actions none = {0};
-
-    if (!is_news(MESSAGE_NO_EPOCH, seq)) {
-        return;
+    if (is_news(MESSAGE_NO_EPOCH, seq)) {
+        json_add_int(&fields, ",\"seq\":", seq);
+        ask(order, "hear", NULL);
     }
-    begin("hear");
-    buffer_add_format(&event, ",\"seq\":%" PRId64, seq);
-    ask(order, &none);
-    actions_free(&none);
 }
 
 bool order_install(struct order *order, int64_t seq, struct actions *out)
 {
-    begin("install");
-    buffer_add_format(&event, ",\"seq\":%" PRId64, seq);
-    installed = false;
-    ask(order, out);
-    return installed;
+    json_add_int(&fields, ",\"seq\":", seq);
+    return ask(order, "install", out);
 }
-#endif
-
-#if PARTE == 4
+#elif PARTE == 4
 void order_lead(struct order *order, int64_t epoch)
 {
-    struct actions none = {0};
-
-    begin("lead");
-    buffer_add_format(&event, ",\"epoch\":%" PRId64, epoch);
-    ask(order, &none);
-    actions_free(&none);
+    json_add_int(&fields, ",\"epoch\":", epoch);
+    ask(order, "lead", NULL);
 }
 
 void order_hear(struct order *order, int64_t epoch, int64_t seq, struct actions *out)
 {
-    if (!is_news(epoch, seq)) {
-        return;
+    if (is_news(epoch, seq)) {
+        json_add_int(&fields, ",\"epoch\":", epoch);
+        json_add_int(&fields, ",\"seq\":", seq);
+        ask(order, "hear", out);
     }
-    begin("hear");
-    buffer_add_format(&event, ",\"epoch\":%" PRId64 ",\"seq\":%" PRId64, epoch, seq);
-    ask(order, out);
 }
 
 bool order_install(struct order *order, int64_t epoch, int64_t seq, struct actions *out)
 {
-    begin("install");
-    buffer_add_format(&event, ",\"epoch\":%" PRId64 ",\"seq\":%" PRId64, epoch, seq);
-    installed = false;
-    ask(order, out);
-    return installed;
-}
-#endif
-
-#if PARTE >= 3
-void order_give_up(struct order *order, struct actions *out)
-{
-    begin("give_up");
-    ask(order, out);
+    json_add_int(&fields, ",\"epoch\":", epoch);
+    json_add_int(&fields, ",\"seq\":", seq);
+    return ask(order, "install", out);
 }
 #endif

@@ -28,16 +28,13 @@ static bool started;
 
 static int64_t number_in(const struct json_object *event, const char *name)
 {
-    const struct json_member *member = json_object_get(event, name);
     int64_t number = 0;
 
-    if (member != NULL) {
-        text_to_int(member->text, INT64_MIN, INT64_MAX, &number);
-    }
+    json_object_int(event, name, INT64_MIN, INT64_MAX, &number);
     return number;
 }
 
-/* Returns their number. A node's name has no escapes. */
+/* Returns the number of members. A node's name has no escapes. */
 static size_t read_members(const struct json_object *event)
 {
     const struct json_member *list = json_object_get(event, "members");
@@ -83,7 +80,7 @@ static void pass_message(const struct json_object *event, struct actions *out,
 }
 
 /* Returns the result of order_install, or false. */
-static bool take(struct text name, const struct json_object *event, struct actions *out)
+static bool pass_event(struct text name, const struct json_object *event, struct actions *out)
 {
     if (text_equal(name, text_of("init"))) {
         restart(event);
@@ -165,7 +162,7 @@ int main(void)
             return EXIT_FAILURE;
         }
         bound_time();
-        bool installed = take(name->text, &event, &actions);
+        bool installed = pass_event(name->text, &event, &actions);
         answer(out, &actions, installed);
         actions_clear(&actions);
     }

@@ -60,8 +60,8 @@ static struct sim_network {
     struct sim_queue queues[QUEUES_MAX];
     unsigned count;
     struct sim_queue *inboxes[SIM_PROCESSES_MAX][2]; /* the queues that each process consumes */
-    const struct packet
-        *torn; /* a dying broker put it into some queues, but not into the sequencers' history */
+    /* A dying broker has put this packet into some queues, but not into the sequencers' history. */
+    const struct packet *torn;
 } network;
 
 void network_begin(void)

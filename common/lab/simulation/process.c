@@ -32,8 +32,8 @@
 
 static char *heap;
 static size_t heap_used;
-static unsigned char
-    usable[HEAP_SIZE / GRANULE]; /* for each granule: the number of its bytes in use, or CHECKS_FREED */
+/* For each granule: the number of its bytes in use, or CHECKS_FREED. */
+static unsigned char usable[HEAP_SIZE / GRANULE];
 
 void sim_free_all(void)
 {
@@ -99,8 +99,8 @@ void __wrap_free(void *block)
     }
     size_t size = block_size(block);
     memset(usable + heap_offset(block) / GRANULE, CHECKS_FREED, size / GRANULE + 1);
-    memset(block, CHECKS_FREED,
-           size < 256 ? size : 256); /* unchecked code then finds no valid pointer in a message */
+    /* Code without checks then finds no valid pointer in a freed message. */
+    memset(block, CHECKS_FREED, size < 256 ? size : 256);
 }
 
 void *__wrap_realloc(void *old, size_t size)

@@ -19,8 +19,8 @@
 #define LONG_WAIT_MS 36000 /* longer than a node of Parte 3 waits for a missing command */
 
 #define ELECTION_TICK_MS 50
-#define ELECTION_DELAY_MS                                                                                    \
-    100 /* each message arrives sooner; otherwise a slow node would look like a dead one */
+/* Each message arrives within this time. Otherwise a slow node would look like a dead one. */
+#define ELECTION_DELAY_MS 100
 
 struct simulation sim;
 
@@ -163,8 +163,8 @@ static const struct try_step *choose_on_path(struct try_path *path)
     }
     path->of[path->at] = (unsigned char)offers.count;
     unsigned taken = path->taken[path->at++];
-    return &offers.steps[taken < offers.count ? taken
-                                              : 0]; /* a rule that is not deterministic changes the forks */
+    /* A rule that is not deterministic changes the forks. */
+    return &offers.steps[taken < offers.count ? taken : 0];
 }
 
 /* ---- taking it ---- */
@@ -351,8 +351,7 @@ static void run_chaos(struct try_trial *trial)
 {
     struct try_run *run = &trial->run;
     size_t most = sim.task == SIM_ELECTION ? TRY_STEPS_MAX : 60 + 24 * run->commands;
-    unsigned calm =
-        2U << random_below(&scheduler.random, 4); /* faults are possible in one of so many steps */
+    unsigned calm = 2U << random_below(&scheduler.random, 4); /* one in so many steps may be a fault */
 
     sim.chaos = true;
     while (run->count < most && !trial->result.endless && !ends_early(run)) {
@@ -436,8 +435,8 @@ static const char *check_leaders(void)
         kill_process(&sim.processes[0]);
         kill_process(&sim.processes[1]);
         sim.processes[0].absent = sim.processes[1].absent = true;
-        settle(
-            true); /* a leader that starts before its follower has connected may have to be started again */
+        /* The follower connects first. Otherwise the leader may have to be started twice. */
+        settle(true);
         sim.processes[0].absent = false;
     }
     heal();
