@@ -272,6 +272,37 @@ def test_clones_are_dated_by_commits_and_one_is_graded_again_like_its_class():
         assert "8 of 10 points" in read(folder, "out/pages/tp-bia/index.html")
 
 
+def test_submissions_that_arrive_later_join_the_table_of_their_class():
+    need_sandbox()
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "files/ana.c", "wrong")
+        grade(folder, f"{folder}/files", "--students", write(folder, "students", "ana\nJoão D'Ávila\n"))
+        write(folder, "files/carla/src/order.c", rule())
+        status, text, rows = grade(folder, f"{folder}/files/carla")
+        assert column(rows, "points") == {"ana": "0", "João D'Ávila": "0", "carla": "4"}, text
+        status, text, rows = grade(folder, write(folder, "mail/joao_davila.c", rule()))
+        assert column(rows, "points") == {"ana": "0", "João D'Ávila": "4", "carla": "4"}, text
+        for name in "seed", "class.json":
+            assert os.stat(f"{folder}/out/{name}").st_mode & 0o077 == 0, f"{name} reveals the seed"
+
+
+def test_the_skeleton_in_a_returned_handout_is_not_taken_for_the_rule():
+    need_sandbox()
+    with tempfile.TemporaryDirectory() as folder:
+        skeleton = write(folder, "skeleton.c", HEAD + "\n/* order_receive */\nint unfinished;\n")
+        write(folder, "files/ana/parte2.zip", zipped({"parte2/order.c": read(folder, "skeleton.c")}))
+        write(folder, "files/ana/tp1/order.c", rule())
+        status, text, rows = grade(folder, f"{folder}/files", "--skeleton", skeleton)
+        assert column(rows, "points") == {"ana": "4"}, text
+
+
+def test_an_impossible_deadline_is_refused():
+    with tempfile.TemporaryDirectory() as folder:
+        for due in "26-12-01 23:59", "2026-02-31 12:00", "2026-12-01":
+            status, text, _ = grade(folder, write(folder, "ana.c", rule()), "--due", due)
+            assert status == 2 and "expected a time such as" in text, text
+
+
 def test_grading_again_keeps_the_table_of_an_earlier_version():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:

@@ -30,7 +30,7 @@ def hand_out(folder, task):
     if "sanitize" in BUILD:
         raise Skip("rules are compiled without sanitizers")
     status, text, err = lab("handout", task, "--out", f"{folder}/out", "--seed", "987654321")
-    assert status == 0, text + err
+    assert status == 0 and ("solution of the other Paxos exercise" in text) == task.startswith("paxos"), text + err
     unpack(f"{folder}/out/{task}.zip", folder)
     unpack(f"{folder}/out/gradescope.zip", f"{folder}/autograder/source")
     student = f"{folder}/{task}"

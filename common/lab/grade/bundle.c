@@ -11,6 +11,7 @@
 #include <iconv.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <time.h>
 
 #define MIB        ((size_t)1024 * 1024)
 #define PLAIN_MAX  (4 * MIB)    /* a file that is not an archive */
@@ -59,6 +60,13 @@ int path_write(const char *path, struct text bytes, struct error *error)
     return number == 0 ? 0 : error_set_errno(error, ERROR_FILE, number, "%s cannot be written", path);
 }
 
+int path_replace(const char *path, struct text bytes, mode_t mode, struct error *error)
+{
+    int number = file_replace(path, bytes, mode);
+
+    return number == 0 ? 0 : error_set_errno(error, ERROR_FILE, number, "%s cannot be written", path);
+}
+
 static void add_converted(struct buffer *out, struct text text, const char *encoding)
 {
     iconv_t converter = iconv_open("UTF-8", encoding);
@@ -81,7 +89,7 @@ static bool starts_with(struct text text, const char *start)
     return text.length >= strlen(start) && memcmp(text.bytes, start, strlen(start)) == 0;
 }
 
-/* Decides for each character, because a compiler quotes lines in CP1252 inside messages in UTF-8. */
+/* Chooses the encoding for each character, because a compiler quotes lines in CP1252 inside messages in UTF-8. */
 char *utf8_from(struct text bytes)
 {
     struct buffer out = {0};

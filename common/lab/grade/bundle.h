@@ -8,7 +8,7 @@
 #include "common/error.h"
 
 #include <limits.h>
-#include <time.h>
+#include <sys/types.h>
 
 struct bundle_file {
     char *path;        /* inside the bundle, in UTF-8; an unpacked archive counts as a folder */
@@ -49,6 +49,9 @@ size_t path_without_archive(const char *name);
 
 /* Writes a file and creates the folders above it. ERROR_FILE. */
 int path_write(const char *path, struct text bytes, struct error *error);
+
+/* As file_replace. ERROR_FILE. */
+int path_replace(const char *path, struct text bytes, mode_t mode, struct error *error);
 
 /* Converts text in UTF-8, CP1252 or UTF-16 to UTF-8 without a byte-order mark. The caller frees it. */
 char *utf8_from(struct text bytes);

@@ -39,7 +39,7 @@ static void summarize(struct feedback *feedback, const struct grading *grading, 
 
     buffer_add_format(&text, "%s: ", feedback->task->name);
     if (grade_is_final(grade)) {
-        buffer_add_format(&text, _("%g of %g points"), feedback->points, feedback->task->most);
+        buffer_add_format(&text, _("%g of %g points"), feedback->points, feedback->task->total_points);
         buffer_add_string(&text, grade->state != GRADE_TRIED ? ", " : "");
     }
     buffer_add_format(&text, "%s\n", grade_state_words(grade));
@@ -54,7 +54,7 @@ static void summarize(struct feedback *feedback, const struct grading *grading, 
     if (reason != NULL) {
         buffer_add_format(&text, "%s\n", reason);
     }
-    const char *problem = cJSON_GetStringValue(cJSON_GetObjectItem(found, "problem"));
+    const char *problem = string_in(found, "problem");
     if (problem != NULL) {
         buffer_add_format(&text, _("In some runs: %s\n"), problem);
     }
@@ -96,11 +96,11 @@ static char *explain_logs(const char *logs, enum guarantee guarantee, const char
     return story;
 }
 
-/* The simulation of Paxos writes its stories itself. Its pictures stay behind: the submission could have changed them. */
+/* The simulation of Paxos writes its stories itself. Its pictures are not copied: the submission could have changed them. */
 static char *copy_story(const cJSON *found)
 {
-    const char *run = cJSON_GetStringValue(cJSON_GetObjectItem(found, "run"));
-    const char *finding = cJSON_GetStringValue(cJSON_GetObjectItem(found, "story"));
+    const char *run = string_in(found, "run");
+    const char *finding = string_in(found, "story");
 
     return run != NULL && finding != NULL ? utf8_from(text_of(PATH_OF("%s  ✗ %s.\n", run, finding))) : NULL;
 }
@@ -125,7 +125,7 @@ static void add_item(struct feedback *feedback, size_t c, const cJSON *found, co
         path_format(item->result, _("held in %" PRIu64 " runs"), grade->results[c].runs);
     }
     found = cJSON_GetObjectItem(cJSON_GetObjectItem(found, "guarantees"), item->criterion->name);
-    const char *logs = cJSON_GetStringValue(cJSON_GetObjectItem(found, "logs"));
+    const char *logs = string_in(found, "logs");
     if (feedback->task->cluster != NULL) {
         item->story = copy_story(found);
     } else if (logs != NULL) {
@@ -215,8 +215,9 @@ static void format_classroom(const struct feedback *feedback, struct buffer *out
     cJSON *results = cJSON_CreateObject();
 
     document_add_int(results, "version", 1);
-    cJSON_AddStringToObject(results, "status", feedback->points >= feedback->task->most ? "pass" : "fail");
-    add_points(results, "max_score", feedback->task->most);
+    cJSON_AddStringToObject(results, "status",
+                            feedback->points >= feedback->task->total_points ? "pass" : "fail");
+    add_points(results, "max_score", feedback->task->total_points);
     cJSON *tests = cJSON_AddArrayToObject(results, "tests");
     for (size_t i = 0; i < feedback->count; i++) {
         const struct feedback_item *item = &feedback->items[i];

@@ -2,7 +2,6 @@
 #include "common/lab/grade/grade.h"
 
 #include "common/directory.h"
-#include "common/file.h"
 #include "common/program.h"
 #include "common/random.h"
 #include "common/uuid.h"
@@ -45,18 +44,6 @@ static const char *const usage =
        "  --unsafe            run submissions without a sandbox\n"
        "\n"
        "exit status: 0 all submissions were graded, 2 not all, 130 interrupted\n");
-
-struct grade_request {
-    struct grading grading;
-    const char *points, *students, *solution, *skeleton, *due, *only, *out;
-    char path[PATH_MAX]; /* of the submissions */
-    int64_t jobs;
-    bool unsafe, help;
-    cJSON *earlier;      /* OUT/class.json, if it is about the same task */
-    bool has_other_task; /* it is about another one */
-    bool copied;         /* the files' times are those of a copy */
-    bool incomplete, interrupted;
-};
 
 /* ---- processors ---- */
 
@@ -134,19 +121,18 @@ static void print_grade(const struct grading *grading, const struct grade *grade
 
 /* ---- workers ---- */
 
-/* Copies grades into memory that workers share. */
-static struct grade *share(const struct grading *grading, const struct grade *list, size_t count,
-                           const char *kind)
+/* Copies the grades into memory that the workers share. */
+static struct grade *share(const struct grading *grading, const struct roster *roster, const char *kind)
 {
-    struct grade *grades =
-        mmap(NULL, (count + 1) * sizeof *grades, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    struct grade *grades = mmap(NULL, (roster->count + 1) * sizeof *grades, PROT_READ | PROT_WRITE,
+                                MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
     if (grades == MAP_FAILED) {
         perror("lab");
         exit(EXIT_NOT_GRADED);
     }
-    for (size_t i = 0; i < count; i++) {
-        grades[i] = list[i];
+    for (size_t i = 0; i < roster->count; i++) {
+        grades[i] = roster->grades[i];
         snprintf(grades[i].work, sizeof grades[i].work, "%s/%s%zu", grading->scratch, kind, i);
     }
     return grades;
@@ -159,13 +145,11 @@ static sigset_t awaited_signals(void)
 
     sigemptyset(&signals);
     sigaddset(&signals, SIGCHLD);
-    if (program_may_handle(SIGINT)) {
-        sigaddset(&signals, SIGINT);
-    }
+    sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGTERM);
     if (program_may_handle(SIGHUP)) {
         sigaddset(&signals, SIGHUP);
     }
-    sigaddset(&signals, SIGTERM);
     return signals;
 }
 
@@ -202,18 +186,18 @@ static bool start_worker(const struct grading *grading, struct grade *grade,
 }
 
 /* Returns how many workers have ended. Ctrl-C ends all of them. */
-static int wait_for_workers(struct grade_request *request, struct grade *grades, size_t count)
+static int wait_for_workers(struct grading *grading, struct grade *grades, size_t count)
 {
     sigset_t signals = awaited_signals();
     int received = sigwaitinfo(&signals, NULL);
     int ended = 0;
 
-    request->interrupted = request->interrupted || (received > 0 && received != SIGCHLD);
+    grading->interrupted = grading->interrupted || (received > 0 && received != SIGCHLD);
     for (struct grade *grade = grades; grade < grades + count; grade++) {
         siginfo_t end = {0};
         if (grade->worker != 0 &&
             waitid(P_PID, (id_t)grade->worker, &end, WEXITED | WNOHANG | WNOWAIT) == 0 &&
-            (end.si_pid != 0 || request->interrupted)) {
+            (end.si_pid != 0 || grading->interrupted)) {
             kill(-grade->worker, SIGKILL);
             waitpid(grade->worker, NULL, 0);
             grade->state = end.si_code == CLD_KILLED && end.si_status == SIGALRM ? GRADE_SLOW : grade->state;
@@ -225,7 +209,7 @@ static int wait_for_workers(struct grade_request *request, struct grade *grades,
 }
 
 /* Runs `job` for each grade that is not final. With `print`, shows final grades in the order of the list. */
-static void run_workers(struct grade_request *request, struct grade *grades, size_t count,
+static void run_workers(struct grading *grading, struct grade *grades, size_t count,
                         void (*job)(const struct grading *, struct grade *), bool print)
 {
     size_t started = 0;
@@ -233,41 +217,40 @@ static void run_workers(struct grade_request *request, struct grade *grades, siz
     int running = 0;
 
     while (finished < count) {
-        if (running < request->jobs && started < count) {
+        if (running < grading->options.jobs && started < count) {
             struct grade *grade = &grades[started++];
-            running += !request->interrupted && !grade_is_final(grade) &&
-                       start_worker(&request->grading, grade, job);
+            running += !grading->interrupted && !grade_is_final(grade) && start_worker(grading, grade, job);
         } else {
-            running -= wait_for_workers(request, grades, started);
+            running -= wait_for_workers(grading, grades, started);
         }
         for (; finished < started && grades[finished].worker == 0; finished++) {
             if (print && grade_is_final(&grades[finished])) {
-                print_grade(&request->grading, &grades[finished]);
+                print_grade(grading, &grades[finished]);
             }
         }
     }
 }
 
 /* Load can cause a time-out, so each one is repeated while no other submission runs. */
-static void try_all(struct grade_request *request, struct grade *grades, size_t count, bool print)
+static void try_all(struct grading *grading, struct grade *grades, size_t count, bool print)
 {
-    run_workers(request, grades, count, try_rule, print);
-    request->grading.patient = true;
+    run_workers(grading, grades, count, try_rule, print);
+    grading->is_retry = true;
     for (struct grade *grade = grades; grade < grades + count; grade++) {
         if (!grade_is_final(grade)) {
             grade->state = GRADE_PENDING;
-            run_workers(request, grade, 1, try_rule, false);
-            if (print && !request->interrupted) {
-                print_grade(&request->grading, grade);
+            run_workers(grading, grade, 1, try_rule, false);
+            if (print && !grading->interrupted) {
+                print_grade(grading, grade);
             }
         }
     }
-    request->grading.patient = false;
+    grading->is_retry = false;
 }
 
 /* ---- preparing ---- */
 
-static int make_folders(struct grading *grading, const char *out, struct error *error)
+int grade_make_folders(struct grading *grading, const char *out, struct error *error)
 {
     char scratch[] = "/tmp/ordem-grade-XXXXXX";
 
@@ -286,88 +269,86 @@ static int find_seed(struct grading *grading, struct error *error)
 {
     const char *path = PATH_OF("%s/seed", grading->out);
     char *text = utf8_from_file(path);
-    uint64_t stored = text != NULL ? strtoull(text, NULL, 10) : 0;
+    int64_t stored = text != NULL ? strtoll(text, NULL, 10) : 0;
+    int64_t *seed = &grading->options.seed;
 
     free(text);
-    if (grading->seed == 0) {
-        grading->seed = stored != 0 ? stored : 1 + random_hash(text_of(uuid_new().text)) % 1000000000000;
+    if (*seed == 0) {
+        *seed = stored != 0 ? stored : (int64_t)(1 + random_hash(text_of(uuid_new().text)) % 1000000000000);
     }
-    int number = stored != 0 ? 0 : file_replace(path, text_of(PATH_OF("%" PRIu64 "\n", grading->seed)), 0600);
-    return number == 0 ? 0 : error_set_errno(error, ERROR_FILE, number, "%s cannot be written", path);
+    return stored != 0 ? 0 : path_replace(path, text_of(PATH_OF("%" PRId64 "\n", *seed)), 0600, error);
 }
 
-static int name_reference(struct grade *grade, const char *name, const char *path, struct error *error)
+static int add_reference(struct roster *roster, const char *name, const char *path, struct error *error)
 {
-    if (realpath(path, grade->folder) == NULL) {
+    char absolute[PATH_MAX];
+
+    if (realpath(path, absolute) == NULL) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", path);
     }
-    char *slash = strrchr(grade->folder, '/');
-    snprintf(grade->name, sizeof grade->name, "%s", name);
-    snprintf(grade->entry, sizeof grade->entry, "%s", slash + 1);
-    *slash = '\0';
+    snprintf(roster_add(roster, absolute)->name, GRADE_NAME_MAX, "%s", name);
     return 0;
 }
 
-/* Lists the skeleton and, unless it is "none", the solution. Returns their number, or an error. */
-static int find_references(const struct grade_request *request, struct grade list[2], struct error *error)
+/* Lists the skeleton and, unless it is "none", the solution. */
+static int find_references(const struct grading *grading, struct roster *roster, struct error *error)
 {
-    const struct task *task = &request->grading.task;
-    const char *skeleton = PATH_OF("%s/skeleton.c", request->grading.scratch);
+    const struct grade_options *options = &grading->options;
+    const char *skeleton = PATH_OF("%s/skeleton.c", grading->scratch);
     char solution[PATH_MAX];
-    char *code = task_skeleton(task);
+    char *code = task_skeleton(&grading->task);
     int written = path_write(skeleton, text_of(code), error);
 
     free(code);
-    if (written != 0 ||
-        name_reference(&list[0], _("(the skeleton)"),
-                       request->skeleton != NULL ? request->skeleton : skeleton, error) != 0) {
+    skeleton = options->skeleton != NULL ? options->skeleton : skeleton;
+    if (written != 0 || add_reference(roster, _("(the skeleton)"), skeleton, error) != 0) {
         return ERROR_FILE;
     }
-    if (request->solution != NULL && strcmp(request->solution, "none") == 0) {
-        return request->points != NULL
-                   ? 1
+    if (options->solution != NULL && strcmp(options->solution, "none") == 0) {
+        return options->points != NULL
+                   ? 0
                    : error_set(error, ERROR_CONFIG, "--solution none needs --points FILE");
     }
-    if (request->solution == NULL && !task_find_solution(task, solution)) {
+    if (options->solution == NULL && !task_find_solution(&grading->task, solution)) {
         return error_set(error, ERROR_CONFIG,
                          "the solution of this task is not installed: name one with --solution FILE");
     }
-    return name_reference(&list[1], _("(the solution)"),
-                          request->solution != NULL ? request->solution : solution, error) == 0
-               ? 2
-               : ERROR_FILE;
+    return add_reference(roster, _("(the solution)"),
+                         options->solution != NULL ? options->solution : solution, error);
 }
 
 /* The skeleton shows which guarantees are given. The solution shows that all points can be earned. */
-static int calibrate(struct grade_request *request, struct error *error)
+int grade_calibrate(struct grading *grading, struct error *error)
 {
-    struct grading *grading = &request->grading;
+    const char *points = grading->options.points;
     struct task *task = &grading->task;
-    struct grade list[2] = {0};
-    int count = find_references(request, list, error);
+    struct roster roster = {0};
+    bool prepared = find_references(grading, &roster, error) == 0 &&
+                    (points == NULL || task_read_points(task, points, error) == 0) &&
+                    find_seed(grading, error) == 0 && trial_prepare(grading, error) == 0;
+    struct grade *references = share(grading, &roster, "reference");
+    const struct grade *skeleton = &references[0];
+    const struct grade *solution = &references[1]; /* zeroed if there is none */
 
-    if (count < 0 || (request->points != NULL && task_read_points(task, request->points, error) != 0) ||
-        find_seed(grading, error) != 0 || trial_prepare(grading, request->unsafe, error) != 0) {
+    free(roster.grades);
+    if (!prepared) {
         return error->code;
     }
-    struct grade *references = share(grading, list, 2, "reference");
-    const struct grade *skeleton = &references[0];
-    const struct grade *solution = &references[1];
-    run_workers(request, references, (size_t)count, submission_collect, false);
-    try_all(request, references, (size_t)count, false);
-    if (request->interrupted) {
+    run_workers(grading, references, roster.count, submission_collect, false);
+    try_all(grading, references, roster.count, false);
+    if (grading->interrupted) {
         return error_set(error, ERROR_PROCESS, "interrupted before the first submission");
     }
     grading->skeleton_fingerprint = skeleton->fingerprint;
     for (size_t c = 0; c < task->criterion_count; c++) {
-        if (request->points == NULL) {
+        if (points == NULL) {
             task->criteria[c].points = solution->results[c].promised ? 1 : 0;
         }
-        task->most += task->criteria[c].points;
+        task->total_points += task->criteria[c].points;
         task->criteria[c].given = skeleton->results[c].holds;
     }
     print_head(task);
-    for (int i = count - 1; i >= 0; i--) {
+    for (size_t i = roster.count; i-- > 0;) {
         references[i].submitted = 0;
         print_grade(grading, &references[i]);
     }
@@ -378,90 +359,73 @@ static int calibrate(struct grade_request *request, struct error *error)
         return error_set(error, ERROR_PROCESS,
                          "the skeleton could not be tried: check the machine's load and the space in /tmp");
     }
-    return task->most > 0 && (count == 1 || grade_points(grading, solution) >= task->most)
+    return task->total_points > 0 &&
+                   (roster.count == 1 || grade_points(grading, solution) >= task->total_points)
                ? 0
                : error_set(error, ERROR_CONFIG,
                            "the solution does not get all points: check --points and --solution");
 }
 
-int grade_calibrate(struct grading *grading, const char *points, const char *solution, struct error *error)
-{
-    struct grade_request request = {.grading = *grading,
-                                    .points = points,
-                                    .solution = solution,
-                                    .jobs = count_processors(),
-                                    .unsafe = true};
-    bool good = make_folders(&request.grading, grading->out, error) == 0 && calibrate(&request, error) == 0;
-
-    *grading = request.grading;
-    directory_remove(grading->scratch, NULL);
-    return good ? 0 : error->code;
-}
-
 /* ---- the options of a class, stored for grading one submission again ---- */
 
-static const char *earlier_text(const struct grade_request *request, const char *name)
+static void load_class(struct grading *grading)
 {
-    return cJSON_GetStringValue(cJSON_GetObjectItem(request->earlier, name));
-}
+    char *text = utf8_from_file(PATH_OF("%s/class.json", grading->out));
 
-static void load_class(struct grade_request *request)
-{
-    char *text = utf8_from_file(PATH_OF("%s/class.json", request->grading.out));
-
-    request->earlier = cJSON_Parse(text);
-    request->has_other_task = request->earlier != NULL && !text_equal(text_of(earlier_text(request, "task")),
-                                                                      text_of(request->grading.task.name));
-    if (request->has_other_task) {
-        cJSON_Delete(request->earlier);
-        request->earlier = NULL;
+    grading->class = cJSON_Parse(text);
+    grading->has_other_task =
+        grading->class != NULL &&
+        !text_equal(text_of(string_in(grading->class, "task")), text_of(grading->task.name));
+    if (grading->has_other_task) {
+        cJSON_Delete(grading->class);
+        grading->class = NULL;
     }
     free(text);
 }
 
 /* Options on the command line win, so that one student can get a later deadline. */
-static void inherit_options(struct grade_request *request)
+static void inherit_options(struct grading *grading)
 {
     static char points[PATH_MAX];
-    struct grading *grading = &request->grading;
-    const char *seed = earlier_text(request, "seed");
+    struct grade_options *options = &grading->options;
 
-    request->points =
-        request->points != NULL ? request->points : path_format(points, "%s/class-points.txt", grading->out);
-    request->due = request->due != NULL ? request->due : earlier_text(request, "due");
-    request->solution = request->solution != NULL ? request->solution : "none";
-    request->skeleton = request->skeleton != NULL ? request->skeleton : earlier_text(request, "skeleton");
-    request->copied = cJSON_IsTrue(cJSON_GetObjectItem(request->earlier, "copied"));
-    if (grading->seed == 0 && seed != NULL) {
-        grading->seed = strtoull(seed, NULL, 10);
+    options->points =
+        options->points != NULL ? options->points : path_format(points, "%s/class-points.txt", grading->out);
+    options->due = options->due != NULL ? options->due : string_in(grading->class, "due");
+    options->solution = options->solution != NULL ? options->solution : "none";
+    options->skeleton = options->skeleton != NULL ? options->skeleton : string_in(grading->class, "skeleton");
+    grading->copied = cJSON_IsTrue(cJSON_GetObjectItem(grading->class, "copied"));
+    if (options->seed == 0) {
+        text_to_int(text_of(string_in(grading->class, "seed")), 1, INT64_MAX, &options->seed);
     }
     if (grading->students == NULL) {
-        grading->students = cJSON_DetachItemFromObject(request->earlier, "students");
+        grading->students = cJSON_DetachItemFromObject(grading->class, "students");
     }
 }
 
-static int save_class(const struct grade_request *request, struct error *error)
+/* Only the teacher may read class.json, because it contains the seed. */
+static int save_class(const struct grading *grading, struct error *error)
 {
-    const struct grading *grading = &request->grading;
+    const struct grade_options *options = &grading->options;
     cJSON *class = cJSON_CreateObject();
     struct buffer text = {0};
     char skeleton[PATH_MAX];
 
     cJSON_AddStringToObject(class, "task", grading->task.name);
-    cJSON_AddStringToObject(class, "submissions", request->path);
-    cJSON_AddStringToObject(class, "seed", PATH_OF("%" PRIu64, grading->seed));
-    cJSON_AddBoolToObject(class, "copied", request->copied);
-    if (request->due != NULL) {
-        cJSON_AddStringToObject(class, "due", request->due);
+    cJSON_AddStringToObject(class, "submissions", grading->submissions);
+    cJSON_AddStringToObject(class, "seed", PATH_OF("%" PRId64, options->seed));
+    cJSON_AddBoolToObject(class, "copied", grading->copied);
+    if (options->due != NULL) {
+        cJSON_AddStringToObject(class, "due", options->due);
     }
-    if (request->skeleton != NULL && realpath(request->skeleton, skeleton) != NULL) {
+    if (options->skeleton != NULL && realpath(options->skeleton, skeleton) != NULL) {
         cJSON_AddStringToObject(class, "skeleton", skeleton);
     }
     if (grading->students != NULL) {
         cJSON_AddItemReferenceToObject(class, "students", grading->students);
     }
     document_write(&text, class);
-    int code = path_write(PATH_OF("%s/class.json", grading->out), buffer_text(&text), error);
+    int code = path_replace(PATH_OF("%s/class.json", grading->out), buffer_text(&text), 0600, error);
     buffer_free(&text);
     return code != 0 ? code
                      : task_write_points(&grading->task, PATH_OF("%s/class-points.txt", grading->out), error);
@@ -483,23 +447,24 @@ static int keep_only(struct roster *roster, const char *name, struct error *erro
     return kept > 0 ? 0 : error_set(error, ERROR_CONFIG, "--only: there is no student \"%.60s\"", name);
 }
 
-static int list_students(struct grade_request *request, struct roster *roster, struct error *error)
+static int list_students(struct grading *grading, struct roster *roster, struct error *error)
 {
-    struct grading *grading = &request->grading;
+    const struct grade_options *options = &grading->options;
 
-    load_class(request);
-    if ((request->students != NULL &&
-         (grading->students = students_read(request->students, error)) == NULL) ||
-        roster_read(roster, grading, request->path, earlier_text(request, "submissions"), error) != 0) {
+    load_class(grading);
+    if ((options->students != NULL &&
+         (grading->students = students_read(options->students, error)) == NULL) ||
+        roster_read(roster, grading, error) != 0) {
         return ERROR_FILE;
     }
-    if (request->earlier != NULL && (!roster->is_class || request->only != NULL)) {
-        inherit_options(request);
+    if (grading->class != NULL && (!roster->is_class || options->only != NULL)) {
+        inherit_options(grading);
     }
     roster_name(roster, grading);
-    return request->only != NULL ? keep_only(roster, request->only, error) : 0;
+    return options->only != NULL ? keep_only(roster, options->only, error) : 0;
 }
 
+/* strptime alone accepts 31 February, and reads "26" as the year 26. */
 static int read_due(const char *text, time_t *due, struct error *error)
 {
     struct tm time = {.tm_isdst = -1, .tm_sec = 59};
@@ -507,14 +472,14 @@ static int read_due(const char *text, time_t *due, struct error *error)
     int day = time.tm_mday;
 
     *due = mktime(&time);
-    return end != NULL && *end == '\0' && time.tm_mday == day
+    return end != NULL && *end == '\0' && time.tm_mday == day && *due > 0
                ? 0
                : error_set(error, ERROR_CONFIG,
                            "--due is \"%.60s\": expected a time such as \"2026-12-01 23:59\"", text);
 }
 
 /* Discards file times if all are late and close together. Returns how many submissions have no time. */
-static size_t check_times(struct grade_request *request, struct grade *grades, size_t count)
+static size_t check_times(struct grading *grading, struct grade *grades, size_t count)
 {
     time_t first = 0;
     time_t last = 0;
@@ -527,37 +492,35 @@ static size_t check_times(struct grade_request *request, struct grade *grades, s
             last = grade->submitted > last ? grade->submitted : last;
         }
     }
-    request->copied =
-        request->copied || (files > 1 && first > request->grading.due && last - first < COPY_SECONDS);
+    grading->copied = grading->copied || (files > 1 && first > grading->due && last - first < COPY_SECONDS);
     for (struct grade *grade = grades; grade < grades + count; grade++) {
-        grade->submitted = request->copied && grade->is_file_time ? 0 : grade->submitted;
-        unknown += request->grading.due != 0 && grade->file[0] != '\0' && grade->submitted == 0;
+        grade->submitted = grading->copied && grade->is_file_time ? 0 : grade->submitted;
+        unknown += grading->due != 0 && grade->file[0] != '\0' && grade->submitted == 0;
     }
     return unknown;
 }
 
-static int grade_roster(struct grade_request *request, const struct roster *roster, struct error *error)
+/* Returns how many submissions were not graded, or an error. */
+static int grade_roster(struct grading *grading, const struct roster *roster, struct error *error)
 {
-    const struct grading *grading = &request->grading;
-    struct grade *grades = share(grading, roster->grades, roster->count, "student");
-    bool merge = !roster->is_class;
-    size_t open = 0;
+    struct grade *grades = share(grading, roster, "student");
+    size_t ungraded = 0;
 
     putchar('\n');
-    run_workers(request, grades, roster->count, submission_collect, false);
-    size_t undated = check_times(request, grades, roster->count);
-    try_all(request, grades, roster->count, true);
-    merge = merge || (request->interrupted && request->earlier != NULL);
+    run_workers(grading, grades, roster->count, submission_collect, false);
+    size_t undated = check_times(grading, grades, roster->count);
+    try_all(grading, grades, roster->count, true);
+    bool merge = !roster->is_class || (grading->interrupted && grading->class != NULL);
     for (size_t i = 0; i < roster->count; i++) {
-        open += !grade_is_final(&grades[i]);
+        ungraded += !grade_is_final(&grades[i]);
         if (!(merge && grades[i].state == GRADE_PENDING) && feedback_write(grading, &grades[i], error) != 0) {
             return ERROR_FILE;
         }
     }
-    if (merge && request->has_other_task) {
+    if (merge && grading->has_other_task) {
         printf("\n  %s\n", _("grades.csv belongs to another task and was not changed."));
     } else if (gradebook_write(grading, grades, roster->count, merge, error) != 0 ||
-               (roster->is_class && save_class(request, error) != 0)) {
+               (roster->is_class && save_class(grading, error) != 0)) {
         return ERROR_FILE;
     }
     if (undated > 0) {
@@ -566,81 +529,86 @@ static int grade_roster(struct grade_request *request, const struct roster *rost
                  "  worksheet as --students.\n"),
                undated);
     }
-    if (open > 0) {
-        printf(_("\n  Not graded: %zu. To grade one of them, add --only NAME.\n"), open);
+    if (ungraded > 0) {
+        printf(_("\n  Not graded: %zu. To grade one of them, add --only NAME.\n"), ungraded);
     }
-    printf(_("\n  Results in %s: grades.csv, moodle.csv, pages/%s\n\n"), request->out,
+    printf(_("\n  Results in %s: grades.csv, moodle.csv, pages/%s\n\n"), grading->options.out,
            access(PATH_OF("%s/moodle-feedback.zip", grading->out), F_OK) == 0 ? ", moodle-feedback.zip" : "");
-    request->incomplete = open > 0;
-    return 0;
+    return (int)ungraded;
 }
 
 /* ---- the command ---- */
 
-static int read_arguments(struct grade_request *request, int argc, char **argv, struct error *error)
+int grade_read_options(struct grade_options *options, int argc, char **argv, struct error *error)
 {
-    const char **const texts[] = {&request->points,   &request->students, &request->solution,
-                                  &request->skeleton, &request->due,      &request->only,
-                                  &request->out};
-    static const struct option options[] = {
-        {"points", required_argument, NULL, 0},   {"students", required_argument, NULL, 1},
-        {"solution", required_argument, NULL, 2}, {"skeleton", required_argument, NULL, 3},
-        {"due", required_argument, NULL, 4},      {"only", required_argument, NULL, 5},
-        {"out", required_argument, NULL, 6},      {"seed", required_argument, NULL, 's'},
+    const char **const texts[] = {&options->points,   &options->solution, &options->out, &options->students,
+                                  &options->skeleton, &options->due,      &options->only};
+    static const struct option all[] = {
+        {"students", required_argument, NULL, 3}, {"skeleton", required_argument, NULL, 4},
+        {"due", required_argument, NULL, 5},      {"only", required_argument, NULL, 6},
         {"jobs", required_argument, NULL, 'j'},   {"unsafe", no_argument, NULL, 'u'},
-        {"help", no_argument, NULL, 'h'},         {NULL, 0, NULL, 0}};
-    int64_t seed = 0;
+        {"points", required_argument, NULL, 0},   {"solution", required_argument, NULL, 1},
+        {"out", required_argument, NULL, 2},      {"seed", required_argument, NULL, 's'},
+        {"help", no_argument, NULL, 'h'},         {NULL}};
+    /* `lab handout` has only the options from --points on. */
+    const struct option *known = strcmp(argv[0], "handout") == 0 ? &all[6] : all;
 
+    options->jobs = count_processors();
     optind = opterr = 0;
-    for (int found; (found = getopt_long(argc, argv, "h", options, NULL)) != -1;) {
+    for (int found; !options->help && (found = getopt_long(argc, argv, "h", known, NULL)) != -1;) {
         if (found < (int)(sizeof texts / sizeof *texts)) {
             *texts[found] = optarg;
         } else if (found == 'u') {
-            request->unsafe = true;
+            options->unsafe = true;
         } else if (found == 'h') {
-            request->help = true;
-            return 0;
-        } else if (!(found == 's' && text_to_int(text_of(optarg), 1, INT64_MAX, &seed)) &&
-                   !(found == 'j' && text_to_int(text_of(optarg), 1, JOBS_MAX, &request->jobs))) {
+            options->help = true;
+        } else if (!(found == 's' && text_to_int(text_of(optarg), 1, INT64_MAX, &options->seed)) &&
+                   !(found == 'j' && text_to_int(text_of(optarg), 1, JOBS_MAX, &options->jobs))) {
             return error_set(error, ERROR_CONFIG, "invalid option or value \"%.60s\": see lab %s --help",
-                             argv[optind - 1], "grade");
+                             argv[optind - 1], argv[0]);
         }
     }
-    request->grading.seed = (uint64_t)seed;
-    if (optind != argc - 2) {
+    return 0;
+}
+
+static int read_operands(struct grading *grading, int count, char **operands, struct error *error)
+{
+    if (count != 2) {
         return error_set(error, ERROR_CONFIG,
                          "lab grade needs a task and the submissions: see lab grade --help");
     }
-    if (realpath(argv[optind + 1], request->path) == NULL || access(request->path, R_OK) != 0) {
-        return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", argv[optind + 1]);
+    if (realpath(operands[1], grading->submissions) == NULL || access(grading->submissions, R_OK) != 0) {
+        return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", operands[1]);
     }
-    return task_find(&request->grading.task, argv[optind], error);
+    return task_find(&grading->task, operands[0], error);
 }
 
 int grade_command(int argc, char **argv)
 {
-    struct grade_request request = {.jobs = count_processors(), .out = "grades"};
-    struct grading *grading = &request.grading;
+    struct grading grading = {.options.out = "grades"};
     struct roster roster = {0};
     struct error error;
-    bool good = read_arguments(&request, argc, argv, &error) == 0;
+    bool good = grade_read_options(&grading.options, argc, argv, &error) == 0;
 
-    if (request.help) {
+    if (grading.options.help) {
         fputs(_(usage), stdout);
         return EXIT_SUCCESS;
     }
-    good = good && make_folders(grading, request.out, &error) == 0 &&
-           list_students(&request, &roster, &error) == 0 &&
-           (request.due == NULL || read_due(request.due, &grading->due, &error) == 0) &&
-           calibrate(&request, &error) == 0 && grade_roster(&request, &roster, &error) == 0;
-    if (!good) {
+    good = good && read_operands(&grading, argc - optind, argv + optind, &error) == 0 &&
+           grade_make_folders(&grading, grading.options.out, &error) == 0 &&
+           list_students(&grading, &roster, &error) == 0 &&
+           (grading.options.due == NULL || read_due(grading.options.due, &grading.due, &error) == 0) &&
+           grade_calibrate(&grading, &error) == 0;
+    int ungraded = good ? grade_roster(&grading, &roster, &error) : error.code;
+    if (ungraded < 0) {
         fprintf(stderr, "lab: %s\n", error.words);
     }
-    directory_remove(grading->scratch, NULL);
-    cJSON_Delete(grading->students);
-    cJSON_Delete(request.earlier);
+    directory_remove(grading.scratch, NULL);
+    cJSON_Delete(grading.students);
+    cJSON_Delete(grading.class);
     free(roster.grades);
-    return request.interrupted           ? EXIT_INTERRUPTED
-           : good && !request.incomplete ? EXIT_SUCCESS
-                                         : EXIT_NOT_GRADED;
+    if (grading.interrupted) {
+        return EXIT_INTERRUPTED;
+    }
+    return ungraded == 0 ? EXIT_SUCCESS : EXIT_NOT_GRADED;
 }

@@ -13,7 +13,7 @@
 #include "common/lab/judge/judge.h"
 #include "common/lab/try/try_cluster.h"
 
-#include <sys/types.h>
+#include <time.h>
 
 #define GRADE_NAME_MAX 100
 #define CRITERIA_MAX   GUARANTEE_STORE_END
@@ -37,23 +37,32 @@ struct task {
     char parts[PATH_MAX];               /* Ordem's sources, or their installed copy */
     struct criterion criteria[CRITERIA_MAX];
     size_t criterion_count;
-    double most;         /* the sum of all points */
+    double total_points;
     double late_penalty; /* not negative */
 };
 
 enum sandbox { SANDBOX_BUBBLEWRAP, SANDBOX_OTHER_USER, SANDBOX_NONE };
 
-/* One run of `lab grade`. */
+/* One run of `lab grade` or `lab handout`. */
 struct grading {
+    struct grade_options {
+        const char *points, *students, *solution, *skeleton, *due, *only, *out; /* NULL if not given */
+        int64_t seed, jobs;
+        bool unsafe, help;
+    } options;
     struct task task;
-    char out[PATH_MAX]; /* the results */
+    char submissions[PATH_MAX], out[PATH_MAX]; /* absolute paths */
     char scratch[64];
     enum sandbox sandbox;
-    uint64_t seed;
     time_t due;      /* 0: no deadline */
     cJSON *students; /* the rows of --students; NULL for none */
     uint64_t skeleton_fingerprint;
-    bool patient; /* this is the second attempt, after a time-out */
+
+    cJSON *class;        /* OUT/class.json of an earlier run, if it has the same task */
+    bool has_other_task; /* it has another task */
+    bool copied;         /* the times of the files are those of a copy */
+    bool is_retry;       /* this is the second attempt, after a time-out */
+    bool interrupted;
 };
 
 enum grade_state {
@@ -87,6 +96,11 @@ struct grade {
     } results[CRITERIA_MAX];
 };
 
+static inline const char *string_in(const cJSON *object, const char *name)
+{
+    return cJSON_GetStringValue(cJSON_GetObjectItem(object, name));
+}
+
 /* ---- task.c: tasks and points ---- */
 
 /* ERROR_CONFIG. */
@@ -105,7 +119,7 @@ int task_write_points(const struct task *task, const char *path, struct error *e
 bool grade_is_final(const struct grade *grade);
 bool grade_is_late(const struct grading *grading, const struct grade *grade);
 
-/* Why the guarantees that held earn nothing, as a sentence; NULL if they count. */
+/* Returns NULL if the guarantees that held earn points, or else the reason as a sentence. */
 const char *grade_forfeit(const struct task *task, const struct grade *grade);
 double grade_points_of(const struct task *task, const struct grade *grade, size_t criterion);
 double grade_points(const struct grading *grading, const struct grade *grade);
@@ -116,9 +130,9 @@ const char *grade_state_words(const struct grade *grade);
 /* ---- trial.c: untrusted code ---- */
 
 /* Chooses the sandbox and builds the simulation in `scratch`. ERROR_PROCESS. */
-int trial_prepare(struct grading *grading, bool unsafe, struct error *error);
+int trial_prepare(struct grading *grading, struct error *error);
 
-/* When a file of a student's repository was last committed; 0 if git cannot tell. */
+/* The time of the last commit that changed this file or a header; 0 if git fails. */
 time_t trial_commit_time(const struct grading *grading, const char *repository, const char *file);
 
 /* Compiles and tries the files in WORK/rule. Leaves explanations in WORK/details, and findings in WORK/found. */
@@ -135,8 +149,11 @@ cJSON *students_read(const char *path, struct error *error);
 /* Fills in the name, and from a worksheet Moodle's number and the time. Returns false for a row without a student. */
 bool students_get(const cJSON *students, const cJSON *row, struct grade *student);
 
-/* Returns true if grades.csv has this submission, and gives `grade` the name that it has there. */
-bool gradebook_recall(const struct grading *grading, struct grade *grade);
+/* Ignores letter case, accents and punctuation. */
+bool names_match(const char *a, const char *b);
+
+/* If grades.csv has this submission or this student, copies the name from there. */
+void gradebook_recall(const struct grading *grading, struct grade *grade);
 
 /* Writes grades.csv and the files for Moodle, and prints which submissions are identical. Other rows of an earlier
  * grades.csv stay if `merge` is set. ERROR_FILE. */
@@ -151,20 +168,17 @@ struct roster {
     bool is_class; /* false: one submission, named alone */
 };
 
-/* Lists a folder of submissions, Moodle's archive, or one submission. `path` is absolute. `class_folder` is the
- * folder that was graded before, or NULL. ERROR_FILE. */
-int roster_read(struct roster *roster, const struct grading *grading, const char *path,
-                const char *class_folder, struct error *error);
+/* Lists a folder of submissions, Moodle's archive, or one submission. ERROR_FILE. */
+int roster_read(struct roster *roster, const struct grading *grading, struct error *error);
 
 /* Takes names and times from the list of students, adds the missing students, and makes all names unique. */
 void roster_name(struct roster *roster, const struct grading *grading);
 
-/* Ignores letter case, accents and punctuation. */
-bool names_match(const char *a, const char *b);
+/* Adds one file or folder, given by its absolute path, and returns its grade. */
+struct grade *roster_add(struct roster *roster, const char *path);
 
 /* Copies the rule and the headers beside it to WORK/rule, and finds the time of the submission. */
 void submission_collect(const struct grading *grading, struct grade *grade);
-uint64_t submission_fingerprint(const char *code);
 
 /* ---- feedback.c: the files for one student, in OUT/pages/NAME ---- */
 
@@ -173,8 +187,14 @@ int feedback_write(const struct grading *grading, const struct grade *grade, str
 
 /* ---- grade.c and handout.c: the commands; argv[0] is the command's name ---- */
 
-/* Checks that the solution earns all points, and chooses the seed. The files may be NULL. */
-int grade_calibrate(struct grading *grading, const char *points, const char *solution, struct error *error);
+/* Reads the options, and leaves `optind` at the first other argument. ERROR_CONFIG. */
+int grade_read_options(struct grade_options *options, int argc, char **argv, struct error *error);
+
+/* Creates `out` and `scratch`. The caller removes `scratch`. ERROR_FILE. */
+int grade_make_folders(struct grading *grading, const char *out, struct error *error);
+
+/* Chooses the seed and the points, and checks that the solution earns all of them. */
+int grade_calibrate(struct grading *grading, struct error *error);
 
 int grade_command(int argc, char **argv);
 int handout_command(int argc, char **argv);

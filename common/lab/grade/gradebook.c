@@ -4,7 +4,6 @@
  * are always derived from the whole table. */
 #include "common/lab/grade/grade.h"
 
-#include "common/file.h"
 #include "common/words.h"
 
 #include <ctype.h>
@@ -152,9 +151,9 @@ static int write_csv(const cJSON *table, const char *start, const char *path, st
             buffer_add_char(&out, item->next != NULL ? ',' : '\n');
         }
     }
-    int number = file_replace(path, buffer_text(&out), 0666);
+    int code = path_replace(path, buffer_text(&out), 0666, error);
     buffer_free(&out);
-    return number == 0 ? 0 : error_set_errno(error, ERROR_FILE, number, "%s cannot be written", path);
+    return code;
 }
 
 /* ---- from Moodle ---- */
@@ -249,6 +248,43 @@ bool students_get(const cJSON *students, const cJSON *row, struct grade *student
     return trimmed.length > 0;
 }
 
+/* ---- names ---- */
+
+/* The next letter or digit, in lower case and without its accent; 0 at the end. */
+static int next_letter(const unsigned char **at)
+{
+    static const char latin[] =
+        "aaaaaaaceeeeiiiidnooooo-ouuuuyty"; /* U+00C0 to U+00DF, and their lower case */
+
+    while (**at != '\0') {
+        const unsigned char *c = (*at)++;
+        if (c[0] == 0xC3 && c[1] != '\0') {
+            return latin[*(*at)++ & 0x1F];
+        }
+        if ((c[0] == 0xCC || c[0] == 0xC2) && c[1] != '\0') { /* a combining accent, or a sign */
+            *at += 1;
+        } else if (c[0] == 0xE2 && c[1] == 0x80 && c[2] != '\0') { /* a typographic apostrophe or dash */
+            *at += 2;
+        } else if (c[0] >= 0x80 || isalnum(c[0])) {
+            return tolower(c[0]);
+        }
+    }
+    return 0;
+}
+
+bool names_match(const char *a, const char *b)
+{
+    const unsigned char *left = (const unsigned char *)a;
+    const unsigned char *right = (const unsigned char *)b;
+
+    for (int letter; (letter = next_letter(&left)) == next_letter(&right);) {
+        if (letter == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- grades.csv ---- */
 
 static cJSON *read_grades(const struct grading *grading)
@@ -268,11 +304,13 @@ static unsigned long moodle_id_in(const cJSON *table, const cJSON *row)
     return id != 0 ? id : moodle_id_of(cell(table, row, "name"), NULL);
 }
 
+/* Compares Moodle's numbers if both are known. Otherwise prefers the same submission, then the same name, then a similar one. */
 static cJSON *find_row(const cJSON *table, const struct grade *grade)
 {
     cJSON *namesake = NULL;
 
     for (cJSON *row = first_row(table); row != NULL; row = row->next) {
+        const char *name = cell(table, row, "name");
         unsigned long id = moodle_id_in(table, row);
         if (id != 0 && grade->moodle_id != 0) {
             if (id == grade->moodle_id) {
@@ -280,24 +318,22 @@ static cJSON *find_row(const cJSON *table, const struct grade *grade)
             }
         } else if (grade->entry[0] != '\0' && strcmp(cell(table, row, "submission"), grade->entry) == 0) {
             return row;
-        } else if (strcmp(cell(table, row, "name"), grade->name) == 0) {
+        } else if (strcmp(name, grade->name) == 0 || (namesake == NULL && names_match(name, grade->name))) {
             namesake = row;
         }
     }
     return namesake;
 }
 
-bool gradebook_recall(const struct grading *grading, struct grade *grade)
+void gradebook_recall(const struct grading *grading, struct grade *grade)
 {
     cJSON *table = read_grades(grading);
     const cJSON *row = find_row(table, grade);
-    bool found = row != NULL;
 
-    if (found) {
+    if (row != NULL) {
         snprintf(grade->name, sizeof grade->name, "%s", cell(table, row, "name"));
     }
     cJSON_Delete(table);
-    return found;
 }
 
 static void fill_row(cJSON *table, cJSON *row, const struct grading *grading, const struct grade *grade)
@@ -311,7 +347,7 @@ static void fill_row(cJSON *table, cJSON *row, const struct grading *grading, co
 
     set_cell(table, row, "name", grade->name);
     set_cell(table, row, "points", grade_is_final(grade) ? PATH_OF("%g", grade_points(grading, grade)) : "");
-    set_cell(table, row, "most", PATH_OF("%g", grading->task.most));
+    set_cell(table, row, "most", PATH_OF("%g", grading->task.total_points));
     set_cell(table, row, "state", states[grade->state]);
     set_cell(table, row, "late", grade_is_late(grading, grade) ? "yes" : "no");
     for (size_t c = 0; c < grading->task.criterion_count; c++) {

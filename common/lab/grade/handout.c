@@ -4,6 +4,7 @@
  * other files come from the templates in handout/. */
 #include "common/lab/grade/grade.h"
 
+#include "common/directory.h"
 #include "common/words.h"
 
 #include <fnmatch.h>
@@ -47,7 +48,7 @@ static void add_skeleton(struct bundle *out, const struct task *task, const char
     free(skeleton);
 }
 
-/* Only known kinds of files are copied: an editor's backup of a solution must stay behind. */
+/* Only known kinds of files are copied: an editor's backup file may contain the solution. */
 static bool belongs_to_lab(const char *path)
 {
     static const char *const wanted[] = {"*.[chS]",
@@ -117,8 +118,8 @@ static void add_filled(struct bundle *out, const struct grading *grading, const 
                                                         ? "librules-paxos.a"
                                                         : PATH_OF("libtry-%.6s.a", task->folder)},
                                       {"@FOLDER@", task->folder},
-                                      {"@SEED@", PATH_OF("%" PRIu64, grading->seed)},
-                                      {"@MOST@", PATH_OF("%g", task->most)},
+                                      {"@SEED@", PATH_OF("%" PRId64, grading->options.seed)},
+                                      {"@MOST@", PATH_OF("%g", task->total_points)},
                                       {PATH_OF("build/lab try %s", task->name), "./lab try"},
                                       {"](README.", "](TASK."},
                                       {"](../README.", "](README."},
@@ -144,9 +145,12 @@ static void add_filled(struct bundle *out, const struct grading *grading, const 
     free(text);
 }
 
-static void add_template(struct bundle *out, const struct grading *grading, const char *path)
+/* `paths` are separated by spaces. */
+static void add_templates(struct bundle *out, const struct grading *grading, const char *paths)
 {
-    add_filled(out, grading, PATH_OF(TEMPLATES "/%s.in", basename(path)), path);
+    for (char *rest = PATH_OF("%s", paths), *path; (path = strsep(&rest, " ")) != NULL;) {
+        add_filled(out, grading, PATH_OF(TEMPLATES "/%s.in", basename(path)), path);
+    }
 }
 
 /* ---- the four results ---- */
@@ -162,18 +166,13 @@ static bool write_for_students(const struct grading *grading, struct error *erro
     add_skeleton(&files, task, task->rule_file);
     add_filled(&files, grading, PATH_OF("%s.md", page), "TASK.md");
     add_filled(&files, grading, PATH_OF("%s.pt-BR.md", page), "TASK.pt-BR.md");
-    add_template(&files, grading, "README.md");
-    add_template(&files, grading, "README.pt-BR.md");
-    add_template(&files, grading, "Dockerfile");
-    add_template(&files, grading, "lab");
+    add_templates(&files, grading, "README.md README.pt-BR.md Dockerfile lab");
     bool good = bundle_write_folder(&files, PATH_OF("%s/%s", grading->out, task->name), error) == 0 &&
                 bundle_write_zip(&files, PATH_OF("%s/", task->name),
                                  PATH_OF("%s/%s.zip", grading->out, task->name), error) == 0;
 
-    add_template(&files, grading, ".github/workflows/classroom.yml");
-    add_template(&files, grading, ".ordem/autograde");
-    add_template(&files, grading, ".ordem/autograde.mk");
-    add_template(&files, grading, ".ordem/setup.sh");
+    add_templates(&files, grading,
+                  ".github/workflows/classroom.yml .ordem/autograde .ordem/autograde.mk .ordem/setup.sh");
     bundle_add(&files, ".gitignore", text_of("/.ordem/build/\n/runs/\n"));
     bundle_add(&files, ".gitattributes", text_of("* text=auto eol=lf\n"));
     good = good && bundle_write_folder(&files, PATH_OF("%s/classroom", grading->out), error) == 0;
@@ -189,27 +188,24 @@ static bool write_for_servers(const struct grading *grading, struct error *error
     struct bundle vpl = {0};
 
     add_skeleton(&vpl, &grading->task, grading->task.rule_file);
-    add_template(&vpl, grading, "vpl_run.sh");
-    add_template(&vpl, grading, "vpl_evaluate.sh");
+    add_templates(&vpl, grading, "vpl_run.sh vpl_evaluate.sh");
     add_lab(&server, grading);
-    add_template(&server, grading, ".ordem/autograde.mk");
-    add_template(&server, grading, "setup.sh");
-    add_template(&server, grading, ".ordem/autograde");
+    add_templates(&server, grading, ".ordem/autograde.mk setup.sh .ordem/autograde");
     bool good = bundle_write_folder(&vpl, PATH_OF("%s/vpl", grading->out), error) == 0 &&
                 bundle_write_zip(&server, PATH_OF("ordem-%s/", name),
                                  PATH_OF("%s/vpl/server.zip", grading->out), error) == 0;
 
-    add_template(&server, grading, "run_autograder");
+    add_templates(&server, grading, "run_autograder");
     good = good && bundle_write_zip(&server, "", PATH_OF("%s/gradescope.zip", grading->out), error) == 0;
     bundle_free(&server);
     bundle_free(&vpl);
     return good;
 }
 
-static int write_handout(struct grading *grading, const char *out, const char *points, const char *solution,
-                         struct error *error)
+static int write_handout(struct grading *grading, struct error *error)
 {
     const struct task *task = &grading->task;
+    const char *out = grading->options.out != NULL ? grading->options.out : PATH_OF("handout-%s", task->name);
 
     if (access(source_path(task, TEMPLATES "/lab.in"), R_OK) != 0) {
         return error_set(error, ERROR_CONFIG,
@@ -219,8 +215,7 @@ static int write_handout(struct grading *grading, const char *out, const char *p
         return error_set(error, ERROR_FILE,
                          "%s already exists: remove it, or choose another folder with --out", out);
     }
-    path_format(grading->out, "%s", out);
-    if (grade_calibrate(grading, points, solution, error) != 0) {
+    if (grade_make_folders(grading, out, error) != 0 || grade_calibrate(grading, error) != 0) {
         unlink(PATH_OF("%s/seed", out)); /* leaves the folder empty for the next attempt */
         return error->code;
     }
@@ -235,46 +230,29 @@ static int write_handout(struct grading *grading, const char *out, const char *p
              "    vpl/                   the files for Moodle's VPL (secret)\n"
              "    points.txt, seed       for lab grade (the seed is secret)\n\n"),
            out, PATH_OF("%s.zip", task->name));
+    if (task->cluster != NULL) {
+        printf("  %s\n\n", _("This handout contains the solution of the other Paxos exercise."));
+    }
     return 0;
 }
 
 int handout_command(int argc, char **argv)
 {
-    static const struct option options[] = {{"out", required_argument, NULL, 'o'},
-                                            {"points", required_argument, NULL, 'p'},
-                                            {"solution", required_argument, NULL, 'l'},
-                                            {"seed", required_argument, NULL, 's'},
-                                            {"help", no_argument, NULL, 'h'},
-                                            {NULL, 0, NULL, 0}};
+    struct grading grading = {.options.unsafe = true}; /* only the teacher's own code runs */
     struct error error = {0};
-    const char *out = NULL;
-    const char *points = NULL;
-    const char *solution = NULL;
-    int64_t seed = 0;
 
-    optind = opterr = 0;
-    for (int found; error.code == 0 && (found = getopt_long(argc, argv, "h", options, NULL)) != -1;) {
-        if (found == 'h') {
-            fputs(_(usage), stdout);
-            return EXIT_SUCCESS;
-        }
-        out = found == 'o' ? optarg : out;
-        points = found == 'p' ? optarg : points;
-        solution = found == 'l' ? optarg : solution;
-        if (found == '?' || (found == 's' && !text_to_int(text_of(optarg), 1, INT64_MAX, &seed))) {
-            error_set(&error, ERROR_CONFIG, "invalid option or value \"%.60s\": see lab %s --help",
-                      argv[optind - 1], "handout");
-        }
-    }
-    if (error.code == 0 && optind != argc - 1) {
+    if (grade_read_options(&grading.options, argc, argv, &error) == 0 && optind != argc - 1) {
         error_set(&error, ERROR_CONFIG, "lab handout needs one task: see lab handout --help");
     }
-    struct grading grading = {.seed = (uint64_t)seed};
-    if (error.code != 0 || task_find(&grading.task, argv[optind], &error) != 0 ||
-        write_handout(&grading, out != NULL ? out : PATH_OF("handout-%s", argv[optind]), points, solution,
-                      &error) != 0) {
-        fprintf(stderr, "lab: %s\n", error.words);
-        return EXIT_REFUSED;
+    if (grading.options.help) {
+        fputs(_(usage), stdout);
+        return EXIT_SUCCESS;
     }
-    return EXIT_SUCCESS;
+    bool good = error.code == 0 && task_find(&grading.task, argv[optind], &error) == 0 &&
+                write_handout(&grading, &error) == 0;
+    if (!good) {
+        fprintf(stderr, "lab: %s\n", error.words);
+    }
+    directory_remove(grading.scratch, NULL);
+    return good ? EXIT_SUCCESS : EXIT_REFUSED;
 }

@@ -21,42 +21,7 @@ static bool matches(const char *pattern, const char *name)
     return fnmatch(pattern, name, FNM_CASEFOLD) == 0;
 }
 
-/* ---- names ---- */
-
-/* The next letter or digit, in lower case and without its accent; 0 at the end. */
-static int next_letter(const unsigned char **at)
-{
-    static const char latin[] =
-        "aaaaaaaceeeeiiiidnooooo-ouuuuyty"; /* U+00C0 to U+00DF, and their lower case */
-
-    while (**at != '\0') {
-        const unsigned char *c = (*at)++;
-        if (c[0] == 0xC3 && c[1] != '\0') {
-            return latin[*(*at)++ & 0x1F];
-        }
-        if ((c[0] == 0xCC || c[0] == 0xC2) && c[1] != '\0') { /* a combining accent, or a sign */
-            *at += 1;
-        } else if (c[0] == 0xE2 && c[1] == 0x80 && c[2] != '\0') { /* a typographic apostrophe or dash */
-            *at += 2;
-        } else if (c[0] >= 0x80 || isalnum(c[0])) {
-            return tolower(c[0]);
-        }
-    }
-    return 0;
-}
-
-bool names_match(const char *a, const char *b)
-{
-    const unsigned char *left = (const unsigned char *)a;
-    const unsigned char *right = (const unsigned char *)b;
-
-    for (int letter; (letter = next_letter(&left)) == next_letter(&right);) {
-        if (letter == 0) {
-            return true;
-        }
-    }
-    return false;
-}
+/* ---- the roster ---- */
 
 /* The name is also that of the student's folder in the results. It leaves room for a number. */
 static void set_name(struct grade *grade, struct text name)
@@ -72,10 +37,9 @@ static void set_name(struct grade *grade, struct text name)
     free(text);
 }
 
-/* ---- the roster ---- */
-
-static void add_entry(struct roster *roster, const char *folder, const char *entry)
+struct grade *roster_add(struct roster *roster, const char *path)
 {
+    const char *entry = basename(path);
     size_t length = matches("?*.c", entry)       ? strlen(entry) - strlen(".c")
                     : matches("?*.c.txt", entry) ? strlen(entry) - strlen(".c.txt")
                                                  : path_without_archive(entry);
@@ -83,14 +47,15 @@ static void add_entry(struct roster *roster, const char *folder, const char *ent
 
     for (size_t i = 0; id != 0 && i < roster->count; i++) {
         if (roster->grades[i].moodle_id == id) {
-            return;
+            return &roster->grades[i];
         }
     }
     struct grade *grade = memory_add(roster->grades, roster->count, roster->capacity);
     *grade = (struct grade){.moodle_id = id};
-    path_format(grade->folder, "%s", folder);
+    path_format(grade->folder, "%.*s", (int)(entry - 1 - path), path);
     snprintf(grade->entry, sizeof grade->entry, "%s", entry);
     set_name(grade, (struct text){entry, length});
+    return grade;
 }
 
 /* The sorted names in a folder, as a bundle without bytes; `origin` has the name in its own encoding. */
@@ -126,8 +91,9 @@ static void add_class(struct roster *roster, const struct grading *grading, cons
         roster->is_class = roster->is_class && !has_rule_name(&grading->task, list.files[i].path);
     }
     for (size_t i = 0; roster->is_class && i < list.count; i++) {
-        if (strcmp(PATH_OF("%s/%s", folder, list.files[i].origin), grading->out) != 0) {
-            add_entry(roster, folder, list.files[i].origin);
+        const char *path = PATH_OF("%s/%s", folder, list.files[i].origin);
+        if (strcmp(path, grading->out) != 0) {
+            roster_add(roster, path);
         }
     }
     bundle_free(&list);
@@ -157,20 +123,6 @@ static int unpack_class(const char *archive, const char *folder, struct error *e
     }
     bundle_free(&bundle);
     return code;
-}
-
-/* Recognises a path inside a submission that grades.csv already has. */
-static bool add_known(struct roster *roster, const struct grading *grading, const char *path,
-                      const char *class_folder)
-{
-    size_t length = strlen(class_folder);
-
-    if (strncmp(path, class_folder, length) == 0 && path[length] == '/') {
-        const char *entry = path + length + 1;
-        add_entry(roster, class_folder, PATH_OF("%.*s", (int)strcspn(entry, "/"), entry));
-        roster->count = gradebook_recall(grading, roster->grades) ? 1 : 0;
-    }
-    return roster->count > 0;
 }
 
 /* Besides "ana", accepts "ana_final", and "parte3-ana" as GitHub Classroom names its repositories. */
@@ -238,14 +190,19 @@ static void number_namesakes(struct roster *roster)
     }
 }
 
-int roster_read(struct roster *roster, const struct grading *grading, const char *path,
-                const char *class_folder, struct error *error)
+int roster_read(struct roster *roster, const struct grading *grading, struct error *error)
 {
+    const char *path = grading->submissions;
+    const char *class_folder = string_in(grading->class, "submissions");
+    size_t length = text_of(class_folder).length;
     const char *unpacked = PATH_OF("%s/class", grading->scratch);
-    const char *entry = basename(path);
 
-    if ((class_folder == NULL || !add_known(roster, grading, path, class_folder)) &&
-        moodle_id_of(entry, NULL) == 0) {
+    /* A path inside the class that was graded before belongs to one student, even if it looks like a class. */
+    if (length > 0 && strncmp(path, class_folder, length) == 0 && path[length] == '/') {
+        roster_add(roster, PATH_OF("%.*s", (int)(strchrnul(path + length + 1, '/') - path), path));
+        return 0;
+    }
+    if (moodle_id_of(basename(path), NULL) == 0) {
         if (access(PATH_OF("%s/.", path), F_OK) == 0) {
             add_class(roster, grading, path);
         } else if (unpack_class(path, unpacked, error) != 0) {
@@ -254,8 +211,8 @@ int roster_read(struct roster *roster, const struct grading *grading, const char
             add_class(roster, grading, unpacked);
         }
     }
-    if (roster->count == 0 && !roster->is_class) {
-        add_entry(roster, PATH_OF("%.*s", (int)(entry - 1 - path), path), entry);
+    if (!roster->is_class) {
+        roster_add(roster, path);
     }
     return 0;
 }
@@ -269,7 +226,8 @@ void roster_name(struct roster *roster, const struct grading *grading)
             add_student(roster, &student);
         }
     }
-    if (!roster->is_class && gradebook_recall(grading, roster->grades)) {
+    if (!roster->is_class) {
+        gradebook_recall(grading, roster->grades);
         set_name(roster->grades, text_of(roster->grades->name));
     }
     if (roster->count > 1) {
@@ -328,7 +286,8 @@ static char *code_of(const struct bundle_file *file)
     return code;
 }
 
-uint64_t submission_fingerprint(const char *code)
+/* A hash of the code without comments and white space. */
+static uint64_t fingerprint_of(const char *code)
 {
     uint64_t hash = 0;
 
@@ -363,12 +322,13 @@ static unsigned rank_of(const struct grading *grading, const struct bundle_file 
     char *code = code_of(file);
     bool has_function = strstr(code, task->function) != NULL && strstr(code, "#include") != NULL &&
                         strstr(code, "int main(") == NULL;
-    bool is_changed = submission_fingerprint(code) != grading->skeleton_fingerprint;
+    bool is_changed = fingerprint_of(code) != grading->skeleton_fingerprint;
+    bool is_handout = !is_changed && strstr(inside, PATH_OF("/%s.zip/", task->name)) != NULL;
     free(code);
 
-    /* In a copy of the whole repository, the task's folder decides. Beside an untouched skeleton, a changed file does. */
+    /* From strong to weak. The task's folder finds the rule in a copy of the whole repository. */
     const bool signs[] = {has_function || has_rule_name(task, name),
-                          strstr(inside, "/tests/exercises/") == NULL,
+                          strstr(inside, "/tests/exercises/") == NULL && !is_handout,
                           strstr(inside, PATH_OF("/%s/%s", task->is_exercise ? task->name : task->folder,
                                                  name)) != NULL,
                           strcasestr(inside, task->name) != NULL,
@@ -386,7 +346,7 @@ static unsigned rank_of(const struct grading *grading, const struct bundle_file 
     return is_c || has_function ? rank : 0;
 }
 
-/* Of equally likely files, the first one with the right name wins. Without that name there is no choice. */
+/* Of files with the same rank, returns the first if it has the expected name, and otherwise NULL unless they are equal. */
 static const struct bundle_file *choose_rule(const struct grading *grading, const struct bundle *files)
 {
     const struct bundle_file *rule = NULL;
@@ -463,7 +423,7 @@ static void find_time(const struct grading *grading, struct grade *grade, const 
     grade->submitted = grade->is_file_time ? status.st_mtime : 0;
 }
 
-/* Copies the headers beside and below the rule, then the rule. Sets `grade->file` if all were written. */
+/* Copies the rule, and the headers beside and below it. Sets `grade->file` if all were written. */
 static void copy_rule(const struct task *task, struct grade *grade, const struct bundle *files,
                       const struct bundle_file *rule)
 {
@@ -480,7 +440,7 @@ static void copy_rule(const struct task *task, struct grade *grade, const struct
             written = path_write(PATH_OF("%s/rule/%s", grade->work,
                                          file == rule ? task->rule_file : file->path + folder_length),
                                  text_of(code), NULL) == 0;
-            grade->fingerprint = file == rule ? submission_fingerprint(code) : grade->fingerprint;
+            grade->fingerprint = file == rule ? fingerprint_of(code) : grade->fingerprint;
             free(code);
         }
     }

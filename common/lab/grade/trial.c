@@ -50,12 +50,12 @@ static const char *sandbox(const struct grading *grading, const char *mounts)
     }
 }
 
-int trial_prepare(struct grading *grading, bool unsafe, struct error *error)
+int trial_prepare(struct grading *grading, struct error *error)
 {
     const struct task *task = &grading->task;
 
     setenv("HIDDEN", strncmp(task->parts, "/usr/", strlen("/usr/")) == 0 ? task->parts : "/hidden", 1);
-    if (unsafe) {
+    if (grading->options.unsafe) {
         grading->sandbox =
             geteuid() == 0 && shell(OTHER_USER " true 2>/dev/null") == 0 ? SANDBOX_OTHER_USER : SANDBOX_NONE;
     } else if (shell(PATH_OF("%s true 2>/dev/null", sandbox(grading, ""))) != 0) {
@@ -141,12 +141,12 @@ static int simulate_outside(const struct grading *grading)
            PATH_OF("%s --fsize=0 $WORK/rule/rule; [ $? != %d ] || : >$WORK/slow",
                    sandbox(grading, "--ro-bind $WORK/rule $WORK/rule --remount-ro /"), EXIT_CPU_LIMIT),
            1);
-    if (grading->patient) {
+    if (grading->is_retry) {
         setenv("RULE_PATIENCE_MS", "30000", 0);
     }
     return shell(PATH_OF("cd $WORK && rm -rf details slow try-* && ln -s ../try \"try-$TASK\" && "
-                         "\"$WORK/try-$TASK\" --json order.c %" PRIu64 " >found 2>/dev/null",
-                         grading->seed));
+                         "\"$WORK/try-$TASK\" --json order.c %" PRId64 " >found 2>/dev/null",
+                         grading->options.seed));
 }
 
 /* The submission can write to its folder here, so the rest of the grader must not follow links in it. */
@@ -154,10 +154,10 @@ static int simulate_inside(const struct grading *grading)
 {
     return shell(PATH_OF("cd $WORK/rule && rm ../details && %s --fsize=50000000 env LANG=%s "
                          "TRY_RUNS=\"${TRY_RUNS:-2000}\" " WORDS_PROGRAM_VARIABLE
-                         "=$KIT/common $WORK/rule/rule \"$TASK\" --json $RULE %" PRIu64
+                         "=$KIT/common $WORK/rule/rule \"$TASK\" --json $RULE %" PRId64
                          " >$WORK/found 2>/dev/null",
                          sandbox(grading, BUILD_MOUNTS),
-                         strcmp(textdomain(NULL), "ordem") == 0 ? "pt_BR" : "C", grading->seed));
+                         strcmp(textdomain(NULL), "ordem") == 0 ? "pt_BR" : "C", grading->options.seed));
 }
 
 static uint64_t number_in(const cJSON *object, const char *name)
