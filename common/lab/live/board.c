@@ -4,6 +4,7 @@
 #include "common/words.h"
 
 #include <stdlib.h>
+#include <utlist.h>
 
 /* ---- fields ---- */
 
@@ -41,8 +42,7 @@ static void append_within(char *out, size_t size, const char *string)
 
 struct board_item *board_find(const struct board *board, int card, enum item_place place, const char *name)
 {
-    for (size_t i = 0; i < board->count; i++) {
-        struct board_item *item = &board->items[i];
+    for (struct board_item *item = board->items; item != NULL; item = item->next) {
         if (item->card == card && item->place == place && (name == NULL || strcmp(item->name, name) == 0)) {
             return item;
         }
@@ -52,31 +52,44 @@ struct board_item *board_find(const struct board *board, int card, enum item_pla
 
 static void add(struct board *board, enum item_place place, struct board_item *item)
 {
+    struct board_item *copy = memory_new(sizeof *copy);
+
     item->id = ++board->changes;
     item->place = place;
     item->moment = board->moment;
-    *memory_add(board->items, board->count, board->capacity) = *item;
+    *copy = *item;
+    DL_APPEND(board->items, copy);
 }
 
-/* Returns false if `item` is NULL. */
-static bool drop(struct board *board, struct board_item *item)
+/* `item` may be NULL. */
+static void drop(struct board *board, struct board_item *item)
 {
     if (item != NULL) {
-        board->count--;
-        memmove(item, item + 1, (size_t)(board->items + board->count - item) * sizeof *item);
+        DL_DELETE(board->items, item);
+        free(item);
         board->changes++;
     }
-    return item != NULL;
+}
+
+/* Removes a process's items whose number is in a range. A message in transit belongs to the process that holds it. */
+static void drop_range(struct board *board, int card, enum item_place place, int64_t first, int64_t last)
+{
+    for (struct board_item *item = board->items, *next; item != NULL; item = next) {
+        next = item->next;
+        if (item->place == place && (place == PLACE_TRANSIT ? item->holder : item->card) == card &&
+            item->number >= first && item->number <= last) {
+            drop(board, item);
+        }
+    }
 }
 
 static void clear(struct board *board, int card, enum item_place place)
 {
-    while (drop(board, board_find(board, card, place, NULL))) {
-    }
+    drop_range(board, card, place, INT64_MIN, INT64_MAX);
 }
 
-/* Replaces the item of the same name, unless nothing has changed. */
-static void put(struct board *board, enum item_place place, struct board_item *item)
+/* Replaces the item of the same name. Returns false if the two are equal. */
+static bool put(struct board *board, enum item_place place, struct board_item *item)
 {
     struct board_item *known = board_find(board, item->card, place, item->name);
 
@@ -84,10 +97,11 @@ static void put(struct board *board, enum item_place place, struct board_item *i
         APPEND(item->old, known->text);
     } else if (known != NULL && strcmp(known->label, item->label) == 0 &&
                strcmp(known->kind, item->kind) == 0) {
-        return;
+        return false;
     }
     drop(board, known);
     add(board, place, item);
+    return true;
 }
 
 static void append_assignment(struct board_item *item, const char *key, const cJSON *value)
@@ -162,26 +176,18 @@ static bool is_past_of(const struct board_item *past, const struct board_item *f
     return past->place == PLACE_PAST && strcmp(past->name, fact->name) == 0;
 }
 
-/* A bit for each acceptor that has ever had this fact. */
-static unsigned find_acceptors(const struct board *board, const struct board_item *fact)
-{
-    unsigned cards = 0;
-
-    for (size_t i = 0; i < board->count; i++) {
-        const struct board_item *past = &board->items[i];
-        if (is_past_of(past, fact) && strcmp(past->label, fact->label) == 0 &&
-            strcmp(past->text, fact->text) == 0) {
-            cards |= 1U << past->card;
-        }
-    }
-    return cards;
-}
-
 /* A value is decided once a majority has accepted it in the same ballot. */
 static bool is_decided(const struct board *board, const struct board_item *fact)
 {
-    return fact->number > 0 &&
-           2U * __builtin_popcount(find_acceptors(board, fact)) > board->scene->members[MEMBER_ACCEPTOR];
+    unsigned acceptors = 0; /* a bit for each card */
+
+    for (const struct board_item *past = board->items; past != NULL; past = past->next) {
+        if (is_past_of(past, fact) && strcmp(past->label, fact->label) == 0 &&
+            strcmp(past->text, fact->text) == 0) {
+            acceptors |= 1U << past->card;
+        }
+    }
+    return fact->number > 0 && 2U * __builtin_popcount(acceptors) > board->scene->members[MEMBER_ACCEPTOR];
 }
 
 static void check_fact(struct board *board, const struct board_item *fact, const struct board_item *past)
@@ -196,26 +202,21 @@ static void check_fact(struct board *board, const struct board_item *fact, const
     }
 }
 
-/* Adds an acceptor's promise or accepted value to its past, and checks it against the earlier ones. */
-static void remember(struct board *board, struct board_item *fact)
+/* An acceptor's new promise or accepted value is also added to its past, and checked against the earlier ones. */
+static void put_fact(struct board *board, struct board_item *fact)
 {
+    if (!put(board, PLACE_FACT, fact) || fact->label[0] == '\0' ||
+        board->scene->cards[fact->card].kind != MEMBER_ACCEPTOR) {
+        return;
+    }
     add(board, PLACE_PAST, fact);
-    for (size_t i = 0; i < board->count; i++) {
-        if (is_past_of(&board->items[i], fact)) {
-            check_fact(board, fact, &board->items[i]);
+    for (const struct board_item *past = board->items; past != NULL; past = past->next) {
+        if (is_past_of(past, fact)) {
+            check_fact(board, fact, past);
         }
     }
     if (fact->number > board->decided.number && is_decided(board, fact)) {
         board->decided = *fact;
-    }
-}
-
-static void put_fact(struct board *board, struct board_item *fact)
-{
-    put(board, PLACE_FACT, fact);
-    bool is_new = fact->id != 0;
-    if (is_new && fact->label[0] != '\0' && board->scene->cards[fact->card].kind == MEMBER_ACCEPTOR) {
-        remember(board, fact);
     }
 }
 
@@ -269,8 +270,8 @@ static struct board_item item_of(int card, const cJSON *line)
 
 static bool is_shortcut_used(const struct board *board, unsigned shortcut)
 {
-    for (size_t i = 0; i < board->count; i++) {
-        if (board->items[i].shortcut == shortcut) {
+    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
+        if (item->shortcut == shortcut) {
             return true;
         }
     }
@@ -297,47 +298,25 @@ static void add_transit(struct board *board, int holder, const cJSON *line)
     add(board, PLACE_TRANSIT, &item);
 }
 
-/* Removes one message that a process held, or all of them for number 0. */
-static void drop_transit(struct board *board, int holder, int64_t number)
-{
-    for (size_t i = board->count; i-- > 0;) {
-        struct board_item *item = &board->items[i];
-        if (item->place == PLACE_TRANSIT && item->holder == holder &&
-            (number == 0 || item->number == number)) {
-            drop(board, item);
-        }
-    }
-}
-
 void board_lose_process(struct board *board, int card)
 {
-    drop_transit(board, card, 0);
+    clear(board, card, PLACE_TRANSIT);
 }
 
 static void read_fault(struct board *board, int card, const cJSON *line)
 {
     struct board_card *state = &board->cards[card];
+    int number = number_of(line, "number");
 
     if (has(line, "fault", "hold")) {
         add_transit(board, card, line);
-    } else if (has(line, "fault", "release drop duplicate") && number_of(line, "number") > 0) {
-        drop_transit(board, card, number_of(line, "number"));
+    } else if (has(line, "fault", "release drop duplicate")) {
+        drop_range(board, card, PLACE_TRANSIT, number, number);
     } else if (has(line, "fault", "timeout")) {
-        state->timeouts = number_of(line, "number");
+        state->timeouts = number;
     } else if (has(line, "fault", "settings")) {
         snprintf(state->hold, sizeof state->hold, "%s", string_of(line, "hold"));
         snprintf(state->partition, sizeof state->partition, "%s", string_of(line, "partition"));
-    }
-}
-
-/* Removes the items of a place whose seq is in a range. */
-static void drop_range(struct board *board, int card, enum item_place place, int64_t first, int64_t last)
-{
-    for (size_t i = board->count; i-- > 0;) {
-        struct board_item *item = &board->items[i];
-        if (item->card == card && item->place == place && item->number >= first && item->number <= last) {
-            drop(board, item);
-        }
     }
 }
 
@@ -386,7 +365,7 @@ static void read_store_line(struct board *board, int card, const cJSON *line)
 static void read_line(struct board *board, int card, const cJSON *line)
 {
     if (has(line, "event", "start")) {
-        board->cards[card] = (struct board_card){.read_to = board->cards[card].read_to};
+        board->cards[card] = (struct board_card){0};
     }
     board->changes += has(line, "event", "start ready deliver elect step_down"); /* the verdict may change */
     if (has(line, "event", "fault")) {
@@ -399,28 +378,26 @@ static void read_line(struct board *board, int card, const cJSON *line)
 }
 
 /* cJSON is enough for these log lines: their values are short strings of a scene. */
-void board_read_log(struct board *board, int card, const char *path)
+void board_read_log_line(struct board *board, struct text text)
 {
-    FILE *file = fopen(path, "re");
-    char *text = NULL;
-    size_t size = 0;
-    ssize_t length;
+    cJSON *line = cJSON_ParseWithLength(text.bytes, text.length);
+    int card = scene_find_card(board->scene, text_of(string_of(line, "node")));
 
-    if (file == NULL) {
-        return;
-    }
-    fseek(file, board->cards[card].read_to, SEEK_SET);
-    while ((length = getline(&text, &size, file)) > 0 && text[length - 1] == '\n') {
-        cJSON *line = cJSON_Parse(text);
-        board->cards[card].read_to += length;
+    if (card != SCENE_NO_CARD) {
         read_line(board, card, line);
-        cJSON_Delete(line);
     }
-    free(text);
-    fclose(file);
+    cJSON_Delete(line);
 }
 
 /* ---- for the page ---- */
+
+bool board_is_state(const struct board *board, const struct board_item *item)
+{
+    enum member_kind kind = board->scene->cards[item->card].kind;
+
+    return item->place == PLACE_VALUE || item->place == PLACE_FACT ||
+           (item->place == PLACE_DELIVERED && kind != MEMBER_NODE && kind != MEMBER_LEARNER);
+}
 
 void board_describe(const struct board *board, int card, cJSON *object)
 {
@@ -430,8 +407,7 @@ void board_describe(const struct board *board, int card, cJSON *object)
     for (size_t i = 0; i <= PLACE_VALUE; i++) {
         lists[i] = cJSON_AddArrayToObject(object, places[i]);
     }
-    for (size_t i = 0; i < board->count; i++) {
-        const struct board_item *item = &board->items[i];
+    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
         if (item->card != card || item->place == PLACE_PAST) {
             continue;
         }
@@ -469,5 +445,7 @@ void board_explain_violation(const struct board *board, cJSON *object)
 
 void board_free(struct board *board)
 {
-    free(board->items);
+    while (board->items != NULL) {
+        drop(board, board->items);
+    }
 }

@@ -1,5 +1,4 @@
-/* The board: what the page shows of each process. It is built only from what the processes report: their logs, and for
- * Paxos their status pages. */
+/* The board holds the rows of each process's card. They come only from the processes' logs and, for Paxos, their status pages. */
 #ifndef ORDEM_BOARD_H
 #define ORDEM_BOARD_H
 
@@ -17,6 +16,7 @@ enum item_place {
 
 /* One row of a card. */
 struct board_item {
+    struct board_item *prev, *next;
     int64_t id;
     enum item_place place;
     int card;
@@ -34,7 +34,6 @@ struct board_item {
 };
 
 struct board_card {
-    long read_to;                                         /* bytes of its log */
     char hold[SCENE_TEXT_MAX], partition[SCENE_TEXT_MAX]; /* the settings that it last logged */
     int64_t timeouts;
 };
@@ -48,25 +47,26 @@ struct board_violation {
 struct board {
     const struct scene *scene;
     struct board_card cards[SCENE_CARDS_MAX];
-    struct board_item *items; /* owned; oldest first */
-    size_t count, capacity;
+    struct board_item *items;  /* a list, owned; oldest first */
     struct board_item decided; /* Paxos: the latest value that a majority has accepted; id 0 if none */
     struct board_violation violation;
     unsigned moment; /* the owner increments it before each action, so that the page can mark its effects */
-    int64_t changes; /* counts them; also the source of ids */
+    int64_t changes; /* a counter; also the source of ids */
 };
 
-/* Reads the new lines of a process's log. */
-void board_read_log(struct board *board, int card, const char *path);
+void board_read_log_line(struct board *board, struct text text);
 
-/* Takes a Paxos process's answer to GET /status, /instances or /resource/KEY. */
+/* Reads a Paxos process's answer to GET /status, /instances or /resource/KEY. */
 void board_read_status(struct board *board, int card, struct text body);
 
 /* A process has ended: the messages that it held are lost. */
 void board_lose_process(struct board *board, int card);
 
-/* The oldest item in that place with that name, or with any name for NULL. Valid until the board changes. */
+/* The oldest item in that place with that name, or with any name for NULL. */
 struct board_item *board_find(const struct board *board, int card, enum item_place place, const char *name);
+
+/* True for the items that show a process's state: its values, its facts of Paxos, or else its deliveries. */
+bool board_is_state(const struct board *board, const struct board_item *item);
 
 /* Adds one array for each place to a card's object. */
 void board_describe(const struct board *board, int card, cJSON *object);

@@ -17,8 +17,8 @@
 #include "common/words.h"
 
 #include <dirent.h>
+#include <fnmatch.h>
 #include <getopt.h>
-#include <limits.h>
 #include <qrencode.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -28,9 +28,25 @@
 #define POLL_MS        20000 /* a waiting request is answered after this time at the latest */
 #define SCENE_FILE_MAX (1024 * 1024)
 #define FRAMES_MAX     500 /* older ones are forgotten */
-#define ORDERS_MAX     16  /* key presses that wait while an action runs */
+#define QUEUED_MAX     16  /* key presses that wait while an action runs */
 
 enum { LIVE_OK, LIVE_SCENE_FAILED, LIVE_CANNOT_RUN, LIVE_INTERRUPTED = 130 };
+
+static const char *const usage =
+    N_("usage: lab live [OPTION]... [SCENE | PART]...\n"
+       "A class controls real processes from a web page. A PART starts free play.\n"
+       "Without arguments, lists the scenes of docs/scenes and starts the first.\n"
+       "\n"
+       "  --host ADDRESS     listen there; 0.0.0.0 lets phones in (default 127.0.0.1)\n"
+       "  --port NUMBER      default 8800, or any free port if that is taken\n"
+       "  --play             play the scenes without a page, and print each step\n"
+       "  --check            only check the scene files\n"
+       "  --patience SECONDS wait this long for each line (default 10; --play: 60)\n"
+       "  --program COMMAND  parte1 to parte4: the nodes' rule is this program\n"
+       "  --out FOLDER       for the logs (default: below build/runs)\n"
+       "\n"
+       "Exit status: 0 done, 1 a scene did not go as written, 2 it could not start,\n"
+       "130 stopped with Ctrl-C. See docs/live.md.\n");
 
 extern const char live_page_html[], live_page_style[], live_page_script[]; /* page/page.S */
 
@@ -47,9 +63,9 @@ struct live {
     uv_timer_t wake;
     struct stage stage;
     size_t current;
-    int64_t wanted;                /* the scene that the teacher has chosen; -1 for none */
-    struct cue orders[ORDERS_MAX]; /* CUE_STEP stands for "next" */
-    size_t order_count;
+    int64_t next_scene;           /* the scene that the teacher has chosen; -1 for none */
+    struct cue queue[QUEUED_MAX]; /* CUE_STEP stands for "next" */
+    size_t queued;
     bool busy;
 
     struct http_server server;
@@ -126,8 +142,7 @@ static bool add_scene(struct live *live, const char *name)
 
 static int is_scene_file(const struct dirent *entry)
 {
-    const char *dot = strrchr(entry->d_name, '.');
-    return entry->d_name[0] != '.' && dot != NULL && strcmp(dot, ".scene") == 0;
+    return fnmatch("*.scene", entry->d_name, FNM_PERIOD) == 0;
 }
 
 /* Adds the scenes of docs/scenes, from the sources or from the installed manual. */
@@ -182,7 +197,7 @@ static void answer_waiting(struct live *live)
     struct http_exchange **waiting = live->waiting;
     size_t count = live->waiting_count;
 
-    live->waiting = NULL; /* an answer may let the next request of its connection in */
+    live->waiting = NULL; /* after a reply, the next request of its connection may be added */
     live->waiting_count = live->waiting_capacity = 0;
     live->answered_ms = clock_monotonic_ms();
     for (size_t i = 0; i < count; i++) {
@@ -199,7 +214,7 @@ static void publish(struct stage *stage)
 
     document_add_unsigned(document, "scene", live->current);
     document_add_int(document, "frame", live->frame_count);
-    cJSON_AddBoolToObject(document, "busy", live->busy || live->order_count > 0);
+    cJSON_AddBoolToObject(document, "busy", live->busy || live->queued > 0);
     document_write(&state, document);
     bool has_changed = !text_equal(buffer_text(&state), buffer_text(&live->state));
     buffer_free(&live->state);
@@ -279,7 +294,7 @@ static void get_teacher(struct live *live, struct http_exchange *exchange, const
     reply(exchange, document);
 }
 
-/* Only queues the order: the stage must not act inside a callback. */
+/* Only queues the action: the stage must not act inside a callback. */
 static void post_do(struct live *live, struct http_exchange *exchange, const struct http_request *request)
 {
     struct text line = request->body.length > 0 ? request->body : text_of("");
@@ -289,17 +304,17 @@ static void post_do(struct live *live, struct http_exchange *exchange, const str
     struct error error;
 
     if (text_equal(first, text_of("scene")) &&
-        text_to_int(rest, 0, (int64_t)live->scene_count - 1, &live->wanted)) {
+        text_to_int(rest, 0, (int64_t)live->scene_count - 1, &live->next_scene)) {
         reply(exchange, cJSON_CreateObject());
     } else if (!text_equal(line, text_of("next")) &&
                scene_parse_action(live->stage.scene, line, &cue, &error) != 0) {
         http_fail(exchange, HTTP_BAD_REQUEST, error.words);
     } else if (cue.verb > CUE_ASK || (cue.verb == CUE_ASK && cue.card == SCENE_NO_CARD)) {
         http_fail(exchange, HTTP_BAD_REQUEST, _("this action works only in a scene file"));
-    } else if (live->order_count == ORDERS_MAX) {
+    } else if (live->queued == QUEUED_MAX) {
         http_fail(exchange, HTTP_TOO_MANY_REQUESTS, _("earlier actions are still running"));
     } else {
-        live->orders[live->order_count++] = cue;
+        live->queue[live->queued++] = cue;
         reply(exchange, cJSON_CreateObject());
     }
 }
@@ -357,7 +372,7 @@ static void on_request(struct http_server *server, struct http_exchange *exchang
 
 /* ---- with a class ---- */
 
-/* For a server on all addresses, the class gets that of the first network interface. */
+/* If the server listens on all addresses, the class gets that of the first network interface. */
 static void choose_address(struct live *live)
 {
     bool is_any = text_is_one_of(text_of(live->listen_on), "0.0.0.0 ::");
@@ -385,7 +400,7 @@ static int open_server(struct live *live, struct error *error)
 
     randombytes_buf(secret, sizeof secret);
     sodium_bin2hex(live->key, sizeof live->key, secret, sizeof secret);
-    live->version = clock_wall_us(); /* a page that is left from an earlier start has another one */
+    live->version = clock_wall_us(); /* differs from that of a page from an earlier start */
     live->server.on_request = on_request;
     int code = http_server_open(&live->server, loop, &live->log, live->listen_on,
                                 live->port < 0 ? PORT : live->port, error);
@@ -412,49 +427,53 @@ static void print_welcome(const struct live *live)
     fflush(stdout);
 }
 
-static void obey(struct live *live)
+static void perform_queued(struct live *live)
 {
-    struct cue order = live->orders[0];
+    struct cue cue = live->queue[0];
 
-    memmove(live->orders, live->orders + 1, --live->order_count * sizeof order);
-    if (order.verb == CUE_STEP && stage_is_over(&live->stage)) {
-        live->wanted = live->current + 1 < live->scene_count ? (int64_t)live->current + 1 : -1;
+    memmove(live->queue, live->queue + 1, --live->queued * sizeof cue);
+    if (cue.verb == CUE_STEP && stage_next_move(&live->stage) == NEXT_SCENE) {
+        live->next_scene = live->current + 1 < live->scene_count ? (int64_t)live->current + 1 : -1;
         return;
     }
     struct buffer *frame = &live->frames[live->frame_count++ % FRAMES_MAX];
     buffer_clear(frame);
     buffer_add(frame, live->state.bytes, live->state.length);
     live->busy = true;
-    (void)(order.verb == CUE_STEP ? stage_next(&live->stage) : stage_improvise(&live->stage, &order));
+    if (cue.verb == CUE_STEP) {
+        stage_next(&live->stage);
+    } else {
+        stage_improvise(&live->stage, &cue);
+    }
 }
 
-/* Shows the wanted scene until the teacher chooses another. Failures appear on the page. Returns false if the only scene cannot
+/* Shows `next_scene` until the teacher chooses another. Failures appear on the page. Returns false if the only scene cannot
  * start. */
 static bool show_scene(struct live *live)
 {
-    live->current = (size_t)live->wanted;
-    live->wanted = -1;
+    live->current = (size_t)live->next_scene;
+    live->next_scene = -1;
     live->frame_count = 0;
     live->busy = true;
     live->stage = (struct stage){&live->scenes[live->current], &live->host, live->options, live->patience_s,
                                  .on_turn = publish};
     bool started = stage_open(&live->stage);
-    live->order_count = 0;
+    live->queued = 0;
     if (started) {
         stage_step(&live->stage);
     } else if (live->host.interrupts == 0) {
         refuse(&live->stage.notice);
     }
-    bool goes_on = started || live->scene_count > 1 || live->host.interrupts > 0;
-    while (goes_on && live->host.interrupts == 0 && live->wanted < 0) {
+    bool continues = started || live->scene_count > 1 || live->host.interrupts > 0;
+    while (continues && live->host.interrupts == 0 && live->next_scene < 0) {
         live->busy = false;
         stage_turn(&live->stage);
-        if (live->order_count > 0) {
-            obey(live);
+        if (live->queued > 0) {
+            perform_queued(live);
         }
     }
     stage_close(&live->stage);
-    return goes_on;
+    return continues;
 }
 
 static int serve(struct live *live)
@@ -480,16 +499,13 @@ static void print_card(struct stage *stage, int card)
 {
     const struct board *board = &stage->board;
     const struct member *member = stage_member(stage, card);
-    bool has_values = member->kind == MEMBER_NODE || member->kind == MEMBER_LEARNER;
     unsigned counts[PLACE_PAST + 1] = {0};
 
     printf("    %-11s%s", member->name, member->exited ? _(" (down)") : "");
-    for (size_t i = 0; i < board->count; i++) {
-        const struct board_item *item = &board->items[i];
+    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
         counts[item->place] += item->card == card;
-        if (item->card == card && item->place != PLACE_PAST &&
-            (item->text[0] != '\0' || item->label[0] != '\0') &&
-            item->place >= (has_values ? PLACE_VALUE : PLACE_DELIVERED)) {
+        if (item->card == card && board_is_state(board, item) &&
+            (item->text[0] != '\0' || item->label[0] != '\0')) {
             printf(" [%s%s%s]", item->text[0] != '\0' ? item->text : item->kind,
                    item->label[0] != '\0' ? " #" : "", item->label);
         }
@@ -546,25 +562,6 @@ static int play(struct live *live)
 
 /* ---- the command ---- */
 
-static void print_usage(void)
-{
-    fputs(_("usage: lab live [OPTION]... [SCENE | PART]...\n"
-            "A class controls real processes from a web page. A PART starts free play.\n"
-            "Without arguments, lists the scenes of docs/scenes and starts the first.\n"
-            "\n"
-            "  --host ADDRESS     listen there; 0.0.0.0 lets phones in (default 127.0.0.1)\n"
-            "  --port NUMBER      default 8800, or any free port if that is taken\n"
-            "  --play             play the scenes without a page, and print each step\n"
-            "  --check            only check the scene files\n"
-            "  --patience SECONDS wait this long for each line (default 10; --play: 60)\n"
-            "  --program COMMAND  parte1 to parte4: the nodes' rule is this program\n"
-            "  --out FOLDER       for the logs (default: below build/runs)\n"
-            "\n"
-            "Exit status: 0 done, 1 a scene did not go as written, 2 it could not start,\n"
-            "130 stopped with Ctrl-C. See docs/live.md.\n"),
-          stdout);
-}
-
 static bool read_option(struct live *live, int option)
 {
     struct run_options *run = &live->options;
@@ -604,19 +601,18 @@ static bool read_arguments(struct live *live, int argc, char **argv)
                                           {NULL}};
     struct error error;
     bool valid = true;
-    int option;
 
     opterr = 0;
-    while ((option = getopt_long(argc, argv, "h", known, NULL)) != -1) {
+    for (int option; (option = getopt_long(argc, argv, "h", known, NULL)) != -1;) {
         if (!read_option(live, option)) {
-            error_set(&error, ERROR_CONFIG, "\"%.60s\" is not a valid option or value: see lab live --help",
-                      argv[optind - 1]);
+            error_set(&error, ERROR_CONFIG, "invalid option or value \"%.60s\": see lab %s --help",
+                      argv[optind - 1], argv[0]);
             refuse(&error);
             return false;
         }
     }
     if (live->wants_help) {
-        print_usage();
+        fputs(_(usage), stdout);
         return true;
     }
     if (live->patience_s == 0) {
@@ -641,8 +637,8 @@ static int run(struct live *live)
         run_host_begin(&live->host, live->options.directory, 0, &error) != 0) {
         return refuse(&error);
     }
-    (void)log_open(&live->log, &(struct log_options){.node = "lab", .screen = -1},
-                   &error); /* the server needs one */
+    /* The server needs a log. This one writes nothing. */
+    (void)log_open(&live->log, &(struct log_options){.node = "lab", .screen = -1}, &error);
     uv_timer_init(&live->host.loop, &live->wake);
     uv_timer_start(&live->wake, on_wake, WAKE_MS, WAKE_MS);
     int status = live->plays ? play(live) : serve(live);
@@ -657,9 +653,10 @@ int live_command(int argc, char **argv)
     struct live *live = memory_new(sizeof *live);
 
     *live = (struct live){.listen_on = "127.0.0.1", .port = -1, .options = run_options_standard("parte1")};
-    int status = !read_arguments(live, argc, argv)  ? LIVE_CANNOT_RUN
-                 : live->checks || live->wants_help ? LIVE_OK
-                                                    : run(live);
+    int status = read_arguments(live, argc, argv) ? LIVE_OK : LIVE_CANNOT_RUN;
+    if (status == LIVE_OK && !live->checks && !live->wants_help) {
+        status = run(live);
+    }
     for (size_t i = 0; i < live->scene_count; i++) {
         scene_free(&live->scenes[i]);
     }

@@ -43,7 +43,7 @@ static int copy(char *out, size_t size, struct text text, struct error *error)
     return 0;
 }
 
-static int show_form(struct error *error, const char *example)
+static int show_example(struct error *error, const char *example)
 {
     return error_set(error, ERROR_CONFIG, "write this line like: %s", example);
 }
@@ -241,7 +241,7 @@ static int read_expect(const struct scene *scene, struct text rest, struct cue *
         cue->verb = is(rest, "kept") ? CUE_EXPECT_KEPT : CUE_EXPECT_VIOLATED;
         cue->guarantee = after.length > 0 ? guarantee_find(after) : GUARANTEE_COUNT;
         return after.length > 0 && cue->guarantee == GUARANTEE_COUNT
-                   ? show_form(error, "expect violated total order")
+                   ? show_example(error, "expect violated total order")
                    : 0;
     }
     while (after.length > 0) {
@@ -252,7 +252,7 @@ static int read_expect(const struct scene *scene, struct text rest, struct cue *
                                                                    : read_content(content, cue, error);
         }
     }
-    return show_form(error, "expect x = 1 at node2");
+    return show_example(error, "expect x = 1 at node2");
 }
 
 static const struct request_form {
@@ -276,7 +276,7 @@ static int read_request(const struct scene *scene, const struct request_form *fo
     cue->verb = CUE_REQUEST;
     snprintf(cue->kind, sizeof cue->kind, "%s", form->kind);
     if ((key.length > 0) + (rest.length > 0) != form->arguments) {
-        return show_form(error, form->example);
+        return show_example(error, form->example);
     }
     if (set_assignment(cue, key, rest, error) != 0) {
         return error->code;
@@ -375,7 +375,7 @@ static int read_part(struct scene *scene, struct text rest, struct error *error)
     for (; kind <= (is_paxos ? MEMBER_LEARNER : MEMBER_NODE); kind++) {
         int64_t count;
         if (!text_to_int(take_word(&rest), 1, 1000, &count)) {
-            return show_form(error, is_paxos ? "part paxos 2 3 1" : "part parte1 3");
+            return show_example(error, is_paxos ? "part paxos 2 3 1" : "part parte1 3");
         }
         scene->members[kind] = (unsigned)count;
     }
@@ -426,91 +426,77 @@ static int read_line(struct scene *scene, struct text line, unsigned number, str
     return code;
 }
 
-static int check_answers(const struct scene *scene, const struct cue *ask, struct error *error)
+static bool is_in_words(const struct cue *cue)
+{
+    return cue->verb == CUE_ASK && cue->card == SCENE_NO_CARD;
+}
+
+static bool has_valid_answers(const struct cue *ask, const struct cue *end)
 {
     int count = 0;
     int right = 0;
 
-    for (const struct cue *cue = ask + 1; cue < scene->cues + scene->count && cue->verb == CUE_ANSWER;
-         cue++) {
+    for (const struct cue *cue = ask + 1; cue < end && cue->verb == CUE_ANSWER; cue++) {
         count++;
         right += cue->is_right;
     }
-    if (count < 2 || count > SCENE_ANSWERS_MAX || right != 1) {
-        return error_set(error, ERROR_CONFIG, "a question needs 2 to %d answers, one of them marked with *",
-                         SCENE_ANSWERS_MAX);
-    }
-    return 0;
+    return count >= 2 && count <= SCENE_ANSWERS_MAX && right == 1;
 }
 
-/* The effect of the lines checked so far. */
-struct scene_state {
-    bool holds, killed[SCENE_CARDS_MAX];
-};
-
-static int check_cue(const struct scene *scene, const struct cue *cue, struct scene_state *state,
-                     struct error *error)
+/* Reports the lines that are valid alone, but not in their place. */
+static void check_sequence(const struct scene *scene, struct buffer *mistakes)
 {
-    switch (cue->verb) {
-    case CUE_HOLD:
-        state->holds = cue->text[0] != '\0';
-        return 0;
-    case CUE_LET:
-    case CUE_LOSE:
-    case CUE_DUPLICATE:
-    case CUE_TIME:
-        return state->holds ? 0 : error_set(error, ERROR_CONFIG, "this action needs an earlier hold");
-    case CUE_KILL:
-    case CUE_START:
-        if (state->killed[cue->card] == (cue->verb == CUE_KILL)) {
-            return error_set(error, ERROR_CONFIG, "kill and start must alternate, beginning with kill");
+    bool killed[SCENE_CARDS_MAX] = {false};
+    bool holds = false;
+
+    for (size_t i = 0; i < scene->count; i++) {
+        const struct cue *cue = &scene->cues[i];
+        struct error error = {0};
+        if (cue->verb == CUE_HOLD) {
+            holds = cue->text[0] != '\0';
+        } else if (cue->verb >= CUE_LET && cue->verb <= CUE_TIME && !holds) {
+            error_set(&error, ERROR_CONFIG, "this action needs an earlier hold");
+        } else if (cue->verb == CUE_KILL || cue->verb == CUE_START) {
+            if (killed[cue->card] == (cue->verb == CUE_KILL)) {
+                error_set(&error, ERROR_CONFIG, "kill and start must alternate, beginning with kill");
+            }
+            killed[cue->card] = cue->verb == CUE_KILL;
+        } else if (is_in_words(cue) && !has_valid_answers(cue, scene->cues + scene->count)) {
+            error_set(&error, ERROR_CONFIG, "a question needs 2 to %d answers, one of them marked with *",
+                      SCENE_ANSWERS_MAX);
+        } else if (cue->verb == CUE_ANSWER && cue[-1].verb != CUE_ANSWER && !is_in_words(&cue[-1])) {
+            error_set(&error, ERROR_CONFIG, "an answer must follow a question in words");
         }
-        state->killed[cue->card] = cue->verb == CUE_KILL;
-        return 0;
-    case CUE_ASK:
-        return cue->card == SCENE_NO_CARD ? check_answers(scene, cue, error) : 0;
-    case CUE_ANSWER:
-        if (cue[-1].verb != CUE_ANSWER && (cue[-1].verb != CUE_ASK || cue[-1].card != SCENE_NO_CARD)) {
-            return error_set(error, ERROR_CONFIG, "an answer must follow a question in words");
+        if (error.code != ERROR_NONE) {
+            buffer_add_format(mistakes, "%s:%u: %s\n", scene->path, cue->line, error.words);
         }
-        return 0;
-    default:
-        return 0;
     }
 }
 
 bool scene_parse(struct scene *scene, const char *path, struct text text, struct buffer *mistakes)
 {
-    size_t before = mistakes->length;
-    struct scene_state state = {0};
     struct error error;
 
     *scene = (struct scene){.path = memory_copy_text(path, strlen(path))};
     if (text.length >= 3 && memcmp(text.bytes, "\xEF\xBB\xBF", 3) == 0) { /* a byte order mark */
         text = skip(text, 3);
     }
-    for (unsigned number = 1; text.length > 0; number++) {
+    /* After a mistake without a known part, no further line can be checked. */
+    for (unsigned number = 1; text.length > 0 && (mistakes->length == 0 || scene->plan != NULL); number++) {
         struct text line = text_trim(text_take(&text, '\n'));
         if (line.length > 0 && line.bytes[0] != '#' && read_line(scene, line, number, &error) != 0) {
             buffer_add_format(mistakes, "%s:%u: %s\n", path, number, error.words);
-            if (scene->plan == NULL) { /* no further line can be checked */
-                return false;
-            }
         }
     }
-    if (mistakes->length > before) {
+    if (mistakes->length > 0) {
         return false;
     }
     if (scene->steps == 0 || scene->title.english[0] == '\0') {
         error_set(&error, ERROR_CONFIG, "a scene begins with the lines title, part and step");
         buffer_add_format(mistakes, "%s:1: %s\n", path, error.words);
     }
-    for (size_t i = 0; i < scene->count; i++) {
-        if (check_cue(scene, &scene->cues[i], &state, &error) != 0) {
-            buffer_add_format(mistakes, "%s:%u: %s\n", path, scene->cues[i].line, error.words);
-        }
-    }
-    return mistakes->length == before;
+    check_sequence(scene, mistakes);
+    return mistakes->length == 0;
 }
 
 void scene_free(struct scene *scene)

@@ -25,10 +25,10 @@ enum cue_verb {
     CUE_LET,
     CUE_LOSE,
     CUE_DUPLICATE,
+    CUE_TIME,
     CUE_KILL,
     CUE_START,
     CUE_CUT, /* `heal` is a cut of no processes */
-    CUE_TIME,
     CUE_ASK,
     CUE_ANSWER,
     CUE_EXPECT,
@@ -66,7 +66,7 @@ struct scene {
     unsigned steps;
 };
 
-/* Parses a whole scene. Adds a line "PATH:LINE: …" to `mistakes` for each mistake, and returns true if there is none.
+/* Parses a whole scene. Adds "PATH:LINE: …" to the empty `mistakes` for each mistake, and returns true if there is none.
  * The caller frees the scene in both cases. */
 bool scene_parse(struct scene *scene, const char *path, struct text text, struct buffer *mistakes);
 

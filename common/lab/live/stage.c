@@ -96,7 +96,7 @@ static void update_verdict(struct stage *stage)
 
 /* ---- questions ---- */
 
-/* The index of an answer; adds it if it is new. */
+/* Returns the index of an answer, and adds the answer if it is new. */
 static int offer(struct question *question, const char *text)
 {
     int i = 0;
@@ -139,8 +139,8 @@ static void ask(struct stage *stage, const struct cue *cue)
     }
 }
 
-/* The process answers a question about its key once no message can change the value: none is in transit to it, nor to a
- * process that orders commands for it. */
+/* Answers a question about a key once no message can change its value: none is in transit to the process, or to one that
+ * orders its commands. */
 static void answer_from_board(struct stage *stage)
 {
     struct question *question = &stage->question;
@@ -195,6 +195,11 @@ static bool is_quiet(struct stage *stage)
     return quiet_ms >= BUSY_MS || (quiet_ms >= QUIET_MS && !group_is_held_up(&stage->group));
 }
 
+static void on_log_line(struct group *group, struct text line)
+{
+    board_read_log_line(&container_of(group, struct stage, group)->board, line);
+}
+
 void stage_turn(struct stage *stage)
 {
     do {
@@ -204,7 +209,6 @@ void stage_turn(struct stage *stage)
     if (stage->users != NULL) {
         group_look(&stage->group);
         for (int card = 0; card < stage->scene->card_count; card++) {
-            board_read_log(&stage->board, card, stage_member(stage, card)->log_path);
             if (stage_member(stage, card)->exited) {
                 board_lose_process(&stage->board, card);
             }
@@ -291,7 +295,8 @@ static bool give_order(struct stage *stage, int card, int64_t number, enum fault
     return write_faults(&stage->group, &stage->notice) == 0;
 }
 
-static bool fits(const char *wanted, const char *actual)
+/* An empty `wanted` matches any text. */
+static bool matches(const char *wanted, const char *actual)
 {
     return wanted[0] == '\0' || strcmp(wanted, actual) == 0;
 }
@@ -299,13 +304,12 @@ static bool fits(const char *wanted, const char *actual)
 /* The oldest message in transit that the cue selects. A message cannot cross a partition, but it can be lost there. */
 static const struct board_item *find_message(const struct stage *stage, const struct cue *cue)
 {
-    for (size_t i = 0; i < stage->board.count; i++) {
-        const struct board_item *item = &stage->board.items[i];
+    for (const struct board_item *item = stage->board.items; item != NULL; item = item->next) {
         if (item->place == PLACE_TRANSIT && (cue->id == 0 || cue->id == item->id) &&
-            (cue->card == SCENE_NO_CARD || cue->card == item->card) && fits(cue->kind, item->kind) &&
-            (fits(cue->from, item->from) ||
+            (cue->card == SCENE_NO_CARD || cue->card == item->card) && matches(cue->kind, item->kind) &&
+            (matches(cue->from, item->from) ||
              scene_find_card(stage->scene, text_of(cue->from)) == item->source) &&
-            fits(cue->text, item->text) && fits(cue->label, item->label) &&
+            matches(cue->text, item->text) && matches(cue->label, item->label) &&
             (cue->verb == CUE_LOSE || is_cut_off(stage, item->source) == is_cut_off(stage, item->card))) {
             return item;
         }
@@ -368,7 +372,7 @@ static bool move_all(struct stage *stage, const struct cue *cue)
     return true;
 }
 
-/* The processes begin a hold up to 100 ms apart. The chat's acknowledgements of pings from that time are released. */
+/* The processes begin a hold up to 100 ms apart. This function releases the chat's acknowledgements of pings from that time. */
 static bool hold(struct stage *stage, const struct cue *cue)
 {
     static const struct cue acks = {.verb = CUE_LET, .card = SCENE_NO_CARD, .kind = "ack"};
@@ -437,30 +441,26 @@ static bool request(struct stage *stage, const struct cue *cue)
 
 /* ---- cues ---- */
 
-static bool is_true(const struct stage *stage, const struct cue *cue)
+static bool is_fulfilled(const struct stage *stage, const struct cue *cue)
 {
     if (cue->verb != CUE_EXPECT) {
         return stage->judged == stage->board.changes &&
                stage->violated[cue->guarantee] == (cue->verb == CUE_EXPECT_VIOLATED);
     }
-    enum member_kind kind = stage->scene->cards[cue->card].kind;
-    enum item_place place = kind == MEMBER_NODE || kind == MEMBER_LEARNER        ? PLACE_VALUE
-                            : kind == MEMBER_ACCEPTOR || kind == MEMBER_PROPOSER ? PLACE_FACT
-                                                                                 : PLACE_DELIVERED;
-    for (size_t i = 0; i < stage->board.count; i++) {
-        const struct board_item *item = &stage->board.items[i];
-        if (item->card == cue->card && item->place == place &&
-            (fits(cue->text, item->text) || fits(cue->text, item->label) || fits(cue->text, item->kind))) {
+    for (const struct board_item *item = stage->board.items; item != NULL; item = item->next) {
+        if (item->card == cue->card && board_is_state(&stage->board, item) &&
+            (matches(cue->text, item->text) || matches(cue->text, item->label) ||
+             matches(cue->text, item->kind))) {
             return true;
         }
     }
     return false;
 }
 
-/* On a slow machine a message may appear after `let all` has found the board quiet, so that line stays in force. */
+/* On a slow machine a message may appear after `let all` has ended, so this function repeats that line while it waits. */
 static bool expect(struct stage *stage, const struct cue *cue)
 {
-    while (!stage->improvised && !is_true(stage, cue)) {
+    while (!stage->improvised && !is_fulfilled(stage, cue)) {
         if (!wait_more(stage) || (stage->draining != NULL && !move_all(stage, stage->draining))) {
             return false;
         }
@@ -521,7 +521,7 @@ static bool perform(struct stage *stage, const struct cue *cue)
 }
 
 /* Starts an action of the teacher: the page marks only what changes from now on. */
-static void begin(struct stage *stage)
+static void begin_action(struct stage *stage)
 {
     stage->board.moment++;
     stage->notice.code = ERROR_NONE;
@@ -537,7 +537,7 @@ bool stage_step(struct stage *stage)
     const struct cue *end = stage->scene->cues + stage->scene->count;
     bool done = true;
 
-    begin(stage);
+    begin_action(stage);
     close_votes(stage);
     while (cue->verb != CUE_STEP) {
         cue++;
@@ -550,24 +550,21 @@ bool stage_step(struct stage *stage)
     return settle(stage) && done;
 }
 
-bool stage_improvise(struct stage *stage, const struct cue *cue)
+void stage_improvise(struct stage *stage, const struct cue *cue)
 {
-    if (stage->step == NULL) { /* the processes did not start */
-        return false;
+    if (stage->step != NULL) { /* else the processes did not start */
+        begin_action(stage);
+        stage->improvised = true;
+        stage->board.changes++;
+        perform(stage, cue);
     }
-    begin(stage);
-    stage->improvised = true;
-    stage->board.changes++;
-    return perform(stage, cue);
 }
 
 /* ---- the teacher's "next" ---- */
 
-enum next_move { NEXT_VOTES, NEXT_ANSWER, NEXT_VERDICT, NEXT_STEP, NEXT_MESSAGE, NEXT_SCENE };
-
 static const struct cue oldest_message = {.verb = CUE_LET, .card = SCENE_NO_CARD};
 
-static enum next_move next_move(const struct stage *stage)
+enum next_move stage_next_move(const struct stage *stage)
 {
     const struct question *question = &stage->question;
     bool has_step = stage->step_number < stage->scene->steps;
@@ -591,28 +588,24 @@ static enum next_move next_move(const struct stage *stage)
     return find_message(stage, &oldest_message) != NULL ? NEXT_MESSAGE : NEXT_SCENE;
 }
 
-bool stage_is_over(struct stage *stage)
+void stage_next(struct stage *stage)
 {
-    return next_move(stage) == NEXT_SCENE;
-}
-
-bool stage_next(struct stage *stage)
-{
-    switch (next_move(stage)) {
+    switch (stage_next_move(stage)) {
     case NEXT_VOTES:
         close_votes(stage);
         stage->board.changes++;
-        return true;
+        break;
     case NEXT_ANSWER:
         stage->question.state = QUESTION_ANSWERED;
-        return true;
+        break;
     case NEXT_VERDICT:
         stage->question.state = QUESTION_NONE;
-        return true;
+        break;
     case NEXT_STEP:
-        return stage_step(stage);
+        stage_step(stage);
+        break;
     default:
-        return stage_improvise(stage, &oldest_message);
+        stage_improvise(stage, &oldest_message);
     }
 }
 
@@ -677,7 +670,7 @@ cJSON *stage_describe(struct stage *stage)
     document_add(state, "title", phrase_describe(&stage->scene->title));
     document_add_int(state, "step", stage->step_number);
     document_add_int(state, "steps", stage->scene->steps);
-    cJSON_AddStringToObject(state, "next", moves[next_move(stage)]);
+    cJSON_AddStringToObject(state, "next", moves[stage_next_move(stage)]);
     cJSON_AddStringToObject(state, "hold", stage->hold);
     if (stage->notice.code != ERROR_NONE) {
         cJSON_AddStringToObject(state, "notice", stage->notice.words);
@@ -767,7 +760,6 @@ static bool start_group(struct stage *stage)
     if (scene->rule[0] == '\0') {
         run_warn_of_old_program(&stage->options);
     }
-    stage->has_group = true;
     if (group_open(&stage->group, stage->host, &stage->options, error) != 0 ||
         (scene->rule[0] != '\0' && !build_rule(stage))) {
         return false;
@@ -775,6 +767,7 @@ static bool start_group(struct stage *stage)
     if (scene->plan->users == USERS_HTTP) { /* during a hold, a call that times out is not repeated */
         group_tell(&stage->group, "TIMEOUT_MS=2000");
     }
+    stage->group.on_line = on_log_line;
     stage->group.write_faults = write_faults;
     group_tell(&stage->group, "NET_FAULTS_FILE=%s", stage->group.faults_path);
     return write_faults(&stage->group, error) == 0 && group_start(&stage->group, error) == 0;
@@ -795,8 +788,7 @@ bool stage_open(struct stage *stage)
     if (!start_group(stage)) {
         return false;
     }
-    stage->users = users_open(&stage->host->loop, &stage->group, &stage->board, stage->options.directory,
-                              &stage->notice);
+    stage->users = users_open(&stage->group, &stage->board, &stage->notice);
     for (size_t i = 0; i < stage->group.count; i++) {
         if (stage->users == NULL || !wait_until_ready(stage, &stage->group.members[i])) {
             return false;
@@ -812,7 +804,7 @@ void stage_close(struct stage *stage)
     if (stage->users != NULL) {
         users_close(stage->users);
     }
-    if (stage->has_group) {
+    if (stage->group.host != NULL) {
         group_close(&stage->group);
     }
     board_free(&stage->board);

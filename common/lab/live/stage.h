@@ -20,11 +20,14 @@ struct question {
     struct phrase answers[SCENE_ANSWERS_MAX + 1]; /* a process may give an answer that was not offered */
     int answer_count, right;
     struct vote {
-        uint64_t voter; /* a hash of the name that its browser drew */
+        uint64_t voter; /* a hash of the name that its browser chose at random */
         int answer;
     } votes[STAGE_VOTERS_MAX];
     size_t vote_count;
 };
+
+/* The effect of the teacher's next key press. */
+enum next_move { NEXT_VOTES, NEXT_ANSWER, NEXT_VERDICT, NEXT_STEP, NEXT_MESSAGE, NEXT_SCENE };
 
 /* The caller zeroes it and sets the first six fields. */
 struct stage {
@@ -45,7 +48,6 @@ struct stage {
     /* Private. */
 
     struct group group;
-    bool has_group;
     struct users *users;
     char hold[SCENE_TEXT_MAX], order[SCENE_TEXT_MAX]; /* NET_HOLD and NET_NEXT */
     bool improvised;                                  /* the teacher has left the script */
@@ -56,20 +58,18 @@ struct stage {
 };
 
 /* Starts the processes and waits until they are ready. The caller calls stage_close in any case.
- * This function and the next three return false on failure, with the reason in `notice`, and on an interrupt. */
+ * This function and the next return false on failure, with the reason in `notice`, and on an interrupt. */
 bool stage_open(struct stage *stage);
 
 /* Plays the next step of the scene. */
 bool stage_step(struct stage *stage);
 
-/* The teacher's "next": advances the question, or plays a step, or releases the oldest message. */
-bool stage_next(struct stage *stage);
-
 /* Performs an action that is not in the script. */
-bool stage_improvise(struct stage *stage, const struct cue *cue);
+void stage_improvise(struct stage *stage, const struct cue *cue);
 
-/* True if stage_next has nothing left to do. */
-bool stage_is_over(struct stage *stage);
+/* The teacher's "next" advances the question, or plays a step, or releases the oldest message. The caller handles NEXT_SCENE. */
+enum next_move stage_next_move(const struct stage *stage);
+void stage_next(struct stage *stage);
 
 /* Runs the loop for a moment and reads the logs. The caller keeps a timer running, so that the loop wakes up. */
 void stage_turn(struct stage *stage);

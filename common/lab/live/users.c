@@ -390,14 +390,13 @@ static int open_links(struct users *users, struct error *error)
     return code;
 }
 
-struct users *users_open(uv_loop_t *loop, struct group *group, struct board *board, const char *directory,
-                         struct error *error)
+struct users *users_open(struct group *group, struct board *board, struct error *error)
 {
     struct users *users = memory_new(sizeof *users);
     struct log_options log = {.node = "lab", .screen = -1};
 
-    *users = (struct users){loop, group, board, board->scene->plan->users};
-    snprintf(users->log_path, sizeof users->log_path, "%s/clients.jsonl", directory);
+    *users = (struct users){&group->host->loop, group, board, board->scene->plan->users};
+    snprintf(users->log_path, sizeof users->log_path, "%s/clients.jsonl", group->options->directory);
     remove(users->log_path);
     log.file = users->protocol != USERS_TYPE ? users->log_path : NULL;
     int code = log_open(&users->log, &log, error);

@@ -8,14 +8,13 @@
 
 struct users;
 
-/* The clients log to clients.jsonl in `directory`. Returns NULL on failure. */
-struct users *users_open(uv_loop_t *loop, struct group *group, struct board *board, const char *directory,
-                         struct error *error);
+/* The clients log to clients.jsonl in the group's directory. Returns NULL on failure. */
+struct users *users_open(struct group *group, struct board *board, struct error *error);
 
 /* Starts the request of a cue. */
 void users_request(struct users *users, const struct cue *cue);
 
-/* Sends what is due. During a hold a client of Paxos stays with its proposer; otherwise it follows the leader. */
+/* Sends the requests that are due. During a hold a client of Paxos stays with its proposer; otherwise it follows the leader. */
 void users_turn(struct users *users, bool holds);
 
 /* True while the latest request has no answer. */
