@@ -164,6 +164,16 @@ def test_what_the_skeleton_keeps_earns_nothing():
         assert "the skeleton already keeps" in page and "held, but does not count" in page, page
 
 
+def test_a_rule_of_parte1_that_ignores_other_nodes_earns_nothing():
+    need_sandbox()
+    with tempfile.TemporaryDirectory() as folder:
+        right = read(ROOT, "parte1-multicast/order.c")
+        write(folder, "files/right.c", right)
+        write(folder, "files/deaf.c", right.replace(DELIVER, "").replace(SEND, SEND + "actions_add(out, ACTION_DELIVER, command);"))
+        status, text, err = lab("grade", "parte1", f"{folder}/files", "--out", f"{folder}/out", "--seed", "7")
+        assert status == 0 and column(table(folder), "points") == {"right": "1", "deaf": "0"}, text + err
+
+
 def test_points_come_from_a_file_and_the_solution_must_get_all():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:

@@ -183,24 +183,28 @@ bool grade_is_late(const struct grading *grading, const struct grade *grade)
 
 const char *grade_forfeit(const struct task *task, const struct grade *grade)
 {
-    bool can_add = false;
-    bool adds = false;
+    bool can_improve = false; /* on the skeleton */
+    bool improves = false;
 
     for (size_t c = 0; c < task->criterion_count; c++) {
         const struct criterion *criterion = &task->criteria[c];
         const struct grade_result *result = &grade->results[c];
-        if (criterion->is_progress && result->promised && result->broken * 2 > result->runs) {
+        /* Parte 1 does not promise delivery, but a correct rule delivers everything in some runs. */
+        bool is_idle = result->promised ? result->broken * 2 > result->runs
+                                        : result->broken > 0 && result->broken >= result->runs;
+        if (criterion->is_progress && is_idle) {
             return _("No points: the rule leaves its work unfinished in more than half of the runs. The "
                      "other guarantees do not count then, because doing nothing keeps them too.");
         }
         if (criterion->points > 0 && !criterion->given) {
-            can_add = true;
-            adds = adds || result->holds;
+            can_improve = true;
+            improves = improves || result->holds;
         }
     }
-    return adds || !can_add ? NULL
-                            : _("No points: the rule keeps only guarantees that the skeleton already keeps. "
-                                "They count as soon as it keeps one more.");
+    return improves || !can_improve
+               ? NULL
+               : _("No points: the rule keeps only guarantees that the skeleton already keeps. "
+                   "They count as soon as it keeps one more.");
 }
 
 double grade_points_of(const struct task *task, const struct grade *grade, size_t criterion)
