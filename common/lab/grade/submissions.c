@@ -7,7 +7,6 @@
 
 #include <ctype.h>
 #include <dirent.h>
-#include <errno.h>
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -307,7 +306,7 @@ static uint64_t fingerprint_of(const char *code)
 
 /* ---- choosing the rule ---- */
 
-/* How likely a file is the rule; 0 if it cannot be. Only the path inside the submission counts. */
+/* A higher rank marks a more likely rule; 0 excludes the file. Only the path inside the submission counts. */
 static unsigned rank_of(const struct grading *grading, const struct bundle_file *file)
 {
     const struct task *task = &grading->task;

@@ -40,7 +40,7 @@ struct stage {
 
     const struct cue *step; /* the current one; NULL before the first */
     unsigned step_number;
-    struct error notice; /* why the last action failed */
+    struct error notice; /* the error of the last action */
     struct board board;
     struct question question;
     bool violated[GUARANTEE_COUNT + 1]; /* the last one: any */

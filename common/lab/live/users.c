@@ -5,7 +5,7 @@
 #include "common/memory.h"
 #include "common/net/grpc/grpc_client.h"
 #include "common/net/http/http_client.h"
-#include "common/net/http/http_server.h"
+#include "common/net/http/http_status.h"
 #include "common/net/zmq/zmq_socket.h"
 #include "common/uuid.h"
 #include "parte5-chat/wire/refusal.h"
