@@ -11,18 +11,12 @@
  * retry with the same request id. A REQ socket would wait for ever, so the broker itself refuses requests that stay
  * unanswered. Without any server it queues ZMQ_WAITING_MAX requests and refuses further ones. */
 #include "common/clock.h"
-#include "common/config.h"
 #include "common/container_of.h"
 #include "common/memory.h"
-#include "common/text.h"
 #include "parte5-chat/client/session.h"
-#include "parte5-chat/process/process.h"
 #include "parte5-chat/wire/refusal.h"
 
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
-#include <string.h>
 #include <uthash.h>
 
 #define PENDING_BYTES_MAX ((size_t)64 * 1024 * 1024)
@@ -44,7 +38,6 @@ struct chat_broker {
     uint64_t last_number; /* starts at the wall clock, so no number repeats after a restart */
     uint64_t answer_ms;   /* the time that servers have for an answer */
     struct log_limit refusals;
-    struct chat_message question, answer;
 };
 
 static void forget(struct chat_broker *broker, struct pending_request *request)
@@ -58,11 +51,10 @@ static void forget(struct chat_broker *broker, struct pending_request *request)
 static void refuse(struct chat_broker *broker, const struct text *frames, size_t count, const char *why,
                    bool forwarded)
 {
-    (void)chat_message_decode(&broker->question, CHAT_REQUEST, frames[count - 1], CHAT_MESSAGE_MAX, NULL);
-    chat_message_refuse(&broker->answer, &broker->question, text_of(why));
-    refusal_set_outcome(&broker->answer, forwarded);
-    process_answer(&broker->clients, frames, count,
-                   process_encode(&broker->process, &broker->answer, CHAT_ANSWER, broker->question.encoding));
+    (void)process_decode(&broker->process, CHAT_REQUEST, frames[count - 1], NULL);
+    struct chat_message answer = chat_message_refusal(&broker->process.received, why);
+    refusal_set_outcome(&answer, forwarded);
+    process_answer(&broker->clients, frames, count, process_encode(&broker->process, &answer, CHAT_ANSWER));
 }
 
 /* Rejects malformed and oversized requests before they occupy the queue. */
@@ -99,7 +91,7 @@ static int forward(struct chat_broker *broker, const struct text *frames, size_t
     return 0;
 }
 
-static void on_question(struct zmq_socket *socket, const struct text *frames, size_t count)
+static void on_request(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct chat_broker *broker = container_of(socket, struct chat_broker, clients);
     struct error error;
@@ -118,30 +110,29 @@ static void on_question(struct zmq_socket *socket, const struct text *frames, si
 static void on_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct chat_broker *broker = container_of(socket, struct chat_broker, servers);
-    struct pending_request *question;
+    struct pending_request *request;
     struct text answer[ZMQ_FRAMES_MAX];
 
-    HASH_FIND(hh, broker->pending, frames[0].bytes, frames[0].length, question);
-    if (question == NULL) {
+    HASH_FIND(hh, broker->pending, frames[0].bytes, frames[0].length, request);
+    if (request == NULL) {
         return; /* a duplicate or late answer */
     }
-    answer[0] = question->frames[0];
+    answer[0] = request->frames[0];
     memcpy(answer + 1, frames + 1, (count - 1) * sizeof *frames);
     (void)zmq_socket_send(&broker->clients, answer, count, NULL); /* the client may be gone */
-    forget(broker, question);
+    forget(broker, request);
 }
 
 /* Refuses the requests that no server answered in time. A client may repeat one that has a request id. */
 static void refuse_overdue(struct chat_broker *broker, uint64_t now_ms)
 {
-    struct pending_request *question;
+    struct pending_request *request;
 
-    while ((question = broker->pending) != NULL && now_ms - question->since_ms >= broker->answer_ms) {
-        (void)chat_message_decode(&broker->question, CHAT_REQUEST, question->frames[question->count - 1],
-                                  CHAT_MESSAGE_MAX, NULL);
-        refuse(broker, question->frames, question->count,
-               broker->question.request_id.length > 0 ? CHAT_NO_PRIMARY : CHAT_NO_ANSWER, true);
-        forget(broker, question);
+    while ((request = broker->pending) != NULL && now_ms - request->since_ms >= broker->answer_ms) {
+        (void)process_decode(&broker->process, CHAT_REQUEST, request->frames[request->count - 1], NULL);
+        refuse(broker, request->frames, request->count,
+               broker->process.received.request_id.length > 0 ? CHAT_NO_PRIMARY : CHAT_NO_ANSWER, true);
+        forget(broker, request);
     }
 }
 
@@ -151,55 +142,34 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     uint64_t more = log_limit_take_suppressed(&broker->refusals, now_ms, false);
 
     refuse_overdue(broker, now_ms);
-
     if (more > 0) {
         log_say(&process->log, LOG_WARNING, "discard", "%llu more questions were refused",
                 (unsigned long long)more);
     }
 }
 
-static void on_leave(struct chat_process *process)
-{
-    struct chat_broker *broker = container_of(process, struct chat_broker, process);
-
-    zmq_socket_close(&broker->clients);
-    zmq_socket_close(&broker->servers);
-}
-
 int broker_main(void)
 {
-    static struct chat_broker broker = {.process = {.role = "broker",
-                                                    .on_tick = on_tick,
-                                                    .on_leave = on_leave},
-                                        .clients = {.on_message = on_question, .on_malformed = on_question},
+    static struct chat_broker broker = {.process = {.role = "broker", .on_tick = on_tick},
+                                        .clients = {.on_message = on_request, .on_malformed = on_request},
                                         .servers = {.on_message = on_answer}};
     const struct zmq_options clients = {.type = ZMQ_ROUTER, .linger_ms = PROCESS_LINGER_MS};
     const struct zmq_options servers = {.type = ZMQ_DEALER,
                                         .linger_ms = PROCESS_LINGER_MS,
                                         .heartbeat_ms = PROCESS_HEARTBEAT_MS};
     struct chat_process *process = &broker.process;
-    struct error error;
-    int64_t timeout_ms;
 
-    if (config_int("REQUEST_TIMEOUT_MS", 10, 3600000, 1000, &timeout_ms, &error) != 0 ||
-        process_open(process, &error) != 0) {
-        return process_refuse_start(process, &error);
-    }
-    broker.answer_ms = SESSION_TRIES * (uint64_t)timeout_ms;
+    broker.answer_ms =
+        SESSION_TRIES * (uint64_t)process_read_int(process, "REQUEST_TIMEOUT_MS", 10, 3600000, 1000);
     broker.last_number = (uint64_t)clock_wall_us();
+    process_open(process);
     zmq_hub_copy_received(&process->hub);
-    if (process_listen(process, &broker.clients, &clients, "CLIENTS_PORT", PORT_BROKER_CLIENTS, &error) !=
-            0 ||
-        process_listen(process, &broker.servers, &servers, "SERVERS_PORT", PORT_BROKER_SERVERS, &error) !=
-            0) {
-        return process_refuse_start(process, &error);
-    }
+    process_listen(process, &broker.clients, clients, "CLIENTS_PORT", 5555);
+    process_listen(process, &broker.servers, servers, "SERVERS_PORT", 5556);
     process_run(process);
     while (broker.pending != NULL) {
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer misses that HASH_DEL advances the head */
         forget(&broker, broker.pending);
     }
-    chat_message_free(&broker.question);
-    chat_message_free(&broker.answer);
     return EXIT_SUCCESS;
 }

@@ -2,7 +2,6 @@
  *
  * It first asks the named servers for the time, and stops if one answers. Then it asks all others to give them up.
  * The server that is taking over agrees; the rest refuse. */
-#include "common/buffer.h"
 #include "common/clock.h"
 #include "common/config.h"
 #include "common/container_of.h"
@@ -16,7 +15,7 @@
 
 #define ANSWER_MS 1500 /* the time that a live server has for an answer */
 
-struct given_up {
+struct give_up {
     struct chat_process process;
     struct chat_members members;
     struct zmq_socket sockets[SERVERS_MAX + 1];
@@ -26,121 +25,100 @@ struct given_up {
     uint64_t until_ms;   /* the end of the current phase */
     char refusal[300];
     int status;
-    struct chat_message question, answer;
 };
 
-static void ask(struct given_up *all, enum chat_service service, bool named)
+static void ask(struct give_up *command, enum chat_service service, bool named)
 {
-    chat_message_clear(&all->question);
-    all->question.service = service;
-    all->question.message = buffer_text(&all->names);
-    const struct text frames[] = {text_of(""), process_encode(&all->process, &all->question, CHAT_REQUEST,
-                                                              CHAT_MESSAGEPACK)};
-    for (unsigned i = 1; i <= all->members.count; i++) {
-        if (named == !!(all->named & SERVER_BIT(i))) {
-            (void)zmq_socket_send(&all->sockets[i], frames, 2, NULL);
+    struct chat_message request = {.service = service, .message = buffer_text(&command->names)};
+    const struct text frames[] = {text_of(""), process_encode(&command->process, &request, CHAT_REQUEST)};
+
+    for (unsigned i = 1; i <= command->members.count; i++) {
+        if (named == !!(command->named & SERVER_BIT(i))) {
+            (void)zmq_socket_send(&command->sockets[i], frames, 2, NULL);
         }
     }
-    all->until_ms = clock_monotonic_ms() + ANSWER_MS;
+    command->until_ms = clock_monotonic_ms() + ANSWER_MS;
 }
 
 static void on_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
-    struct given_up *all = container_of(socket->hub, struct given_up, process.hub);
-    const char *name = all->members.items[socket - all->sockets - 1].name;
-    struct chat_message *answer = &all->answer;
+    struct give_up *command = container_of(socket->hub, struct give_up, process.hub);
+    const char *name = command->members.items[socket - command->sockets].name;
+    const struct chat_message *answer = &command->process.received;
 
-    if (chat_message_decode(answer, CHAT_ANSWER, frames[count - 1], CHAT_MESSAGE_MAX, NULL) != 0 ||
-        all->process.leaving) {
+    if (process_decode(&command->process, CHAT_ANSWER, frames[count - 1], NULL) != 0 ||
+        command->process.leaving) {
         return;
     }
     if (answer->service != SERVICE_GIVE_UP) {
         fprintf(stderr, _("%s answers: it is not gone, and the others wait until it has read its files\n"),
                 name);
-        process_leave(&all->process);
+        process_leave(&command->process);
     } else if (answer->status == STATUS_OK) {
         printf(_("%s leads without %.*s.\n"
                  "Acknowledged writes that only they stored are lost to this chat.\n"
                  "If they return, they move these writes to a folder kept-... in their DATA_DIR.\n"),
-               name, (int)all->names.length, all->names.bytes);
-        all->status = EXIT_SUCCESS;
-        process_leave(&all->process);
+               name, (int)command->names.length, command->names.bytes);
+        command->status = EXIT_SUCCESS;
+        process_leave(&command->process);
     } else {
         struct text why = refusal_reason(answer);
-        size_t length = strlen(all->refusal);
-        snprintf(all->refusal + length, sizeof all->refusal - length, "%s: %.*s\n", name, (int)why.length,
-                 why.bytes);
+        size_t length = strlen(command->refusal);
+        snprintf(command->refusal + length, sizeof command->refusal - length, "%s: %.*s\n", name,
+                 (int)why.length, why.bytes);
     }
 }
 
 static void on_tick(struct chat_process *process, uint64_t now_ms)
 {
-    struct given_up *all = container_of(process, struct given_up, process);
+    struct give_up *command = container_of(process, struct give_up, process);
 
-    if (now_ms < all->until_ms) {
+    if (now_ms < command->until_ms) {
         return;
     }
-    if (!all->told) {
-        all->told = true;
-        ask(all, SERVICE_GIVE_UP, false);
+    if (!command->told) {
+        command->told = true;
+        ask(command, SERVICE_GIVE_UP, false);
         return;
     }
-    fprintf(stderr, "%s%s", _("no server was given up\n"), all->refusal);
+    fprintf(stderr, "%s%s", _("no server was given up\n"), command->refusal);
     process_leave(process);
 }
 
-static void on_leave(struct chat_process *process)
+static int read_names(struct give_up *command, char *const names[], size_t count, struct error *error)
 {
-    struct given_up *all = container_of(process, struct given_up, process);
-
-    for (unsigned i = 1; i <= all->members.count; i++) {
-        zmq_socket_close(&all->sockets[i]);
+    if (config_text("SERVERS", NULL) == NULL) {
+        return error_set(error, ERROR_CONFIG, "SERVERS is not set: give it the value that the servers have");
     }
-}
-
-static int read_names(struct given_up *all, char *const names[], size_t count, struct error *error)
-{
+    if (members_read(&command->members, NULL, error) != 0) {
+        return error->code;
+    }
     for (size_t i = 0; i < count; i++) {
-        unsigned number = members_find(&all->members, text_of(names[i]));
-        all->named |= number != NO_SERVER ? SERVER_BIT(number) : 0; /* it may have left SERVERS */
-        buffer_add_string(&all->names, i > 0 ? "," : "");
-        buffer_add_string(&all->names, names[i]);
+        unsigned number = members_find(&command->members, text_of(names[i]));
+        command->named |= number != NO_SERVER ? SERVER_BIT(number) : 0; /* it may have left SERVERS */
+        buffer_add_string(&command->names, i > 0 ? "," : "");
+        buffer_add_string(&command->names, names[i]);
     }
-    return all->names.length <= CHAT_REASON_MAX
+    return command->names.length <= CHAT_REASON_MAX
                ? 0
                : error_set(error, ERROR_TOO_LONG, "the list of names is too long");
 }
 
 int give_up_main(char *const names[], size_t count)
 {
-    static struct given_up all = {
-        .process = {.role = "give-up", .quiet = true, .on_tick = on_tick, .on_leave = on_leave},
-        .status = EXIT_FAILURE};
+    static struct give_up command = {.process = {.role = "give-up", .quiet = true, .on_tick = on_tick},
+                                     .status = EXIT_FAILURE};
     const struct zmq_options options = {.type = ZMQ_DEALER};
     struct error error;
-    int code =
-        config_text("SERVERS", NULL) != NULL
-            ? members_read(&all.members, NULL, &error)
-            : error_set(&error, ERROR_CONFIG, "SERVERS is not set: give it the value that the servers have");
 
-    if (code == 0) {
-        code = read_names(&all, names, count, &error);
+    process_require(&command.process, read_names(&command, names, count, &error), &error);
+    process_open(&command.process);
+    for (unsigned i = 1; i <= command.members.count; i++) {
+        command.sockets[i].on_message = on_answer;
+        process_connect_to(&command.process, &command.sockets[i], options, &command.members.items[i].address);
     }
-    if (code == 0) {
-        code = process_open(&all.process, &error);
-    }
-    for (unsigned i = 1; i <= all.members.count && code == 0; i++) {
-        all.sockets[i].on_message = on_answer;
-        code = process_connect_to(&all.process, &all.sockets[i], &options, all.members.items[i - 1].address,
-                                  &error);
-    }
-    if (code != 0) {
-        return process_refuse_start(&all.process, &error);
-    }
-    ask(&all, SERVICE_CLOCK, true);
-    process_run(&all.process);
-    chat_message_free(&all.question);
-    chat_message_free(&all.answer);
-    buffer_free(&all.names);
-    return all.status;
+    ask(&command, SERVICE_CLOCK, true);
+    process_run(&command.process);
+    buffer_free(&command.names);
+    return command.status;
 }

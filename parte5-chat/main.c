@@ -4,10 +4,8 @@
 #include "common/words.h"
 #include "parte5-chat/process/process.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 static int usage(FILE *out, int status)
 {

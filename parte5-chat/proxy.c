@@ -29,13 +29,6 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
     (void)zmq_socket_send(&proxy->clients, frames, count, NULL); /* the socket counts losses */
 }
 
-static void on_subscription(struct zmq_socket *socket, const struct text *frames, size_t count)
-{
-    (void)socket; /* libzmq has registered it already */
-    (void)frames;
-    (void)count;
-}
-
 static void on_tick(struct chat_process *process, uint64_t now_ms)
 {
     struct proxy *proxy = container_of(process, struct proxy, process);
@@ -50,19 +43,10 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     proxy->logged = overflowed;
 }
 
-static void on_leave(struct chat_process *process)
-{
-    struct proxy *proxy = container_of(process, struct proxy, process);
-
-    zmq_socket_close(&proxy->servers);
-    zmq_socket_close(&proxy->clients);
-}
-
 int proxy_main(void)
 {
-    static struct proxy proxy = {.process = {.role = "proxy", .on_tick = on_tick, .on_leave = on_leave},
-                                 .servers = {.on_message = on_publication},
-                                 .clients = {.on_message = on_subscription}};
+    static struct proxy proxy = {.process = {.role = "proxy", .on_tick = on_tick},
+                                 .servers = {.on_message = on_publication}};
     const struct zmq_options servers = {.type = ZMQ_XSUB, .heartbeat_ms = PROCESS_HEARTBEAT_MS};
     const struct zmq_options clients = {.type = ZMQ_XPUB,
                                         .linger_ms = PROCESS_LINGER_MS,
@@ -71,12 +55,10 @@ int proxy_main(void)
     struct chat_process *process = &proxy.process;
     struct error error;
 
-    if (process_open(process, &error) != 0 ||
-        process_listen(process, &proxy.servers, &servers, "SERVERS_PORT", PORT_PROXY_SERVERS, &error) != 0 ||
-        zmq_socket_send(&proxy.servers, &subscribe_to_all, 1, &error) != 0 ||
-        process_listen(process, &proxy.clients, &clients, "CLIENTS_PORT", PORT_PROXY_CLIENTS, &error) != 0) {
-        return process_refuse_start(process, &error);
-    }
+    process_open(process);
+    process_listen(process, &proxy.servers, servers, "SERVERS_PORT", 5557);
+    process_require(process, zmq_socket_send(&proxy.servers, &subscribe_to_all, 1, &error), &error);
+    process_listen(process, &proxy.clients, clients, "CLIENTS_PORT", 5558);
     process_run(process);
     return EXIT_SUCCESS;
 }

@@ -9,18 +9,36 @@
 #include "common/term/prompt.h"
 #include "common/words.h"
 #include "parte5-chat/client/session.h"
-#include "parte5-chat/process/process.h"
-#include "parte5-chat/rules/names.h"
 #include "parte5-chat/wire/chat_message_change.h"
 #include "parte5-chat/wire/refusal.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
+
+enum needs { NOTHING, OLDER, NAME, NAME_AND_TEXT, NAME_AND_PASSWORD };
+
+struct verb {
+    const char *name;
+    enum chat_service service;
+    enum needs needs;
+    bool by_user; /* needs a login */
+};
+
+static const struct verb verbs[] = {{"login", SERVICE_LOGIN, NAME_AND_PASSWORD, false},
+                                    {"register", SERVICE_REGISTER, NAME_AND_PASSWORD, false},
+                                    {"users", SERVICE_USERS, NOTHING, false},
+                                    {"channels", SERVICE_CHANNELS, NOTHING, false},
+                                    {"create", SERVICE_CHANNEL, NAME, false},
+                                    {"join", SERVICE_SUBSCRIBE, NAME, true},
+                                    {"leave", SERVICE_LEAVE, NAME, true},
+                                    {"pub", SERVICE_PUBLISH, NAME_AND_TEXT, true},
+                                    {"msg", SERVICE_MESSAGE, NAME_AND_TEXT, true},
+                                    {"history", SERVICE_HISTORY, NOTHING, false},
+                                    {"older", SERVICE_HISTORY, OLDER, false},
+                                    {"time", SERVICE_TIME, NOTHING, false},
+                                    {"sync_time", SERVICE_TIME, NOTHING, false}};
 
 struct chat_console {
     struct chat_process process;
@@ -32,16 +50,14 @@ struct chat_console {
     struct change_list unsettled; /* earlier writes that are possibly done */
 
     char user[NAME_MAX_LENGTH + 1];       /* "" before the login */
-    char asked[NAME_MAX_LENGTH + 1];      /* the user or channel of the current request */
-    bool sets_clock;                      /* the current request is `sync_time` */
-    bool asks_older;                      /* the current request is `older` */
-    bool gave_more;                       /* it is a login with several words after the name */
+    const struct verb *verb;              /* of the current request */
+    char subject[NAME_MAX_LENGTH + 1];    /* the user or channel of the current request */
+    bool has_extra_words;                 /* it is a login with several words after the name */
     bool shown_history;                   /* `older` has a history to continue */
     char history_of[NAME_MAX_LENGTH + 1]; /* the channel; "" for private messages */
     bool has_seqs;                        /* third-party servers may omit seq */
     int64_t oldest_seq;                   /* of the oldest printed message; 0: none is older */
-    bool wants_password;                  /* the prompt is reading a password for `entry` */
-    enum chat_service entry;
+    bool wants_password;                  /* the prompt is reading a password */
 };
 
 /* ---- the prompt ---- */
@@ -69,11 +85,10 @@ static void refuse_line(struct chat_console *client, const char *why)
     prompt_answer(&client->prompt, "%s\n", why);
 }
 
-/* Reads a password without echo, then sends `service` with it. Needs a terminal. */
-static void ask_password(struct chat_console *client, enum chat_service service)
+/* Reads a password without echo, then sends the current request with it. Needs a terminal. */
+static void ask_password(struct chat_console *client)
 {
     client->wants_password = true;
-    client->entry = service;
     prompt_ask_secret(&client->prompt, _("password: "));
 }
 
@@ -97,29 +112,6 @@ static void help(struct chat_console *client)
                     "quit\n"
                     "Put a name with spaces in quotes: pub \"study group\" hello\n"));
 }
-
-enum needs { NOTHING, OLDER, NAME, NAME_AND_TEXT, NAME_AND_PASSWORD };
-
-struct verb {
-    const char *name;
-    enum chat_service service;
-    enum needs needs;
-    bool by_user; /* needs a login */
-};
-
-static const struct verb verbs[] = {{"login", SERVICE_LOGIN, NAME_AND_PASSWORD, false},
-                                    {"register", SERVICE_REGISTER, NAME_AND_PASSWORD, false},
-                                    {"users", SERVICE_USERS, NOTHING, false},
-                                    {"channels", SERVICE_CHANNELS, NOTHING, false},
-                                    {"create", SERVICE_CHANNEL, NAME, false},
-                                    {"join", SERVICE_SUBSCRIBE, NAME, true},
-                                    {"leave", SERVICE_LEAVE, NAME, true},
-                                    {"pub", SERVICE_PUBLISH, NAME_AND_TEXT, true},
-                                    {"msg", SERVICE_MESSAGE, NAME_AND_TEXT, true},
-                                    {"history", SERVICE_HISTORY, NOTHING, false},
-                                    {"older", SERVICE_HISTORY, OLDER, false},
-                                    {"time", SERVICE_TIME, NOTHING, false},
-                                    {"sync_time", SERVICE_TIME, NOTHING, false}};
 
 /* Takes the next word off `rest`. */
 static struct text next_word(struct text *rest)
@@ -237,24 +229,19 @@ static int check_line(const struct chat_console *client, const struct verb *verb
                               : error_set(error, ERROR_NOT_UTF8, "the line is not valid UTF-8");
 }
 
-/* Builds the request for a valid line. Its texts point into the line. */
-static struct chat_message question_of(const struct chat_console *client, const struct verb *verb,
-                                       struct text name, struct text rest)
+/* Builds the request for a valid line. Its texts point into the line. Each service encodes only its own fields. */
+static struct chat_message request_of(const struct chat_console *client, struct text name, struct text rest)
 {
-    struct chat_message question = {.service = verb->service, .user = text_of(client->user)};
-
-    if (verb->needs == NAME_AND_PASSWORD) {
-        question.user = name;
-        question.password = rest;
-    } else if (verb->service == SERVICE_MESSAGE) {
-        question.source = text_of(client->user);
-        question.receiver = name;
-    } else {
-        question.channel = name;
+    if (client->verb->needs == NAME_AND_PASSWORD) {
+        return (struct chat_message){.service = client->verb->service, .user = name, .password = rest};
     }
-    question.before = verb->needs == OLDER ? client->oldest_seq : 0;
-    question.message = verb->needs == NAME_AND_TEXT ? rest : (struct text){0};
-    return question;
+    return (struct chat_message){.service = client->verb->service,
+                                 .user = text_of(client->user),
+                                 .source = text_of(client->user),
+                                 .channel = name,
+                                 .receiver = name,
+                                 .message = client->verb->needs == NAME_AND_TEXT ? rest : (struct text){0},
+                                 .before = client->verb->needs == OLDER ? client->oldest_seq : 0};
 }
 
 /* Returns the index of the same write among the unsettled ones, or their count. */
@@ -272,20 +259,20 @@ static size_t find_unsettled(const struct chat_console *client, const struct cha
 
 /* A write that is possibly done and is typed again keeps its request id, so it takes effect once. Repeating login,
  * register, join or leave is harmless anyway. */
-static void choose_request_id(struct chat_console *client, struct chat_message *question)
+static void choose_request_id(struct chat_console *client, struct chat_message *request)
 {
     struct change write;
 
     change_unref(client->write);
     client->write = NULL;
-    if (change_from_request(question, &write) &&
+    if (change_from_request(request, &write) &&
         (write.type == CHANGE_PUBLISH || write.type == CHANGE_MESSAGE || write.type == CHANGE_CHANNEL)) {
         size_t index = find_unsettled(client, &write);
         struct uuid fresh = uuid_new();
         write.request_id = index < client->unsettled.count ? client->unsettled.items[index]->request_id
                                                            : text_of(fresh.text);
         client->write = change_new(&write);
-        question->request_id = client->write->request_id;
+        request->request_id = client->write->request_id;
     }
 }
 
@@ -303,18 +290,12 @@ static void settle_write(struct chat_console *client, bool done, bool possibly_d
     }
 }
 
-static void client_ask(struct chat_console *client, struct chat_message *question)
+static void send_request(struct chat_console *client, struct chat_message *request)
 {
-    bool enters = question->service == SERVICE_LOGIN || question->service == SERVICE_REGISTER;
-    struct text about = enters ? question->user : question->channel;
     struct error error;
 
-    if (about.bytes != client->asked) {
-        snprintf(client->asked, sizeof client->asked, "%.*s", (int)about.length,
-                 about.bytes != NULL ? about.bytes : "");
-    }
-    choose_request_id(client, question);
-    if (session_ask(&client->session, question, &error) != 0) {
+    choose_request_id(client, request);
+    if (session_ask(&client->session, request, &error) != 0) {
         refuse_line(client, error.words);
     }
 }
@@ -331,7 +312,6 @@ static struct text name_of(const struct chat_console *client, const struct verb 
 static void ask(struct chat_console *client, const struct verb *verb, struct text rest)
 {
     struct text name = name_of(client, verb, &rest);
-    struct chat_message question;
     struct error error;
 
     if (check_line(client, verb, name, rest, &error) != 0) {
@@ -342,16 +322,15 @@ static void ask(struct chat_console *client, const struct verb *verb, struct tex
         hint(client, "%s", _("no older messages"));
         return;
     }
-    question = question_of(client, verb, name, rest);
+    client->verb = verb;
+    client->has_extra_words = verb->service == SERVICE_LOGIN && memchr(rest.bytes, ' ', rest.length) != NULL;
+    snprintf(client->subject, sizeof client->subject, "%.*s", (int)name.length, name.bytes);
     if (verb->service == SERVICE_REGISTER && rest.length == 0) {
-        snprintf(client->asked, sizeof client->asked, "%.*s", (int)name.length, name.bytes);
-        ask_password(client, SERVICE_REGISTER);
-        return;
+        ask_password(client);
+    } else {
+        struct chat_message request = request_of(client, name, rest);
+        send_request(client, &request);
     }
-    client->asks_older = verb->needs == OLDER;
-    client->sets_clock = strcmp(verb->name, "sync_time") == 0;
-    client->gave_more = verb->service == SERVICE_LOGIN && memchr(rest.bytes, ' ', rest.length) != NULL;
-    client_ask(client, &question);
 }
 
 static void run_line(struct chat_console *client, struct text line)
@@ -430,15 +409,13 @@ static void on_end(struct prompt *prompt)
 static void on_secret(struct prompt *prompt, struct text secret)
 {
     struct chat_console *client = container_of(prompt, struct chat_console, prompt);
-    struct chat_message question = {.service = client->entry,
-                                    .user = text_of(client->asked),
-                                    .password = secret};
+    struct chat_message request = request_of(client, text_of(client->subject), secret);
 
     client->wants_password = false;
     if (secret.length == 0 || !text_is_utf8(secret)) {
         refuse_line(client, _("the password is empty or not valid UTF-8"));
     } else {
-        client_ask(client, &question);
+        send_request(client, &request);
     }
     run_queued_lines(client);
 }
@@ -454,12 +431,12 @@ static char *printable(struct text text)
     return copy;
 }
 
-static void show_message(struct chat_console *client, struct text where, struct text who, struct text what)
+static void show_message(struct chat_console *client, struct text topic, struct text sender, struct text body)
 {
-    char *shown = printable(what);
+    char *shown = printable(body);
 
-    prompt_answer(&client->prompt, "[%.*s] %.*s: %s\n", (int)where.length, where.bytes, (int)who.length,
-                  who.bytes, shown);
+    prompt_answer(&client->prompt, "[%.*s] %.*s: %s\n", (int)topic.length, topic.bytes, (int)sender.length,
+                  sender.bytes, shown);
     free(shown);
 }
 
@@ -489,8 +466,8 @@ static void show_names(struct chat_console *client, const struct chat_message *a
         prompt_answer(&client->prompt, "%.*s\n", (int)names->items[i].length, names->items[i].bytes);
     }
     if (answer->more && names->count > 0) {
-        struct chat_message question = {.service = answer->service, .after = names->items[names->count - 1]};
-        client_ask(client, &question);
+        struct chat_message request = {.service = answer->service, .after = names->items[names->count - 1]};
+        send_request(client, &request);
     }
 }
 
@@ -504,7 +481,7 @@ static void show_history(struct chat_console *client, const struct chat_message 
         return;
     }
     if (messages->count == 0) {
-        hint(client, "%s", client->asks_older ? _("no older messages") : _("no messages yet"));
+        hint(client, "%s", client->verb->needs == OLDER ? _("no older messages") : _("no messages yet"));
     }
     for (size_t i = 0; i < messages->count; i++) {
         const struct change *change = messages->items[i];
@@ -513,12 +490,12 @@ static void show_history(struct chat_console *client, const struct chat_message 
     client->shown_history = true;
     client->oldest_seq = messages->count > 0 ? messages->items[0]->seq : 0;
     client->has_seqs = messages->count == 0 || client->oldest_seq > 0;
-    snprintf(client->history_of, sizeof client->history_of, "%s", client->asked);
+    snprintf(client->history_of, sizeof client->history_of, "%s", client->subject);
 }
 
 /* Cristian (1989): assume that the server read its clock in the middle of the round trip. The error is at most half
  * the round trip, plus half a millisecond because the server truncates its time. */
-static void set_clock(struct chat_console *client, int64_t told_ms)
+static void set_clock(struct chat_console *client, int64_t server_ms)
 {
     int64_t now_us = clock_wall_us();
     int64_t round_trip_us = (int64_t)(clock_monotonic_us() - client->session.asked_us);
@@ -526,7 +503,7 @@ static void set_clock(struct chat_console *client, int64_t told_ms)
     char ahead[WORDS_NUMBER_MAX];
     char bound[WORDS_NUMBER_MAX];
 
-    client->process.ahead_us = told_ms * 1000 + bound_us - now_us;
+    client->process.ahead_us = server_ms * 1000 + bound_us - now_us;
     prompt_answer(&client->prompt, _("%s%s ms, give or take %s ms, from this clock to the server's\n"),
                   client->process.ahead_us < 0 ? "" : "+",
                   words_number(ahead, (double)client->process.ahead_us / 1000, 1),
@@ -538,65 +515,43 @@ static void set_clock(struct chat_console *client, int64_t told_ms)
 /* Switches the user, and unsubscribes from the previous user's private messages. "" logs out. */
 static void switch_user(struct chat_console *client, struct text user)
 {
-    if (client->user[0] != '\0') {
-        session_unsubscribe(&client->session, text_of(client->user));
-    }
+    session_unsubscribe(&client->session, text_of(client->user));
     snprintf(client->user, sizeof client->user, "%.*s", (int)user.length, user.bytes);
-    (void)session_subscribe(&client->session, user, NULL);
+    session_subscribe(&client->session, user);
 }
 
-/* Explains quoting to a user who has just typed a name with spaces, perhaps by mistake. */
-static void explain(struct chat_console *client, const struct chat_message *answer)
+/* Acts on an acknowledged write. Explains quoting to a user who has just typed a name with spaces, perhaps by mistake. */
+static void confirm_write(struct chat_console *client, const struct chat_message *answer)
 {
-    if (answer->service == SERVICE_LOGIN && client->gave_more && answer->token.length == 0) {
+    if (answer->service == SERVICE_LOGIN) {
+        switch_user(client, text_of(client->subject));
+    } else if (answer->service == SERVICE_SUBSCRIBE) {
+        session_subscribe(&client->session, text_of(client->subject));
+    } else if (answer->service == SERVICE_LEAVE) {
+        session_unsubscribe(&client->session, text_of(client->subject));
+    }
+    prompt_answer(&client->prompt, "OK\n");
+    if (answer->service == SERVICE_LOGIN && client->has_extra_words && answer->token.length == 0) {
         hint(client, _("you are %s: this chat has no passwords (put a name with spaces in quotes)"),
-             client->asked);
-    } else if (answer->service == SERVICE_CHANNEL && strchr(client->asked, ' ') != NULL) {
-        hint(client, _("to speak there, put its name in quotes: pub \"%s\" hello"), client->asked);
+             client->subject);
+    } else if (answer->service == SERVICE_CHANNEL && strchr(client->subject, ' ') != NULL) {
+        hint(client, _("to speak there, put its name in quotes: pub \"%s\" hello"), client->subject);
     }
 }
 
 static void show_answer(struct chat_console *client, const struct chat_message *answer)
 {
-    switch (answer->service) {
-    case SERVICE_USERS:
-        show_names(client, answer, &answer->users);
-        break;
-    case SERVICE_CHANNELS:
-        show_names(client, answer, &answer->channels);
-        break;
-    case SERVICE_HISTORY:
+    if (answer->service == SERVICE_USERS || answer->service == SERVICE_CHANNELS) {
+        show_names(client, answer, answer->service == SERVICE_USERS ? &answer->users : &answer->channels);
+    } else if (answer->service == SERVICE_HISTORY) {
         show_history(client, answer);
-        break;
-    case SERVICE_TIME:
-        if (client->sets_clock) {
-            set_clock(client, answer->time);
-        } else {
-            prompt_answer(&client->prompt, "%" PRId64 "\n", answer->time);
-        }
-        break;
-    default:
-        if (answer->service == SERVICE_LOGIN) {
-            switch_user(client, text_of(client->asked));
-        } else if (answer->service == SERVICE_SUBSCRIBE) {
-            (void)session_subscribe(&client->session, text_of(client->asked), NULL);
-        } else if (answer->service == SERVICE_LEAVE) {
-            session_unsubscribe(&client->session, text_of(client->asked));
-        }
-        prompt_answer(&client->prompt, "OK\n");
-        explain(client, answer);
-        break;
+    } else if (answer->service != SERVICE_TIME) {
+        confirm_write(client, answer);
+    } else if (strcmp(client->verb->name, "sync_time") == 0) {
+        set_clock(client, answer->time);
+    } else {
+        prompt_answer(&client->prompt, "%" PRId64 "\n", answer->time);
     }
-}
-
-/* ---- refusals ---- */
-
-/* The token is expired or missing. */
-static void tell_to_log_in(struct chat_console *client)
-{
-    refuse_line(client,
-                client->user[0] == '\0' ? _("login first") : _("your login has expired: login again"));
-    switch_user(client, text_of(""));
 }
 
 static void on_answer(struct chat_session *session, const struct chat_message *answer)
@@ -607,33 +562,36 @@ static void on_answer(struct chat_session *session, const struct chat_message *a
     struct text why = answer != NULL ? refusal_reason(answer) : text_of(_("no answer"));
     bool expired = !done && text_equal(why, text_of(CHAT_LOGIN_AGAIN));
     bool can_type = client->prompt.source == PROMPT_TERMINAL && !client->ended;
+    bool logs_in = client->verb->needs == NAME_AND_PASSWORD;
 
     if (client->write != NULL) {
         settle_write(client, done, possibly_done || expired); /* a token can expire between retries */
     }
     if (expired) {
-        tell_to_log_in(client);
+        refuse_line(client,
+                    client->user[0] == '\0' ? _("login first") : _("your login has expired: login again"));
+        switch_user(client, text_of(""));
     } else if (possibly_done && (client->write != NULL || session->service == SERVICE_REGISTER)) {
         refuse(client, why, true);
     } else if (answer == NULL) {
         refuse_line(client, _("no answer: try again later"));
     } else if (done) {
         show_answer(client, answer);
-    } else if (text_equal(why, text_of(CHAT_PASSWORD_NEEDED)) && can_type) {
-        ask_password(client, answer->service);
+    } else if (text_equal(why, text_of(CHAT_PASSWORD_NEEDED)) && logs_in && can_type) {
+        ask_password(client);
     } else {
         refuse(client, why, false);
     }
     run_queued_lines(client);
 }
 
-static void on_publication(struct chat_session *session, const struct chat_message *said)
+static void on_publication(struct chat_session *session, const struct chat_message *publication)
 {
     struct chat_console *client = container_of(session, struct chat_console, session);
-    bool private = said->service == SERVICE_PRIVATE_MESSAGE;
+    bool private = publication->service == SERVICE_PRIVATE_MESSAGE;
 
-    show_message(client, private ? said->receiver : said->channel, private ? said->source : said->user,
-                 said->message);
+    show_message(client, private ? publication->receiver : publication->channel,
+                 private ? publication->source : publication->user, publication->message);
 }
 
 /* ---- the process ---- */
@@ -656,10 +614,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
 
 static void on_leave(struct chat_process *process)
 {
-    struct chat_console *client = container_of(process, struct chat_console, process);
-
-    prompt_close(&client->prompt);
-    session_close(&client->session);
+    prompt_close(&container_of(process, struct chat_console, process)->prompt);
 }
 
 int client_main(void)
@@ -671,14 +626,14 @@ int client_main(void)
     struct chat_process *process = &client.process;
     struct error error;
 
-    if (process_open(process, &error) != 0 || session_open(&client.session, process, &error) != 0 ||
-        prompt_open(&client.prompt, &process->runtime.loop, &process->log, "chat", &error) != 0) {
-        return process_refuse_start(process, &error);
+    process_open(process);
+    session_open(&client.session, process);
+    int code = prompt_open(&client.prompt, &process->runtime.loop, &process->log, "chat", &error);
+    if (code == 0 && client.prompt.source == PROMPT_NONE) {
+        code = error_set(&error, ERROR_COMMAND,
+                         "standard input holds no commands (docker exec needs -i for that)");
     }
-    if (client.prompt.source == PROMPT_NONE) {
-        error_set(&error, ERROR_COMMAND, "standard input holds no commands (docker exec needs -i for that)");
-        return process_refuse_start(process, &error);
-    }
+    process_require(process, code, &error);
     bool typed = client.prompt.source == PROMPT_TERMINAL;
     if (typed) {
         prompt_answer(&client.prompt, "%s\n", _("chat: type help for the commands"));

@@ -4,18 +4,14 @@
 
 #include "common/uuid.h"
 #include "parte5-chat/process/process.h"
-#include "parte5-chat/rules/names.h"
 #include "parte5-chat/secrets/tokens.h"
-
-#include <stdbool.h>
-#include <stdint.h>
 
 #define SESSION_BROKER "127.0.0.1:5555" /* unless BROKER says otherwise */
 #define SESSION_TRIES  10               /* time-outs before a request is given up */
 
 struct chat_session {
     struct chat_process *process; /* not owned */
-    struct zmq_socket questions;  /* ZMQ_DEALER at the broker: [][request], [][answer] */
+    struct zmq_socket requests;   /* ZMQ_DEALER at the broker: [][request], [][answer] */
     struct zmq_socket publications;
     enum chat_encoding encoding;
     uint64_t timeout_ms;                 /* of each try */
@@ -26,11 +22,10 @@ struct chat_session {
     struct uuid request_id; /* the same in every retry */
     enum chat_service service;
     uint64_t retry_at_ms, give_up_at_ms;
-    bool told_wait;         /* on_wait was called for this request */
-    struct buffer question; /* the encoded request */
-    uint64_t asked_us;      /* the first attempt, by the monotonic clock */
-    struct chat_message heard;
-    struct token token; /* from the last login; "" without passwords */
+    bool told_wait;        /* on_wait was called for this request */
+    struct buffer request; /* the encoded request */
+    uint64_t asked_us;     /* the first attempt, by the monotonic clock */
+    struct token token;    /* from the last login; "" without passwords */
 
     /* `answer` is NULL after the last time-out. The callback may send the next request. */
     void (*on_answer)(struct chat_session *, const struct chat_message *answer);
@@ -39,20 +34,18 @@ struct chat_session {
     void (*on_wait)(struct chat_session *, bool reached_broker);
 };
 
-/* Reads BROKER, PROXY, ENCODING and REQUEST_TIMEOUT_MS, and connects. The caller has set the callbacks. */
-int session_open(struct chat_session *session, struct chat_process *process, struct error *error);
+/* Reads BROKER, PROXY, ENCODING and REQUEST_TIMEOUT_MS, and connects, or exits. The caller has set the callbacks. */
+void session_open(struct chat_session *session, struct chat_process *process);
 
 /* Sends a request; no other may be pending. Sets its timestamp, clock and token, and its id unless it has one.
  * ERROR_TOO_LONG. */
-int session_ask(struct chat_session *session, struct chat_message *question, struct error *error);
+int session_ask(struct chat_session *session, struct chat_message *request, struct error *error);
 
-int session_subscribe(struct chat_session *session, struct text topic, struct error *error);
+/* Ignores a topic that is not a valid name. */
+void session_subscribe(struct chat_session *session, struct text topic);
 void session_unsubscribe(struct chat_session *session, struct text topic);
 
 void session_tick(struct chat_session *session, uint64_t now_ms);
-
-/* Closes the sockets. */
-void session_close(struct chat_session *session);
 
 /* Call it after the loop has ended. */
 void session_free(struct chat_session *session);

@@ -24,12 +24,9 @@
 #define ORDEM_CHAT_STORE_H
 
 #include "common/buffer.h"
-#include "common/error.h"
 #include "common/log.h"
 #include "parte5-chat/rules/chat.h"
 
-#include <stdbool.h>
-#include <stdint.h>
 #include <sys/types.h>
 
 #define STORE_FILES    4
@@ -51,13 +48,12 @@ struct chat_store {
     struct log *log;
     void (*on_progress)(struct chat_store *); /* called during a long load; may be NULL */
     struct store_file files[STORE_FILES];
-    bool cuts; /* the next commit moves lines to the folder `kept` */
-    char kept[STORE_PATH_MAX + 48];
-    bool lost;        /* the content of the disk is unknown */
-    int64_t recorded; /* seq of the last recorded change */
-    int64_t flushed;  /* seq of the last change on disk */
-    int64_t promised; /* the epoch on disk */
-    int64_t promise;  /* the epoch for the next commit */
+    char kept[STORE_PATH_MAX + 48]; /* the folder to which the next commit moves lines; else "" */
+    bool lost;                      /* the content of the disk is unknown */
+    int64_t recorded;               /* seq of the last recorded change */
+    int64_t flushed;                /* seq of the last change on disk */
+    int64_t promised;               /* the epoch on disk */
+    int64_t promise;                /* the epoch for the next commit */
 };
 
 /* Initialises a closed store, for which store_is_dirty and store_close are safe. Clears on_progress. */
@@ -72,7 +68,8 @@ int store_open(struct chat_store *store, const char *folder, const char *const n
 void store_record(struct chat_store *store, const struct change *change);
 void store_promise(struct chat_store *store, int64_t epoch);
 
-/* Has the next commit set aside `gone`, the changes after `seq`. Returns their folder, or "" if none was on disk. */
+/* Marks `gone`, the changes after `seq`, for the next commit to set aside.
+ * Returns their folder, or "" if none was on disk. */
 const char *store_cut(struct chat_store *store, int64_t seq, const struct change_list *gone);
 
 /* Returns true if the last promise is on disk. */
@@ -90,6 +87,13 @@ int store_commit(struct chat_store *store, struct error *error);
 bool store_has_room(struct chat_store *store);
 
 void store_close(struct chat_store *store);
+
+struct disk_path {
+    char text[2 * STORE_PATH_MAX];
+};
+
+/* Returns "folder/name". */
+struct disk_path disk_path(const char *folder, const char *name);
 
 /* Copies a file from offset `at` to the new file `path`, and flushes it. Returns 0 or an errno. */
 int store_copy(int from, off_t at, const char *path);

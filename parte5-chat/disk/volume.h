@@ -21,25 +21,17 @@
 #ifndef ORDEM_CHAT_VOLUME_H
 #define ORDEM_CHAT_VOLUME_H
 
-#include "common/error.h"
-#include "common/log.h"
 #include "common/uuid.h"
 #include "parte5-chat/disk/store.h"
 #include "parte5-chat/process/members.h"
-#include "parte5-chat/rules/chat.h"
-#include "parte5-chat/rules/coordination.h"
-
-#include <stdint.h>
 
 /* ---- the lock ---- */
-
-#define LOCK_FOLDER_MAX 512
 
 /* An owner that is not in SERVERS, or another process with this server's name. */
 #define OTHER_SERVER (SERVERS_MAX + 1)
 
 struct lock_file {
-    char folder[LOCK_FOLDER_MAX];       /* of the volume */
+    char folder[STORE_PATH_MAX];        /* of the volume */
     const struct chat_members *members; /* not owned */
     unsigned self;
     int64_t fence;            /* of the reign that this process began last; 0 before the first */
@@ -62,9 +54,8 @@ int lock_file_swap(struct lock_file *file, const struct lock *found, const struc
 /* Finds the number of the last reign, or 0. ERROR_FILE. */
 int lock_file_last(const struct lock_file *file, int64_t *fence, struct error *error);
 
-/* "…/reign-9" and "…/reign-9/name" of a volume. */
-#define REIGN_PATH_MAX (LOCK_FOLDER_MAX + 100)
-void reign_path(char path[REIGN_PATH_MAX], const char *volume, int64_t fence, const char *name);
+/* Returns "VOLUME/reign-9/name", or "VOLUME/reign-9" if `name` is "". */
+struct disk_path reign_path(const char *volume, int64_t fence, const char *name);
 
 /* Returns 9 for "reign-9", and 0 for a name of any other form. */
 int64_t reign_number(const char *name);

@@ -1,78 +1,52 @@
 #include "parte5-chat/process/members.h"
 
 #include "common/config.h"
-#include "common/net/target.h"
+#include "common/memory.h"
 
 #include <stdio.h>
-#include <string.h>
-
-static int refuse(struct error *error, const char *held)
-{
-    return error_set(
-        error, ERROR_CONFIG,
-        "SERVERS is \"%.100s\": 1 to %d servers like server1=127.0.0.1:5560, each with a name of its "
-        "own and separated by commas, are allowed",
-        held, SERVERS_MAX);
-}
+#include <stdlib.h>
 
 unsigned members_find(const struct chat_members *members, struct text name)
 {
-    for (unsigned i = 0; i < members->count; i++) {
-        if (text_equal(text_of(members->items[i].name), name)) {
-            return i + 1;
+    for (unsigned number = 1; number <= members->count; number++) {
+        if (text_equal(text_of(members->items[number].name), name)) {
+            return number;
         }
     }
     return NO_SERVER;
 }
 
-const char *members_names(const struct chat_members *members, char room[MEMBERS_NAMES_MAX])
-{
-    size_t length = 0;
-
-    room[0] = '\0';
-    for (unsigned i = 0; i < members->count; i++) {
-        length += (size_t)snprintf(room + length, MEMBERS_NAMES_MAX - length, "%s%s", i > 0 ? "," : "",
-                                   members->items[i].name);
-    }
-    return room;
-}
-
 /* Parses one "name=host:port". */
-static bool add(struct chat_members *members, const char *entry, size_t length)
+static bool add(struct chat_members *members, char *entry)
 {
-    const char *equals = memchr(entry, '=', length);
-    struct target target;
+    const char *name = strsep(&entry, "=");
+    size_t length = strlen(members->names);
 
-    if (equals == NULL || members->count == SERVERS_MAX) {
+    if (entry == NULL || members->count == SERVERS_MAX || name_check(text_of(name), "SERVERS", NULL) != 0 ||
+        members_find(members, text_of(name)) != NO_SERVER) {
         return false;
     }
-    struct text name = {entry, (size_t)(equals - entry)};
-    struct text address = {equals + 1, length - name.length - 1};
-    struct server_address *member = &members->items[members->count];
-    if (name_check(name, "SERVERS", NULL) != 0 || address.length >= sizeof member->address ||
-        members_find(members, name) != NO_SERVER) {
-        return false;
-    }
-    memcpy(member->name, name.bytes, name.length);
-    memcpy(member->address, address.bytes, address.length);
-    members->count++;
-    return target_read(&target, member->address, NULL) == 0;
+    struct chat_member *member = &members->items[++members->count];
+    snprintf(member->name, sizeof member->name, "%s", name);
+    snprintf(members->names + length, sizeof members->names - length, "%s%s", length > 0 ? "," : "", name);
+    return target_read(&member->address, entry, NULL) == 0;
 }
 
 int members_read(struct chat_members *members, const char *standard, struct error *error)
 {
-    const char *held = config_text("SERVERS", standard);
-    const char *at = held;
+    const char *setting = config_text("SERVERS", standard);
+    char *copy = memory_copy_text(setting, strlen(setting));
+    bool valid = true;
 
     *members = (struct chat_members){0};
-    for (;;) {
-        size_t length = strcspn(at, ",");
-        if (!add(members, at, length)) {
-            return refuse(error, held);
-        }
-        if (at[length] == '\0') {
-            return 0;
-        }
-        at += length + 1;
+    for (char *rest = copy; valid && rest != NULL;) {
+        valid = add(members, strsep(&rest, ","));
     }
+    free(copy);
+    return valid
+               ? 0
+               : error_set(error, ERROR_CONFIG,
+                           "SERVERS is \"%.100s\": 1 to %d servers like server1=127.0.0.1:5560, each with a "
+                           "name of its own and separated by commas, are allowed",
+                           setting, SERVERS_MAX);
 }

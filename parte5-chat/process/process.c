@@ -3,14 +3,15 @@
 #include "common/clock.h"
 #include "common/config.h"
 #include "common/container_of.h"
-#include "common/event.h"
 #include "common/random.h"
-#include "parte5-chat/rules/coordination.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
+
+#define TICK_MS 50
+
+_Static_assert(TICK_MS < TICK_MAX_MS, "the rules treat a longer tick as a pause of the process");
 
 /* ---- envelopes ---- */
 
@@ -72,73 +73,30 @@ static void trace_message(struct log *log, const char *event, const struct chat_
     log_end(log);
 }
 
-void trace_said(struct log *log, const struct chat_message *message, struct text bytes)
+void process_trace_sent(struct chat_process *process, const struct chat_message *message, struct text bytes)
 {
-    trace_message(log, "send", message, bytes, message->clock);
-}
-
-/* ---- tracing changes ---- */
-
-static void add_request(struct log *log, const struct change *change)
-{
-    bool speaks = change->type == CHANGE_PUBLISH || change->type == CHANGE_MESSAGE;
-
-    log_id(log, "message_uuid", change->request_id);
-    log_text(log, "sender_id", change->user);
-    log_text(log, "command_type", text_of(change_type_name(change->type)));
-    if (change->target.length > 0) {
-        log_text(log, "key", change->target);
-    }
-    if (speaks) { /* other bodies may be password hashes */
-        log_text(log, "value", change->body);
-    }
-}
-
-static void end_change(struct log *log, const struct change *change)
-{
-    log_int(log, "seq", change->seq);
-    log_int(log, "epoch", change->epoch);
-    log_end(log);
-}
-
-void trace_taken(struct log *log, const struct change *change)
-{
-    if (change->request_id.length > 0 && log_begin(log, LOG_DEBUG, "send")) { /* a CHANGE_REIGN has no id */
-        add_request(log, change);
-        end_change(log, change);
-    }
-}
-
-void trace_recorded(struct log *log, const struct change *change, uint64_t ordem_local)
-{
-    if (!log_begin(log, LOG_DEBUG, "deliver")) {
-        return;
-    }
-    if (change->request_id.length > 0) {
-        add_request(log, change);
-        log_int(log, "ordem_local", (int64_t)ordem_local);
-    }
-    end_change(log, change);
-}
-
-void trace_answered(struct log *log, const struct change *change, int64_t epoch)
-{
-    if (change->request_id.length > 0 && log_begin(log, LOG_DEBUG, "reply")) {
-        log_id(log, "message_uuid", change->request_id);
-        log_text(log, "status", text_of("ok"));
-        log_int(log, "seq", change->seq);
-        log_int(log, "epoch", epoch);
-        log_end(log);
-    }
+    trace_message(&process->log, "send", message, bytes, message->clock);
 }
 
 /* ---- leaving ---- */
 
+static void shut_down(struct chat_process *process)
+{
+    if (process->on_leave != NULL) {
+        process->on_leave(process);
+    }
+    for (unsigned i = 0; i < process->socket_count; i++) {
+        zmq_socket_close(process->sockets[i]);
+    }
+}
+
 void process_leave(struct chat_process *process)
 {
-    if (!process->leaving) {
-        process->leaving = true;
-        process->on_leave(process);
+    bool first = !process->leaving;
+
+    process->leaving = true;
+    if (first && process->running) {
+        shut_down(process);
     }
 }
 
@@ -156,7 +114,7 @@ static void on_socket_closed(struct zmq_socket *socket)
 {
     struct chat_process *process = container_of(socket->hub, struct chat_process, hub);
 
-    if (--process->open_sockets == 0) {
+    if (++process->closed_count == process->socket_count) {
         event_discard_summary(&process->log, &process->discards, clock_monotonic_ms(), true);
         if (log_begin(&process->log, LOG_INFO, "stop")) {
             log_end(&process->log);
@@ -182,137 +140,143 @@ static void on_tick(uv_timer_t *timer)
     }
 }
 
-_Static_assert(PROCESS_TICK_MS < TICK_MAX_MS, "the rules treat a longer tick as a pause of the process");
-
 /* ---- starting ---- */
 
-static int read_id(struct chat_process *process, struct error *error)
+void process_require(struct chat_process *process, int code, const struct error *error)
 {
-    if (config_text("NODE_ID", NULL) == NULL) {
-        snprintf(process->id, sizeof process->id, "%s",
-                 process->standard_id != NULL ? process->standard_id : process->role);
-        return 0;
+    if (code != 0) {
+        log_flush(&process->log);
+        fprintf(stderr, "parte5: %s\n", error->words);
+        exit(EXIT_FAILURE);
     }
-    return config_node_id("NODE_ID", process->id, error);
 }
 
-int process_open(struct chat_process *process, struct error *error)
+/* Like process_require, but names the setting that caused the error. */
+static void require_setting(struct chat_process *process, const char *variable, int code,
+                            const struct error *why)
+{
+    struct error error;
+
+    if (code != 0) {
+        error_set(&error, code, "%s cannot be used", variable);
+        error_because_of(&error, why);
+        process_require(process, code, &error);
+    }
+}
+
+int64_t process_read_int(struct chat_process *process, const char *variable, int64_t low, int64_t high,
+                         int64_t standard)
+{
+    struct error error;
+    int64_t value;
+
+    process_require(process, config_int(variable, low, high, standard, &value, &error), &error);
+    return value;
+}
+
+int process_read_choice(struct chat_process *process, const char *variable, const char *const *choices)
+{
+    struct error error;
+    int choice;
+
+    process_require(process, config_choice(variable, choices, 0, &choice, &error), &error);
+    return choice;
+}
+
+void process_read_id(struct chat_process *process)
+{
+    struct error error;
+
+    if (config_text("NODE_ID", NULL) != NULL) {
+        process_require(process, config_node_id("NODE_ID", process->id, &error), &error);
+    } else if (process->id[0] == '\0') {
+        snprintf(process->id, sizeof process->id, "%s", process->role);
+    }
+}
+
+void process_read_endpoint(struct chat_process *process, const char *variable, const char *standard,
+                           char endpoint[PROCESS_ENDPOINT_MAX])
+{
+    struct target target;
+    struct error error;
+
+    require_setting(process, variable, target_read(&target, config_text(variable, standard), &error), &error);
+    snprintf(endpoint, PROCESS_ENDPOINT_MAX, "tcp://%s", target.authority);
+}
+
+void process_open(struct chat_process *process)
 {
     struct log_options log_options;
+    struct error error;
 
-    if (read_id(process, error) != 0 || log_options_read(&log_options, process->id, error) != 0) {
-        return error->code;
-    }
+    process_read_id(process);
+    process_require(process, log_options_read(&log_options, process->id, &error), &error);
     log_options.screen = process->quiet ? -1 : log_options.screen;
     process->runtime.on_signal = on_signal;
     process->runtime.on_tick = on_housekeeping;
-    if (log_open(&process->log, &log_options, error) != 0 ||
-        runtime_open(&process->runtime, &process->log, error) != 0 ||
-        zmq_hub_open(&process->hub, &process->runtime.loop, error) != 0) {
-        return error->code;
-    }
+    process_require(process, log_open(&process->log, &log_options, &error), &error);
+    process_require(process, runtime_open(&process->runtime, &process->log, &error), &error);
+    process_require(process, zmq_hub_open(&process->hub, &process->runtime.loop, &error), &error);
     uv_timer_init(&process->runtime.loop, &process->tick);
-    uv_timer_start(&process->tick, on_tick, PROCESS_TICK_MS, PROCESS_TICK_MS);
+    uv_timer_start(&process->tick, on_tick, TICK_MS, TICK_MS);
     event_start(&process->log, "parte5", process->role);
-    return 0;
 }
 
-static int open_socket(struct chat_process *process, struct zmq_socket *socket,
-                       const struct zmq_options *options, struct error *error)
+void process_open_socket(struct chat_process *process, struct zmq_socket *socket, struct zmq_options options)
 {
-    socket->on_closed = on_socket_closed;
-    int code = zmq_socket_open(socket, &process->hub, options, error);
+    struct error error;
 
-    process->open_sockets += code == 0;
-    return code;
+    socket->on_closed = on_socket_closed;
+    process_require(process, zmq_socket_open(socket, &process->hub, &options, &error), &error);
+    process->sockets[process->socket_count++] = socket;
 }
 
-int process_listen(struct chat_process *process, struct zmq_socket *socket, const struct zmq_options *options,
-                   const char *variable, uint16_t standard, struct error *error)
+void process_listen(struct chat_process *process, struct zmq_socket *socket, struct zmq_options options,
+                    const char *variable, uint16_t standard)
 {
     char endpoint[ZMQ_ENDPOINT_LENGTH];
-    int64_t port;
-    int code = config_int(variable, 0, UINT16_MAX, standard, &port, error);
+    struct error error;
+    int64_t port = process_read_int(process, variable, 0, UINT16_MAX, standard);
 
-    if (code != 0) {
-        return code;
-    }
     snprintf(endpoint, sizeof endpoint, port == 0 ? "tcp://%.200s:*" : "tcp://%.200s:%d",
              config_text("BIND_HOST", "*"), (int)port);
-    code = open_socket(process, socket, options, error);
-    if (code != 0) {
-        return code;
-    }
-    code = zmq_socket_bind(socket, endpoint, error);
-    if (code == 0 && log_begin(&process->log, LOG_INFO, "connect")) {
+    process_open_socket(process, socket, options);
+    process_require(process, zmq_socket_bind(socket, endpoint, &error), &error);
+    if (log_begin(&process->log, LOG_INFO, "connect")) {
         log_text(&process->log, "socket", text_of(variable));
         log_int(&process->log, "port", zmq_socket_port(socket));
         log_end(&process->log);
     }
-    return code;
 }
 
-static int open_for(struct chat_process *process, struct zmq_socket *socket,
-                    const struct zmq_options *options, const char *address,
-                    char endpoint[PROCESS_ENDPOINT_MAX], struct error *error)
-{
-    struct target target;
-    int code = target_read(&target, address, error);
-
-    if (code != 0) {
-        return code;
-    }
-    snprintf(endpoint, PROCESS_ENDPOINT_MAX, "tcp://%s", target.authority);
-    return open_socket(process, socket, options, error);
-}
-
-int process_connect_to(struct chat_process *process, struct zmq_socket *socket,
-                       const struct zmq_options *options, const char *address, struct error *error)
+void process_connect(struct chat_process *process, struct zmq_socket *socket, struct zmq_options options,
+                     const char *variable, const char *standard)
 {
     char endpoint[PROCESS_ENDPOINT_MAX];
-    int code = open_for(process, socket, options, address, endpoint, error);
+    struct error error;
 
-    return code == 0 ? zmq_socket_connect(socket, endpoint, error) : code;
+    process_read_endpoint(process, variable, standard, endpoint);
+    process_open_socket(process, socket, options);
+    require_setting(process, variable, zmq_socket_connect(socket, endpoint, &error), &error);
 }
 
-static int name_setting(const char *variable, int code, const struct error *why, struct error *error)
+void process_connect_to(struct chat_process *process, struct zmq_socket *socket, struct zmq_options options,
+                        const struct target *target)
 {
-    if (code != 0) {
-        error_set(error, code, "%s cannot be used", variable);
-        error_because_of(error, why);
-    }
-    return code;
-}
+    char endpoint[PROCESS_ENDPOINT_MAX];
+    struct error error;
 
-int process_connect(struct chat_process *process, struct zmq_socket *socket,
-                    const struct zmq_options *options, const char *variable, const char *standard,
-                    struct error *error)
-{
-    struct error why;
-    int code = process_connect_to(process, socket, options, config_text(variable, standard), &why);
-
-    return name_setting(variable, code, &why, error);
-}
-
-int process_open_unconnected(struct chat_process *process, struct zmq_socket *socket,
-                             const struct zmq_options *options, const char *variable, const char *standard,
-                             char endpoint[PROCESS_ENDPOINT_MAX], struct error *error)
-{
-    struct error why;
-    int code = open_for(process, socket, options, config_text(variable, standard), endpoint, &why);
-
-    return name_setting(variable, code, &why, error);
-}
-
-int process_refuse_start(struct chat_process *process, const struct error *error)
-{
-    log_flush(&process->log);
-    fprintf(stderr, "parte5: %s\n", error->words);
-    return EXIT_FAILURE;
+    snprintf(endpoint, sizeof endpoint, "tcp://%s", target->authority);
+    process_open_socket(process, socket, options);
+    process_require(process, zmq_socket_connect(socket, endpoint, &error), &error);
 }
 
 void process_run(struct chat_process *process)
 {
+    process->running = true;
+    if (process->leaving) { /* a signal arrived while a server loaded its files */
+        shut_down(process);
+    }
     if (log_begin(&process->log, LOG_INFO, "ready")) {
         log_end(&process->log);
     }
@@ -320,6 +284,7 @@ void process_run(struct chat_process *process)
     zmq_hub_close(&process->hub);
     log_close(&process->log);
     buffer_free(&process->encoded);
+    chat_message_free(&process->received);
 }
 
 /* ---- messages ---- */
@@ -336,11 +301,12 @@ void process_stamp(struct chat_process *process, struct chat_message *message)
 }
 
 struct text process_encode(struct chat_process *process, struct chat_message *message,
-                           enum chat_direction direction, enum chat_encoding encoding)
+                           enum chat_direction direction)
 {
     process_stamp(process, message);
     buffer_clear(&process->encoded);
-    (void)chat_message_encode(message, direction, encoding, CHAT_MESSAGE_MAX, &process->encoded, NULL);
+    (void)chat_message_encode(message, direction, message->encoding, CHAT_MESSAGE_MAX, &process->encoded,
+                              NULL);
     return buffer_text(&process->encoded);
 }
 
@@ -354,22 +320,40 @@ void process_answer(struct zmq_socket *socket, const struct text *frames, size_t
     (void)zmq_socket_send(socket, all, envelope + 1, NULL);
 }
 
-void process_follow(struct chat_process *process, const struct chat_message *message, struct text bytes)
+int process_decode(struct chat_process *process, enum chat_direction direction, struct text bytes,
+                   struct error *error)
 {
-    int64_t when;
-
-    lamport_follow(&process->clock, message->clock, &when);
-    trace_message(&process->log, "receive", message, bytes, when);
+    return chat_message_decode(&process->received, direction, bytes, CHAT_MESSAGE_MAX, error);
 }
 
-int process_witness(struct chat_process *process, const struct chat_message *message, struct text bytes,
-                    struct error *error)
+void process_follow(struct chat_process *process, struct text bytes)
 {
     int64_t when;
 
-    if (!lamport_receive(&process->clock, message->clock, &when)) {
+    lamport_follow(&process->clock, process->received.clock, &when);
+    trace_message(&process->log, "receive", &process->received, bytes, when);
+}
+
+int process_follow_client(struct chat_process *process, struct text bytes, struct error *error)
+{
+    int64_t when;
+
+    if (!lamport_receive(&process->clock, process->received.clock, &when)) {
         return error_set(error, ERROR_FIELD_VALUE, "clock: farther ahead than any clock can be");
     }
-    trace_message(&process->log, "receive", message, bytes, when);
+    trace_message(&process->log, "receive", &process->received, bytes, when);
     return 0;
+}
+
+bool process_receive(struct chat_process *process, enum chat_direction direction, struct text bytes,
+                     const char *from)
+{
+    struct error error;
+
+    if (process_decode(process, direction, bytes, &error) != 0) {
+        process_discard(process, &error, from);
+        return false;
+    }
+    process_follow(process, bytes);
+    return true;
 }

@@ -19,29 +19,29 @@ void accounts_init(struct accounts *accounts, uint64_t seed)
     *accounts = (struct accounts){.seed = seed};
 }
 
-static unsigned place_of(const struct accounts *accounts, struct text user)
+static unsigned slot_of(const struct accounts *accounts, struct text user)
 {
-    return (unsigned)(random_mix(accounts->seed, random_hash(user)) % ACCOUNTS_PLACES);
+    return (unsigned)(random_mix(accounts->seed, random_hash(user)) % ACCOUNTS_SLOTS);
 }
 
 uint64_t accounts_wait_ms(const struct accounts *accounts, struct text user, uint64_t now_ms)
 {
-    const struct accounts_place *place = &accounts->places[place_of(accounts, user)];
+    const struct accounts_slot *slot = &accounts->slots[slot_of(accounts, user)];
 
-    return place->free_ms > now_ms ? place->free_ms - now_ms : 0;
+    return slot->free_ms > now_ms ? slot->free_ms - now_ms : 0;
 }
 
 void accounts_note(struct accounts *accounts, struct text user, bool right, uint64_t now_ms)
 {
-    struct accounts_place *place = &accounts->places[place_of(accounts, user)];
+    struct accounts_slot *slot = &accounts->slots[slot_of(accounts, user)];
 
     if (right) {
-        *place = (struct accounts_place){0};
+        *slot = (struct accounts_slot){0};
         return;
     }
-    if (++place->failures > ACCOUNTS_FREE_TRIES) {
-        uint64_t doublings = place->failures - ACCOUNTS_FREE_TRIES;
+    if (++slot->failures > ACCOUNTS_FREE_TRIES) {
+        uint64_t doublings = slot->failures - ACCOUNTS_FREE_TRIES;
         uint64_t wait_ms = doublings < 16 ? UINT64_C(500) << doublings : ACCOUNTS_WAIT_MAX_MS;
-        place->free_ms = now_ms + (wait_ms < ACCOUNTS_WAIT_MAX_MS ? wait_ms : ACCOUNTS_WAIT_MAX_MS);
+        slot->free_ms = now_ms + (wait_ms < ACCOUNTS_WAIT_MAX_MS ? wait_ms : ACCOUNTS_WAIT_MAX_MS);
     }
 }

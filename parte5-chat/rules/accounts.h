@@ -5,21 +5,18 @@
 
 #include "common/text.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#define ACCOUNTS_PLACES      4096
+#define ACCOUNTS_SLOTS       4096
 #define ACCOUNTS_FREE_TRIES  3
 #define ACCOUNTS_WAIT_MAX_MS 30000
 
-struct accounts_place {
+struct accounts_slot {
     uint64_t failures;
     uint64_t free_ms; /* the earliest time for the next attempt */
 };
 
 struct accounts {
     uint64_t seed;
-    struct accounts_place places[ACCOUNTS_PLACES]; /* by a name's hash */
+    struct accounts_slot slots[ACCOUNTS_SLOTS]; /* by a name's hash */
 };
 
 /* `seed` must be unpredictable. */

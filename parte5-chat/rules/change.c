@@ -3,7 +3,6 @@
 #include "common/memory.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 const char *change_type_name(enum change_type type)
 {

@@ -6,8 +6,6 @@
 
 #include "common/text.h"
 
-#include <stdint.h>
-
 #define CHANGE_NO_SEQ 0 /* sequence numbers start at 1 */
 
 /* code, name in files and logs */
@@ -42,7 +40,13 @@ struct change {
     int64_t epoch; /* of the primary that numbered it */
 };
 
-/* "login", "publish" … */
+/* Returns true for a publication or a private message. */
+static inline bool change_is_message(const struct change *change)
+{
+    return change->type == CHANGE_PUBLISH || change->type == CHANGE_MESSAGE;
+}
+
+/* Returns "login", "publish" … */
 const char *change_type_name(enum change_type type);
 
 /* Returns a copy of `fields` and its texts, with one reference. */

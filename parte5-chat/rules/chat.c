@@ -13,7 +13,6 @@
  * To break it: in chat_apply, leave recent_add out. A message that a client retries then appears twice. */
 #include "parte5-chat/rules/chat.h"
 
-#include "common/memory.h"
 #include "common/uuid.h"
 #include "parte5-chat/rules/names.h"
 
@@ -31,9 +30,7 @@ static void free_topics(struct chat_topic **table)
     HASH_CLEAR(hh, *table); /* the topics stay linked to each other */
     while (topic != NULL) {
         struct chat_topic *next = topic->hh.next;
-        change_unref(topic->named_by);
-        change_unref(topic->registered);
-        change_list_free(&topic->said);
+        change_list_free(&topic->messages);
         free(topic);
         topic = next;
     }
@@ -84,14 +81,13 @@ static int check_parties(const struct chat *chat, const struct change *change, s
     if (chat_find(chat->users, change->user) == NULL) {
         return refuse(error, "user", change->user, "is not known");
     }
-    if (change->type == CHANGE_MESSAGE) {
-        return chat_find(chat->users, change->target) != NULL
-                   ? 0
-                   : refuse(error, "user", change->target, "is not known");
+    if (change->type == CHANGE_MESSAGE && chat_find(chat->users, change->target) == NULL) {
+        return refuse(error, "user", change->target, "is not known");
     }
-    return chat_find(chat->channels, change->target) != NULL
-               ? 0
-               : refuse(error, "channel", change->target, "does not exist");
+    if (change->type != CHANGE_MESSAGE && chat_find(chat->channels, change->target) == NULL) {
+        return refuse(error, "channel", change->target, "does not exist");
+    }
+    return 0;
 }
 
 static int check_texts(const struct change *change, struct error *error)
@@ -121,67 +117,51 @@ int chat_check(const struct chat *chat, const struct change *change, struct erro
 {
     int code = change->type == CHANGE_REIGN ? 0 : check_texts(change, error);
 
-    if (code != 0) {
+    if (code != 0 || change->type == CHANGE_REIGN) {
         return code;
     }
-    switch (change->type) {
-    case CHANGE_REGISTER:
-    case CHANGE_LOGIN:
+    if (change->type == CHANGE_REGISTER || change->type == CHANGE_LOGIN) {
         return check_new_user(chat, change, error);
-    case CHANGE_CHANNEL:
-        return check_new_channel(chat, change, error);
-    case CHANGE_REIGN:
-        return 0;
-    default:
-        return check_parties(chat, change, error);
     }
+    return change->type == CHANGE_CHANNEL ? check_new_channel(chat, change, error)
+                                          : check_parties(chat, change, error);
 }
 
 /* ---- applying ---- */
 
-static struct chat_topic *add_topic(struct chat_topic **table, struct change *change, struct text name)
+/* The name points into a change, which the log keeps. */
+static struct chat_topic *find_or_add(struct chat_topic **table, struct text name)
 {
-    struct chat_topic *topic = memory_new_zeroed(1, sizeof *topic);
+    struct chat_topic *topic = chat_find(*table, name);
 
-    topic->named_by = change_ref(change);
-    topic->name = name;
-    HASH_ADD_KEYPTR(hh, *table, name.bytes, name.length, topic);
+    if (topic == NULL) {
+        topic = memory_new_zeroed(1, sizeof *topic);
+        topic->name = name;
+        HASH_ADD_KEYPTR(hh, *table, name.bytes, name.length, topic);
+    }
     return topic;
-}
-
-static void add_user(struct chat *chat, struct change *change)
-{
-    struct chat_topic *user = chat_find(chat->users, change->user);
-
-    user = user != NULL ? user : add_topic(&chat->users, change, change->user);
-    if (change->type == CHANGE_REGISTER) {
-        user->registered = change_ref(change);
-    }
-}
-
-static void add_message(struct chat *chat, struct change *change)
-{
-    change_list_add(&chat_find(chat->users, change->user)->said, change);
-    if (!text_equal(change->user, change->target)) {
-        change_list_add(&chat_find(chat->users, change->target)->said, change);
-    }
 }
 
 static void take_effect(struct chat *chat, struct change *change)
 {
     switch (change->type) {
     case CHANGE_REGISTER:
+        find_or_add(&chat->users, change->user)->registered = change;
+        break;
     case CHANGE_LOGIN:
-        add_user(chat, change);
+        find_or_add(&chat->users, change->user);
         break;
     case CHANGE_CHANNEL:
-        add_topic(&chat->channels, change, change->target);
+        find_or_add(&chat->channels, change->target);
         break;
     case CHANGE_PUBLISH:
-        change_list_add(&chat_find(chat->channels, change->target)->said, change);
+        change_list_add(&chat_find(chat->channels, change->target)->messages, change);
         break;
     case CHANGE_MESSAGE:
-        add_message(chat, change);
+        change_list_add(&chat_find(chat->users, change->user)->messages, change);
+        if (!text_equal(change->user, change->target)) {
+            change_list_add(&chat_find(chat->users, change->target)->messages, change);
+        }
         break;
     default: /* the proxy keeps the subscriptions */
         break;
@@ -204,14 +184,14 @@ void chat_apply(struct chat *chat, struct change *change)
 /* Changes cannot be undone, so the state is rebuilt from the log. */
 void chat_cut(struct chat *chat, int64_t seq)
 {
-    struct chat whole = *chat;
-    size_t count = change_list_below(&whole.changes, seq + 1);
+    struct chat old = *chat;
+    size_t count = change_list_below(&old.changes, seq + 1);
 
     chat_init(chat);
     for (size_t i = 0; i < count; i++) {
-        chat_apply(chat, whole.changes.items[i]);
+        chat_apply(chat, old.changes.items[i]);
     }
-    chat_free(&whole);
+    chat_free(&old);
 }
 
 /* ---- the sequence of changes ---- */
@@ -226,17 +206,17 @@ int64_t chat_last_epoch(const struct chat *chat)
     return chat->changes.count > 0 ? chat->changes.items[chat->changes.count - 1]->epoch : 0;
 }
 
-static struct change *find_place(const struct chat *chat, int64_t seq)
+static struct change *find_change(const struct chat *chat, int64_t seq)
 {
-    size_t place = change_list_below(&chat->changes, seq);
+    const struct change_list *log = &chat->changes;
+    size_t index = change_list_below(log, seq);
 
-    return place < chat->changes.count && chat->changes.items[place]->seq == seq ? chat->changes.items[place]
-                                                                                 : NULL;
+    return index < log->count && log->items[index]->seq == seq ? log->items[index] : NULL;
 }
 
 bool chat_has(const struct chat *chat, int64_t seq, int64_t epoch)
 {
-    const struct change *change = find_place(chat, seq);
+    const struct change *change = find_change(chat, seq);
 
     return change != NULL ? change->epoch == epoch : seq == CHANGE_NO_SEQ && epoch == 0;
 }
@@ -245,7 +225,7 @@ struct change *chat_find_request(const struct chat *chat, struct text request_id
 {
     int64_t seq;
 
-    return recent_find(&chat->requests, request_id, &seq) ? find_place(chat, seq) : NULL;
+    return recent_find(&chat->requests, request_id, &seq) ? find_change(chat, seq) : NULL;
 }
 
 /* ---- reads ---- */
@@ -261,10 +241,10 @@ struct chat_topic *chat_find(struct chat_topic *table, struct text name)
 struct change *const *chat_history(const struct chat_topic *topic, size_t limit, int64_t before,
                                    size_t *count)
 {
-    const struct change_list *said = topic != NULL ? &topic->said : &(struct change_list){0};
-    size_t end = before > 0 ? change_list_below(said, before) : said->count;
+    const struct change_list *messages = topic != NULL ? &topic->messages : &(struct change_list){0};
+    size_t end = before > 0 ? change_list_below(messages, before) : messages->count;
 
     limit = limit < CHAT_HISTORY_MAX ? limit : CHAT_HISTORY_MAX;
     *count = end < limit ? end : limit;
-    return *count > 0 ? said->items + (end - *count) : NULL;
+    return *count > 0 ? messages->items + (end - *count) : NULL;
 }

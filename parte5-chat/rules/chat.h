@@ -7,14 +7,8 @@
 #include "common/recent.h"
 #include "parte5-chat/rules/change.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#define uthash_fatal(message)                                                                                \
-    do {                                                                                                     \
-        memory_new(SIZE_MAX); /* uthash calls this only when memory has run out */                           \
-    } while (0)
+/* uthash calls this only when memory has run out. */
+#define uthash_fatal(message) memory_new(SIZE_MAX)
 #include <uthash.h>
 
 #define CHAT_BODY_MAX    (16 * 1024) /* bytes */
@@ -22,10 +16,9 @@
 
 /* A user or a channel. */
 struct chat_topic {
-    struct text name;          /* points into `named_by` */
-    struct change *named_by;   /* a reference */
-    struct change *registered; /* a reference, or NULL; its body is the password hash */
-    struct change_list said;   /* publications in a channel; private messages from and to a user */
+    struct text name;
+    const struct change *registered; /* a change in the log, or NULL; its body is the password hash */
+    struct change_list messages;     /* publications in a channel; private messages from and to a user */
     UT_hash_handle hh;
 };
 
@@ -49,7 +42,7 @@ void chat_apply(struct chat *chat, struct change *change);
 /* Rolls the state back to change `seq`. */
 void chat_cut(struct chat *chat, int64_t seq);
 
-/* Of the last change; 0 for an empty log. */
+/* Return the position and the epoch of the last change, or 0 for an empty log. */
 int64_t chat_last_seq(const struct chat *chat);
 int64_t chat_last_epoch(const struct chat *chat);
 

@@ -16,7 +16,7 @@
  *
  * To break it: in lease_may_serve, return lease->leading. A leader that wakes late then serves beside its successor
  * until its next tick, and only the fence protects the files. To remove that too, return true in lease_admits (for
- * the real server: in `keeps` of server_shared.c). */
+ * the real server: in holds_fence of server_shared.c). */
 #include "parte5-chat/rules/lease.h"
 
 #define MILLION 1000000

@@ -1,7 +1,5 @@
 #include "parte5-chat/rules/names.h"
 
-#include <string.h>
-
 static bool has_separator(struct text name)
 {
     return memchr(name.bytes, '/', name.length) != NULL || memchr(name.bytes, '\\', name.length) != NULL;

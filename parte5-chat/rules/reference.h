@@ -29,7 +29,7 @@ bool reference_heartbeat(struct reference *reference, struct text name);
 /* `now_ms` comes from a monotonic clock. */
 void reference_tick(struct reference *reference, uint64_t now_ms);
 
-/* The live servers: the set of their ranks. */
+/* Returns the set of the live servers' ranks. */
 uint64_t reference_list(const struct reference *reference);
 
 /* Returns the name for a rank, or no text. The name is not copied. */

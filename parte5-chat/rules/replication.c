@@ -19,8 +19,6 @@
  * replication_primary.c says how to break it. */
 #include "parte5-chat/rules/replication_parts.h"
 
-#include "common/memory.h"
-
 #include <stdlib.h>
 
 void replication_init(struct replication *replication, const struct replication_options *options,
@@ -72,18 +70,12 @@ void replication_note_free(struct replication_note *note)
     change_list_free(&note->changes);
 }
 
-void replication_actions_clear(struct replication_actions *actions)
+void replication_actions_free(struct replication_actions *actions)
 {
     for (size_t i = 0; i < actions->count; i++) {
         replication_note_free(&actions->items[i].note);
         change_unref(actions->items[i].change);
     }
-    actions->count = 0;
-}
-
-void replication_actions_free(struct replication_actions *actions)
-{
-    replication_actions_clear(actions);
     free(actions->items);
     *actions = (struct replication_actions){0};
 }
@@ -117,40 +109,33 @@ static void fetch(struct replication *replication, struct replication_actions *o
 
 static void acknowledge(struct replication *replication, struct replication_actions *out)
 {
-    replication_send(replication, replication->primary,
-                     (struct replication_note){.type = NOTE_ACK,
-                                               .said_ms = (int64_t)replication->last_tick_ms},
-                     out);
+    struct replication_note note = {.type = NOTE_ACK, .said_ms = (int64_t)replication->last_tick_ms};
+
+    replication_send(replication, replication->primary, note, out);
 }
 
 /* A lease for reads, as in lease.c. The primary drops a backup no sooner than patience_ms after its last ACK. The
- * backup counts from when it sent that ACK, and leaves half the time as a margin for ticks and drift. */
-static void hear_that_we_count(struct replication *replication, int64_t said_ms)
-{
-    if (said_ms > 0) {
-        replication->counts_until_ms = (uint64_t)said_ms + replication->options.patience_ms / 2;
-    }
-}
-
+ * backup counts from when it sent that ACK, and leaves half the time as a margin for ticks and drift (hear_ping). */
 bool replication_is_current(const struct replication *replication, uint64_t now_ms)
 {
-    return replication->role == ROLE_BACKUP && replication->on_line && now_ms < replication->counts_until_ms;
+    return replication->role == ROLE_BACKUP && replication->is_prefix &&
+           now_ms < replication->counts_until_ms;
 }
 
 /* Budhiraja et al.: a backup takes the primary's updates in the order in which the primary made them. */
 static void hear_changes(struct replication *replication, const struct replication_note *note,
                          struct replication_actions *out)
 {
-    if (note->whole && replication->on_line) {
+    if (note->whole && replication->is_prefix) {
         return; /* a late answer must not truncate a log that may be in sync */
     }
-    enum line_state state = replication_install(replication, note, out);
+    enum logs_relation state = replication_install(replication, note, out);
 
-    replication->on_line = replication->on_line || state == LINE_JOINED;
-    if (state == LINE_JOINED && chat_last_seq(replication->chat) >= note->seq) {
+    replication->is_prefix = replication->is_prefix || state == LOGS_JOINED;
+    if (state == LOGS_JOINED && chat_last_seq(replication->chat) >= note->seq) {
         replication->fetching_ms = 0;
         acknowledge(replication, out);
-    } else if (state != LINE_APART || replication->fetching_ms == 0) {
+    } else if (state != LOGS_APART || replication->fetching_ms == 0) {
         fetch(replication, out);
     }
 }
@@ -167,7 +152,9 @@ static void hear_ping(struct replication *replication, const struct replication_
         note->committed > replication->committed ? note->committed : replication->committed;
     replication->counts |= said_ms > (int64_t)replication->since_ms;
     if (same && note->counted) {
-        hear_that_we_count(replication, said_ms);
+        if (said_ms > 0) {
+            replication->counts_until_ms = (uint64_t)said_ms + replication->options.patience_ms / 2;
+        }
         acknowledge(replication, out);
     } else if (replication->fetching_ms == 0) {
         fetch(replication, out);
@@ -177,21 +164,13 @@ static void hear_ping(struct replication *replication, const struct replication_
 static void hear_as_backup(struct replication *replication, const struct replication_note *note,
                            struct replication_actions *out)
 {
-    switch (note->type) {
-    case NOTE_CHANGES:
-        if (note->from == replication->primary) {
-            hear_changes(replication, note, out);
-        }
-        break;
-    case NOTE_PING:
+    if (note->type == NOTE_CHANGES && note->from == replication->primary) {
+        hear_changes(replication, note, out);
+    } else if (note->type == NOTE_PING) {
         replication->primary = note->from;
         hear_ping(replication, note, out);
-        break;
-    case NOTE_FETCH:
-        replication_send_what_follows(replication, note, out);
-        break;
-    default: /* an answer for an earlier role */
-        break;
+    } else if (note->type == NOTE_FETCH) {
+        replication_answer_fetch(replication, note, out);
     }
 }
 
@@ -204,7 +183,7 @@ static bool is_from_a_peer(const struct replication *replication, const struct r
 }
 
 /* After a pause, queued notes may still report that the primary has dropped this server. */
-static void doubt_after_sleep(struct replication *replication, uint64_t now_ms)
+static void doubt_after_pause(struct replication *replication, uint64_t now_ms)
 {
     if (now_ms - replication->last_tick_ms >= replication->options.patience_ms / 2) {
         replication->doubt_ms = replication->options.patience_ms / 2;
@@ -217,7 +196,7 @@ void replication_hear(struct replication *replication, const struct replication_
     if (!is_from_a_peer(replication, note)) {
         return;
     }
-    doubt_after_sleep(replication, now_ms);
+    doubt_after_pause(replication, now_ms);
     if (note->type == NOTE_PING && !note->counted && note->epoch >= chat_last_epoch(replication->chat)) {
         replication->counts = false; /* even if the sender's epoch is outdated */
         replication->since_ms = now_ms;
@@ -232,12 +211,10 @@ void replication_hear(struct replication *replication, const struct replication_
         return;
     }
     if (note->type == NOTE_ASK) {
-        replication_send(replication, note->from,
-                         (struct replication_note){.type = NOTE_ANSWER,
-                                                   .committed = replication->committed,
-                                                   .counted =
-                                                       replication->counts && replication->doubt_ms == 0},
-                         out);
+        struct replication_note answer = {.type = NOTE_ANSWER,
+                                          .committed = replication->committed,
+                                          .counted = replication_vouches(replication)};
+        replication_send(replication, note->from, answer, out);
     } else if (replication->role == ROLE_PRIMARY) {
         replication_hear_as_primary(replication, note, out);
     } else if (replication->role == ROLE_TAKING_OVER) {
@@ -253,7 +230,7 @@ void replication_tick(struct replication *replication, uint64_t now_ms, struct r
     uint64_t slept = passed > TICK_MAX_MS ? passed : 0;
 
     passed -= slept;
-    doubt_after_sleep(replication, now_ms);
+    doubt_after_pause(replication, now_ms);
     replication->last_tick_ms = now_ms;
     replication->fetching_ms -= passed < replication->fetching_ms ? passed : replication->fetching_ms;
     replication->doubt_ms -= passed < replication->doubt_ms ? passed : replication->doubt_ms;

@@ -1,6 +1,5 @@
 /* Primary-backup replication; see replication.c. The identifiers use these terms:
  *
- *     line      a server's log of changes
  *     note      a message of this protocol
  *     reign     the term of one primary, numbered by its epoch
  *     counted   in sync: the primary waits for this server before it acknowledges a write (replication_sets.c) */
@@ -86,13 +85,11 @@ enum member_state {
 
 struct replication_member {
     enum member_state state;
-    int64_t acked;      /* it has all changes up to this one */
-    uint64_t waited_ms; /* how long it has owed an acknowledgement */
-    int64_t said_ms;    /* the time of its last ACK, by its own clock */
-    bool answered;      /* takeover: it has promised, and reported its last change */
-    int64_t seq, last_epoch;
-    bool vouches; /* takeover: it has all acknowledged changes */
-    bool witness; /* it was in sync before this reign */
+    int64_t acked;           /* it has all changes up to this one */
+    uint64_t waited_ms;      /* how long it has owed an acknowledgement */
+    int64_t said_ms;         /* the time of its last ACK, by its own clock */
+    bool witness;            /* it was in sync before this reign */
+    int64_t seq, last_epoch; /* takeover: its last change */
 };
 
 struct replication_options {
@@ -125,7 +122,9 @@ struct replication {
     int64_t committed; /* the last change acknowledged to clients; pings carry it */
 
     /* taking over */
-    unsigned source; /* the peer to fetch from; its own number: none */
+    uint64_t answered; /* the set of peers that have promised, and reported their last change */
+    uint64_t vouching; /* those of them that have all acknowledged changes */
+    unsigned source;   /* the peer to fetch from; its own number: none */
     uint64_t waited_ms;
     uint64_t waits_for; /* the set of the last REPLICATION_WAITING */
     bool gives_up;      /* the operator has given them up */
@@ -135,7 +134,7 @@ struct replication {
 
     /* backup */
     unsigned primary;         /* its own number while no primary is known */
-    bool on_line;             /* this log is a prefix of the primary's */
+    bool is_prefix;           /* this log is a prefix of the primary's */
     uint64_t fetching_ms;     /* the remaining time-out of a FETCH */
     uint64_t counts_until_ms; /* the primary cannot drop this backup before then */
 };
@@ -167,9 +166,9 @@ bool replication_missing(const struct replication *replication, struct buffer *n
 int replication_give_up(struct replication *replication, struct text names, struct replication_actions *out,
                         struct error *error);
 
-/* Submits a client's write or its retry. After 0, REPLICATION_ANSWER follows now or later. Errors: those of
+/* Submits a copy of a client's write or retry. After 0, REPLICATION_ANSWER follows now or later. Errors: those of
  * chat_check, or ERROR_NETWORK at a backup. */
-int replication_submit(struct replication *replication, struct change *change,
+int replication_submit(struct replication *replication, const struct change *change,
                        struct replication_actions *out, struct error *error);
 
 /* Handles a peer's note, which the caller keeps. */
@@ -179,7 +178,6 @@ void replication_hear(struct replication *replication, const struct replication_
 /* `now_ms` comes from a monotonic clock. */
 void replication_tick(struct replication *replication, uint64_t now_ms, struct replication_actions *out);
 
-void replication_actions_clear(struct replication_actions *actions);
 void replication_actions_free(struct replication_actions *actions);
 void replication_note_free(struct replication_note *note);
 

@@ -8,7 +8,7 @@
 struct replication_action *replication_add(struct replication_actions *out, enum replication_action_type type,
                                            struct change *change);
 
-/* The first peer from that number on; beyond SERVERS_MAX if there is none. */
+/* Returns the first peer with this number or a higher one, or SERVERS_MAX + 1. */
 static inline unsigned peer_from(const struct replication *replication, unsigned number)
 {
     while (number <= SERVERS_MAX && !(replication->options.peers & SERVER_BIT(number))) {
@@ -27,6 +27,12 @@ static inline unsigned next_peer(const struct replication *replication, unsigned
     return peer_from(replication, peer + 1);
 }
 
+/* Returns true if this server can vouch that it has all acknowledged changes. */
+static inline bool replication_vouches(const struct replication *replication)
+{
+    return replication->counts && replication->doubt_ms == 0;
+}
+
 /* Enters the epoch, and stores it before any note mentions it. */
 void replication_enter_epoch(struct replication *replication, int64_t epoch, struct replication_actions *out);
 
@@ -34,30 +40,30 @@ void replication_enter_epoch(struct replication *replication, int64_t epoch, str
 void replication_send(struct replication *replication, unsigned to, struct replication_note note,
                       struct replication_actions *out);
 
-/* ---- replication_line.c ---- */
+/* ---- replication_log.c ---- */
 
 /* Answers a FETCH. Returns true if this log has the change that the peer named. */
-bool replication_send_what_follows(struct replication *replication, const struct replication_note *fetch,
-                                   struct replication_actions *out);
+bool replication_answer_fetch(struct replication *replication, const struct replication_note *fetch,
+                              struct replication_actions *out);
 
 /* Requests the changes after the end of this log, or after the midpoint of the search. */
 void replication_fetch(struct replication *replication, unsigned from, struct replication_actions *out);
 
-enum line_state {
-    LINE_APART,     /* the note does not connect to this log */
-    LINE_SEARCHING, /* it narrowed the search: fetch again */
-    LINE_JOINED,    /* this log is a prefix of the peer's */
+enum logs_relation {
+    LOGS_APART,     /* the note does not connect to this log */
+    LOGS_SEARCHING, /* it narrowed the search: fetch again */
+    LOGS_JOINED,    /* this log is a prefix of the peer's */
 };
 
 /* Appends the note's changes if they connect to this log, and cuts conflicting ones. */
-enum line_state replication_install(struct replication *replication, const struct replication_note *note,
-                                    struct replication_actions *out);
+enum logs_relation replication_install(struct replication *replication, const struct replication_note *note,
+                                       struct replication_actions *out);
 
 /* ---- replication_sets.c ---- */
 
-/* Returns the last in-sync set in this log. Appends members that are not in SERVERS to `strangers`, which may be
+/* Returns the last in-sync set in this log. Appends members that are not in SERVERS to `unknown`, which may be
  * NULL. */
-uint64_t replication_counted(const struct replication *replication, struct buffer *strangers);
+uint64_t replication_counted(const struct replication *replication, struct buffer *unknown);
 
 /* Returns true if the set is a majority, or if none is required. */
 bool replication_is_enough(const struct replication *replication, uint64_t servers);
@@ -65,8 +71,9 @@ bool replication_is_enough(const struct replication *replication, uint64_t serve
 /* Returns true if the servers that answered must have all acknowledged changes. */
 bool replication_has_all(const struct replication *replication);
 
-/* Returns the names of the primary and its in-sync backups. The caller frees them. */
-struct buffer replication_set_text(const struct replication *replication);
+/* Appends the names of these servers, with `between` after each but the last. Appends nothing with a volume. */
+void replication_add_names(const struct replication *replication, uint64_t servers, const char *between,
+                           struct buffer *names);
 
 /* Checks that `names` includes all missing servers. ERROR_FIELD_VALUE. */
 int replication_check_given_up(const struct replication *replication, struct text names, struct error *error);
@@ -74,7 +81,6 @@ int replication_check_given_up(const struct replication *replication, struct tex
 /* ---- replication_takeover.c ---- */
 
 void replication_begin_takeover(struct replication *replication, struct replication_actions *out);
-
 void replication_hear_as_candidate(struct replication *replication, const struct replication_note *note,
                                    struct replication_actions *out);
 void replication_tick_candidate(struct replication *replication, uint64_t passed_ms, uint64_t slept_ms,

@@ -9,11 +9,10 @@ static void send_changes(struct replication *replication, struct change *change,
                          int64_t after_epoch, struct replication_actions *out)
 {
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
-        struct replication_member *member = &replication->members[peer];
         struct replication_note note = {.type = NOTE_CHANGES,
                                         .after_seq = after_seq,
                                         .after_epoch = after_epoch};
-        if (member->state != MEMBER_OUT) {
+        if (replication->members[peer].state != MEMBER_OUT) {
             change_list_add(&note.changes, change);
             replication_send(replication, peer, note, out);
         }
@@ -33,7 +32,7 @@ static bool is_witnessed(struct replication *replication)
     return replication->witnessed;
 }
 
-static uint64_t who_counts(const struct replication *replication)
+static uint64_t in_sync_servers(const struct replication *replication)
 {
     uint64_t counted = SERVER_BIT(replication->options.self);
 
@@ -56,7 +55,7 @@ static void advance(struct replication *replication, struct replication_actions 
         }
     }
     if (least < replication->set_seq || least <= replication->committed || !is_witnessed(replication) ||
-        !replication_is_enough(replication, who_counts(replication))) {
+        !replication_is_enough(replication, in_sync_servers(replication))) {
         return; /* an ACK below set_seq may refer to the log of an earlier epoch */
     }
     for (size_t i = change_list_below(all, replication->committed + 1); i < all->count; i++) {
@@ -71,8 +70,8 @@ static void advance(struct replication *replication, struct replication_actions 
 
 /* Sends before it records, so that all disks flush in parallel. If the primary dies in between, the write is
  * unacknowledged, and a successor may still adopt it. */
-static void take_write(struct replication *replication, const struct change *fields,
-                       struct replication_actions *out)
+static void append_write(struct replication *replication, const struct change *fields,
+                         struct replication_actions *out)
 {
     int64_t after_seq = chat_last_seq(replication->chat);
     int64_t after_epoch = chat_last_epoch(replication->chat);
@@ -86,16 +85,17 @@ static void take_write(struct replication *replication, const struct change *fie
 }
 
 /* Appends the current in-sync set to the log. */
-static void write_set(struct replication *replication, struct replication_actions *out)
+static void append_in_sync_set(struct replication *replication, struct replication_actions *out)
 {
-    struct buffer set = replication_set_text(replication);
+    struct buffer set = {0};
 
+    replication_add_names(replication, in_sync_servers(replication), ",", &set);
     replication->set_seq = chat_last_seq(replication->chat) + 1;
-    take_write(replication, &(struct change){.type = CHANGE_REIGN, .body = buffer_text(&set)}, out);
+    append_write(replication, &(struct change){.type = CHANGE_REIGN, .body = buffer_text(&set)}, out);
     buffer_free(&set);
 }
 
-int replication_submit(struct replication *replication, struct change *change,
+int replication_submit(struct replication *replication, const struct change *change,
                        struct replication_actions *out, struct error *error)
 {
     if (replication->role != ROLE_PRIMARY) {
@@ -110,14 +110,15 @@ int replication_submit(struct replication *replication, struct change *change,
     }
     int code = chat_check(replication->chat, change, error);
     if (code == 0) {
-        take_write(replication, change, out);
+        append_write(replication, change, out);
     }
     return code;
 }
 
 bool replication_leads(const struct replication *replication)
 {
-    return replication->role == ROLE_PRIMARY && replication_is_enough(replication, who_counts(replication));
+    return replication->role == ROLE_PRIMARY &&
+           replication_is_enough(replication, in_sync_servers(replication));
 }
 
 /* ---- leading ---- */
@@ -125,14 +126,12 @@ bool replication_leads(const struct replication *replication)
 static void ping(struct replication *replication, unsigned peer, struct replication_actions *out)
 {
     const struct replication_member *member = &replication->members[peer];
+    struct replication_note note = {.type = NOTE_PING,
+                                    .committed = replication->committed,
+                                    .counted = member->state != MEMBER_OUT,
+                                    .said_ms = member->state == MEMBER_COUNTED ? member->said_ms : 0};
 
-    replication_send(replication, peer,
-                     (struct replication_note){.type = NOTE_PING,
-                                               .committed = replication->committed,
-                                               .counted = member->state != MEMBER_OUT,
-                                               .said_ms =
-                                                   member->state == MEMBER_COUNTED ? member->said_ms : 0},
-                     out);
+    replication_send(replication, peer, note, out);
 }
 
 /* The servers that answered form the new in-sync set. The epoch's first change makes this log more advanced than any
@@ -150,12 +149,12 @@ void replication_begin_reign(struct replication *replication, struct replication
     replication->reign_seq = last_seq + 1;
     replication->committed = replication->committed < last_seq ? replication->committed : last_seq;
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
-        struct replication_member *member = &replication->members[peer];
-        *member = (struct replication_member){.state = member->answered ? MEMBER_COUNTED : MEMBER_OUT,
-                                              .witness = counted & SERVER_BIT(peer)};
+        enum member_state state = replication->answered & SERVER_BIT(peer) ? MEMBER_COUNTED : MEMBER_OUT;
+        replication->members[peer] =
+            (struct replication_member){state, .witness = counted & SERVER_BIT(peer)};
     }
     replication_add(out, REPLICATION_LEADING, NULL);
-    write_set(replication, out);
+    append_in_sync_set(replication, out);
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
         ping(replication, peer, out);
     }
@@ -180,7 +179,7 @@ static void hear_ack(struct replication *replication, const struct replication_n
         member->state = MEMBER_COUNTED;
         replication_add(out, REPLICATION_RETURNED, NULL)->to = note->from;
         if (replication->options.names != NULL) {
-            write_set(replication, out);
+            append_in_sync_set(replication, out);
         }
     }
     if (member->state == MEMBER_COUNTED && !counted) { /* it must know this before the first OK */
@@ -194,9 +193,9 @@ static void hear_fetch(struct replication *replication, const struct replication
                        struct replication_actions *out)
 {
     struct replication_member *member = &replication->members[note->from];
-    bool on_our_line = replication_send_what_follows(replication, note, out);
+    bool has_change = replication_answer_fetch(replication, note, out);
 
-    member->acked = on_our_line ? note->seq : CHANGE_NO_SEQ;
+    member->acked = has_change ? note->seq : CHANGE_NO_SEQ;
     member->waited_ms = 0;
     member->state = member->state == MEMBER_OUT ? MEMBER_JOINING : member->state;
 }
@@ -211,7 +210,7 @@ void replication_hear_as_primary(struct replication *replication, const struct r
     }
 }
 
-/* True if the peer has owed an acknowledgement for too long. */
+/* Returns true if the peer has owed an acknowledgement for too long. */
 static bool is_silent(struct replication *replication, struct replication_member *member, uint64_t passed_ms,
                       uint64_t slept_ms)
 {
@@ -242,7 +241,7 @@ void replication_tick_primary(struct replication *replication, uint64_t passed_m
         ping(replication, peer, out);
     }
     if (dropped && replication->options.names != NULL) {
-        write_set(replication, out);
+        append_in_sync_set(replication, out);
     }
     advance(replication, out);
 }

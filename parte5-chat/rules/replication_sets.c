@@ -38,7 +38,7 @@ static bool has_name(struct text set, struct text wanted)
     return false;
 }
 
-static uint64_t everybody(const struct replication *replication)
+static uint64_t all_servers(const struct replication *replication)
 {
     return replication->options.peers | SERVER_BIT(replication->options.self);
 }
@@ -46,7 +46,7 @@ static uint64_t everybody(const struct replication *replication)
 static unsigned find_server(const struct replication *replication, struct text name)
 {
     for (unsigned server = 1; server <= SERVERS_MAX; server++) {
-        if ((everybody(replication) & SERVER_BIT(server)) &&
+        if ((all_servers(replication) & SERVER_BIT(server)) &&
             text_equal(replication->options.names[server], name)) {
             return server;
         }
@@ -54,93 +54,72 @@ static unsigned find_server(const struct replication *replication, struct text n
     return NO_SERVER;
 }
 
-struct buffer replication_set_text(const struct replication *replication)
+void replication_add_names(const struct replication *replication, uint64_t servers, const char *between,
+                           struct buffer *names)
 {
-    struct buffer set = {0};
-
     for (unsigned server = 1; server <= SERVERS_MAX && replication->options.names != NULL; server++) {
-        if (server == replication->options.self || replication->members[server].state == MEMBER_COUNTED) {
-            add_name(&set, replication->options.names[server], ",");
+        if (servers & SERVER_BIT(server)) {
+            add_name(names, replication->options.names[server], between);
         }
     }
-    return set;
 }
 
 /* ---- the last set in the log ---- */
 
 /* If the log has no set (a new chat, or data of an earlier version), any server may have been in sync. */
-uint64_t replication_counted(const struct replication *replication, struct buffer *strangers)
+uint64_t replication_counted(const struct replication *replication, struct buffer *unknown)
 {
     const struct change *reign = replication->chat->reign;
     struct text set = reign != NULL ? reign->body : (struct text){0};
     uint64_t counted = 0;
 
     if (set.length == 0 || replication->options.names == NULL || replication->options.majority) {
-        return everybody(replication);
+        return all_servers(replication);
     }
     while (set.length > 0) {
         struct text name = text_take(&set, ',');
         unsigned server = find_server(replication, name);
         if (server != NO_SERVER) {
             counted |= SERVER_BIT(server);
-        } else if (strangers != NULL) {
-            add_name(strangers, name, ", ");
+        } else if (unknown != NULL) {
+            add_name(unknown, name, ", ");
         }
     }
     return counted;
 }
 
-static uint64_t who_answered(const struct replication *replication)
+static uint64_t present_servers(const struct replication *replication)
 {
-    uint64_t answered = SERVER_BIT(replication->options.self);
-
-    for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
-        answered |= replication->members[peer].answered ? SERVER_BIT(peer) : 0;
-    }
-    return answered;
-}
-
-static bool vouches(const struct replication *replication, unsigned server)
-{
-    return server == replication->options.self ? replication->counts && replication->doubt_ms == 0
-                                               : replication->members[server].vouches;
+    return replication->answered | SERVER_BIT(replication->options.self);
 }
 
 bool replication_is_enough(const struct replication *replication, uint64_t servers)
 {
-    int all = __builtin_popcountll(everybody(replication));
+    int all = __builtin_popcountll(all_servers(replication));
 
     return !replication->options.majority || 2 * __builtin_popcountll(servers) > all;
 }
 
 bool replication_has_all(const struct replication *replication)
 {
-    uint64_t present = replication_counted(replication, NULL) & who_answered(replication);
+    uint64_t self = replication_vouches(replication) ? SERVER_BIT(replication->options.self) : 0;
 
     if (replication->options.majority) {
-        return replication_is_enough(replication, who_answered(replication));
+        return replication_is_enough(replication, present_servers(replication));
     }
     if (replication->options.names == NULL || replication->gives_up) {
         return true;
     }
-    for (unsigned server = 1; server <= SERVERS_MAX; server++) {
-        if ((present & SERVER_BIT(server)) && vouches(replication, server)) {
-            return true;
-        }
-    }
-    return !replication_missing(replication, NULL);
+    return (replication_counted(replication, NULL) & (replication->vouching | self)) != 0 ||
+           !replication_missing(replication, NULL);
 }
 
 bool replication_missing(const struct replication *replication, struct buffer *names)
 {
     struct buffer missing = {0};
-    uint64_t absent = replication_counted(replication, &missing) & ~who_answered(replication);
+    uint64_t absent = replication_counted(replication, &missing) & ~present_servers(replication);
 
-    for (unsigned server = 1; server <= SERVERS_MAX && replication->options.names != NULL; server++) {
-        if (absent & SERVER_BIT(server)) {
-            add_name(&missing, replication->options.names[server], ", ");
-        }
-    }
+    replication_add_names(replication, absent, ", ", &missing);
     bool any = missing.length > 0;
     if (names != NULL) {
         buffer_add(names, missing.bytes, missing.length);

@@ -10,11 +10,9 @@ static bool is_further(const struct replication_member *member, int64_t epoch, i
 /* Reports the set of missing servers whenever it changes. */
 static void wait_for_others(struct replication *replication, struct replication_actions *out)
 {
-    uint64_t waits_for = SERVER_BIT(replication->options.self) | replication_counted(replication, NULL);
+    uint64_t needed = SERVER_BIT(replication->options.self) | replication_counted(replication, NULL);
+    uint64_t waits_for = needed & ~replication->answered;
 
-    for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
-        waits_for &= replication->members[peer].answered ? ~SERVER_BIT(peer) : ~UINT64_C(0);
-    }
     if (waits_for != replication->waits_for) {
         replication->waits_for = waits_for;
         replication_add(out, REPLICATION_WAITING, NULL);
@@ -22,7 +20,7 @@ static void wait_for_others(struct replication *replication, struct replication_
 }
 
 /* Adopts the most advanced log among this server and those that answered. */
-static void choose_line(struct replication *replication, struct replication_actions *out)
+static void choose_log(struct replication *replication, struct replication_actions *out)
 {
     int64_t epoch = chat_last_epoch(replication->chat);
     int64_t seq = chat_last_seq(replication->chat);
@@ -30,7 +28,7 @@ static void choose_line(struct replication *replication, struct replication_acti
     replication->source = replication->options.self;
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
         const struct replication_member *member = &replication->members[peer];
-        if (member->answered && is_further(member, epoch, seq)) {
+        if ((replication->answered & SERVER_BIT(peer)) && is_further(member, epoch, seq)) {
             epoch = member->last_epoch;
             seq = member->seq;
             replication->source = peer;
@@ -60,12 +58,11 @@ void replication_begin_takeover(struct replication *replication, struct replicat
     replication->source = replication->options.self;
     replication->agreed = replication->disputed = 0;
     replication->waited_ms = 0;
-    for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
-        replication->members[peer] = (struct replication_member){0};
-    }
+    replication->answered = replication->vouching = 0;
+    memset(replication->members, 0, sizeof replication->members);
     ask_all(replication, out);
     if (replication->options.peers == 0) {
-        choose_line(replication, out);
+        choose_log(replication, out);
     }
 }
 
@@ -83,7 +80,7 @@ void replication_step_down(struct replication *replication)
 {
     replication->role = ROLE_BACKUP;
     replication->primary = replication->options.self;
-    replication->on_line = false;
+    replication->is_prefix = false;
     replication->fetching_ms = 0;
     replication->counts_until_ms = 0;
     replication->agreed = replication->disputed = 0;
@@ -96,19 +93,17 @@ static void hear_answer(struct replication *replication, const struct replicatio
 {
     struct replication_member *member = &replication->members[note->from];
 
-    member->answered = true;
+    replication->answered |= SERVER_BIT(note->from);
+    replication->vouching &= ~SERVER_BIT(note->from);
+    replication->vouching |= note->counted ? SERVER_BIT(note->from) : 0;
     member->seq = note->seq;
     member->last_epoch = note->last_epoch;
-    member->vouches = note->counted;
     if (note->committed > replication->committed) { /* avoids publishing them again */
         replication->committed = note->committed;
     }
-    for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
-        if (!replication->members[peer].answered && replication->waits_for == 0) {
-            return;
-        }
+    if (replication->answered == replication->options.peers || replication->waits_for != 0) {
+        choose_log(replication, out);
     }
-    choose_line(replication, out);
 }
 
 void replication_hear_as_candidate(struct replication *replication, const struct replication_note *note,
@@ -122,7 +117,7 @@ void replication_hear_as_candidate(struct replication *replication, const struct
         replication_install(replication, note, out);
         replication->members[note->from].seq = note->seq; /* its log may be shorter by now */
         replication->members[note->from].last_epoch = note->last_epoch;
-        choose_line(replication, out); /* fetches until the log is complete */
+        choose_log(replication, out); /* fetches until the log is complete */
     }
 }
 
@@ -147,7 +142,7 @@ void replication_tick_candidate(struct replication *replication, uint64_t passed
         replication_begin_takeover(replication, out);
         return;
     }
-    choose_line(replication, out);
+    choose_log(replication, out);
     if (replication->role == ROLE_TAKING_OVER && replication->source == replication->options.self) {
         replication->waited_ms = 0;
         ask_all(replication, out); /* a server may have returned, or may vouch by now */
@@ -156,7 +151,7 @@ void replication_tick_candidate(struct replication *replication, uint64_t passed
 
 /* A server that is given up may have led in several unknown epochs. Skip past them, so that its log loses if it
  * returns. */
-#define REIGNS_UNHEARD_OF 1000
+#define UNKNOWN_REIGNS_MAX 1000
 
 int replication_give_up(struct replication *replication, struct text names, struct replication_actions *out,
                         struct error *error)
@@ -167,8 +162,8 @@ int replication_give_up(struct replication *replication, struct text names, stru
 
     if (code == 0) {
         replication->gives_up = true;
-        replication_enter_epoch(replication, replication->epoch + REIGNS_UNHEARD_OF * EPOCHS_APART, out);
-        choose_line(replication, out);
+        replication_enter_epoch(replication, replication->epoch + UNKNOWN_REIGNS_MAX * EPOCHS_APART, out);
+        choose_log(replication, out);
     }
     return code;
 }

@@ -3,7 +3,6 @@
 #include "common/container_of.h"
 
 #include <sodium.h>
-#include <string.h>
 #include <utlist.h>
 
 _Static_assert(PASSWORD_HASH_SIZE == crypto_pwhash_STRBYTES, "the text of a hash");
@@ -125,12 +124,6 @@ int passwords_hash(struct passwords *passwords, struct password_task *task, stru
     return start(passwords, task, password, error);
 }
 
-/* A hash with other cost parameters could demand any amount of memory. */
-static bool is_ours(const char *hash)
-{
-    return crypto_pwhash_str_needs_rehash(hash, operations, memory) == 0;
-}
-
 int passwords_compare(struct passwords *passwords, struct password_task *task, struct text password,
                       struct text hash, struct error *error)
 {
@@ -139,7 +132,8 @@ int passwords_compare(struct passwords *passwords, struct password_task *task, s
     if (hash.length > 0 && hash.length < sizeof task->hash) {
         memcpy(task->hash, hash.bytes, hash.length);
     }
-    if (!is_ours(task->hash)) {
+    /* A hash with other cost parameters could demand any amount of memory. */
+    if (crypto_pwhash_str_needs_rehash(task->hash, operations, memory) != 0) {
         memcpy(task->hash, passwords->decoy, sizeof task->hash);
     }
     return start(passwords, task, password, error);

@@ -5,12 +5,8 @@
 #ifndef ORDEM_CHAT_PASSWORDS_H
 #define ORDEM_CHAT_PASSWORDS_H
 
-#include "common/error.h"
-#include "common/text.h"
 #include "parte5-chat/wire/chat_message.h"
 
-#include <stdbool.h>
-#include <stddef.h>
 #include <uv.h>
 
 #define PASSWORD_HASH_SIZE 128 /* bytes of the text of a hash, with its NUL */

@@ -12,7 +12,6 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -235,9 +234,8 @@ static int write_fresh(int descriptor)
 static int make_file(const char *folder, const char *path, struct error *error)
 {
     char fresh[PATH_MAX];
-    struct uuid uuid = uuid_new();
 
-    snprintf(fresh, sizeof fresh, "%s/jwt_secret.%s", folder, uuid.text);
+    snprintf(fresh, sizeof fresh, "%s/jwt_secret.%s", folder, uuid_new().text);
     int descriptor = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (descriptor < 0) {
         return refuse_errno(path, errno, error);
@@ -252,8 +250,9 @@ static int make_file(const char *folder, const char *path, struct error *error)
     return reason == 0 ? 0 : refuse_errno(path, reason, error);
 }
 
-static int check_file(int descriptor, const char *path, struct error *error)
+static int read_key(int descriptor, const char *path, struct token_key *key, struct error *error)
 {
+    char digits[FILE_LENGTH + 1];
     struct stat status;
 
     if (fstat(descriptor, &status) != 0) {
@@ -265,23 +264,12 @@ static int check_file(int descriptor, const char *path, struct error *error)
     if ((status.st_mode & 077) != 0) {
         return refuse(path, N_("others may read or write it (chmod 600), and may have done so"), error);
     }
-    return 0;
-}
-
-static int read_key(int descriptor, const char *path, struct token_key *key, struct error *error)
-{
-    char digits[FILE_LENGTH + 1];
-    size_t length = 0;
-    const char *end = NULL;
-    ssize_t got = read(descriptor, digits, sizeof digits);
-    bool sound =
-        got == FILE_LENGTH && digits[FILE_LENGTH - 1] == '\n' &&
-        sodium_hex2bin(key->bytes, FILE_KEY_LENGTH, digits, FILE_LENGTH - 1, NULL, &length, &end) == 0 &&
-        length == FILE_KEY_LENGTH && end == digits + FILE_LENGTH - 1;
-
+    /* Without an end pointer, sodium_hex2bin fails unless all characters are digits. */
+    bool valid = read(descriptor, digits, sizeof digits) == FILE_LENGTH && digits[FILE_LENGTH - 1] == '\n' &&
+                 sodium_hex2bin(key->bytes, FILE_KEY_LENGTH, digits, FILE_LENGTH - 1, NULL, NULL, NULL) == 0;
     key->length = FILE_KEY_LENGTH;
     sodium_memzero(digits, sizeof digits);
-    return sound ? 0 : refuse(path, N_("it does not hold 64 hexadecimal digits on a line"), error);
+    return valid ? 0 : refuse(path, N_("it does not hold 64 hexadecimal digits on a line"), error);
 }
 
 int token_key_from_folder(struct token_key *key, const char *folder, struct error *error)
@@ -302,10 +290,7 @@ int token_key_from_folder(struct token_key *key, const char *folder, struct erro
     if (descriptor < 0) {
         return refuse_errno(path, errno, error);
     }
-    int code = check_file(descriptor, path, error);
-    if (code == 0) {
-        code = read_key(descriptor, path, key, error);
-    }
+    int code = read_key(descriptor, path, key, error);
     close(descriptor);
     return code;
 }

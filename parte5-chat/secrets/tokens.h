@@ -5,13 +5,8 @@
 #ifndef ORDEM_CHAT_TOKENS_H
 #define ORDEM_CHAT_TOKENS_H
 
-#include "common/error.h"
-#include "common/text.h"
 #include "parte5-chat/rules/names.h"
 #include "parte5-chat/wire/chat_message.h"
-
-#include <stdbool.h>
-#include <stdint.h>
 
 #define TOKEN_KEY_MIN 32 /* bytes: as many as the signature has (RFC 7518, section 3.2) */
 #define TOKEN_KEY_MAX 1024

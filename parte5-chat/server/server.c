@@ -1,14 +1,11 @@
 #include "parte5-chat/server/server.h"
 
-#include "common/config.h"
 #include "common/container_of.h"
 #include "common/memory.h"
-#include "parte5-chat/wire/chat_message_change.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <utlist.h>
 
 #define SERVER_STANDARD_ID "server1"
@@ -42,7 +39,7 @@ static void log_disk(struct server *server, enum log_level level, const char *st
 }
 
 /* Stops writing after a failed commit. */
-static void server_suspend(struct server *server, int code, const struct error *error)
+static void suspend(struct server *server, int code, const struct error *error)
 {
     server->disk = code == ERROR_FULL ? DISK_FULL : DISK_LOST;
     server->disk_since_ms = server_rules_ms(server);
@@ -53,7 +50,7 @@ static void server_suspend(struct server *server, int code, const struct error *
         chat_cut(&server->chat, server->store.flushed);
     }
     log_disk(server, LOG_ERROR, server->disk == DISK_FULL ? "full" : "lost", error->text);
-    server->composition->suspend(server);
+    server->mode->suspend(server);
     if (server->disk == DISK_FULL) {
         server_refuse_pending_writes(server, server_refusal_reason(server));
     } else { /* their changes may or may not be on disk */
@@ -62,7 +59,7 @@ static void server_suspend(struct server *server, int code, const struct error *
 }
 
 /* Periodically probes a full disk for space. */
-static void server_tick_disk(struct server *server, uint64_t now_ms)
+static void tick_disk(struct server *server, uint64_t now_ms)
 {
     if (server->disk != DISK_FULL || now_ms < server->next_try_ms) {
         return;
@@ -81,13 +78,83 @@ const char *server_refusal_reason(const struct server *server)
     uint64_t since_ms = now_ms - server->disk_since_ms;
 
     if (server->waits_since_ms > 0 && now_ms - server->waits_since_ms >= 2 * server->timeout_ms) {
-        return server->waits_for;
+        return server->wait_refusal;
     }
     if (server->disk == DISK_WRITABLE ||
         (server->mute && server->members.count > 1 && since_ms < 2 * server->timeout_ms)) {
         return CHAT_NO_PRIMARY; /* another server will take over */
     }
     return server->disk == DISK_FULL ? CHAT_DISK_FULL : CHAT_DISK_LOST;
+}
+
+/* ---- tracing changes ---- */
+
+/* Debug events for the judge. Their `message_uuid` is the request id.
+ *
+ *     send      the primary numbered a change (seq, epoch)
+ *     deliver   this server applied it
+ *     reply     the primary acknowledged it to the client */
+
+static void add_request(struct log *log, const struct change *change)
+{
+    log_id(log, "message_uuid", change->request_id);
+    log_text(log, "sender_id", change->user);
+    log_text(log, "command_type", text_of(change_type_name(change->type)));
+    if (change->target.length > 0) {
+        log_text(log, "key", change->target);
+    }
+    if (change_is_message(change)) { /* other bodies may be password hashes */
+        log_text(log, "value", change->body);
+    }
+}
+
+static void end_event(struct log *log, int64_t seq, int64_t epoch)
+{
+    log_int(log, "seq", seq);
+    log_int(log, "epoch", epoch);
+    log_end(log);
+}
+
+/* Logs the change before it is stored, so that the log is complete after a crash. */
+static void trace_change(struct server *server, const struct change *change)
+{
+    struct log *log = &server->process.log;
+    bool from_client = change->request_id.length > 0;
+
+    server->recorded += from_client;
+    if (from_client && replication_leads(&server->replication) &&
+        change->epoch == server->replication.epoch && log_begin(log, LOG_DEBUG, "send")) {
+        add_request(log, change);
+        end_event(log, change->seq, change->epoch);
+    }
+    if (log_begin(log, LOG_DEBUG, "deliver")) {
+        if (from_client) {
+            add_request(log, change);
+            log_int(log, "ordem_local", (int64_t)server->recorded);
+        }
+        end_event(log, change->seq, change->epoch);
+    }
+}
+
+/* The current epoch may be later than the change's. */
+static void log_reply(struct server *server, const struct change *change)
+{
+    struct log *log = &server->process.log;
+
+    if (log_begin(log, LOG_DEBUG, "reply")) {
+        log_id(log, "message_uuid", change->request_id);
+        log_text(log, "status", text_of("ok"));
+        end_event(log, change->seq, server->replication.epoch);
+    }
+}
+
+void server_trace_reply(struct server *server, struct change *change)
+{
+    if (change->seq <= server->store.flushed) {
+        log_reply(server, change);
+    } else {
+        change_list_add(&server->answered, change);
+    }
 }
 
 /* ---- messages that wait for the disk ---- */
@@ -117,25 +184,19 @@ void server_depends_on(struct server *server, int64_t seq)
 }
 
 void server_say(struct server *server, struct zmq_socket *to, const struct text *frames, size_t count,
-                enum chat_direction direction, enum chat_encoding encoding)
+                struct chat_message *message, enum chat_direction direction)
 {
-    struct text all[ZMQ_FRAMES_MAX];
-    size_t limit = to == &server->clients ? CHAT_MESSAGE_MAX : CHAT_NOTE_MAX;
     struct buffer *encoded = &server->process.encoded;
-    struct error error;
+    struct text all[ZMQ_FRAMES_MAX];
 
-    process_stamp(&server->process, &server->said);
-    server->said.timestamp_ms = server_now_ms(server);
+    message->timestamp_ms = server_now_ms(server);
+    message->clock = lamport_send(&server->process.clock);
     buffer_clear(encoded);
-    if (chat_message_encode(&server->said, direction, encoding, limit, encoded, &error) != 0) {
-        server->said.status = STATUS_ERROR; /* a list that is too long */
-        server->said.description = text_of(error.text);
-        server->said.users.count = server->said.channels.count = 0;
-        (void)chat_message_encode(&server->said, direction, encoding, limit, encoded, NULL);
-    }
+    /* Batches, histories and pages of names are built to fit. */
+    (void)chat_message_encode(message, direction, message->encoding, CHAT_NOTE_MAX, encoded, NULL);
     memcpy(all, frames, count * sizeof *frames);
     all[count] = buffer_text(encoded);
-    trace_said(&server->process.log, &server->said, all[count]);
+    process_trace_sent(&server->process, message, all[count]);
     server_send(server, to, all, count + 1);
 }
 
@@ -167,39 +228,38 @@ static void depose(struct server *server)
     server_hear_notice(server, &(struct notice){.type = NOTICE_DEPOSED, .epoch = server->replication.epoch});
 }
 
+static bool is_fenced_off(const struct server *server)
+{
+    return server->mode->holds_fence != NULL && !server->mode->holds_fence(server);
+}
+
 static void write_all(struct server *server)
 {
     struct error error;
-    int code = 0;
+    int code = is_fenced_off(server) ? 0 : store_commit(&server->store, &error);
 
-    if (server->composition->keeps(server)) {
-        code = store_commit(&server->store, &error);
-    }
-    if (!server->composition->keeps(server)) { /* the process may have been paused meanwhile */
+    if (is_fenced_off(server)) { /* the process may have been paused meanwhile */
         depose(server);
     } else if (code != 0) {
-        server_suspend(server, code, &error);
+        suspend(server, code, &error);
     }
 }
 
 /* Sends the messages that depend on no change after `seq`. */
 static void send_outgoing(struct server *server, int64_t seq)
 {
-    struct outgoing *outgoing = server->outgoing;
-
-    while (outgoing != NULL) {
-        struct outgoing *next = outgoing->next;
+    for (struct outgoing *outgoing = server->outgoing, *next; outgoing != NULL; outgoing = next) {
+        next = outgoing->next;
         if (outgoing->depends_on <= seq) {
             /* The socket counts messages that cannot be sent. */
             (void)zmq_socket_send(outgoing->to, outgoing->frames, outgoing->count, NULL);
             forget_outgoing(server, outgoing);
         }
-        outgoing = next;
     }
 }
 
 /* Flushes the store, then sends the messages that waited for it. */
-static void server_commit(struct server *server)
+static void commit(struct server *server)
 {
     server_send_batches(server);
     if (server->disk == DISK_WRITABLE && store_is_dirty(&server->store)) {
@@ -208,7 +268,7 @@ static void server_commit(struct server *server)
         write_all(server);
     }
     for (size_t i = 0; i < server->answered.count; i++) {
-        trace_answered(&server->process.log, server->answered.items[i], server->replication.epoch);
+        log_reply(server, server->answered.items[i]);
     }
     change_list_free(&server->answered);
     send_outgoing(server, INT64_MAX);
@@ -225,7 +285,7 @@ void server_log_epoch(struct server *server, const char *event, const char *stat
     }
 }
 
-static void server_do_coordination(struct server *server, struct coordinations *list)
+static void do_coordination(struct server *server, struct coordinations *list)
 {
     for (size_t i = 0; i < list->count; i++) {
         const struct coordination *action = &list->items[i];
@@ -235,10 +295,10 @@ static void server_do_coordination(struct server *server, struct coordinations *
             break;
         case COORDINATION_LEAD:
             server_log_epoch(server, "elect", "takes over", action->epoch);
-            server->composition->lead(server, action->epoch);
+            server->mode->lead(server, action->epoch);
             break;
         case COORDINATION_STEP_DOWN:
-            server->composition->step_down(server);
+            server->mode->step_down(server);
             break;
         case COORDINATION_READ_LOCK:
         case COORDINATION_SWAP_LOCK:
@@ -253,41 +313,41 @@ void server_hear_notice(struct server *server, const struct notice *notice)
 {
     struct coordinations list = {0};
 
-    server->composition->hear(server, notice, &list);
-    server_do_coordination(server, &list);
+    server->mode->hear(server, notice, &list);
+    do_coordination(server, &list);
 }
 
 /* ---- the replication ---- */
 
 static void publish(struct server *server, const struct change *change)
 {
-    struct text topic;
-
-    if (publication_from_change(change, &server->said, &topic)) {
-        server_say(server, &server->publisher, &topic, 1, CHAT_REQUEST, CHAT_MESSAGEPACK);
+    if (change_is_message(change)) {
+        struct chat_message publication = message_from_change(change);
+        server_say(server, &server->publisher, &change->target, 1, &publication, CHAT_REQUEST);
         server_depends_on(server, change->seq);
     }
+}
+
+/* Publishes the new leader on the topic `servers`. */
+static void announce(struct server *server)
+{
+    struct notice notice = {.type = NOTICE_COORDINATOR,
+                            .from = server->self,
+                            .epoch = server->replication.epoch};
+    struct chat_message message = message_from_notice(&notice, text_of(server->process.id));
+    struct text topic = text_of(NAME_OF_SERVERS);
+
+    server_say(server, &server->publisher, &topic, 1, &message, CHAT_REQUEST);
 }
 
 static void log_member(struct server *server, unsigned number, enum log_level level, const char *event,
                        const char *reason)
 {
-    if (number >= 1 && number <= server->members.count && log_begin(&server->process.log, level, event)) {
-        log_text(&server->process.log, "server", text_of(server->members.items[number - 1].name));
+    if (log_begin(&server->process.log, level, event)) {
+        log_text(&server->process.log, "server", server->names[number]);
         log_text(&server->process.log, "reason", text_of(reason));
         log_end(&server->process.log);
     }
-}
-
-/* Logs the change before it is stored, so that the log is complete after a crash. */
-static void record(struct server *server, struct change *change)
-{
-    if (replication_leads(&server->replication) && change->epoch == server->replication.epoch) {
-        trace_taken(&server->process.log, change);
-    }
-    server->recorded += change->request_id.length > 0;
-    trace_recorded(&server->process.log, change, server->recorded);
-    store_record(&server->store, change);
 }
 
 /* Sets aside the changes after `seq`. */
@@ -315,7 +375,7 @@ static void count_majority(struct server *server)
         server->waits_since_ms = 0;
     } else if (server->majority && server->waits_since_ms == 0) {
         server->waits_since_ms = server_rules_ms(server);
-        snprintf(server->waits_for, sizeof server->waits_for, "%s", CHAT_NO_MAJORITY);
+        snprintf(server->wait_refusal, sizeof server->wait_refusal, "%s", CHAT_NO_MAJORITY);
     }
 }
 
@@ -330,22 +390,22 @@ static void report_missing_servers(struct server *server)
     (void)replication_missing(&server->replication, &names);
     const char *between = " (reading files: ";
     for (unsigned i = 1; i <= server->members.count; i++) {
-        if (server->reads & SERVER_BIT(i)) {
+        if (server->loading_peers & SERVER_BIT(i)) {
             buffer_add_string(&names, between);
-            buffer_add_string(&names, server->members.items[i - 1].name);
+            buffer_add_string(&names, server->members.items[i].name);
             between = ", ";
         }
     }
-    buffer_add_string(&names, server->reads != 0 ? ")" : "");
+    buffer_add_string(&names, server->loading_peers != 0 ? ")" : "");
     server->waits_since_ms = server->waits_since_ms > 0 ? server->waits_since_ms : server_rules_ms(server);
     if (server->majority) {
-        snprintf(server->waits_for, sizeof server->waits_for, "%s", reason);
+        snprintf(server->wait_refusal, sizeof server->wait_refusal, "%s", reason);
     } else {
-        snprintf(server->waits_for, sizeof server->waits_for,
+        snprintf(server->wait_refusal, sizeof server->wait_refusal,
                  "nothing is written until these are back, which may have what was acknowledged last: %.*s",
                  (int)(names.length < 200 ? names.length : 200), names.bytes);
     }
-    text_make_printable(server->waits_for); /* a name may have been cut */
+    text_make_printable(server->wait_refusal); /* a name may have been cut */
     if (log_begin(&server->process.log, LOG_WARNING, "elect")) {
         log_text(&server->process.log, "state", text_of("waits"));
         log_text(&server->process.log, "server", buffer_text(&names));
@@ -368,7 +428,8 @@ static void do_action(struct server *server, const struct replication_action *ac
         report_missing_servers(server);
         break;
     case REPLICATION_RECORD:
-        record(server, action->change);
+        trace_change(server, action->change);
+        store_record(&server->store, action->change);
         break;
     case REPLICATION_PROMISE:
         store_promise(&server->store, action->note.epoch);
@@ -383,7 +444,7 @@ static void do_action(struct server *server, const struct replication_action *ac
         server->waits_since_ms = 0;
         server_log_epoch(server, "elect", "leads", server->replication.epoch);
         server_begin_clock_rounds(server);
-        server_announce(server);
+        announce(server);
         break;
     case REPLICATION_DEPOSED:
         server_hear_notice(server, &(struct notice){.type = NOTICE_DEPOSED, .epoch = action->note.epoch});
@@ -411,9 +472,9 @@ void server_do_replication(struct server *server, struct replication_actions *li
 
 /* ---- events ---- */
 
-static void on_question(struct zmq_socket *socket, const struct text *frames, size_t count)
+static void on_request(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
-    server_hear_question(container_of(socket, struct server, clients), frames, count, false);
+    server_hear_client(container_of(socket, struct server, clients), frames, count, false);
 }
 
 static void on_tick(struct chat_process *process, uint64_t now_ms)
@@ -422,14 +483,14 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     struct coordinations list = {0};
     struct replication_actions actions = {0};
 
-    if (server->reading || fault_watch_clock_is_stopped(&server->network.watch)) {
+    if (server->loading || fault_watch_clock_is_stopped(&server->network.watch)) {
         return;
     }
     now_ms = server_rules_ms(server);
     server_forget_pending_writes(server, false);
-    server_tick_disk(server, now_ms);
-    server->composition->tick(server, now_ms, &list);
-    server_do_coordination(server, &list);
+    tick_disk(server, now_ms);
+    server->mode->tick(server, now_ms, &list);
+    do_coordination(server, &list);
     if (!server->mute) {
         replication_tick(&server->replication, now_ms, &actions);
         server_do_replication(server, &actions);
@@ -439,7 +500,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
 
 static void on_before_wait(uv_prepare_t *handle)
 {
-    server_commit(container_of(handle, struct server, commit));
+    commit(container_of(handle, struct server, commit));
 }
 
 static void on_leave(struct chat_process *process)
@@ -447,47 +508,41 @@ static void on_leave(struct chat_process *process)
     struct server *server = container_of(process, struct server, process);
     struct coordinations list = {0};
 
-    if (server->reading) {
-        return; /* there is nothing to close yet */
-    }
-    server_commit(server);
-    server->composition->leave(server, &list);
-    server_do_coordination(server, &list);
-    server_commit(server);
+    commit(server);
+    server->mode->leave(server, &list);
+    do_coordination(server, &list);
+    commit(server);
     passwords_close(&server->accounts.passwords);
     server_log_clock(server);
     uv_close((uv_handle_t *)&server->commit, NULL);
-    zmq_socket_close(&server->publisher);
-    server->composition->close(server);
 }
 
 /* ---- starting ---- */
 
-static int read_settings(struct server *server, struct error *error)
+static void read_settings(struct server *server)
 {
     static const char *const coordinations[] = {"bully", "lease", NULL};
-    static const struct composition *const compositions[] = {&server_replicated, &server_shared};
-    char name[65] = SERVER_STANDARD_ID;
+    static const struct server_mode *const modes[] = {&server_replicated, &server_shared};
+    struct chat_process *process = &server->process;
+    struct error error;
     char alone[100];
-    int coordination;
 
-    if ((config_text("NODE_ID", NULL) != NULL && config_node_id("NODE_ID", name, error) != 0) ||
-        config_choice("COORDINATION", coordinations, 0, &coordination, error) != 0) {
-        return error->code;
-    }
-    server->composition = compositions[coordination];
+    process_read_id(process);
+    server->mode = modes[process_read_choice(process, "COORDINATION", coordinations)];
     /* Servers on a shared volume never contact each other, so they need no SERVERS. */
     snprintf(alone, sizeof alone, "%s=127.0.0.1:5560",
-             server->composition == &server_shared ? name : SERVER_STANDARD_ID);
-    if (members_read(&server->members, alone, error) != 0 || server_read_clock_settings(server, error) != 0) {
-        return error->code;
+             server->mode == &server_shared ? process->id : SERVER_STANDARD_ID);
+    process_require(process, members_read(&server->members, alone, &error), &error);
+    server_read_clock_settings(server);
+    server->self = members_find(&server->members, text_of(process->id));
+    if (server->self == NO_SERVER) {
+        error_set(&error, ERROR_CONFIG,
+                  "NODE_ID is \"%s\", but SERVERS does not list it: set SERVERS=name=host:port,... for every "
+                  "server",
+                  process->id);
+        process_require(process, ERROR_CONFIG, &error);
     }
-    server->self = members_find(&server->members, text_of(name));
-    return server->self != NO_SERVER ? server->composition->read_settings(server, error)
-                                     : error_set(error, ERROR_CONFIG,
-                                                 "NODE_ID is \"%s\", but SERVERS does not list it: set "
-                                                 "SERVERS=name=host:port,... for every server",
-                                                 name);
+    server->mode->read_settings(server);
 }
 
 void server_restore_clock(struct server *server)
@@ -499,47 +554,27 @@ void server_restore_clock(struct server *server)
     }
 }
 
-static int open_sockets(struct server *server, struct error *error)
-{
-    const struct zmq_options publisher = {.type = ZMQ_PUB, .linger_ms = PROCESS_LINGER_MS};
-    int code =
-        process_connect(&server->process, &server->publisher, &publisher, "PROXY", "127.0.0.1:5557", error);
-
-    return code == 0 ? server->composition->open_sockets(server, error) : code;
-}
-
 int server_main(void)
 {
-    static struct server server = {.process = {.role = "server",
-                                               .standard_id = SERVER_STANDARD_ID,
-                                               .on_tick = on_tick,
-                                               .on_leave = on_leave},
-                                   .clients = {.on_message = on_question}};
-    struct error error;
+    static struct server server = {
+        .process = {.role = "server", .id = SERVER_STANDARD_ID, .on_tick = on_tick, .on_leave = on_leave},
+        .clients = {.on_message = on_request}};
+    const struct zmq_options publisher = {.type = ZMQ_PUB, .linger_ms = PROCESS_LINGER_MS};
 
     signal(SIGXFSZ, SIG_IGN); /* treat a file size limit as a full disk */
-    if (read_settings(&server, &error) != 0 || process_open(&server.process, &error) != 0 ||
-        server.composition->open_store(&server, &error) != 0 ||
-        server_accounts_open(&server, server.composition->common_folder(&server), &error) != 0) {
-        return process_refuse_start(&server.process, &error);
-    }
+    read_settings(&server);
+    process_open(&server.process);
+    server_open_accounts(&server, server.mode->open_data(&server));
     server_restore_clock(&server);
-    server.composition->start_rules(&server);
-    if (open_sockets(&server, &error) != 0) {
-        return process_refuse_start(&server.process, &error);
-    }
+    process_connect(&server.process, &server.publisher, publisher, "PROXY", "127.0.0.1:5557");
+    server.mode->start(&server);
     uv_prepare_init(&server.process.runtime.loop, &server.commit);
     uv_prepare_start(&server.commit, on_before_wait);
-    if (server.process.leaving) { /* a signal arrived during the load */
-        on_leave(&server.process);
-    }
     process_run(&server.process);
     server_drop_batches(&server);
     server_drop_outgoing(&server);
     server_forget_pending_writes(&server, true);
     store_close(&server.store);
     chat_free(&server.chat);
-    chat_message_free(&server.heard);
-    chat_message_free(&server.said);
     return EXIT_SUCCESS;
 }

@@ -2,59 +2,41 @@
  *
  *     server.c             carries out the rules' actions; commits; start and stop
  *     server_clients.c     reads, writes, passwords and tokens
- *     server_peers.c       messages of other servers and of the reference server
+ *     server_peers.c       sockets and messages of other servers and of the reference server
  *     server_clocks.c      the server's clock and the Berkeley rounds
  *     server_replicated.c  COORDINATION=bully: every server has its own data
  *     server_shared.c      COORDINATION=lease: the servers share a volume */
 #ifndef ORDEM_CHAT_SERVER_H
 #define ORDEM_CHAT_SERVER_H
 
-#include "parte5-chat/disk/store.h"
 #include "parte5-chat/disk/volume.h"
 #include "parte5-chat/process/bad_network.h"
-#include "parte5-chat/process/members.h"
-#include "parte5-chat/process/process.h"
 #include "parte5-chat/rules/accounts.h"
 #include "parte5-chat/rules/berkeley.h"
 #include "parte5-chat/rules/bully.h"
 #include "parte5-chat/rules/lease.h"
-#include "parte5-chat/rules/replication.h"
 #include "parte5-chat/secrets/passwords.h"
 #include "parte5-chat/secrets/tokens.h"
+#include "parte5-chat/wire/chat_message_change.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <uv.h>
-
-struct outgoing;
-struct password_request;
-struct pending_write;
 struct server;
 
-/* The functions in which server_replicated.c and server_shared.c differ. */
-struct composition {
+/* The functions in which server_replicated.c and server_shared.c differ. The first three exit after an error. */
+struct server_mode {
     /* Runs before the log is open. */
-    int (*read_settings)(struct server *, struct error *);
-    int (*open_store)(struct server *, struct error *);
-    void (*start_rules)(struct server *);
-    /* Returns a folder that all servers share, or NULL. */
-    const char *(*common_folder)(const struct server *);
-    /* Opens all sockets except the publisher. */
-    int (*open_sockets)(struct server *, struct error *);
+    void (*read_settings)(struct server *);
+    /* Returns the folder if all servers share it, else NULL. */
+    const char *(*open_data)(struct server *);
+    /* Starts the rules, and opens the sockets except the publisher. */
+    void (*start)(struct server *);
 
     void (*tick)(struct server *, uint64_t now_ms, struct coordinations *out);
     void (*hear)(struct server *, const struct notice *, struct coordinations *out);
     /* Returns true if the election or the lease allows a write now. */
     bool (*may_serve)(const struct server *);
-    /* Returns true if this backup has all acknowledged changes. NULL if only the leader has data. */
-    bool (*is_current)(const struct server *);
-    /* Forwards a request to the leader. Returns false if no leader is known. NULL if only the leader gets requests. */
-    bool (*pass_on)(struct server *, const struct text *frames, size_t count);
-
-    /* Called before and after a commit. Returns false if this server is fenced off and must not acknowledge its
-     * writes. */
-    bool (*keeps)(const struct server *);
+    /* Called before and after a commit. Returns false if this server must not acknowledge its writes. NULL if no other
+     * server writes to its disk. */
+    bool (*holds_fence)(const struct server *);
 
     /* Called for COORDINATION_LEAD and COORDINATION_STEP_DOWN. */
     void (*lead)(struct server *, int64_t epoch);
@@ -63,8 +45,9 @@ struct composition {
     void (*suspend)(struct server *);
     /* Called at shutdown, after a commit. */
     void (*leave)(struct server *, struct coordinations *out);
-    void (*close)(struct server *);
 };
+
+extern const struct server_mode server_replicated, server_shared;
 
 /* A new leader reads the volume in another thread, so that it can renew its lease meanwhile. */
 struct taking_over {
@@ -98,9 +81,8 @@ struct server_accounts {
     struct token_key key;
     struct passwords passwords;
     struct accounts tries;
-    struct password_request *entries;  /* a list; owned */
-    struct token token;                /* the last issued token */
-    char speaker[NAME_MAX_LENGTH + 1]; /* the user of the current request's token */
+    struct password_request *hashing;     /* a list; owned */
+    char token_user[NAME_MAX_LENGTH + 1]; /* the user of the current request's token */
 };
 
 enum server_disk {
@@ -110,7 +92,7 @@ enum server_disk {
 };
 
 struct server {
-    const struct composition *composition; /* not owned */
+    const struct server_mode *mode;
     struct chat_process process;
     struct chat_members members;
     struct text names[SERVERS_MAX + 1]; /* of the members, by number */
@@ -132,23 +114,23 @@ struct server {
     uint64_t disk_since_ms, next_try_ms; /* the failed commit; the next probe for space */
     bool mute;                           /* out of election and replication after a failed commit */
     uint64_t waits_since_ms;             /* since when it waits for other servers; else 0 */
-    char waits_for[300];                 /* the refusal that clients get meanwhile */
+    char wait_refusal[300];              /* the refusal that clients get meanwhile */
     struct server_clock clock;
     uint64_t recorded;          /* clients' changes since the start */
     uv_prepare_t commit;        /* before the loop waits */
     struct bad_network network; /* on the way from other servers and the reference server */
     uint64_t next_heartbeat_ms;
-    bool ranked;                /* the reference server has confirmed the rank */
-    char told[CHAT_REASON_MAX]; /* its last warning about different SERVERS */
-    bool reading;               /* this server is loading its files */
-    uint64_t reads;             /* the set of peers that are loading theirs */
+    bool ranked;                         /* the reference server has confirmed the rank */
+    char lists_warning[CHAT_REASON_MAX]; /* its last warning about different SERVERS */
+    bool loading;                        /* this server is loading its files */
+    uint64_t loading_peers;              /* the set of peers that are loading theirs */
 
-    struct pending_write *pending_writes;              /* a uthash table, by request id; owned */
-    struct outgoing *outgoing;                         /* a list, sent after the next commit; owned */
-    struct change_list answered;                       /* the changes that `outgoing` acknowledges */
-    struct replication_note gathered[SERVERS_MAX + 1]; /* the batch for each peer */
-    uint64_t gathering;                                /* the set of peers that have a batch */
-    int64_t sent_seq[SERVERS_MAX + 1];                 /* the last change sent to each peer */
+    struct pending_write *pending_writes;             /* a uthash table, by request id; owned */
+    struct outgoing *outgoing;                        /* a list, sent after the next commit; owned */
+    struct change_list answered;                      /* the changes that `outgoing` acknowledges */
+    struct replication_note batches[SERVERS_MAX + 1]; /* the batch for each peer */
+    uint64_t batched;                                 /* the set of peers that have a batch */
+    int64_t sent_seq[SERVERS_MAX + 1];                /* the last change sent to each peer */
 
     struct server_accounts accounts;
 
@@ -161,11 +143,9 @@ struct server {
     int64_t followed; /* the fence of the last logged leader */
     struct taking_over taking_over;
     char broker[PROCESS_ENDPOINT_MAX]; /* only the leader connects to it */
-
-    struct chat_message heard, said;
 };
 
-/* The time for time-outs. It stops while NET_HOLD holds messages. */
+/* Returns the time for time-outs. It stops while NET_HOLD holds messages. */
 static inline uint64_t server_rules_ms(const struct server *server)
 {
     return fault_watch_now(&server->network.watch);
@@ -194,17 +174,20 @@ void server_send(struct server *server, struct zmq_socket *to, const struct text
  * before the commit. */
 void server_depends_on(struct server *server, int64_t seq);
 
-/* Stamps and encodes `server->said`, and passes it to server_send after `frames`. */
+/* Stamps and encodes the message, and passes it to server_send after `frames`. */
 void server_say(struct server *server, struct zmq_socket *to, const struct text *frames, size_t count,
-                enum chat_direction direction, enum chat_encoding encoding);
+                struct chat_message *message, enum chat_direction direction);
+
+/* Logs the acknowledgement of a change, once the change is on disk. */
+void server_trace_reply(struct server *server, struct change *change);
 
 /* Discards the messages that wait for the commit. */
 void server_drop_outgoing(struct server *server);
 
 /* ---- server_clients.c ---- */
 
-/* Handles a request: the last frame, after its envelope. `passed`: a backup forwarded it. */
-void server_hear_question(struct server *server, const struct text *frames, size_t count, bool passed);
+/* Handles a request: the last frame, after its envelope. `forwarded`: it came through a backup. */
+void server_hear_client(struct server *server, const struct text *frames, size_t count, bool forwarded);
 
 /* Acknowledges a committed change, if a client waits for it. */
 void server_answer_write(struct server *server, struct change *change);
@@ -215,28 +198,27 @@ void server_forget_pending_writes(struct server *server, bool all);
 /* Forgets all pending writes, and refuses those that are not in the chat. */
 void server_refuse_pending_writes(struct server *server, const char *why);
 
-/* Reads ACCOUNTS, TOKEN_HOURS and JWT_SECRET. Without JWT_SECRET the secret is a file in `folder`, and a NULL folder
- * is an error. ERROR_CONFIG, ERROR_FILE, ERROR_PROCESS. */
-int server_accounts_open(struct server *server, const char *folder, struct error *error);
+/* Reads ACCOUNTS, TOKEN_HOURS and JWT_SECRET, or exits. Without JWT_SECRET the secret is a file in `folder`, which
+ * must then not be NULL. */
+void server_open_accounts(struct server *server, const char *folder);
 
 /* ---- server_peers.c ---- */
 
-void server_hear_peer(struct server *server, const struct text *frames, size_t count);
+/* Open the listener, and the sockets to the other servers and the reference server. Both exit after an error. */
+void server_listen(struct server *server);
+void server_connect_peers(struct server *server);
 
-/* Replaces server_hear_peer while the files are loading: answers CHAT_READS_FILES. */
-void server_refuse_while_loading(struct server *server, const struct text *frames, size_t count);
+/* Does nothing if `to` is not another server. */
+void server_say_to_peer(struct server *server, unsigned to, struct chat_message *message,
+                        enum chat_direction direction);
 
-/* Finds the name of the sending server. Returns false if the message names none. */
-bool server_peer_name(struct server *server, const struct text *frames, size_t count, struct text *name);
-
-void server_hear_reference(struct server *server, const struct text *frames, size_t count);
 void server_send_notice(struct server *server, unsigned to, const struct notice *notice);
-void server_ask_reference(struct server *server);
-void server_announce(struct server *server);
-bool server_pass_to_peer(struct server *server, unsigned to, const struct text *frames, size_t count);
 
-/* Sends `server->said`, if there is such a peer. */
-void server_say_to_peer(struct server *server, unsigned to, enum chat_direction direction);
+/* Sends a heartbeat to the reference server, and asks for its list. */
+void server_ask_reference(struct server *server);
+
+/* Forwards a client's request to the elected leader. Returns false if none is known. */
+bool server_forward(struct server *server, const struct text *frames, size_t count);
 
 /* Copies the note and sends it after the next commit, possibly in a batch. */
 void server_send_note(struct server *server, unsigned to, const struct replication_note *note);
@@ -247,20 +229,14 @@ void server_drop_batches(struct server *server);
 /* Sends the batches that need not wait for an acknowledgement. */
 void server_send_batches(struct server *server);
 
-/* ---- server_replicated.c ---- */
-
-extern const struct composition server_replicated;
-
 /* ---- server_shared.c ---- */
-
-extern const struct composition server_shared;
 
 /* Reads or swaps leader.lock and passes the result to the lease. */
 void server_ask_lock(struct server *server, const struct coordination *action);
 
 /* ---- server_clocks.c ---- */
 
-int server_read_clock_settings(struct server *server, struct error *error);
+void server_read_clock_settings(struct server *server);
 
 /* Returns this server's corrected time, in milliseconds since 1970. */
 int64_t server_now_ms(const struct server *server);
@@ -271,8 +247,9 @@ void server_begin_clock_rounds(struct server *server);
 /* Counts a request at the leader, and starts a round when one is due. */
 void server_count_message(struct server *server);
 
-/* Handles a peer's message in `server->heard`. Returns false if it is not about clocks. */
-bool server_hear_clock(struct server *server, enum chat_direction direction);
+/* Handles a peer's message. Returns false if it is not about clocks. */
+bool server_hear_clock(struct server *server, const struct chat_message *message,
+                       enum chat_direction direction);
 
 void server_tick_clocks(struct server *server);
 

@@ -8,121 +8,114 @@
 #include "common/clock.h"
 #include "common/config.h"
 #include "common/container_of.h"
-#include "common/memory.h"
-#include "common/uuid.h"
-#include "parte5-chat/rules/names.h"
-#include "parte5-chat/wire/chat_message_change.h"
 #include "parte5-chat/wire/refusal.h"
 
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <uthash.h>
 #include <utlist.h>
 
 #define HISTORY_DEFAULT 50
 
+struct client_request {
+    struct chat_message *message;
+    const struct text *frames; /* the envelope, then the encoded message */
+    size_t count;
+    bool forwarded; /* it came through a backup */
+};
+
 /* ---- refusals and reads ---- */
 
-/* Refuses the request in `server->heard`. `frames` is its envelope. */
-static void refuse(struct server *server, const struct text *frames, size_t count, const char *why)
+static void reply(struct server *server, const struct client_request *request, struct chat_message *answer)
 {
-    struct text request_id = server->heard.request_id;
-
-    chat_message_refuse(&server->said, &server->heard, text_of(why));
-    refusal_set_outcome(&server->said,
-                        request_id.length > 0 && chat_find_request(&server->chat, request_id) != NULL);
-    server_say(server, &server->clients, frames, count, CHAT_ANSWER, server->heard.encoding);
+    server_say(server, &server->clients, request->frames, request->count - 1, answer, CHAT_ANSWER);
 }
 
-static void add_history(struct server *server)
+/* Returns true if the request has an id, and a change with that id is in the chat. */
+static bool is_applied(const struct server *server, struct text request_id)
 {
-    const struct chat_message *heard = &server->heard;
-    size_t limit = heard->limit > 0 ? (size_t)heard->limit : HISTORY_DEFAULT;
+    return request_id.length > 0 && chat_find_request(&server->chat, request_id) != NULL;
+}
+
+static void refuse(struct server *server, const struct client_request *request, const char *why)
+{
+    struct chat_message refusal = chat_message_refusal(request->message, why);
+
+    refusal_set_outcome(&refusal, is_applied(server, refusal.request_id));
+    reply(server, request, &refusal);
+}
+
+static void add_history(const struct chat *chat, const struct chat_message *asked,
+                        struct chat_message *answer)
+{
+    size_t limit = asked->limit > 0 ? (size_t)asked->limit : HISTORY_DEFAULT;
     size_t count;
-    const struct chat_topic *topic = heard->channel.length > 0
-                                         ? chat_find(server->chat.channels, heard->channel)
-                                         : chat_find(server->chat.users, heard->user);
-    struct change *const *changes = chat_history(topic, limit, heard->before, &count);
-    size_t fits = history_that_fits(changes, count, heard->encoding, CHAT_MESSAGE_MAX);
+    const struct chat_topic *topic = asked->channel.length > 0 ? chat_find(chat->channels, asked->channel)
+                                                               : chat_find(chat->users, asked->user);
+    struct change *const *changes = chat_history(topic, limit, asked->before, &count);
+    size_t fits = history_that_fits(changes, count, asked->encoding, CHAT_MESSAGE_MAX);
 
     for (size_t i = count - fits; i < count; i++) {
-        change_list_add(&server->said.messages, changes[i]);
+        change_list_add(&answer->messages, changes[i]);
     }
-    if (heard->channel.length > 0 && topic == NULL) {
-        server->said.description = text_of(CHAT_NO_CHANNEL);
+    if (asked->channel.length > 0 && topic == NULL) {
+        answer->description = text_of(CHAT_NO_CHANNEL);
     }
 }
 
-/* Returns false if the request is not a read. */
-static bool answer_read(struct server *server, const struct text *frames, size_t count)
+static void answer_read(struct server *server, const struct client_request *request)
 {
-    const struct chat_message *heard = &server->heard;
+    const struct chat_message *message = request->message;
+    struct chat_message answer = chat_message_answer(message, STATUS_NONE);
     struct error error;
 
-    chat_message_answer(&server->said, heard, STATUS_NONE);
-    switch (heard->service) {
-    case SERVICE_USERS:
-    case SERVICE_CHANNELS:
-        if (names_answer(&server->chat, heard, &server->said, &error) != 0) {
-            refuse(server, frames, count, error.text);
-            return true;
-        }
-        break;
-    case SERVICE_HISTORY:
-        add_history(server);
-        break;
-    case SERVICE_TIME:
-        server->said.time = server_now_ms(server);
-        break;
-    default:
-        return false;
+    if (message->service == SERVICE_HISTORY) {
+        add_history(&server->chat, message, &answer);
+    } else if (message->service == SERVICE_TIME) {
+        answer.time = server_now_ms(server);
+    } else if (message->service != SERVICE_USERS && message->service != SERVICE_CHANNELS) {
+        answer = chat_message_refusal(message, "service: not one for clients");
+    } else if (names_answer(&server->chat, message, &answer, &error) != 0) {
+        answer = chat_message_refusal(message, error.text);
     }
-    server_say(server, &server->clients, frames, count, CHAT_ANSWER, heard->encoding);
-    return true;
+    reply(server, request, &answer);
+    chat_message_free(&answer);
 }
 
 /* ---- tokens ---- */
 
-/* Every request except `register` and `login` needs a token and acts for its user. A request that names no user gets
- * the token's. */
-
-/* Returns a token for the user, or no text if the chat has no passwords. */
-static struct text new_token(struct server *server, struct text user)
+/* Every request except `register` and `login` needs a token and acts for its user. A request may omit the user.
+ * Checks the token and stores its user in the request. Returns false after refusing the request. */
+static bool check_token(struct server *server, const struct client_request *request)
 {
     struct server_accounts *accounts = &server->accounts;
+    struct chat_message *message = request->message;
+    struct text *user = message->service == SERVICE_MESSAGE ? &message->source : &message->user;
+
+    if (!token_check(&accounts->key, message->token, clock_wall_us() / 1000000, accounts->token_user)) {
+        refuse(server, request, CHAT_LOGIN_AGAIN);
+        return false;
+    }
+    if (user->length > 0 && !text_equal(*user, text_of(accounts->token_user))) {
+        refuse(server, request, "the token is another user's");
+        return false;
+    }
+    *user = text_of(accounts->token_user);
+    return true;
+}
+
+/* Returns no text if libjwt fails. */
+static struct text new_token(struct server *server, struct text user, struct token *token)
+{
     struct error error;
 
-    if (!accounts->on) {
-        return (struct text){0};
-    }
-    if (token_make(&accounts->key, user, clock_wall_us() / 1000000, accounts->token_s, &accounts->token,
+    if (token_make(&server->accounts.key, user, clock_wall_us() / 1000000, server->accounts.token_s, token,
                    &error) != 0) {
         log_say(&server->process.log, LOG_ERROR, "discard", "%s", error.text);
         return (struct text){0};
     }
-    return text_of(accounts->token.text);
-}
-
-/* Checks the token and stores its user in `server->heard`. Returns false after refusing the request. */
-static bool check_token(struct server *server, const struct text *frames, size_t count)
-{
-    struct server_accounts *accounts = &server->accounts;
-    struct text *speaker =
-        server->heard.service == SERVICE_MESSAGE ? &server->heard.source : &server->heard.user;
-
-    if (!token_check(&accounts->key, server->heard.token, clock_wall_us() / 1000000, accounts->speaker)) {
-        refuse(server, frames, count, CHAT_LOGIN_AGAIN);
-        return false;
-    }
-    if (speaker->length > 0 && !text_equal(*speaker, text_of(accounts->speaker))) {
-        refuse(server, frames, count, "the token is another user's");
-        return false;
-    }
-    *speaker = text_of(accounts->speaker);
-    return true;
+    return text_of(token->text);
 }
 
 /* ---- pending writes ---- */
@@ -136,50 +129,12 @@ struct pending_write {
     enum chat_service service;
     enum chat_encoding encoding;
     bool has_client_id;                   /* the client chose the id, so the answer repeats it */
-    char login_user[NAME_MAX_LENGTH + 1]; /* for a login: the user of the new token; else "" */
+    char login_user[NAME_MAX_LENGTH + 1]; /* for a login with a password: the user of the token; else "" */
     uint64_t since_ms;
     size_t count;
     struct text frames[ZMQ_FRAMES_MAX]; /* the bytes follow the struct */
     UT_hash_handle hh;
 };
-
-static void forget_pending(struct server *server, struct pending_write *pending)
-{
-    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer does not know that the last of a table frees the table */
-    HASH_DEL(server->pending_writes, pending);
-    free(pending);
-}
-
-void server_forget_pending_writes(struct server *server, bool all)
-{
-    uint64_t now_ms = server_rules_ms(server);
-    struct pending_write *pending = server->pending_writes;
-
-    while (pending != NULL &&
-           (all || now_ms - pending->since_ms >= PENDING_WRITES_WAIT_MS)) { /* the oldest is first */
-        struct pending_write *next = pending->hh.next;
-        forget_pending(server, pending);
-        pending = next;
-    }
-}
-
-void server_refuse_pending_writes(struct server *server, const char *why)
-{
-    for (const struct pending_write *pending = server->pending_writes; pending != NULL;
-         pending = pending->hh.next) {
-        struct text request_id = {pending->request_id, UUID_LENGTH};
-        if (chat_find_request(&server->chat, request_id) == NULL) {
-            const struct chat_message question = {.service = pending->service,
-                                                  .request_id =
-                                                      pending->has_client_id ? request_id : (struct text){0}};
-            chat_message_refuse(&server->said, &question, text_of(why));
-            refusal_set_outcome(&server->said, true); /* a backup may have it */
-            server_say(server, &server->clients, pending->frames, pending->count, CHAT_ANSWER,
-                       pending->encoding);
-        }
-    }
-    server_forget_pending_writes(server, true);
-}
 
 static struct pending_write *find_pending(const struct server *server, struct text request_id)
 {
@@ -189,147 +144,165 @@ static struct pending_write *find_pending(const struct server *server, struct te
     return pending;
 }
 
-static void forget_pending_id(struct server *server, struct text request_id)
+/* Accepts NULL. */
+static void forget_pending(struct server *server, struct pending_write *pending)
 {
-    struct pending_write *pending = find_pending(server, request_id);
+    if (pending == NULL) {
+        return;
+    }
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer does not know that the last of a table frees the table */
+    HASH_DEL(server->pending_writes, pending);
+    free(pending);
+}
 
-    if (pending != NULL) {
-        forget_pending(server, pending);
+void server_forget_pending_writes(struct server *server, bool all)
+{
+    uint64_t now_ms = server_rules_ms(server);
+    struct pending_write *oldest;
+
+    while ((oldest = server->pending_writes) != NULL &&
+           (all || now_ms - oldest->since_ms >= PENDING_WRITES_WAIT_MS)) {
+        forget_pending(server, oldest);
     }
 }
 
-/* Registers the client of `server->heard` for the answer. `frames` is its envelope. Returns false if the table is
- * full. */
-static bool add_pending(struct server *server, struct text request_id, bool has_client_id,
-                        const struct text *frames, size_t count)
+static struct chat_message answer_to(const struct pending_write *pending)
 {
-    struct pending_write *pending;
+    return (
+        struct chat_message){.service = pending->service,
+                             .encoding = pending->encoding,
+                             .request_id = {pending->request_id, pending->has_client_id ? UUID_LENGTH : 0},
+                             .status = STATUS_OK};
+}
 
-    forget_pending_id(server, request_id); /* a retry may have a new envelope */
+void server_refuse_pending_writes(struct server *server, const char *why)
+{
+    for (struct pending_write *pending = server->pending_writes; pending != NULL;
+         pending = pending->hh.next) {
+        if (!is_applied(server, text_of(pending->request_id))) {
+            struct chat_message answer = answer_to(pending);
+            answer = chat_message_refusal(&answer, why);
+            refusal_set_outcome(&answer, true); /* a backup may have it */
+            server_say(server, &server->clients, pending->frames, pending->count, &answer, CHAT_ANSWER);
+        }
+    }
+    server_forget_pending_writes(server, true);
+}
+
+/* Registers the client for the answer. Returns NULL if the table is full. */
+static struct pending_write *add_pending(struct server *server, const struct client_request *request,
+                                         struct text request_id)
+{
+    const struct chat_message *message = request->message;
+    size_t count = request->count - 1;
+
+    forget_pending(server, find_pending(server, request_id)); /* a retry may have a new envelope */
     if (HASH_COUNT(server->pending_writes) >= PENDING_WRITES_MAX) {
-        return false;
+        return NULL;
     }
-    pending = memory_new_zeroed(1, sizeof *pending + texts_length(frames, count));
+    struct pending_write *pending = memory_new(sizeof *pending + texts_length(request->frames, count));
+    *pending = (struct pending_write){.service = message->service,
+                                      .encoding = message->encoding,
+                                      .has_client_id = message->request_id.length > 0,
+                                      .since_ms = server_rules_ms(server),
+                                      .count = count};
     memcpy(pending->request_id, request_id.bytes, UUID_LENGTH);
-    pending->service = server->heard.service;
-    pending->encoding = server->heard.encoding;
-    pending->has_client_id = has_client_id;
-    if (pending->service == SERVICE_LOGIN) {
-        snprintf(pending->login_user, sizeof pending->login_user, "%.*s", (int)server->heard.user.length,
-                 server->heard.user.bytes);
+    if (message->service == SERVICE_LOGIN && server->accounts.on) {
+        memcpy(pending->login_user, message->user.bytes, message->user.length);
     }
-    pending->since_ms = server_rules_ms(server);
-    pending->count = count;
-    texts_copy(pending->frames, (char *)(pending + 1), frames, count);
+    texts_copy(pending->frames, (char *)(pending + 1), request->frames, count);
     HASH_ADD(hh, server->pending_writes, request_id, UUID_LENGTH, pending);
-    return true;
+    return pending;
 }
 
 void server_answer_write(struct server *server, struct change *change)
 {
     struct pending_write *pending = find_pending(server, change->request_id);
+    struct token token;
 
     if (pending == NULL) {
         return;
     }
-    chat_message_clear(&server->said);
-    server->said.service = pending->service;
-    server->said.status = STATUS_OK;
-    server->said.request_id = pending->has_client_id ? change->request_id : (struct text){0};
-    if (change->seq <= server->store.flushed) {
-        trace_answered(&server->process.log, change, server->replication.epoch);
-    } else {
-        change_list_add(&server->answered, change);
-    }
+    struct chat_message answer = answer_to(pending);
+    server_trace_reply(server, change);
     if (pending->login_user[0] != '\0') { /* not change->user: a reused id may be another user's */
-        server->said.token = new_token(server, text_of(pending->login_user));
+        answer.token = new_token(server, text_of(pending->login_user), &token);
     }
-    server_say(server, &server->clients, pending->frames, pending->count, CHAT_ANSWER, pending->encoding);
+    server_say(server, &server->clients, pending->frames, pending->count, &answer, CHAT_ANSWER);
     server_depends_on(server, change->seq);
     forget_pending(server, pending);
 }
 
 /* ---- writes ---- */
 
-/* Submits the write in `server->heard` at the leader. `frames` is its envelope. */
-static void submit_write(struct server *server, const struct change *asked, const struct text *frames,
-                         size_t count)
+/* Submits a write at the leader. */
+static void submit_write(struct server *server, const struct client_request *request, struct change change)
 {
     struct replication_actions actions = {0};
     struct uuid fresh;
     struct error error;
-    struct change fields = *asked;
-    bool has_client_id = asked->request_id.length > 0;
 
     if (server->disk != DISK_WRITABLE) {
-        refuse(server, frames, count, server_refusal_reason(server));
+        refuse(server, request, server_refusal_reason(server));
         return;
     }
-    if (!has_client_id) {
+    if (change.request_id.length == 0) {
         fresh = uuid_new();
-        fields.request_id = text_of(fresh.text);
+        change.request_id = text_of(fresh.text);
     }
-    if (!add_pending(server, fields.request_id, has_client_id, frames, count)) {
-        refuse(server, frames, count, "too many wait already");
+    struct pending_write *pending = add_pending(server, request, change.request_id);
+    if (pending == NULL) {
+        refuse(server, request, "too many wait already");
         return;
     }
-    fields.timestamp_ms = server_now_ms(server);
-    fields.clock = lamport_send(&server->process.clock);
-    struct change *change = change_new(&fields);
-    if (replication_submit(&server->replication, change, &actions, &error) != 0) {
-        forget_pending_id(server, change->request_id);
-        refuse(server, frames, count, error.text);
+    change.timestamp_ms = server_now_ms(server);
+    change.clock = lamport_send(&server->process.clock);
+    if (replication_submit(&server->replication, &change, &actions, &error) != 0) {
+        forget_pending(server, pending);
+        refuse(server, request, error.text);
     }
     server_do_replication(server, &actions);
-    change_unref(change);
 }
 
 /* Returns true if this server may accept writes now. */
 static bool server_leads(const struct server *server)
 {
-    return server->composition->may_serve(server) && replication_leads(&server->replication);
+    return server->mode->may_serve(server) && replication_leads(&server->replication);
 }
 
-/* Returns true if this server has all acknowledged changes. */
-static bool is_current(const struct server *server)
+/* Forwards a request to the leader, at most once. */
+static bool forward(struct server *server, const struct client_request *request)
 {
-    return server_leads(server) ||
-           (server->composition->is_current != NULL && server->composition->is_current(server));
+    return !request->forwarded && server_forward(server, request->frames, request->count);
 }
 
-static bool pass_on(struct server *server, const struct text *frames, size_t count)
+static void forward_or_refuse(struct server *server, const struct client_request *request)
 {
-    return server->composition->pass_on != NULL && server->composition->pass_on(server, frames, count);
-}
-
-/* Forwards a request to the leader, at most once, or refuses it. */
-static void forward_or_refuse(struct server *server, const struct text *frames, size_t count, bool passed)
-{
-    if (passed || !pass_on(server, frames, count)) {
-        refuse(server, frames, count - 1, server_refusal_reason(server));
+    if (!forward(server, request)) {
+        refuse(server, request, server_refusal_reason(server));
     }
 }
 
-static void answer_question(struct server *server, const struct text *frames, size_t count, bool passed)
+static void answer_request(struct server *server, const struct client_request *request)
 {
-    struct change fields;
-    bool writes = change_from_request(&server->heard, &fields);
+    struct change change;
+    bool writes = change_from_request(request->message, &change);
+    bool leads = server_leads(server);
 
-    if (server_leads(server)) {
+    if (leads) {
         server_count_message(server);
     }
-    if (server->heard.service == SERVICE_REGISTER) {
-        refuse(server, frames, count - 1, "this chat has no passwords: login is all");
-    } else if (writes && server_leads(server)) {
-        submit_write(server, &fields, frames, count - 1);
+    if (request->message->service == SERVICE_REGISTER) {
+        refuse(server, request, "this chat has no passwords: login is all");
+    } else if (writes && leads) {
+        submit_write(server, request, change);
     } else if (writes) {
-        forward_or_refuse(server, frames, count, passed);
-    } else if (!passed && !is_current(server) && pass_on(server, frames, count)) {
-        return;
-    } else if (passed && !server_leads(server)) { /* a newer primary may have more */
-        refuse(server, frames, count - 1, CHAT_NO_PRIMARY);
-    } else if (!answer_read(server, frames, count - 1)) {
-        refuse(server, frames, count - 1, "service: not one for clients");
+        forward_or_refuse(server, request);
+    } else if (request->forwarded && !leads) { /* a newer primary may have more */
+        refuse(server, request, CHAT_NO_PRIMARY);
+    } else if (leads || replication_is_current(&server->replication, server_rules_ms(server)) ||
+               !forward(server, request)) {
+        answer_read(server, request);
     }
 }
 
@@ -338,10 +311,7 @@ static void answer_question(struct server *server, const struct text *frames, si
 /* With ACCOUNTS=passwords, the leader hashes the password of `register` and `login` in another thread (passwords.c).
  * Afterwards it checks again that it leads. The content of these requests is never logged. */
 
-#define ENTRY_MAX 16384 /* bytes of a waiting request */
-
-/* One text for both causes, so that it does not reveal which users exist. */
-static const char wrong_login[] = "wrong user or password";
+#define PASSWORD_REQUEST_MAX 16384 /* bytes */
 
 /* A request whose password is being hashed. */
 struct password_request {
@@ -350,231 +320,206 @@ struct password_request {
     struct server *server;
     enum chat_service service;
     char request_id[UUID_LENGTH + 1], user[NAME_MAX_LENGTH + 1];
-    size_t count, size;                 /* of the frames, and of their bytes */
+    size_t count;
     struct text frames[ZMQ_FRAMES_MAX]; /* the envelope and the request */
-    char *bytes;                        /* owned */
+    char *bytes;                        /* of the frames; owned */
 };
 
 /* A JSON request leaves a copy of its password in `unpacked`. */
-static void wipe_heard(struct server *server)
+static void wipe(struct chat_message *message)
 {
-    sodium_memzero(server->heard.unpacked.bytes, server->heard.unpacked.length);
+    sodium_memzero(message->unpacked.bytes, message->unpacked.length);
 }
 
 static void free_frames(struct password_request *entry)
 {
-    sodium_memzero(entry->bytes, entry->size);
+    sodium_memzero(entry->bytes, texts_length(entry->frames, entry->count));
     free(entry->bytes);
 }
 
-static void keep_frames(struct password_request *entry, const struct text *frames, size_t count)
+static void keep_frames(struct password_request *entry, const struct client_request *request)
 {
-    entry->count = count;
-    entry->size = texts_length(frames, count);
-    entry->bytes = memory_new(entry->size);
-    texts_copy(entry->frames, entry->bytes, frames, count);
-}
-
-/* A retry must have the same password, because it receives the answer. */
-static bool is_retry(const struct password_request *entry, const struct chat_message *heard)
-{
-    return entry->service == heard->service && text_equal(text_of(entry->request_id), heard->request_id) &&
-           text_equal(text_of(entry->user), heard->user) && entry->task.length == heard->password.length &&
-           sodium_memcmp(entry->task.password, heard->password.bytes, heard->password.length) == 0;
-}
-
-static struct password_request *find_retry(struct server *server)
-{
-    struct password_request *entry = server->heard.request_id.length > 0 ? server->accounts.entries : NULL;
-
-    while (entry != NULL && !is_retry(entry, &server->heard)) {
-        entry = entry->next;
-    }
-    return entry;
+    entry->count = request->count;
+    entry->bytes = memory_new(texts_length(request->frames, request->count));
+    texts_copy(entry->frames, entry->bytes, request->frames, request->count);
 }
 
 static void forget_entry(struct password_request *entry)
 {
-    DL_DELETE(entry->server->accounts.entries, entry);
+    DL_DELETE(entry->server->accounts.hashing, entry);
     free_frames(entry);
     free(entry);
 }
 
-/* ---- register and login ---- */
-
-static bool must_wait(struct server *server, const struct text *frames, size_t count)
+/* A retry must have the same password, because it receives the answer. */
+static struct password_request *find_retry(struct password_request *entry, const struct chat_message *message)
 {
+    for (; entry != NULL && message->request_id.length > 0; entry = entry->next) {
+        if (entry->service == message->service &&
+            text_equal(text_of(entry->request_id), message->request_id) &&
+            text_equal(text_of(entry->user), message->user) &&
+            entry->task.length == message->password.length &&
+            sodium_memcmp(entry->task.password, message->password.bytes, message->password.length) == 0) {
+            return entry;
+        }
+    }
+    return NULL;
+}
+
+/* Returns true after refusing a login that comes too soon after wrong passwords. */
+static bool must_wait(struct server *server, const struct client_request *request)
+{
+    uint64_t wait_ms =
+        accounts_wait_ms(&server->accounts.tries, request->message->user, clock_monotonic_ms());
     char why[80];
-    uint64_t wait_ms = accounts_wait_ms(&server->accounts.tries, server->heard.user, clock_monotonic_ms());
 
     if (wait_ms > 0) {
         snprintf(why, sizeof why, "too many wrong passwords: try again in %" PRIu64 " s",
                  (wait_ms + 999) / 1000);
-        refuse(server, frames, count, why);
+        refuse(server, request, why);
     }
     return wait_ms > 0;
 }
 
-/* Evaluates the password check. Returns false after refusing the request. */
-static bool admits(struct server *server, const struct password_request *entry)
+static void finish_password_request(struct server *server, const struct client_request *request,
+                                    const struct password_task *task)
 {
-    bool registers = server->heard.service == SERVICE_REGISTER;
+    struct change change;
 
+    (void)change_from_request(request->message, &change);
     if (!server_leads(server)) {
-        refuse(server, entry->frames, entry->count - 1, CHAT_NO_PRIMARY);
-        return false;
+        refuse(server, request, CHAT_NO_PRIMARY);
+    } else if (task->no_memory) {
+        refuse(server, request, "no memory for that at this moment");
+    } else if (change.type == CHANGE_REGISTER) {
+        change.body = text_of(task->hash);
+        submit_write(server, request, change);
+    } else if (!must_wait(server, request)) { /* checked again, or parallel guesses would bypass the delay */
+        accounts_note(&server->accounts.tries, change.user, task->done, clock_monotonic_ms());
+        if (task->done) {
+            submit_write(server, request, change);
+        } else { /* one text for both causes, so that it does not reveal which users exist */
+            refuse(server, request, "wrong user or password");
+        }
     }
-    if (entry->task.no_memory) {
-        refuse(server, entry->frames, entry->count - 1, "no memory for that at this moment");
-        return false;
-    }
-    /* Check the delay again, or parallel guesses would bypass it. */
-    if (registers || must_wait(server, entry->frames, entry->count - 1)) {
-        return registers;
-    }
-    accounts_note(&server->accounts.tries, server->heard.user, entry->task.done, clock_monotonic_ms());
-    if (!entry->task.done) {
-        refuse(server, entry->frames, entry->count - 1, wrong_login);
-    }
-    return entry->task.done;
 }
 
 static void on_password_checked(struct password_task *task)
 {
     struct password_request *entry = container_of(task, struct password_request, task);
-    struct server *server = entry->server;
-    struct change fields;
-    struct text question = entry->frames[entry->count - 1];
+    struct chat_process *process = &entry->server->process;
+    const struct client_request request = {&process->received, entry->frames, entry->count};
 
-    if (!server->process.leaving &&
-        chat_message_decode(&server->heard, CHAT_REQUEST, question, CHAT_MESSAGE_MAX, NULL) == 0 &&
-        admits(server, entry) && change_from_request(&server->heard, &fields)) {
-        fields.body = server->heard.service == SERVICE_REGISTER ? text_of(task->hash) : (struct text){0};
-        submit_write(server, &fields, entry->frames, entry->count - 1);
+    if (!process->leaving &&
+        process_decode(process, CHAT_REQUEST, entry->frames[entry->count - 1], NULL) == 0) {
+        finish_password_request(entry->server, &request, task);
     }
-    wipe_heard(server);
+    wipe(&process->received);
     forget_entry(entry);
 }
 
-static void check_password(struct server *server, const struct text *frames, size_t count)
+static void check_password(struct server *server, const struct client_request *request)
 {
-    const struct chat_message *heard = &server->heard;
+    const struct chat_message *message = request->message;
     struct passwords *passwords = &server->accounts.passwords;
+    const struct chat_topic *user = chat_find(server->chat.users, message->user);
+    struct text hash = user != NULL && user->registered != NULL ? user->registered->body : (struct text){0};
     struct password_request *entry = memory_new(sizeof *entry);
     struct error error;
-    int code;
 
     *entry = (struct password_request){.server = server,
-                                       .service = heard->service,
+                                       .service = message->service,
                                        .task.on_done = on_password_checked};
-    snprintf(entry->user, sizeof entry->user, "%.*s", (int)heard->user.length, heard->user.bytes);
-    if (heard->request_id.length > 0) {
-        memcpy(entry->request_id, heard->request_id.bytes, UUID_LENGTH);
+    memcpy(entry->user, message->user.bytes, message->user.length);
+    if (message->request_id.length > 0) {
+        memcpy(entry->request_id, message->request_id.bytes, UUID_LENGTH);
     }
-    keep_frames(entry, frames, count);
-    DL_APPEND(server->accounts.entries, entry);
-    if (heard->service == SERVICE_REGISTER) {
-        code = passwords_hash(passwords, &entry->task, heard->password, &error);
-    } else {
-        const struct chat_topic *user = chat_find(server->chat.users, heard->user);
-        struct text hash =
-            user != NULL && user->registered != NULL ? user->registered->body : (struct text){0};
-        code = passwords_compare(passwords, &entry->task, heard->password, hash, &error);
-    }
+    keep_frames(entry, request);
+    DL_APPEND(server->accounts.hashing, entry);
+    int code = message->service == SERVICE_REGISTER
+                   ? passwords_hash(passwords, &entry->task, message->password, &error)
+                   : passwords_compare(passwords, &entry->task, message->password, hash, &error);
     if (code != 0) {
         forget_entry(entry);
-        refuse(server, frames, count - 1, error.text);
+        refuse(server, request, error.text);
     }
 }
 
-/* Returns true for the retry of a registration that is applied already, and needs no second hash. */
-static bool is_registered(const struct server *server)
+static void hear_password_request(struct server *server, const struct client_request *request)
 {
-    return server->heard.service == SERVICE_REGISTER && server->heard.request_id.length > 0 &&
-           chat_find_request(&server->chat, server->heard.request_id) != NULL;
-}
+    const struct chat_message *message = request->message;
+    struct password_request *retried = find_retry(server->accounts.hashing, message);
+    bool registers = message->service == SERVICE_REGISTER;
+    struct change change;
 
-static void hear_password_request(struct server *server, const struct text *frames, size_t count, bool passed)
-{
-    struct password_request *retried = find_retry(server);
-    struct change fields;
-
-    if (server->heard.password.length == 0) {
-        refuse(server, frames, count - 1, CHAT_PASSWORD_NEEDED);
-    } else if (frames[count - 1].length > ENTRY_MAX) {
-        refuse(server, frames, count - 1, "far more than a name and a password");
+    if (message->password.length == 0) {
+        refuse(server, request, CHAT_PASSWORD_NEEDED);
+    } else if (request->frames[request->count - 1].length > PASSWORD_REQUEST_MAX) {
+        refuse(server, request, "far more than a name and a password");
     } else if (!server_leads(server)) {
-        forward_or_refuse(server, frames, count, passed);
+        forward_or_refuse(server, request);
     } else if (retried != NULL) { /* its envelope may be new */
         free_frames(retried);
-        keep_frames(retried, frames, count);
-    } else if (is_registered(server) && change_from_request(&server->heard, &fields)) {
-        submit_write(server, &fields, frames, count - 1);
-    } else if (server->heard.service == SERVICE_REGISTER || !must_wait(server, frames, count - 1)) {
-        check_password(server, frames, count);
+        keep_frames(retried, request);
+    } else if (registers && is_applied(server, message->request_id) &&
+               change_from_request(message, &change)) {
+        submit_write(server, request, change); /* a retry needs no second hash */
+    } else if (registers || !must_wait(server, request)) {
+        check_password(server, request);
     }
 }
 
-/* ---- opening ---- */
+/* ---- entry points ---- */
 
-static int open_key(struct server *server, const char *folder, struct error *error)
+static int open_key(struct token_key *key, const char *folder, struct error *error)
 {
     const char *secret = config_text("JWT_SECRET", NULL);
 
     if (secret != NULL) {
-        return token_key_from_text(&server->accounts.key, text_of(secret), error);
+        return token_key_from_text(key, text_of(secret), error);
     }
     return folder != NULL
-               ? token_key_from_folder(&server->accounts.key, folder, error)
+               ? token_key_from_folder(key, folder, error)
                : error_set(error, ERROR_CONFIG,
                            "JWT_SECRET is unset: servers with data of their own need the same one");
 }
 
-int server_accounts_open(struct server *server, const char *folder, struct error *error)
+void server_open_accounts(struct server *server, const char *folder)
 {
     static const char *const kinds[] = {"none", "passwords", NULL};
+    struct chat_process *process = &server->process;
     struct server_accounts *accounts = &server->accounts;
-    int kind;
-    int64_t hours;
+    struct error error;
     uint64_t seed;
 
-    if (config_choice("ACCOUNTS", kinds, 0, &kind, error) != 0 ||
-        config_int("TOKEN_HOURS", 1, 24 * 366, 8, &hours, error) != 0) {
-        return error->code;
+    accounts->on = process_read_choice(process, "ACCOUNTS", kinds) == 1;
+    accounts->token_s = 3600 * process_read_int(process, "TOKEN_HOURS", 1, 24 * 366, 8);
+    if (accounts->on) {
+        process_require(process, passwords_open(&accounts->passwords, &process->runtime.loop, &error),
+                        &error);
+        randombytes_buf(&seed, sizeof seed);
+        accounts_init(&accounts->tries, seed);
+        process_require(process, open_key(&accounts->key, folder, &error), &error);
     }
-    if (kind == 0) {
-        return 0;
-    }
-    accounts->on = true;
-    accounts->token_s = hours * 3600;
-    if (passwords_open(&accounts->passwords, &server->process.runtime.loop, error) != 0) {
-        return error->code;
-    }
-    randombytes_buf(&seed, sizeof seed);
-    accounts_init(&accounts->tries, seed);
-    return open_key(server, folder, error);
 }
 
-/* ---- the entry point ---- */
-
-void server_hear_question(struct server *server, const struct text *frames, size_t count, bool passed)
+void server_hear_client(struct server *server, const struct text *frames, size_t count, bool forwarded)
 {
+    struct chat_message *message = &server->process.received;
+    const struct client_request request = {message, frames, count, forwarded};
     struct error error;
-    int code = chat_message_decode(&server->heard, CHAT_REQUEST, frames[count - 1], CHAT_MESSAGE_MAX, &error);
 
-    if (code == 0) {
-        code = process_witness(&server->process, &server->heard, frames[count - 1], &error);
-    }
-    if (code != 0) {
+    if (process_decode(&server->process, CHAT_REQUEST, frames[count - 1], &error) != 0 ||
+        process_follow_client(&server->process, frames[count - 1], &error) != 0) {
         process_discard(&server->process, &error, "a client");
-        refuse(server, frames, count - 1, error.text);
-    } else if (server->composition->pass_on == NULL && !server_leads(server)) {
-        refuse(server, frames, count - 1, CHAT_NO_PRIMARY);
+        refuse(server, &request, error.text);
+    } else if (server->mode == &server_shared && !server_leads(server)) { /* only the leader has data */
+        refuse(server, &request, CHAT_NO_PRIMARY);
     } else if (server->accounts.on &&
-               (server->heard.service == SERVICE_REGISTER || server->heard.service == SERVICE_LOGIN)) {
-        hear_password_request(server, frames, count, passed);
-        wipe_heard(server);
-    } else if (!server->accounts.on || check_token(server, frames, count - 1)) {
-        answer_question(server, frames, count, passed);
+               (message->service == SERVICE_REGISTER || message->service == SERVICE_LOGIN)) {
+        hear_password_request(server, &request);
+        wipe(message);
+    } else if (!server->accounts.on || check_token(server, &request)) {
+        answer_request(server, &request);
     }
 }

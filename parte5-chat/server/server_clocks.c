@@ -16,7 +16,6 @@
 #include "parte5-chat/server/server.h"
 
 #include "common/clock.h"
-#include "common/config.h"
 #include "parte5-chat/wire/chat_message_table.h"
 
 #include <stdlib.h>
@@ -29,15 +28,14 @@
 
 /* ---- the clock ---- */
 
-int server_read_clock_settings(struct server *server, struct error *error)
+void server_read_clock_settings(struct server *server)
 {
     struct server_clock *clock = &server->clock;
-    int code = config_int("CLOCK_DRIFT_MS", -DRIFT_MAX_MS, DRIFT_MAX_MS, 0, &clock->drift_ms, error);
 
+    clock->drift_ms = process_read_int(&server->process, "CLOCK_DRIFT_MS", -DRIFT_MAX_MS, DRIFT_MAX_MS, 0);
+    clock->drift_ppm =
+        process_read_int(&server->process, "CLOCK_DRIFT_PPM", -DRIFT_MAX_PPM, DRIFT_MAX_PPM, 0);
     clock->since_us = clock_wall_us();
-    return code == 0
-               ? config_int("CLOCK_DRIFT_PPM", -DRIFT_MAX_PPM, DRIFT_MAX_PPM, 0, &clock->drift_ppm, error)
-               : code;
 }
 
 /* Returns the offset from the machine's clock. */
@@ -57,23 +55,26 @@ int64_t server_now_ms(const struct server *server)
     return now_ms < MOMENT_MAX ? now_ms : MOMENT_MAX;
 }
 
-static bool begin_event(struct server *server, int64_t off_ms, const char *state)
+static enum log_level level_of(int64_t off_ms)
 {
-    enum log_level level = llabs(off_ms) >= CLOCK_NOTABLE_MS ? LOG_INFO : LOG_DEBUG;
+    return llabs(off_ms) >= CLOCK_NOTABLE_MS ? LOG_INFO : LOG_DEBUG;
+}
 
-    if (!log_begin(&server->process.log, level, "clock")) {
+static bool begin_event(struct log *log, enum log_level level, const char *state, int64_t epoch,
+                        int64_t round)
+{
+    if (!log_begin(log, level, "clock")) {
         return false;
     }
-    log_text(&server->process.log, "state", text_of(state));
+    log_text(log, "state", text_of(state));
+    log_int(log, "epoch", epoch);
+    log_int(log, "round", round);
     return true;
 }
 
 void server_log_clock(struct server *server)
 {
-    if (log_begin(&server->process.log, LOG_INFO, "clock")) {
-        log_text(&server->process.log, "state", text_of("left"));
-        log_int(&server->process.log, "epoch", server->clock.epoch);
-        log_int(&server->process.log, "round", server->clock.round);
+    if (begin_event(&server->process.log, LOG_INFO, "left", server->clock.epoch, server->clock.round)) {
         log_int(&server->process.log, "after_ms", ahead_ms(&server->clock, clock_wall_us()));
         log_end(&server->process.log);
     }
@@ -91,9 +92,7 @@ static void correct(struct server *server, int64_t epoch, int64_t round, int64_t
     }
     clock->epoch = epoch;
     clock->round = round;
-    if (begin_event(server, add_ms, "corrected")) {
-        log_int(&server->process.log, "epoch", epoch);
-        log_int(&server->process.log, "round", round);
+    if (begin_event(&server->process.log, level_of(add_ms), "corrected", epoch, round)) {
         log_int(&server->process.log, "before_ms", before_ms);
         log_int(&server->process.log, "add_ms", add_ms);
         log_int(&server->process.log, "after_ms", before_ms + add_ms);
@@ -101,56 +100,38 @@ static void correct(struct server *server, int64_t epoch, int64_t round, int64_t
     }
 }
 
-static void say(struct server *server, unsigned to, enum chat_service service, enum chat_direction direction,
-                const struct chat_message *values)
+static void say(struct server *server, unsigned to, struct chat_message message,
+                enum chat_direction direction)
 {
-    chat_message_clear(&server->said);
-    server->said.service = service;
-    server->said.from = server->self;
-    server->said.epoch = values->epoch;
-    server->said.round = values->round;
-    server->said.time = values->time;
-    server->said.add = values->add;
-    server_say_to_peer(server, to, direction);
+    message.from = server->self;
+    server_say_to_peer(server, to, &message, direction);
     server_depends_on(server, CHANGE_NO_SEQ); /* waiting for the disk would widen the bound */
 }
 
-static void answer(struct server *server, const struct chat_message *question)
+bool server_hear_clock(struct server *server, const struct chat_message *message,
+                       enum chat_direction direction)
 {
-    berkeley_asked(&server->clock.member, question->epoch, question->round);
-    say(server, (unsigned)question->from, SERVICE_CLOCK, CHAT_ANSWER,
-        &(struct chat_message){.epoch = question->epoch,
-                               .round = question->round,
-                               .time = server_now_ms(server)});
-}
+    unsigned from = (unsigned)message->from;
+    /* Only the current primary may read and correct the clock. */
+    bool from_coordinator = from != server->self && from == server->replication.primary &&
+                            message->epoch == server->replication.epoch;
 
-/* Only the current primary may read and correct the clock. */
-static bool is_from_coordinator(const struct server *server, const struct chat_message *message)
-{
-    return message->from != server->self && message->from == server->replication.primary &&
-           message->epoch == server->replication.epoch;
-}
-
-bool server_hear_clock(struct server *server, enum chat_direction direction)
-{
-    const struct chat_message *heard = &server->heard;
-
-    if ((heard->service != SERVICE_CLOCK && heard->service != SERVICE_CORRECT) || heard->from == NO_SERVER) {
+    if ((message->service != SERVICE_CLOCK && message->service != SERVICE_CORRECT) || from == NO_SERVER) {
         return false;
     }
     if (direction == CHAT_ANSWER) {
-        if (heard->service == SERVICE_CLOCK && heard->status != STATUS_ERROR &&
-            heard->epoch == server->clock.rounds.epoch) {
-            berkeley_hear(&server->clock.rounds, (unsigned)heard->from, heard->round, heard->time,
-                          server_now_ms(server));
+        if (message->service == SERVICE_CLOCK && message->status != STATUS_ERROR &&
+            message->epoch == server->clock.rounds.epoch) {
+            berkeley_hear(&server->clock.rounds, from, message->round, message->time, server_now_ms(server));
             server_tick_clocks(server);
         }
-    } else if (is_from_coordinator(server, heard)) {
-        if (heard->service == SERVICE_CLOCK) {
-            answer(server, heard);
-        } else {
-            correct(server, heard->epoch, heard->round, heard->add);
-        }
+    } else if (from_coordinator && message->service == SERVICE_CLOCK) {
+        struct chat_message answer = {SERVICE_CLOCK, .epoch = message->epoch, .round = message->round,
+                                      .time = server_now_ms(server)};
+        berkeley_asked(&server->clock.member, message->epoch, message->round);
+        say(server, from, answer, CHAT_ANSWER);
+    } else if (from_coordinator) {
+        correct(server, message->epoch, message->round, message->add);
     }
     return true;
 }
@@ -191,39 +172,15 @@ void server_count_message(struct server *server)
     berkeley_asked(&server->clock.member, rounds->epoch, rounds->round);
     for (unsigned i = 1; i <= server->members.count; i++) {
         if (peers & SERVER_BIT(i)) {
-            say(server, i, SERVICE_CLOCK, CHAT_REQUEST,
-                &(struct chat_message){.epoch = rounds->epoch, .round = rounds->round});
+            struct chat_message request = {SERVICE_CLOCK, .epoch = rounds->epoch, .round = rounds->round};
+            say(server, i, request, CHAT_REQUEST);
         }
-    }
-}
-
-static void log_round(struct server *server, const struct berkeley_corrections *found)
-{
-    if (begin_event(server, found->skew_ms, "round")) {
-        log_int(&server->process.log, "epoch", server->clock.rounds.epoch);
-        log_int(&server->process.log, "round", server->clock.rounds.round);
-        log_int(&server->process.log, "servers", found->count);
-        log_int(&server->process.log, "outliers", found->outliers);
-        log_int(&server->process.log, "skew_ms", found->skew_ms);
-        log_int(&server->process.log, "rtt_ms", (int64_t)found->rtt_ms);
-        log_int(&server->process.log, "bound_ms", berkeley_bound_ms(found->rtt_ms, 0, 0));
-        log_end(&server->process.log);
-    }
-}
-
-static void log_measured(struct server *server, const struct berkeley_clock *by, int64_t skew_ms)
-{
-    if (begin_event(server, skew_ms, "measured")) {
-        log_int(&server->process.log, "epoch", server->clock.rounds.epoch);
-        log_int(&server->process.log, "round", server->clock.rounds.round);
-        log_text(&server->process.log, "server", text_of(server->members.items[by->server - 1].name));
-        log_int(&server->process.log, "add_ms", by->ahead_ms);
-        log_end(&server->process.log);
     }
 }
 
 void server_tick_clocks(struct server *server)
 {
+    struct log *log = &server->process.log;
     struct berkeley *rounds = &server->clock.rounds;
     struct berkeley_corrections found;
 
@@ -231,15 +188,26 @@ void server_tick_clocks(struct server *server)
         !berkeley_finish(rounds, server_now_ms(server), &found)) {
         return;
     }
-    for (unsigned i = 0; i < found.count; i++) {
-        const struct berkeley_clock *by = &found.by[i];
-        log_measured(server, by, found.skew_ms);
+    for (const struct berkeley_clock *by = found.by; by < found.by + found.count; by++) {
+        if (begin_event(log, level_of(found.skew_ms), "measured", rounds->epoch, rounds->round)) {
+            log_text(log, "server", server->names[by->server]);
+            log_int(log, "add_ms", by->ahead_ms);
+            log_end(log);
+        }
         if (by->server == server->self) {
             correct(server, rounds->epoch, rounds->round, by->ahead_ms);
         } else {
-            say(server, by->server, SERVICE_CORRECT, CHAT_REQUEST,
-                &(struct chat_message){.epoch = rounds->epoch, .round = rounds->round, .add = by->ahead_ms});
+            struct chat_message request = {SERVICE_CORRECT, .epoch = rounds->epoch, .round = rounds->round,
+                                           .add = by->ahead_ms};
+            say(server, by->server, request, CHAT_REQUEST);
         }
     }
-    log_round(server, &found);
+    if (begin_event(log, level_of(found.skew_ms), "round", rounds->epoch, rounds->round)) {
+        log_int(log, "servers", found.count);
+        log_int(log, "outliers", found.outliers);
+        log_int(log, "skew_ms", found.skew_ms);
+        log_int(log, "rtt_ms", (int64_t)found.rtt_ms);
+        log_int(log, "bound_ms", berkeley_bound_ms(found.rtt_ms, 0, 0));
+        log_end(log);
+    }
 }

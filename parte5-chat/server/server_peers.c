@@ -7,9 +7,10 @@
  * The field `from` names the sender. A request without it, as from a third-party REQ socket, is answered directly. */
 #include "parte5-chat/server/server.h"
 
-#include "parte5-chat/wire/chat_message_change.h"
+#include "common/container_of.h"
 
-#include <string.h>
+static const char answer_frame[] = "answer";
+static const char pass_frame[] = "pass";
 
 /* ---- batches ---- */
 
@@ -19,41 +20,41 @@
  * wait. */
 
 /* Returns true if the note's changes directly follow the batch and fit into it. */
-static bool follows(const struct replication_note *gathered, const struct replication_note *note)
+static bool follows(const struct replication_note *batch, const struct replication_note *note)
 {
-    size_t count = gathered->changes.count;
-    const struct change *last = count > 0 ? gathered->changes.items[count - 1] : NULL;
+    size_t count = batch->changes.count;
+    const struct change *last = count > 0 ? batch->changes.items[count - 1] : NULL;
 
     return last != NULL && last->seq == note->after_seq && last->epoch == note->after_epoch &&
-           !gathered->whole && !note->whole && count + note->changes.count <= REPLICATION_CHANGES_MAX;
+           !batch->whole && !note->whole && count + note->changes.count <= REPLICATION_CHANGES_MAX;
 }
 
 /* Merges the note into the batch, if possible. */
-static bool join(struct replication_note *gathered, const struct replication_note *note)
+static bool join(struct replication_note *batch, const struct replication_note *note)
 {
-    if (gathered->type != note->type || gathered->epoch != note->epoch) {
+    if (batch->type != note->type || batch->epoch != note->epoch) {
         return false;
     }
-    if (note->type == NOTE_CHANGES && follows(gathered, note)) {
-        change_list_copy(&gathered->changes, &note->changes, 0);
-        gathered->seq = note->seq;
-        gathered->last_epoch = note->last_epoch;
+    if (note->type == NOTE_CHANGES && follows(batch, note)) {
+        change_list_copy(&batch->changes, &note->changes, 0);
+        batch->seq = note->seq;
+        batch->last_epoch = note->last_epoch;
         return true;
     }
     if (note->type == NOTE_ACK) {
-        *gathered = *note; /* it has no changes */
+        *batch = *note; /* it has no changes */
         return true;
     }
     return false;
 }
 
-static void send_batch(struct server *server, unsigned to, const struct replication_note *note)
+static void send_note(struct server *server, unsigned to, const struct replication_note *note)
 {
     if (note->changes.count > 0) {
         server->sent_seq[to] = note->changes.items[note->changes.count - 1]->seq;
     }
-    message_from_note(note, &server->said);
-    server_say_to_peer(server, to, CHAT_REQUEST);
+    struct chat_message message = message_from_note(note);
+    server_say_to_peer(server, to, &message, CHAT_REQUEST);
     if (note->type == NOTE_CHANGES && replication_leads(&server->replication) &&
         store_has_promised(&server->store)) {
         server_depends_on(server, CHANGE_NO_SEQ); /* the backups flush in parallel with the primary */
@@ -61,7 +62,7 @@ static void send_batch(struct server *server, unsigned to, const struct replicat
 }
 
 /* Returns true if the backup has not yet acknowledged the last batch. */
-static bool owes(const struct server *server, unsigned peer)
+static bool owes_ack(const struct server *server, unsigned peer)
 {
     const struct replication_member *member = &server->replication.members[peer];
 
@@ -72,28 +73,26 @@ static bool owes(const struct server *server, unsigned peer)
 /* Sends the peer's batch, so that later messages do not overtake it. */
 static void flush_batch(struct server *server, unsigned to)
 {
-    if (server->gathering & SERVER_BIT(to)) {
-        server->gathering &= ~SERVER_BIT(to);
-        send_batch(server, to, &server->gathered[to]);
-        replication_note_free(&server->gathered[to]);
+    if (server->batched & SERVER_BIT(to)) {
+        server->batched &= ~SERVER_BIT(to);
+        send_note(server, to, &server->batches[to]);
+        replication_note_free(&server->batches[to]);
     }
 }
 
 void server_drop_batches(struct server *server)
 {
     for (unsigned to = 1; to <= server->members.count; to++) {
-        if (server->gathering & SERVER_BIT(to)) {
-            replication_note_free(&server->gathered[to]);
-        }
+        replication_note_free(&server->batches[to]);
         server->sent_seq[to] = CHANGE_NO_SEQ;
     }
-    server->gathering = 0;
+    server->batched = 0;
 }
 
 void server_send_batches(struct server *server)
 {
     for (unsigned to = 1; to <= server->members.count; to++) {
-        if (server->gathered[to].type != NOTE_CHANGES || !owes(server, to)) {
+        if (server->batches[to].type != NOTE_CHANGES || !owes_ack(server, to)) {
             flush_batch(server, to);
         }
     }
@@ -101,80 +100,64 @@ void server_send_batches(struct server *server)
 
 void server_send_note(struct server *server, unsigned to, const struct replication_note *note)
 {
-    if ((server->gathering & SERVER_BIT(to)) && join(&server->gathered[to], note)) {
+    if ((server->batched & SERVER_BIT(to)) && join(&server->batches[to], note)) {
         return;
     }
     flush_batch(server, to); /* keep the order */
     if (note->type == NOTE_CHANGES || note->type == NOTE_ACK) {
-        server->gathered[to] = *note;
-        server->gathered[to].changes = (struct change_list){0};
-        change_list_copy(&server->gathered[to].changes, &note->changes, 0);
-        server->gathering |= SERVER_BIT(to);
+        server->batches[to] = *note;
+        server->batches[to].changes = (struct change_list){0};
+        change_list_copy(&server->batches[to].changes, &note->changes, 0);
+        server->batched |= SERVER_BIT(to);
     } else {
-        send_batch(server, to, note);
+        send_note(server, to, note);
     }
 }
 
-static const char answer_frame[] = "answer";
-static const char pass_frame[] = "pass";
-
 /* ---- sending ---- */
 
-void server_say_to_peer(struct server *server, unsigned to, enum chat_direction direction)
+static bool is_peer(const struct server *server, unsigned number)
+{
+    return number != NO_SERVER && number <= server->members.count && number != server->self;
+}
+
+void server_say_to_peer(struct server *server, unsigned to, struct chat_message *message,
+                        enum chat_direction direction)
 {
     struct text frame = text_of(direction == CHAT_ANSWER ? answer_frame : "");
 
-    bool is_peer = to != NO_SERVER && to <= SERVERS_MAX && to <= server->members.count;
-
-    if (is_peer && to != server->self) {
-        server->said.to_rank = to;
-        server_say(server, &server->peers[to], &frame, 1, direction, CHAT_MESSAGEPACK);
+    if (is_peer(server, to)) {
+        message->to_rank = to;
+        server_say(server, &server->peers[to], &frame, 1, message, direction);
     }
 }
 
 void server_send_notice(struct server *server, unsigned to, const struct notice *notice)
 {
-    struct text self = text_of(server->process.id);
+    struct chat_message message = message_from_notice(notice, text_of(server->process.id));
 
     flush_batch(server, to);
-    server_say_to_peer(server, to, message_from_notice(notice, self, &server->said));
-}
-
-/* Publishes the new leader on the topic `servers`. */
-void server_announce(struct server *server)
-{
-    struct notice notice = {.type = NOTICE_COORDINATOR,
-                            .from = server->self,
-                            .epoch = server->replication.epoch};
-    struct text topic = text_of(NAME_OF_SERVERS);
-
-    (void)message_from_notice(&notice, text_of(server->process.id), &server->said);
-    server_say(server, &server->publisher, &topic, 1, CHAT_REQUEST, CHAT_MESSAGEPACK);
-}
-
-static void ask_reference(struct server *server, enum chat_service service)
-{
-    struct text empty = text_of("");
-    char names[MEMBERS_NAMES_MAX];
-
-    chat_message_clear(&server->said);
-    server->said.service = service;
-    server->said.user = text_of(server->process.id);
-    server->said.message = text_of(members_names(&server->members, names));
-    server_say(server, &server->reference, &empty, 1, CHAT_REQUEST, CHAT_MESSAGEPACK);
+    server_say_to_peer(server, to, &message, notice->type == NOTICE_ELECTION_OK ? CHAT_ANSWER : CHAT_REQUEST);
 }
 
 void server_ask_reference(struct server *server)
 {
-    ask_reference(server, server->ranked ? SERVICE_HEARTBEAT : SERVICE_RANK);
-    ask_reference(server, SERVICE_LIST);
+    struct text empty = text_of("");
+    struct chat_message heartbeat = {.service = server->ranked ? SERVICE_HEARTBEAT : SERVICE_RANK,
+                                     .user = text_of(server->process.id),
+                                     .message = text_of(server->members.names)};
+
+    server_say(server, &server->reference, &empty, 1, &heartbeat, CHAT_REQUEST);
+    server_say(server, &server->reference, &empty, 1, &(struct chat_message){SERVICE_LIST}, CHAT_REQUEST);
 }
 
-bool server_pass_to_peer(struct server *server, unsigned to, const struct text *frames, size_t count)
+bool server_forward(struct server *server, const struct text *frames, size_t count)
 {
     struct text all[ZMQ_FRAMES_MAX] = {text_of(pass_frame), text_of(server->process.id)};
+    unsigned to = server->bully.coordinator;
 
-    if (to == NO_SERVER || to > server->members.count || to == server->self || count + 2 > ZMQ_FRAMES_MAX) {
+    if (!is_peer(server, to) || server->bully.coordinator_quiet_ms >= server->timeout_ms ||
+        count + 2 > ZMQ_FRAMES_MAX) {
         return false;
     }
     memcpy(all + 2, frames, count * sizeof *frames);
@@ -183,13 +166,19 @@ bool server_pass_to_peer(struct server *server, unsigned to, const struct text *
     return true;
 }
 
-/* ---- receiving ---- */
+/* ---- messages of other servers ---- */
+
+static int decode(struct server *server, enum chat_direction direction, struct text bytes,
+                  struct error *error)
+{
+    return chat_message_decode(&server->process.received, direction, bytes, CHAT_NOTE_MAX, error);
+}
 
 static void hear_note(struct server *server, const struct replication_note *note)
 {
     struct replication_actions actions = {0};
 
-    server->reads &= ~SERVER_BIT(note->from);
+    server->loading_peers &= ~SERVER_BIT(note->from);
     if (!server->mute) {
         if (note->type == NOTE_FETCH) {
             server->sent_seq[note->from] = CHANGE_NO_SEQ; /* it owes no acknowledgement */
@@ -205,10 +194,9 @@ static void hear_note(struct server *server, const struct replication_note *note
 }
 
 /* Handles `parte5 give-up`. */
-static int hear_give_up(struct server *server, struct error *error)
+static int hear_give_up(struct server *server, struct text names, struct error *error)
 {
     struct replication_actions actions = {0};
-    struct text names = server->heard.message;
     int code = replication_give_up(&server->replication, names, &actions, error);
 
     if (code == 0 && log_begin(&server->process.log, LOG_WARNING, "elect")) {
@@ -221,57 +209,43 @@ static int hear_give_up(struct server *server, struct error *error)
 }
 
 /* Answers a request that names no sending server. */
-static void answer_directly(struct server *server, const struct text *frames, size_t count)
+static void answer_directly(struct server *server, const struct text *envelope, size_t count)
 {
-    const struct chat_message *heard = &server->heard;
+    const struct chat_message *request = &server->process.received;
+    struct chat_message answer = chat_message_answer(request, STATUS_OK);
     struct error error;
-    int code = heard->service == SERVICE_GIVE_UP ? hear_give_up(server, &error) : 0;
 
-    chat_message_answer(&server->said, heard, STATUS_OK);
-    if (code != 0) {
-        chat_message_refuse(&server->said, heard, text_of(error.text));
-    } else if (heard->service == SERVICE_ELECTION) {
-        server->said.election = text_of("OK");
-    } else if (heard->service == SERVICE_CLOCK) {
-        server->said.time = server_now_ms(server);
-    } else if (heard->service != SERVICE_GIVE_UP) {
-        chat_message_refuse(&server->said, heard, text_of("service: not one that servers answer here"));
+    if (request->service == SERVICE_ELECTION) {
+        answer.election = text_of("OK");
+    } else if (request->service == SERVICE_CLOCK) {
+        answer.time = server_now_ms(server);
+    } else if (request->service != SERVICE_GIVE_UP) {
+        answer = chat_message_refusal(request, "service: not one that servers answer here");
+    } else if (hear_give_up(server, request->message, &error) != 0) {
+        answer = chat_message_refusal(request, error.text);
     }
-    server_say(server, &server->listener, frames, count, CHAT_ANSWER, heard->encoding);
-}
-
-void server_refuse_while_loading(struct server *server, const struct text *frames, size_t count)
-{
-    struct chat_message *heard = &server->heard;
-
-    if (chat_message_decode(heard, CHAT_REQUEST, frames[count - 1], CHAT_NOTE_MAX, NULL) != 0 ||
-        heard->service == SERVICE_REPLICATE_PING) {
-        return;
-    }
-    chat_message_refuse(&server->said, heard, text_of(CHAT_READS_FILES));
-    process_answer(&server->listener, frames, count, /* without waiting for a commit */
-                   process_encode(&server->process, &server->said, CHAT_ANSWER, heard->encoding));
+    server_say(server, &server->listener, envelope, count, &answer, CHAT_ANSWER);
 }
 
 static void hear_message(struct server *server, const struct text *frames, size_t count,
                          enum chat_direction direction)
 {
+    const struct chat_message *message = &server->process.received;
     struct replication_note note;
     struct notice notice;
 
-    if (note_from_message(&server->heard, &note)) {
+    if (note_from_message(message, &note)) {
         hear_note(server, &note);
-        replication_note_free(&note);
-    } else if (notice_from_message(&server->heard, direction, &notice)) {
+    } else if (notice_from_message(message, direction, &notice)) {
         if (!server->mute) { /* a mute server must not answer elections */
             server_hear_notice(server, &notice);
         }
-    } else if (!server_hear_clock(server, direction) && direction == CHAT_REQUEST) {
+    } else if (!server_hear_clock(server, message, direction) && direction == CHAT_REQUEST) {
         answer_directly(server, frames, count - 1);
     }
 }
 
-static bool is_passed_on(const struct text *frames, size_t count)
+static bool is_forwarded(const struct text *frames, size_t count)
 {
     return count > 3 && text_equal(frames[1], text_of(pass_frame)) &&
            envelope_check(frames + 3, count - 3, NULL) == 0;
@@ -282,53 +256,38 @@ static enum chat_direction direction_of(const struct text *frames, size_t count)
     return count > 2 && text_equal(frames[1], text_of(answer_frame)) ? CHAT_ANSWER : CHAT_REQUEST;
 }
 
-bool server_peer_name(struct server *server, const struct text *frames, size_t count, struct text *name)
+static void hear_peer(struct server *server, const struct text *frames, size_t count)
 {
-    if (is_passed_on(frames, count)) {
-        *name = frames[2];
-        return true;
-    }
-    int64_t from = chat_message_decode(&server->heard, direction_of(frames, count), frames[count - 1],
-                                       CHAT_NOTE_MAX, NULL) == 0
-                       ? server->heard.from
-                       : NO_SERVER;
-    if (from <= NO_SERVER || from > server->members.count) {
-        return false;
-    }
-    *name = text_of(server->members.items[from - 1].name);
-    return true;
-}
-
-void server_hear_peer(struct server *server, const struct text *frames, size_t count)
-{
+    const struct chat_message *message = &server->process.received;
     struct error error;
 
-    if (is_passed_on(frames, count)) {
-        server_hear_question(server, frames + 3, count - 3, true);
+    if (is_forwarded(frames, count)) {
+        server_hear_client(server, frames + 3, count - 3, true);
         return;
     }
     enum chat_direction direction = direction_of(frames, count);
-    int code = chat_message_decode(&server->heard, direction, frames[count - 1], CHAT_NOTE_MAX, &error);
+    int code = decode(server, direction, frames[count - 1], &error);
     if (code == 0 && direction == CHAT_REQUEST) {
         code = envelope_check(frames, count, &error);
     }
     /* A sender keeps the last address of a dead server, and Docker may give that address to this one. */
-    if (code == 0 && server->heard.to_rank != NO_SERVER && server->heard.to_rank != server->self) {
+    if (code == 0 && message->to_rank != NO_SERVER && message->to_rank != server->self) {
         code = error_set(&error, ERROR_FIELD_VALUE, "the message is for rank %d, but this server has rank %u",
-                         (int)server->heard.to_rank, server->self);
+                         (int)message->to_rank, server->self);
     }
     if (code == 0) {
-        process_follow(&server->process, &server->heard, frames[count - 1]);
+        process_follow(&server->process, frames[count - 1]);
         hear_message(server, frames, count, direction);
         return;
     }
     process_discard(&server->process, &error, "a server");
     if (direction == CHAT_REQUEST) {
-        chat_message_refuse(&server->said, &server->heard, text_of(error.text));
-        server_say(server, &server->listener, frames, envelope_length(frames, count), CHAT_ANSWER,
-                   server->heard.encoding);
+        struct chat_message refusal = chat_message_refusal(message, error.text);
+        server_say(server, &server->listener, frames, envelope_length(frames, count), &refusal, CHAT_ANSWER);
     }
 }
+
+/* ---- answers of the reference server ---- */
 
 /* The rank must equal this server's position in SERVERS. */
 static void hear_rank(struct server *server, int64_t rank)
@@ -343,40 +302,132 @@ static void hear_rank(struct server *server, int64_t rank)
 }
 
 /* Logs the reference server's warning, once. Otherwise two chats would share one broker unnoticed. */
-static void hear_that_lists_differ(struct server *server, struct text how)
+static void log_lists_warning(struct server *server, struct text warning)
 {
-    if (how.length >= sizeof server->told || text_equal(how, text_of(server->told))) {
+    if (warning.length >= sizeof server->lists_warning ||
+        text_equal(warning, text_of(server->lists_warning))) {
         return;
     }
-    memcpy(server->told, how.bytes, how.length);
-    server->told[how.length] = '\0';
+    memcpy(server->lists_warning, warning.bytes, warning.length);
+    server->lists_warning[warning.length] = '\0';
     if (log_begin(&server->process.log, LOG_WARNING, "discard")) {
         log_text(&server->process.log, "from", text_of(NAME_OF_REFERENCE));
-        log_text(&server->process.log, "reason", how);
+        log_text(&server->process.log, "reason", warning);
         log_end(&server->process.log);
     }
 }
 
-void server_hear_reference(struct server *server, const struct text *frames, size_t count)
+static void hear_reference(struct server *server, struct text bytes)
 {
-    struct chat_message *heard = &server->heard;
+    const struct chat_message *answer = &server->process.received;
     struct notice notice;
-    struct error error;
-    int code = chat_message_decode(heard, CHAT_ANSWER, frames[count - 1], CHAT_MESSAGE_MAX, &error);
 
-    if (code != 0) {
-        process_discard(&server->process, &error, "the reference server");
+    if (!process_receive(&server->process, CHAT_ANSWER, bytes, "the reference server")) {
         return;
     }
-    process_follow(&server->process, heard, frames[count - 1]);
-    if (heard->status != STATUS_ERROR && heard->description.length > 0) {
-        hear_that_lists_differ(server, heard->description);
+    if (answer->status != STATUS_ERROR && answer->description.length > 0) {
+        log_lists_warning(server, answer->description);
     }
-    if (heard->service == SERVICE_RANK && heard->status != STATUS_ERROR) {
-        hear_rank(server, heard->rank);
-    } else if (heard->service == SERVICE_HEARTBEAT && heard->status == STATUS_ERROR) {
+    if (answer->service == SERVICE_RANK && answer->status != STATUS_ERROR) {
+        hear_rank(server, answer->rank);
+    } else if (answer->service == SERVICE_HEARTBEAT && answer->status == STATUS_ERROR) {
         server->ranked = false; /* it has lost its ranks: ask again */
-    } else if (server->ranked && !server->mute && notice_from_message(heard, CHAT_ANSWER, &notice)) {
+    } else if (server->ranked && !server->mute && notice_from_message(answer, CHAT_ANSWER, &notice)) {
         server_hear_notice(server, &notice);
     }
+}
+
+/* ---- sockets ---- */
+
+/* Receives the messages of the listener and of the reference server that have passed the simulated faults. */
+static void on_frames(struct zmq_socket *socket, const struct text *frames, size_t count)
+{
+    struct server *server = container_of(socket->hub, struct server, process.hub);
+
+    if (socket == &server->reference) {
+        hear_reference(server, frames[count - 1]);
+    } else {
+        hear_peer(server, frames, count);
+    }
+}
+
+/* Returns no text if the message names no server. */
+static struct text sender_of(struct server *server, const struct zmq_socket *socket,
+                             const struct text *frames, size_t count)
+{
+    if (socket == &server->reference) {
+        return text_of(NAME_OF_REFERENCE);
+    }
+    if (is_forwarded(frames, count)) {
+        return frames[2];
+    }
+    (void)decode(server, direction_of(frames, count), frames[count - 1], NULL); /* an error leaves `from` 0 */
+    return server->names[server->process.received.from];
+}
+
+/* The answer does not wait for a commit. */
+static void refuse_while_loading(struct server *server, const struct text *frames, size_t count)
+{
+    const struct chat_message *request = &server->process.received;
+
+    if (decode(server, CHAT_REQUEST, frames[count - 1], NULL) == 0 &&
+        request->service != SERVICE_REPLICATE_PING) {
+        struct chat_message refusal = chat_message_refusal(request, CHAT_READS_FILES);
+        process_answer(&server->listener, frames, count,
+                       process_encode(&server->process, &refusal, CHAT_ANSWER));
+    }
+}
+
+static void on_message(struct zmq_socket *socket, const struct text *frames, size_t count)
+{
+    struct server *server = container_of(socket->hub, struct server, process.hub);
+    struct text sender =
+        bad_network_is_bad(&server->network) ? sender_of(server, socket, frames, count) : (struct text){0};
+
+    if (server->loading) {
+        refuse_while_loading(server, frames, count);
+    } else if (sender.bytes != NULL) {
+        bad_network_receive(&server->network, sender, socket, frames, count);
+    } else {
+        on_frames(socket, frames, count);
+    }
+}
+
+/* Peers answer on this socket only while they load their files. */
+static void on_peer_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
+{
+    struct server *server = container_of(socket->hub, struct server, process.hub);
+
+    if (decode(server, CHAT_ANSWER, frames[count - 1], NULL) == 0 &&
+        text_equal(server->process.received.description, text_of(CHAT_READS_FILES))) {
+        server->loading_peers |= SERVER_BIT(socket - server->peers);
+    }
+}
+
+void server_listen(struct server *server)
+{
+    const struct zmq_options options = {.type = ZMQ_ROUTER, .frame_max = CHAT_NOTE_MAX};
+
+    server->listener.on_message = server->listener.on_malformed = on_message;
+    process_listen(&server->process, &server->listener, options, "SERVER_PORT",
+                   server->members.items[server->self].address.port);
+}
+
+void server_connect_peers(struct server *server)
+{
+    const struct zmq_options reference = {.type = ZMQ_DEALER, .heartbeat_ms = PROCESS_HEARTBEAT_MS};
+    const struct zmq_options peer = {.type = ZMQ_DEALER,
+                                     .frame_max = CHAT_NOTE_MAX,
+                                     .heartbeat_ms = PROCESS_HEARTBEAT_MS};
+
+    server->network.on_frames = on_frames;
+    bad_network_open(&server->network, &server->process, server->process.id);
+    for (unsigned i = 1; i <= server->members.count; i++) {
+        if (i != server->self) {
+            server->peers[i].on_message = on_peer_answer;
+            process_connect_to(&server->process, &server->peers[i], peer, &server->members.items[i].address);
+        }
+    }
+    server->reference.on_message = on_message;
+    process_connect(&server->process, &server->reference, reference, "REFERENCE", "127.0.0.1:5559");
 }

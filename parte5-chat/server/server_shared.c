@@ -8,29 +8,31 @@
 #include "common/config.h"
 #include "common/container_of.h"
 
-#include <malloc.h>
-
 #define DRIFT_PPM 1000 /* tolerates a drift of 86 seconds a day */
 
 /* ---- starting ---- */
 
-static int read_settings(struct server *server, struct error *error)
+static void read_settings(struct server *server)
 {
-    int64_t lease_ms;
-    int code = config_int("LEASE_MS", 300, 3600000, 3000, &lease_ms, error);
+    int64_t lease_ms = process_read_int(&server->process, "LEASE_MS", 300, 3600000, 3000);
+    struct lease_options options = {.self = server->self,
+                                    .lease_ms = (uint64_t)lease_ms,
+                                    .drift_ppm = DRIFT_PPM};
 
-    server->lease.options =
-        (struct lease_options){.self = server->self, .lease_ms = (uint64_t)lease_ms, .drift_ppm = DRIFT_PPM};
-    return code;
+    lease_init(&server->lease, &options, clock_boottime_ms());
 }
 
-static int open_store(struct server *server, struct error *error)
+static const char *open_data(struct server *server)
 {
+    struct error error;
+    int code = lock_file_open(&server->lock, config_text("DATA_DIR", "data/shared"),
+                              config_text("VOLUME_ID", NULL), &server->members, server->self, &error);
+
+    process_require(&server->process, code, &error);
     server->taking_over.volume = server->lock.folder;
     server->taking_over.log_options = server->process.log.options;
     store_init(&server->store);
-    return lock_file_open(&server->lock, config_text("DATA_DIR", "data/shared"),
-                          config_text("VOLUME_ID", NULL), &server->members, server->self, error);
+    return server->lock.folder;
 }
 
 /* Replication without peers: the volume has the only copy. */
@@ -41,61 +43,38 @@ static void start_replication(struct server *server)
                      &server->chat, clock_monotonic_ms());
 }
 
-static void start_rules(struct server *server)
+static void start(struct server *server)
 {
-    struct lease_options options = server->lease.options;
-
-    lease_init(&server->lease, &options, clock_boottime_ms());
     start_replication(server);
-}
-
-static const char *common_folder(const struct server *server)
-{
-    return server->lock.folder;
-}
-
-static int open_sockets(struct server *server, struct error *error)
-{
-    return process_open_unconnected(&server->process, &server->clients, &server_clients_options, "BROKER",
-                                    SERVER_BROKER, server->broker, error);
+    process_read_endpoint(&server->process, "BROKER", SERVER_BROKER, server->broker);
+    process_open_socket(&server->process, &server->clients, server_clients_options);
 }
 
 /* ---- the lease ---- */
 
+/* A `count` of 0 is left out. */
+static void log_problem(struct server *server, const char *state, const char *reason, uint64_t count)
+{
+    if (log_begin(&server->process.log, LOG_ERROR, "elect")) {
+        log_text(&server->process.log, "state", text_of(state));
+        log_text(&server->process.log, "reason", text_of(reason));
+        if (count > 0) {
+            log_int(&server->process.log, "count", (int64_t)count);
+        }
+        log_end(&server->process.log);
+    }
+}
+
 /* Logs a failure of the volume, with a rate limit. */
 static void log_failure(struct server *server, const struct error *error)
 {
-    if (log_limit_admit(&server->lock_failures, clock_monotonic_ms()) &&
-        log_begin(&server->process.log, LOG_ERROR, "elect")) {
-        log_text(&server->process.log, "state", text_of(server->lease.leading ? "leads" : "waits"));
-        log_text(&server->process.log, "reason", text_of(error->text));
-        log_end(&server->process.log);
+    if (log_limit_admit(&server->lock_failures, clock_monotonic_ms())) {
+        log_problem(server, server->lease.leading ? "leads" : "waits", error->text, 0);
     }
 }
 
-static void log_suppressed_failures(struct server *server)
-{
-    uint64_t more = log_limit_take_suppressed(&server->lock_failures, clock_monotonic_ms(), false);
-
-    if (more > 0 && log_begin(&server->process.log, LOG_ERROR, "elect")) {
-        log_text(&server->process.log, "state", text_of(server->lease.leading ? "leads" : "waits"));
-        log_text(&server->process.log, "reason", text_of("the volume could not be used, again and again"));
-        log_int(&server->process.log, "count", (int64_t)more);
-        log_end(&server->process.log);
-    }
-}
-
-/* Schedules the retry of a failed operation. A renewal is repeated, which also repairs a damaged file. After any
- * other operation the lock is read to learn the outcome. */
-static void schedule_retry(struct server *server, const struct coordination *action)
-{
-    bool is_renewal = action->type == COORDINATION_SWAP_LOCK && action->wanted.owner == server->self &&
-                      action->wanted.fence == action->found.fence;
-
-    server->lock_failed = true;
-    server->lock_retry = is_renewal ? *action : (struct coordination){.type = COORDINATION_READ_LOCK};
-}
-
+/* After a failure, the next tick repeats a renewal, which also repairs a damaged file. After any other operation it
+ * reads the lock to learn the outcome. */
 void server_ask_lock(struct server *server, const struct coordination *action)
 {
     struct notice notice = {.type = NOTICE_LOCK};
@@ -103,10 +82,12 @@ void server_ask_lock(struct server *server, const struct coordination *action)
     int code = action->type == COORDINATION_READ_LOCK
                    ? lock_file_read(&server->lock, &notice.lock, &error)
                    : lock_file_swap(&server->lock, &action->found, &action->wanted, &notice.lock, &error);
+    bool is_renewal = action->type == COORDINATION_SWAP_LOCK && action->wanted.owner == server->self &&
+                      action->wanted.fence == action->found.fence;
 
-    server->lock_failed = false;
+    server->lock_failed = code != 0;
     if (code != 0) {
-        schedule_retry(server, action);
+        server->lock_retry = is_renewal ? *action : (struct coordination){.type = COORDINATION_READ_LOCK};
         log_failure(server, &error);
     } else {
         server_hear_notice(server, &notice);
@@ -119,7 +100,7 @@ static bool may_serve(const struct server *server)
 }
 
 /* The fence check: lease_admits for the real volume. */
-static bool keeps(const struct server *server)
+static bool holds_fence(const struct server *server)
 {
     int64_t highest;
 
@@ -127,7 +108,7 @@ static bool keeps(const struct server *server)
            highest == server->lock.fence;
 }
 
-static void show_reign(struct server *server)
+static void update_links(struct server *server)
 {
     struct error error;
 
@@ -148,14 +129,20 @@ static void log_new_leader(struct server *server)
 
 static void tick(struct server *server, uint64_t now_ms, struct coordinations *out)
 {
-    log_suppressed_failures(server);
-    if (server->lock_failed) {
-        struct coordination owed = server->lock_retry;
-        server_ask_lock(server, &owed);
+    uint64_t unlogged = log_limit_take_suppressed(&server->lock_failures, clock_monotonic_ms(), false);
+
+    if (unlogged > 0) {
+        log_problem(server, server->lease.leading ? "leads" : "waits",
+                    "the volume could not be used, again and again", unlogged);
     }
-    if (now_ms >= server->next_heartbeat_ms && replication_leads(&server->replication) && keeps(server)) {
+    if (server->lock_failed) {
+        struct coordination retry = server->lock_retry;
+        server_ask_lock(server, &retry);
+    }
+    if (now_ms >= server->next_heartbeat_ms && replication_leads(&server->replication) &&
+        holds_fence(server)) {
         server->next_heartbeat_ms = now_ms + server->lease.options.lease_ms;
-        show_reign(server);
+        update_links(server);
     }
     log_new_leader(server);
     lease_tick(&server->lease, clock_boottime_ms(), out);
@@ -172,8 +159,8 @@ static void take_over(uv_work_t *work)
 {
     struct taking_over *taking_over = container_of(work, struct taking_over, work);
 
-    (void)log_open(&taking_over->log, &taking_over->log_options,
-                   NULL); /* on failure it logs to the screen only */
+    /* After a failure the log still writes to the screen. */
+    (void)log_open(&taking_over->log, &taking_over->log_options, NULL);
     taking_over->code = reign_open(&taking_over->store, taking_over->volume, taking_over->fence,
                                    &taking_over->log, &taking_over->chat, &taking_over->error);
     log_close(&taking_over->log);
@@ -181,11 +168,7 @@ static void take_over(uv_work_t *work)
 
 static void fail_to_lead(struct server *server, const struct error *why)
 {
-    if (log_begin(&server->process.log, LOG_ERROR, "elect")) {
-        log_text(&server->process.log, "state", text_of("cannot lead"));
-        log_text(&server->process.log, "reason", text_of(why->text));
-        log_end(&server->process.log);
-    }
+    log_problem(server, "cannot lead", why->text, 0);
     server_hear_notice(server, &(struct notice){.type = NOTICE_DEPOSED});
 }
 
@@ -206,7 +189,7 @@ static void begin_to_lead(struct server *server)
         log_end(&server->process.log);
     }
     server_restore_clock(server);
-    show_reign(server);
+    update_links(server);
     start_replication(server);
     replication_lead(&server->replication, taken->fence, &actions);
     server_do_replication(server, &actions);
@@ -231,7 +214,7 @@ static void on_taken_over(uv_work_t *work, int status)
         chat_free(&taken->chat);
     }
     if (wanted && taken->fence != server->lock.fence) {
-        server->composition->lead(server, server->lock.fence);
+        server->mode->lead(server, server->lock.fence);
     } else if (wanted && taken->code != 0) {
         fail_to_lead(server, &taken->error);
     }
@@ -252,18 +235,14 @@ static void lead(struct server *server, int64_t epoch)
 /* Frees the chat. The next takeover reads it from the volume. */
 static void step_down(struct server *server)
 {
-    bool led = replication_leads(&server->replication);
-
     server_log_epoch(server, "step_down", "follows", server->lock.fence);
     server_forget_pending_writes(server, true);
     server_drop_outgoing(server);
-    if (led) {
-        (void)zmq_socket_disconnect(&server->clients, server->broker, NULL);
-    }
+    zmq_socket_disconnect(&server->clients, server->broker);
     store_close(&server->store);
     store_init(&server->store);
     chat_free(&server->chat);
-    (void)malloc_trim(0); /* the next takeover may use another thread's malloc arena */
+    memory_give_back(); /* the next takeover may use another thread's malloc arena */
     start_replication(server);
     server->disk = DISK_WRITABLE; /* the next reign has files of its own */
 }
@@ -288,26 +267,16 @@ static void leave(struct server *server, struct coordinations *out)
     lease_leave(&server->lease, clock_boottime_ms(), out);
 }
 
-static void close_all(struct server *server)
-{
-    zmq_socket_close(&server->clients);
-}
-
-const struct composition server_shared = {
+const struct server_mode server_shared = {
     .read_settings = read_settings,
-    .open_store = open_store,
-    .start_rules = start_rules,
-    .common_folder = common_folder,
-    .open_sockets = open_sockets,
+    .open_data = open_data,
+    .start = start,
     .tick = tick,
     .hear = hear,
     .may_serve = may_serve,
-    .is_current = NULL, /* the broker hands questions to the leader alone */
-    .pass_on = NULL,
-    .keeps = keeps,
+    .holds_fence = holds_fence,
     .lead = lead,
     .step_down = step_down,
     .suspend = suspend,
     .leave = leave,
-    .close = close_all,
 };

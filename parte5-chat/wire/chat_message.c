@@ -10,9 +10,26 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
+
+/* Returns the first field of a set that is not empty. `set &= set - 1` removes that field. */
+static const struct field *first_field(uint64_t set)
+{
+    return &chat_fields[__builtin_ctzll(set)];
+}
 
 /* ---- decoding one value ---- */
+
+/* The type that each kind of field has on the wire. */
+static const enum pack_kind pack_kinds[] = {
+    [FIELD_TEXT] = PACK_STRING,    [FIELD_NAME] = PACK_STRING,    [FIELD_UUID] = PACK_STRING,
+    [FIELD_NUMBER] = PACK_INTEGER, [FIELD_MOMENT] = PACK_INTEGER, [FIELD_FLAG] = PACK_BOOLEAN,
+    [FIELD_STATUS] = PACK_STRING,  [FIELD_TYPE] = PACK_STRING,    [FIELD_NAMES] = PACK_ARRAY,
+    [FIELD_RANKS] = PACK_ARRAY,    [FIELD_HISTORY] = PACK_ARRAY,  [FIELD_CHANGES] = PACK_ARRAY};
+
+static int missing(const char *name, struct error *error)
+{
+    return error_set(error, ERROR_FIELD_MISSING, "%s is missing", name);
+}
 
 static int wrong_kind(const char *name, const struct pack_value *value, enum pack_kind allowed,
                       struct error *error)
@@ -35,23 +52,7 @@ static int check_text(const struct field *field, struct text text, struct error 
         return error_set(error, ERROR_TOO_LONG, "%s: %zu bytes, at most %" PRId64 " are allowed", field->name,
                          text.length, field->most);
     }
-    if (!text_is_utf8(text)) {
-        return error_set(error, ERROR_NOT_UTF8, "%s: not valid UTF-8", field->name);
-    }
-    return 0;
-}
-
-static int read_text(const struct field *field, const struct pack_value *value, struct text *text,
-                     struct error *error)
-{
-    if (value->kind != PACK_STRING) {
-        return wrong_kind(field->name, value, PACK_STRING, error);
-    }
-    int code = check_text(field, value->text, error);
-    if (code == 0) {
-        *text = value->text;
-    }
-    return code;
+    return text_is_utf8(text) ? 0 : error_set(error, ERROR_NOT_UTF8, "%s: not valid UTF-8", field->name);
 }
 
 /* Converts to an integer. Returns false if the value is out of range, or has a fraction that may not be dropped. */
@@ -61,284 +62,252 @@ static bool whole_number(const struct pack_value *value, bool drop_fraction, int
         *number = value->integer;
         return true;
     }
-    bool exact = value->number >= -9007199254740992.0 && value->number <= 9007199254740992.0; /* 2^53 */
-    if (!exact) {                                                                             /* or NaN */
+    if (!(value->number >= -0x1p53 && value->number <= 0x1p53)) { /* NaN fails too */
         return false;
     }
     *number = (int64_t)value->number;
     return drop_fraction || (double)*number == value->number;
 }
 
-static int read_number(const struct field *field, const struct pack_value *value, int64_t *into,
+static int read_number(const struct field *field, const struct pack_value *value, int64_t *number,
                        struct error *error)
 {
-    int64_t number;
-
-    if (value->kind != PACK_INTEGER && value->kind != PACK_FLOAT) {
-        return wrong_kind(field->name, value, PACK_INTEGER, error);
-    }
-    if (!whole_number(value, field->kind == FIELD_MOMENT, &number) || number < field->least ||
-        number > field->most) {
+    if (!whole_number(value, field->kind == FIELD_MOMENT, number) || *number < field->least ||
+        *number > field->most) {
         return error_set(error, ERROR_FIELD_VALUE,
                          "%s: a whole number from %" PRId64 " to %" PRId64 " is allowed", field->name,
                          field->least, field->most);
     }
-    *into = number;
     return 0;
 }
 
-static int read_moment(const struct field *field, const struct pack_value *value, int64_t *into,
-                       struct error *error)
+static int read_date(const struct field *field, struct text text, int64_t *moment_ms, struct error *error)
 {
+    bool has_date = text.length > 4 && text.bytes[4] == '-';
     int64_t wall_us;
 
-    if (value->kind != PACK_STRING) {
-        return read_number(field, value, into, error);
-    }
-    bool has_date = value->text.length > 4 && value->text.bytes[4] == '-';
-    if (!has_date || !log_time_read(value->text, &wall_us)) {
+    if (!has_date || !log_time_read(text, &wall_us)) {
         return error_set(
             error, ERROR_FIELD_TYPE,
             "%s must be an integer (milliseconds since 1970) or a time like 2026-11-21T01:36:40Z",
             field->name);
     }
-    return read_number(field, &(struct pack_value){.kind = PACK_INTEGER, .integer = wall_us / 1000}, into,
-                       error);
+    struct pack_value value = {.kind = PACK_INTEGER, .integer = wall_us / 1000};
+    return read_number(field, &value, moment_ms, error);
 }
 
-static int read_flag(const struct field *field, const struct pack_value *value, bool *flag,
-                     struct error *error)
+static int read_status(const struct field *field, struct text text, enum chat_status *status,
+                       struct error *error)
 {
-    if (value->kind != PACK_BOOLEAN) {
-        return wrong_kind(field->name, value, PACK_BOOLEAN, error);
+    if (text_equal(text, text_of("erro"))) {
+        *status = STATUS_ERROR;
+    } else if (text_equal(text, text_of("OK")) || text_equal(text, text_of("sucesso"))) {
+        *status = STATUS_OK;
+    } else {
+        return error_set(error, ERROR_FIELD_VALUE, "%s: OK, sucesso or erro is allowed", field->name);
     }
-    *flag = value->boolean;
     return 0;
 }
 
-static int read_status(const struct field *field, const struct pack_value *value, enum chat_status *status,
-                       struct error *error)
+static int read_type(const struct field *field, struct text text, enum change_type *type, struct error *error)
 {
-    if (value->kind != PACK_STRING) {
-        return wrong_kind(field->name, value, PACK_STRING, error);
-    }
-    if (text_equal(value->text, text_of("erro"))) {
-        *status = STATUS_ERROR;
-        return 0;
-    }
-    if (text_equal(value->text, text_of("OK")) || text_equal(value->text, text_of("sucesso"))) {
-        *status = STATUS_OK;
-        return 0;
-    }
-    return error_set(error, ERROR_FIELD_VALUE, "%s: OK, sucesso or erro is allowed", field->name);
-}
-
-static int read_type(const struct field *field, const struct pack_value *value, int64_t *type,
-                     struct error *error)
-{
-    if (value->kind != PACK_STRING) {
-        return wrong_kind(field->name, value, PACK_STRING, error);
-    }
-    for (int i = 0; i < CHANGE_TYPE_COUNT; i++) {
-        if (text_equal(value->text, text_of(change_type_name((enum change_type)i)))) {
-            *type = i;
+    for (*type = 0; *type < CHANGE_TYPE_COUNT; (*type)++) {
+        if (text_equal(text, text_of(change_type_name(*type)))) {
             return 0;
         }
     }
     return error_set(error, ERROR_FIELD_VALUE, "%s: not the type of a change", field->name);
 }
 
-/* Reads a field that is not a list. */
-static int field_read(const struct field *field, const struct pack_value *value, struct chat_message *into,
-                      struct error *error)
-{
-    void *member = field_member(field, into);
-
-    switch (field->kind) {
-    case FIELD_MOMENT:
-        return read_moment(field, value, member, error);
-    case FIELD_NUMBER:
-        return read_number(field, value, member, error);
-    case FIELD_FLAG:
-        return read_flag(field, value, member, error);
-    case FIELD_STATUS:
-        return read_status(field, value, &into->status, error);
-    case FIELD_TYPE:
-        return read_type(field, value, &into->type, error);
-    default:
-        return read_text(field, value, member, error);
-    }
-}
-
 /* ---- decoding lists and maps ---- */
 
-static int read_names(struct pack_reader *reader, const struct field *field, uint32_t count,
-                      struct chat_names *names, struct error *error)
-{
-    int code = 0;
+/* An item of a list is decoded like a message. It has a subset of a message's fields, and no lists. */
 
-    names->count = 0;
-    for (uint32_t i = 0; i < count && code == 0; i++) {
-        struct pack_value value;
-        code = pack_read(reader, &value, error);
-        if (code == 0 && value.kind != PACK_STRING) {
-            code = error_set(error, ERROR_FIELD_TYPE, "%s has an item of type %s, it must be of type string",
-                             field->name, pack_kind_name(value.kind));
-        }
-        if (code == 0) {
-            code = name_check(value.text, field->name, error);
-        }
-        if (code == 0) {
-            *memory_add(names->items, names->count, names->capacity) = value.text;
-        }
-    }
-    return code;
-}
-
-static int fields_read(struct pack_reader *reader, uint32_t pairs, const struct field_sets *sets,
+static int read_fields(struct pack_reader *reader, uint32_t pairs, struct field_sets sets,
                        struct chat_message *into, struct error *error);
 
-/* An item has a subset of a message's fields, and no lists. */
-static int read_item(struct pack_reader *reader, const struct field *field, struct chat_message *item,
-                     struct error *error)
+static struct change change_from_item(const struct chat_message *item)
 {
-    struct field_sets sets = chat_item_sets(field->kind);
-    struct pack_value head;
-    int code = pack_read(reader, &head, error);
-
-    if (code == 0 && head.kind != PACK_MAP) {
-        code = error_set(error, ERROR_FIELD_TYPE, "%s has an item of type %s, it must be of type map",
-                         field->name, pack_kind_name(head.kind));
-    }
-    return code != 0 ? code : fields_read(reader, head.count, &sets, item, error);
+    return (struct change){.type = item->type,
+                           .request_id = item->request_id,
+                           .user = item->user,
+                           .target = item->target,
+                           .body = item->body,
+                           .timestamp_ms = item->timestamp_ms,
+                           .clock = item->clock,
+                           .seq = item->seq,
+                           .epoch = item->epoch};
 }
 
-static int read_ranks(struct pack_reader *reader, const struct field *field, uint32_t count,
-                      struct chat_ranks *ranks, struct error *error)
+static int add_change(enum field_kind kind, const struct chat_message *item, struct change_list *changes,
+                      struct error *error)
 {
-    int code = 0;
+    struct change fields = change_from_item(item);
 
-    ranks->count = 0;
-    for (uint32_t i = 0; i < count && code == 0; i++) {
-        struct chat_message item = {0};
-        code = read_item(reader, field, &item, error);
-        if (code == 0) {
-            *memory_add(ranks->items, ranks->count, ranks->capacity) =
-                (struct chat_rank){item.name, item.rank};
+    if (kind == FIELD_HISTORY) { /* its items look like publications */
+        bool private = item->source.bytes != NULL;
+        fields.type = private ? CHANGE_MESSAGE : CHANGE_PUBLISH;
+        fields.user = private ? item->source : item->user;
+        fields.target = private ? item->receiver : item->channel;
+        fields.body = item->message;
+        if (fields.user.bytes == NULL) {
+            return missing("user", error);
+        }
+        if (fields.target.bytes == NULL) {
+            return missing(private ? "dst" : "channel", error);
         }
     }
-    return code;
+    struct change *change = change_new(&fields);
+    change_list_add(changes, change);
+    change_unref(change);
+    return 0;
 }
 
-static int read_changes(struct pack_reader *reader, const struct field *field, uint32_t count,
-                        struct change_list *changes, struct error *error)
+/* Appends one item to `list`, whose type depends on the field. */
+static int read_item(struct pack_reader *reader, const struct field *field, void *list, struct error *error)
 {
-    int code = 0;
-
-    change_list_free(changes);
-    for (uint32_t i = 0; i < count && code == 0; i++) {
-        struct chat_message item = {0};
-        struct change fields;
-        code = read_item(reader, field, &item, error);
-        if (code == 0) {
-            code = change_from_item(&item, field->kind == FIELD_HISTORY, &fields, error);
-        }
-        if (code == 0) {
-            struct change *change = change_new(&fields);
-            change_list_add(changes, change);
-            change_unref(change);
-        }
-    }
-    return code;
-}
-
-static int read_list(struct pack_reader *reader, const struct field *field, const struct pack_value *head,
-                     struct chat_message *into, struct error *error)
-{
-    if (head->kind != PACK_ARRAY) {
-        return wrong_kind(field->name, head, PACK_ARRAY, error);
-    }
-    if (field->kind == FIELD_NAMES) {
-        return read_names(reader, field, head->count, field_member(field, into), error);
-    }
-    if (head->count > (uint64_t)field->most) {
-        return error_set(error, ERROR_FIELD_VALUE, "%s: %" PRIu32 " items, at most %" PRId64 " are allowed",
-                         field->name, head->count, field->most);
-    }
-    if (field->kind == FIELD_RANKS) {
-        return read_ranks(reader, field, head->count, &into->list, error);
-    }
-    return read_changes(reader, field, head->count, field_member(field, into), error);
-}
-
-/* Returns the allowed field with this name, or FIELD_COUNT. */
-static int find_field(const struct pack_value *name, uint64_t allowed)
-{
-    int i = 0;
-
-    if (name->kind != PACK_STRING) {
-        return FIELD_COUNT;
-    }
-    for (; i < FIELD_COUNT; i++) {
-        const struct field *field = &chat_fields[i];
-        if (field->name_length == name->text.length && (allowed & FIELD_BIT(i)) &&
-            memcmp(field->name, name->text.bytes, field->name_length) == 0) {
-            break;
-        }
-    }
-    return i;
-}
-
-static int read_pair(struct pack_reader *reader, uint64_t allowed, struct chat_message *into, uint64_t *seen,
-                     struct error *error)
-{
-    struct pack_value name;
+    enum pack_kind allowed = field->kind == FIELD_NAMES ? PACK_STRING : PACK_MAP;
     struct pack_value value;
-    int code;
+    int code = pack_read(reader, &value, error);
 
-    /* The key may be a container. */
-    if ((code = pack_read(reader, &name, error)) != 0 || (code = pack_skip(reader, &name, error)) != 0 ||
-        (code = pack_read(reader, &value, error)) != 0) {
+    if (code != 0) {
         return code;
     }
-    int field = find_field(&name, allowed);
-    if (field == FIELD_COUNT || value.kind == PACK_NIL) {
-        return pack_skip(reader, &value, error);
+    if (value.kind != allowed) {
+        return error_set(error, ERROR_FIELD_TYPE, "%s has an item of type %s, it must be of type %s",
+                         field->name, pack_kind_name(value.kind), pack_kind_name(allowed));
     }
-    *seen |= FIELD_BIT(field);
-    if (chat_fields[field].kind >= FIELD_NAMES) {
-        return read_list(reader, &chat_fields[field], &value, into, error);
+    if (field->kind == FIELD_NAMES) {
+        struct chat_names *names = list;
+        *memory_add(names->items, names->count, names->capacity) = value.text;
+        return name_check(value.text, field->name, error);
     }
-    return field_read(&chat_fields[field], &value, into, error);
+    struct chat_message item = {0};
+    code = read_fields(reader, value.count, chat_item_sets(field->kind), &item, error);
+    if (field->kind == FIELD_RANKS) {
+        struct chat_ranks *ranks = list;
+        *memory_add(ranks->items, ranks->count, ranks->capacity) = (struct chat_rank){item.name, item.rank};
+        return code;
+    }
+    return code != 0 ? code : add_change(field->kind, &item, list, error);
+}
+
+static int read_list(struct pack_reader *reader, const struct field *field, uint32_t count, void *list,
+                     struct error *error)
+{
+    int code = 0;
+
+    if (field->kind != FIELD_NAMES && count > (uint64_t)field->most) {
+        return error_set(error, ERROR_FIELD_VALUE, "%s: %" PRIu32 " items, at most %" PRId64 " are allowed",
+                         field->name, count, field->most);
+    }
+    if (field->kind == FIELD_NAMES) { /* a repeated field replaces the earlier list */
+        ((struct chat_names *)list)->count = 0;
+    } else if (field->kind == FIELD_RANKS) {
+        ((struct chat_ranks *)list)->count = 0;
+    } else {
+        change_list_free(list);
+    }
+    for (uint32_t i = 0; i < count && code == 0; i++) {
+        code = read_item(reader, field, list, error);
+    }
+    return code;
+}
+
+static int read_field(struct pack_reader *reader, const struct field *field, const struct pack_value *value,
+                      void *member, struct error *error)
+{
+    enum pack_kind allowed = pack_kinds[field->kind];
+
+    if (field->kind == FIELD_MOMENT && value->kind == PACK_STRING) {
+        return read_date(field, value->text, member, error);
+    }
+    if (allowed == PACK_INTEGER && (value->kind == PACK_INTEGER || value->kind == PACK_FLOAT)) {
+        return read_number(field, value, member, error);
+    }
+    if (value->kind != allowed) {
+        return wrong_kind(field->name, value, allowed, error);
+    }
+    if (allowed == PACK_ARRAY) {
+        return read_list(reader, field, value->count, member, error);
+    }
+    if (allowed == PACK_BOOLEAN) {
+        *(bool *)member = value->boolean;
+        return 0;
+    }
+    if (field->kind == FIELD_STATUS) {
+        return read_status(field, value->text, member, error);
+    }
+    if (field->kind == FIELD_TYPE) {
+        return read_type(field, value->text, member, error);
+    }
+    int code = check_text(field, value->text, error);
+    if (code == 0) {
+        *(struct text *)member = value->text;
+    }
+    return code;
+}
+
+/* Reads a key and the head of its value. `name` is empty unless the key is a string. */
+static int read_pair(struct pack_reader *reader, struct text *name, struct pack_value *value,
+                     struct error *error)
+{
+    int code = pack_read(reader, value, error);
+
+    if (code != 0 || (value->count > 0 && (code = pack_skip(reader, value, error)) != 0)) {
+        return code;
+    }
+    *name = value->kind == PACK_STRING ? value->text : (struct text){0};
+    return pack_read(reader, value, error);
+}
+
+/* Returns the allowed field with this name, or NULL. */
+static const struct field *find_field(struct text name, uint64_t allowed)
+{
+    for (; allowed != 0; allowed &= allowed - 1) {
+        const struct field *field = first_field(allowed);
+        if (text_equal(name, (struct text){field->name, field->name_length})) {
+            return field;
+        }
+    }
+    return NULL;
 }
 
 /* Reads a map of `pairs` fields. Skips unknown fields and requires the needed ones; a refusal needs only its status. */
-static int fields_read(struct pack_reader *reader, uint32_t pairs, const struct field_sets *sets,
+static int read_fields(struct pack_reader *reader, uint32_t pairs, struct field_sets sets,
                        struct chat_message *into, struct error *error)
 {
-    uint64_t seen = 0;
-    int code = 0;
-
-    for (uint32_t i = 0; i < pairs && code == 0; i++) {
-        code = read_pair(reader, sets->allowed, into, &seen, error);
-    }
-    for (int i = 0; i < FIELD_COUNT && code == 0; i++) {
-        bool refusal = into->status == STATUS_ERROR && i != FIELD_CODE_STATUS;
-        if ((sets->needed & ~seen & FIELD_BIT(i)) && !refusal) {
-            code = error_set(error, ERROR_FIELD_MISSING, "%s is missing", chat_fields[i].name);
+    for (uint32_t i = 0; i < pairs; i++) {
+        struct text name;
+        struct pack_value value;
+        int code = read_pair(reader, &name, &value, error);
+        if (code != 0) {
+            return code;
+        }
+        const struct field *field = find_field(name, sets.allowed);
+        if (field == NULL || value.kind == PACK_NIL) {
+            code = pack_skip(reader, &value, error);
+        } else {
+            sets.needed &= ~FIELD_BIT(field - chat_fields);
+            code = read_field(reader, field, &value, field_member(field, into), error);
+        }
+        if (code != 0) {
+            return code;
         }
     }
-    return code;
+    return sets.needed == 0 || into->status == STATUS_ERROR ? 0
+                                                            : missing(first_field(sets.needed)->name, error);
 }
 
-/* ---- decoding the outer map ---- */
+/* ---- decoding a message ---- */
 
-struct envelope {
-    struct pack_value service, data; /* heads; PACK_NIL where there is none */
+/* The two members of the outer map. */
+struct outer_map {
+    struct pack_value service, data; /* PACK_NIL if they are missing */
     struct pack_reader data_reader;  /* at the content of `data` */
 };
 
-static int read_envelope(struct pack_reader *reader, struct envelope *envelope, struct error *error)
+static int read_outer_map(struct pack_reader *reader, struct outer_map *outer, struct error *error)
 {
     struct pack_value head;
     int code = pack_read(reader, &head, error);
@@ -347,43 +316,39 @@ static int read_envelope(struct pack_reader *reader, struct envelope *envelope, 
         code = error_set(error, ERROR_NOT_MESSAGEPACK, "not a map, neither in MessagePack nor in JSON");
     }
     for (uint32_t i = 0; code == 0 && i < head.count; i++) {
-        struct pack_value name;
+        struct text name;
         struct pack_value value;
-        if ((code = pack_read(reader, &name, error)) != 0 || (code = pack_skip(reader, &name, error)) != 0 ||
-            (code = pack_read(reader, &value, error)) != 0) {
+        if ((code = read_pair(reader, &name, &value, error)) != 0) {
             break;
         }
-        if (name.kind == PACK_STRING && text_equal(name.text, text_of("service"))) {
-            envelope->service = value;
-        } else if (name.kind == PACK_STRING && text_equal(name.text, text_of("data"))) {
-            envelope->data = value;
-            envelope->data_reader = *reader;
+        if (text_equal(name, text_of("service"))) {
+            outer->service = value;
+        } else if (text_equal(name, text_of("data"))) {
+            outer->data = value;
+            outer->data_reader = *reader;
         }
         code = pack_skip(reader, &value, error);
     }
-    if (code == 0 && reader->at != reader->end) {
-        code = error_set(error, ERROR_NOT_MESSAGEPACK, "there are extra bytes after the message");
+    if (code != 0) {
+        return code;
     }
-    return code;
-}
-
-static int check_envelope(const struct envelope *envelope, struct error *error)
-{
-    if (envelope->service.kind == PACK_NIL || envelope->data.kind == PACK_NIL) {
-        return error_set(error, ERROR_FIELD_MISSING, "%s is missing",
-                         envelope->service.kind == PACK_NIL ? "service" : "data");
+    if (reader->at != reader->end) {
+        return error_set(error, ERROR_NOT_MESSAGEPACK, "there are extra bytes after the message");
     }
-    if (envelope->service.kind != PACK_STRING) {
-        return wrong_kind("service", &envelope->service, PACK_STRING, error);
+    if (outer->service.kind == PACK_NIL || outer->data.kind == PACK_NIL) {
+        return missing(outer->service.kind == PACK_NIL ? "service" : "data", error);
     }
-    return envelope->data.kind == PACK_MAP ? 0 : wrong_kind("data", &envelope->data, PACK_MAP, error);
+    if (outer->service.kind != PACK_STRING) {
+        return wrong_kind("service", &outer->service, PACK_STRING, error);
+    }
+    return outer->data.kind == PACK_MAP ? 0 : wrong_kind("data", &outer->data, PACK_MAP, error);
 }
 
 static int find_service(struct text name, enum chat_service *service, struct error *error)
 {
-    for (int i = 0; i < SERVICE_COUNT; i++) {
-        if (text_equal(name, text_of(chat_service_name((enum chat_service)i)))) {
-            *service = (enum chat_service)i;
+    for (enum chat_service known = 0; known < SERVICE_COUNT; known++) {
+        if (text_equal(name, text_of(chat_service_name(known)))) {
+            *service = known;
             return 0;
         }
     }
@@ -394,19 +359,18 @@ static int read_message(struct chat_message *message, enum chat_direction direct
                         struct error *error)
 {
     struct pack_reader reader = {packed.bytes, packed.bytes + packed.length};
-    struct envelope envelope = {.service = {.kind = PACK_NIL}, .data = {.kind = PACK_NIL}};
-    int code = read_envelope(&reader, &envelope, error);
+    struct outer_map outer = {0};
+    int code = read_outer_map(&reader, &outer, error);
 
-    if (code != 0 || (code = check_envelope(&envelope, error)) != 0 ||
-        (code = find_service(envelope.service.text, &message->service, error)) != 0) {
+    if (code != 0 || (code = find_service(outer.service.text, &message->service, error)) != 0) {
         return code;
     }
-    struct field_sets sets = chat_field_sets(message->service, direction, false);
-    struct pack_reader data = envelope.data_reader;
-    code = fields_read(&data, envelope.data.count, &sets, message, error);
+    reader = outer.data_reader;
+    code = read_fields(&reader, outer.data.count, chat_field_sets(message->service, direction, false),
+                       message, error);
     if (code != 0) { /* the refusal needs the request id, even if it follows the bad field */
-        sets = (struct field_sets){0, FIELD_BIT(FIELD_CODE_REQUEST_ID)};
-        (void)fields_read(&envelope.data_reader, envelope.data.count, &sets, message, NULL);
+        struct field_sets only_id = {.allowed = FIELD_BIT(FIELD_CODE_REQUEST_ID)};
+        (void)read_fields(&outer.data_reader, outer.data.count, only_id, message, NULL);
     }
     return code;
 }
@@ -418,14 +382,33 @@ static bool is_json(struct text bytes)
     return trimmed.length > 0 && trimmed.bytes[0] == '{';
 }
 
+/* Removes all fields except the id. Keeps the memory of `unpacked` for the next message. */
+static void reset(struct chat_message *message, enum chat_service service, enum chat_encoding encoding,
+                  struct text request_id)
+{
+    struct buffer unpacked = message->unpacked;
+
+    free(message->users.items);
+    free(message->channels.items);
+    free(message->list.items);
+    change_list_free(&message->messages);
+    change_list_free(&message->changes);
+    buffer_clear(&unpacked);
+    *message = (struct chat_message){service, encoding, .request_id = request_id, .unpacked = unpacked};
+}
+
+void chat_message_free(struct chat_message *message)
+{
+    reset(message, 0, 0, (struct text){0});
+    buffer_free(&message->unpacked);
+}
+
 int chat_message_decode(struct chat_message *message, enum chat_direction direction, struct text bytes,
                         size_t limit, struct error *error)
 {
     int code = 0;
 
-    chat_message_clear(message);
-    message->service = SERVICE_ERROR;
-    message->encoding = is_json(bytes) ? CHAT_JSON : CHAT_MESSAGEPACK;
+    reset(message, SERVICE_ERROR, is_json(bytes) ? CHAT_JSON : CHAT_MESSAGEPACK, (struct text){0});
     if (bytes.length > limit) {
         return error_set(error, ERROR_TOO_LONG, "%zu bytes long, at most %zu are allowed", bytes.length,
                          limit);
@@ -437,37 +420,30 @@ int chat_message_decode(struct chat_message *message, enum chat_direction direct
     if (code == 0) {
         code = read_message(message, direction, bytes, error);
     }
-    if (code != 0) { /* keep no field of an invalid message */
-        struct chat_message rest = {.service = message->service,
-                                    .encoding = message->encoding,
-                                    .request_id = message->request_id};
-        chat_message_clear(message);
-        message->service = rest.service;
-        message->encoding = rest.encoding;
-        message->request_id = rest.request_id;
+    if (code != 0) {
+        reset(message, message->service, message->encoding, message->request_id);
     }
     return code;
 }
 
 int change_from_json(struct text json, struct change *fields, struct buffer *unpacked, struct error *error)
 {
-    struct field_sets sets = chat_item_sets(FIELD_CHANGES);
     struct chat_message item = {0};
     struct pack_value head;
 
     buffer_clear(unpacked);
     int code = pack_from_json(json, unpacked, error);
     struct pack_reader reader = {unpacked->bytes, unpacked->bytes + unpacked->length};
-    if (code != 0 || (code = pack_read(&reader, &head, error)) != 0 ||
-        (code = fields_read(&reader, head.count, &sets, &item, error)) != 0) {
-        return code;
+    if (code == 0 && (code = pack_read(&reader, &head, error)) == 0) {
+        code = read_fields(&reader, head.count, chat_item_sets(FIELD_CHANGES), &item, error);
     }
-    return change_from_item(&item, false, fields, error);
+    *fields = change_from_item(&item);
+    return code;
 }
 
 /* ---- encoding ---- */
 
-static void write_fields(msgpack_packer *packer, const struct field_sets *sets, struct chat_message *message);
+static void write_fields(msgpack_packer *packer, struct field_sets sets, const struct chat_message *message);
 
 static void write_names(msgpack_packer *packer, const struct chat_names *names)
 {
@@ -479,29 +455,35 @@ static void write_names(msgpack_packer *packer, const struct chat_names *names)
 
 static void write_ranks(msgpack_packer *packer, const struct chat_ranks *ranks)
 {
-    struct field_sets sets = chat_item_sets(FIELD_RANKS);
-
     msgpack_pack_array(packer, ranks->count);
     for (size_t i = 0; i < ranks->count; i++) {
         struct chat_message item = {.name = ranks->items[i].name, .rank = ranks->items[i].rank};
-        write_fields(packer, &sets, &item);
+        write_fields(packer, chat_item_sets(FIELD_RANKS), &item);
     }
+}
+
+static void write_change(msgpack_packer *packer, enum field_kind kind, const struct change *change)
+{
+    struct chat_message item = message_from_change(change);
+
+    if (kind == FIELD_CHANGES) {
+        item.type = change->type;
+        item.user = change->user;
+        item.target = change->target;
+        item.body = change->body;
+    }
+    write_fields(packer, chat_item_sets(kind), &item);
 }
 
 static void write_changes(msgpack_packer *packer, enum field_kind kind, const struct change_list *changes)
 {
-    struct field_sets sets = chat_item_sets(kind);
-
     msgpack_pack_array(packer, changes->count);
     for (size_t i = 0; i < changes->count; i++) {
-        struct chat_message item;
-        item_from_change(changes->items[i], kind == FIELD_HISTORY, &item);
-        write_fields(packer, &sets, &item);
+        write_change(packer, kind, changes->items[i]);
     }
 }
 
-/* Returns false for an empty field. */
-static bool is_there(const struct field *field, struct chat_message *message)
+static bool has_value(const struct field *field, const struct chat_message *message)
 {
     void *member = field_member(field, message);
 
@@ -527,16 +509,7 @@ static bool is_there(const struct field *field, struct chat_message *message)
     }
 }
 
-static void write_flag(msgpack_packer *packer, bool flag)
-{
-    if (flag) {
-        msgpack_pack_true(packer);
-    } else {
-        msgpack_pack_false(packer);
-    }
-}
-
-static void write_value(msgpack_packer *packer, const struct field *field, struct chat_message *message)
+static void write_value(msgpack_packer *packer, const struct field *field, const struct chat_message *message)
 {
     void *member = field_member(field, message);
 
@@ -546,13 +519,13 @@ static void write_value(msgpack_packer *packer, const struct field *field, struc
         msgpack_pack_int64(packer, *(int64_t *)member);
         break;
     case FIELD_FLAG:
-        write_flag(packer, *(bool *)member);
+        pack_boolean(packer, *(bool *)member);
         break;
     case FIELD_STATUS:
         pack_text(packer, text_of(message->status == STATUS_ERROR ? "erro" : chat_success(message->service)));
         break;
     case FIELD_TYPE:
-        pack_text(packer, text_of(change_type_name((enum change_type)message->type)));
+        pack_text(packer, text_of(change_type_name(message->type)));
         break;
     case FIELD_NAMES:
         write_names(packer, member);
@@ -570,47 +543,37 @@ static void write_value(msgpack_packer *packer, const struct field *field, struc
     }
 }
 
-static void write_fields(msgpack_packer *packer, const struct field_sets *sets, struct chat_message *message)
+/* Writes the needed fields, and the allowed ones that have a value. */
+static void write_fields(msgpack_packer *packer, struct field_sets sets, const struct chat_message *message)
 {
-    uint64_t written = 0;
-    size_t count = 0;
+    uint64_t written = sets.needed;
 
-    for (int i = 0; i < FIELD_COUNT; i++) {
-        uint64_t bit = FIELD_BIT(i);
-        if ((sets->needed & bit) || ((sets->allowed & bit) && is_there(&chat_fields[i], message))) {
-            written |= bit;
-            count++;
+    for (uint64_t rest = sets.allowed & ~sets.needed; rest != 0; rest &= rest - 1) {
+        if (has_value(first_field(rest), message)) {
+            written |= FIELD_BIT(first_field(rest) - chat_fields);
         }
     }
-    msgpack_pack_map(packer, count);
-    for (int i = 0; i < FIELD_COUNT; i++) {
-        if (written & FIELD_BIT(i)) {
-            pack_text(packer, (struct text){chat_fields[i].name, chat_fields[i].name_length});
-            write_value(packer, &chat_fields[i], message);
-        }
+    msgpack_pack_map(packer, (size_t)__builtin_popcountll(written));
+    for (; written != 0; written &= written - 1) {
+        const struct field *field = first_field(written);
+        pack_text(packer, (struct text){field->name, field->name_length});
+        write_value(packer, field, message);
     }
 }
 
-static void write_message(struct chat_message *message, enum chat_direction direction, struct buffer *out)
+int chat_message_encode(const struct chat_message *message, enum chat_direction direction,
+                        enum chat_encoding encoding, size_t limit, struct buffer *out, struct error *error)
 {
-    msgpack_packer packer = pack_onto(out);
     struct field_sets sets = chat_field_sets(message->service, direction, message->status == STATUS_ERROR);
+    msgpack_packer packer = pack_onto(out);
+    size_t before = out->length;
 
     sets.needed |= FIELD_BIT(FIELD_CODE_TIMESTAMP) | FIELD_BIT(FIELD_CODE_CLOCK);
     msgpack_pack_map(&packer, 2);
     pack_text(&packer, text_of("service"));
     pack_text(&packer, text_of(chat_service_name(message->service)));
     pack_text(&packer, text_of("data"));
-    write_fields(&packer, &sets, message);
-}
-
-int chat_message_encode(const struct chat_message *message, enum chat_direction direction,
-                        enum chat_encoding encoding, size_t limit, struct buffer *out, struct error *error)
-{
-    struct chat_message copy = *message; /* shallow; the field accessors are not const */
-    size_t before = out->length;
-
-    write_message(&copy, direction, out);
+    write_fields(&packer, sets, message);
     if (encoding == CHAT_JSON) {
         struct buffer json = {0};
         pack_to_json((struct text){out->bytes + before, out->length - before}, &json);
@@ -628,61 +591,32 @@ int chat_message_encode(const struct chat_message *message, enum chat_direction 
 
 void change_to_json(const struct change *change, struct buffer *out)
 {
-    struct field_sets sets = chat_item_sets(FIELD_CHANGES);
-    struct chat_message item;
     struct buffer packed = {0};
     msgpack_packer packer = pack_onto(&packed);
 
-    item_from_change(change, false, &item);
-    write_fields(&packer, &sets, &item);
+    write_change(&packer, FIELD_CHANGES, change);
     pack_to_json(buffer_text(&packed), out);
     buffer_free(&packed);
 }
 
-/* ---- a message's memory ---- */
+/* ---- answers ---- */
 
-void chat_message_clear(struct chat_message *message)
+struct chat_message chat_message_answer(const struct chat_message *request, enum chat_status status)
 {
-    struct chat_message empty = {.users = {.items = message->users.items,
-                                           .capacity = message->users.capacity},
-                                 .channels = {.items = message->channels.items,
-                                              .capacity = message->channels.capacity},
-                                 .list = {.items = message->list.items, .capacity = message->list.capacity},
-                                 .unpacked = message->unpacked};
-
-    change_list_free(&message->messages);
-    change_list_free(&message->changes);
-    buffer_clear(&empty.unpacked);
-    *message = empty;
+    return (struct chat_message){.service = request->service,
+                                 .encoding = request->encoding,
+                                 .request_id = request->request_id,
+                                 .status = status};
 }
 
-void chat_message_free(struct chat_message *message)
+struct chat_message chat_message_refusal(const struct chat_message *request, const char *reason)
 {
-    chat_message_clear(message);
-    free(message->users.items);
-    free(message->channels.items);
-    free(message->list.items);
-    buffer_free(&message->unpacked);
-    *message = (struct chat_message){0};
-}
+    struct chat_message answer = chat_message_answer(request, STATUS_ERROR);
 
-void chat_message_answer(struct chat_message *answer, const struct chat_message *request,
-                         enum chat_status status)
-{
-    chat_message_clear(answer);
-    answer->service = request->service;
-    answer->request_id = request->request_id;
-    answer->status = status;
-}
-
-void chat_message_refuse(struct chat_message *answer, const struct chat_message *request, struct text reason)
-{
-    bool says_why_in_message = request->service == SERVICE_PUBLISH || request->service == SERVICE_MESSAGE;
-
-    chat_message_answer(answer, request, STATUS_ERROR);
-    if (says_why_in_message) {
-        answer->message = reason;
+    if (request->service == SERVICE_PUBLISH || request->service == SERVICE_MESSAGE) {
+        answer.message = text_of(reason);
     } else {
-        answer->description = reason;
+        answer.description = text_of(reason);
     }
+    return answer;
 }

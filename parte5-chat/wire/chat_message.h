@@ -14,12 +14,7 @@
 
 #include "common/buffer.h"
 #include "common/error.h"
-#include "common/text.h"
 #include "parte5-chat/rules/change.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 
 #define CHAT_MESSAGE_MAX  (1024 * 1024)     /* bytes, to and from clients */
 #define CHAT_QUESTION_MAX (192 * 1024)      /* bytes: fits the longest text, fully escaped */
@@ -124,7 +119,6 @@ struct chat_rank {
 struct chat_names {
     struct text *items; /* owned; the texts are not */
     size_t count, capacity;
-    size_t bytes; /* their encoded size, while an answer is built */
 };
 
 struct chat_ranks {
@@ -132,11 +126,11 @@ struct chat_ranks {
     size_t count, capacity;
 };
 
-/* Starts zeroed and keeps its memory from one message to the next. An optional field is absent if it is empty, 0 or
- * false. change.h, replication.h, coordination.h and berkeley.h explain the fields. */
+/* An optional field is absent if it is empty, 0 or false. A decoded message owns its lists.
+ * change.h, replication.h, coordination.h and berkeley.h explain the fields. */
 struct chat_message {
     enum chat_service service;
-    enum chat_encoding encoding; /* of a received message */
+    enum chat_encoding encoding; /* of a received message, and of its answer */
 
     int64_t timestamp_ms, clock; /* in every message */
     struct text request_id;      /* a UUID; the same in every retry and in the answer */
@@ -166,7 +160,7 @@ struct chat_message {
     bool counted, whole;
     struct change_list changes;
 
-    int64_t type; /* of one change: an enum change_type */
+    enum change_type type; /* of one change */
     struct text target, body;
 
     struct buffer unpacked; /* a JSON message as MessagePack; the texts point into it */
@@ -174,10 +168,11 @@ struct chat_message {
 
 const char *chat_service_name(enum chat_service service);
 
-/* Decodes at most `limit` bytes. The texts are valid as long as `bytes`, until the next decode or chat_message_free.
+/* Decodes at most `limit` bytes into a message that is zeroed or was decoded before. The texts are valid as long as
+ * `bytes`, until the next decode or chat_message_free.
  *
  * Errors name the field: ERROR_TOO_LONG, ERROR_NOT_MESSAGEPACK, ERROR_NOT_JSON, ERROR_NOT_UTF8, ERROR_FIELD_MISSING,
- * ERROR_FIELD_TYPE, ERROR_FIELD_VALUE. The message then keeps only the fields for chat_message_refuse: the encoding,
+ * ERROR_FIELD_TYPE, ERROR_FIELD_VALUE. The message then keeps only the fields for chat_message_refusal: the encoding,
  * the service (or SERVICE_ERROR) and a valid request id. */
 int chat_message_decode(struct chat_message *message, enum chat_direction direction, struct text bytes,
                         size_t limit, struct error *error);
@@ -186,15 +181,10 @@ int chat_message_decode(struct chat_message *message, enum chat_direction direct
 int chat_message_encode(const struct chat_message *message, enum chat_direction direction,
                         enum chat_encoding encoding, size_t limit, struct buffer *out, struct error *error);
 
-/* Empties the message; it keeps its memory. */
-void chat_message_clear(struct chat_message *message);
 void chat_message_free(struct chat_message *message);
 
-/* Makes `answer` a refusal of `request`. The caller sets clock and timestamp. The texts are not copied. */
-void chat_message_refuse(struct chat_message *answer, const struct chat_message *request, struct text reason);
-
-/* Clears `answer` and gives it the service and the id of the request. */
-void chat_message_answer(struct chat_message *answer, const struct chat_message *request,
-                         enum chat_status status);
+/* Return an answer with the service, the encoding and the id of the request. The texts are not copied. */
+struct chat_message chat_message_answer(const struct chat_message *request, enum chat_status status);
+struct chat_message chat_message_refusal(const struct chat_message *request, const char *reason);
 
 #endif

@@ -31,8 +31,8 @@ const char *chat_service_name(enum chat_service service)
 #define NOTE_CHANGES (NOTE | BIT(AFTER_SEQ) | BIT(AFTER_EPOCH) | BIT(CHANGES))
 
 struct service_fields {
-    uint64_t asks, may_ask;   /* required and optional fields of the request */
-    uint64_t tells, may_tell; /* and of the answer */
+    uint64_t request, request_optional;
+    uint64_t answer, answer_optional;
 };
 
 static const struct service_fields services[SERVICE_COUNT] = {
@@ -80,30 +80,29 @@ static const struct service_fields services[SERVICE_COUNT] = {
 struct field_sets chat_field_sets(enum chat_service service, enum chat_direction direction, bool refused)
 {
     const struct service_fields *fields = &services[service];
-    bool between_servers = (fields->asks | fields->may_ask) & BIT(FROM);
+    bool between_servers = (fields->request | fields->request_optional) & BIT(FROM);
     uint64_t common = ALWAYS | (between_servers ? BIT(TO_RANK) : 0);
 
     if (direction == CHAT_REQUEST) {
-        return (struct field_sets){fields->asks, fields->asks | fields->may_ask | common};
+        return (struct field_sets){fields->request, fields->request | fields->request_optional | common};
     }
-    return (struct field_sets){refused ? BIT(STATUS) : fields->tells,
-                               fields->tells | fields->may_tell | common | ALL_ANSWERS};
+    return (struct field_sets){refused ? BIT(STATUS) : fields->answer,
+                               fields->answer | fields->answer_optional | common | ALL_ANSWERS};
 }
 
 struct field_sets chat_item_sets(enum field_kind kind)
 {
-    static const uint64_t said = BIT(TIMESTAMP) | BIT(CLOCK) | BIT(REQUEST_ID);
-    static const uint64_t place = BIT(SEQ) | BIT(EPOCH);
+    const uint64_t position = BIT(SEQ) | BIT(EPOCH);
 
     switch (kind) {
     case FIELD_RANKS:
         return (struct field_sets){BIT(NAME) | BIT(RANK), BIT(NAME) | BIT(RANK)};
     case FIELD_HISTORY:
         return (struct field_sets){BIT(MESSAGE), BIT(MESSAGE) | BIT(USER) | BIT(CHANNEL) | BIT(SRC) |
-                                                     BIT(DST) | said | place};
+                                                     BIT(DST) | ALWAYS | position};
     default:
-        return (struct field_sets){BIT(TYPE) | place,
-                                   BIT(TYPE) | BIT(USER) | BIT(TARGET) | BIT(BODY) | said | place};
+        return (struct field_sets){BIT(TYPE) | position,
+                                   BIT(TYPE) | BIT(USER) | BIT(TARGET) | BIT(BODY) | ALWAYS | position};
     }
 }
 

@@ -3,7 +3,6 @@
 #define ORDEM_CHAT_MESSAGE_TABLE_H
 
 #include "parte5-chat/wire/chat_message.h"
-#include "parte5-chat/wire/pack.h"
 
 enum field_kind {
     FIELD_TEXT,   /* a string of at most `most` bytes */
@@ -103,7 +102,7 @@ struct field_sets chat_item_sets(enum field_kind kind);
 const char *chat_success(enum chat_service service);
 
 /* Returns the field's member of the message. The field's kind gives its type. */
-static inline void *field_member(const struct field *field, struct chat_message *message)
+static inline void *field_member(const struct field *field, const struct chat_message *message)
 {
     return (char *)message + field->offset;
 }

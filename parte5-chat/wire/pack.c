@@ -6,7 +6,6 @@
 #include "common/words.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 const char *pack_kind_name(enum pack_kind kind)
 {
@@ -16,6 +15,46 @@ const char *pack_kind_name(enum pack_kind kind)
 }
 
 /* ---- reading ---- */
+
+/* The formats whose first byte is 0xc0 to 0xdf. A big-endian number of `size` bytes follows it: the value or its
+ * length. An extension has `extra` bytes that this length does not count. */
+static const struct pack_format {
+    enum pack_kind kind;
+    unsigned char size, extra;
+} formats[32] = {
+    {PACK_NIL},
+    {PACK_NIL},
+    {PACK_BOOLEAN},
+    {PACK_BOOLEAN},
+    {PACK_BYTES, 1},
+    {PACK_BYTES, 2},
+    {PACK_BYTES, 4},
+    {PACK_EXTENSION, 1, 1},
+    {PACK_EXTENSION, 2, 1},
+    {PACK_EXTENSION, 4, 1},
+    {PACK_FLOAT, 4},
+    {PACK_FLOAT, 8},
+    {PACK_INTEGER, 1},
+    {PACK_INTEGER, 2},
+    {PACK_INTEGER, 4},
+    {PACK_INTEGER, 8},
+    {PACK_INTEGER, 1},
+    {PACK_INTEGER, 2},
+    {PACK_INTEGER, 4},
+    {PACK_INTEGER, 8},
+    {PACK_EXTENSION, 0, 2},
+    {PACK_EXTENSION, 0, 3},
+    {PACK_EXTENSION, 0, 5},
+    {PACK_EXTENSION, 0, 9},
+    {PACK_EXTENSION, 0, 17},
+    {PACK_STRING, 1},
+    {PACK_STRING, 2},
+    {PACK_STRING, 4},
+    {PACK_ARRAY, 2},
+    {PACK_ARRAY, 4},
+    {PACK_MAP, 2},
+    {PACK_MAP, 4},
+};
 
 static int cut_short(struct error *error)
 {
@@ -27,121 +66,75 @@ static size_t left(const struct pack_reader *reader)
     return (size_t)(reader->end - reader->at);
 }
 
-/* Reads a big-endian number of `size` bytes. Returns false if the input is too short. */
-static bool read_unsigned(struct pack_reader *reader, size_t size, uint64_t *number)
+static uint64_t values_in(const struct pack_value *head)
 {
-    if (left(reader) < size) {
-        return false;
-    }
-    *number = 0;
-    for (size_t i = 0; i < size; i++) {
-        *number = *number << 8 | (unsigned char)*reader->at++;
-    }
-    return true;
+    return head->kind == PACK_MAP ? (uint64_t)head->count * 2 : head->count;
 }
 
-static int read_integer(struct pack_reader *reader, unsigned char head, struct pack_value *value,
-                        struct error *error)
+static struct pack_value integer_of(uint64_t bits, size_t size, bool is_signed)
 {
-    bool negative = head >= 0xd0;
-    size_t size = (size_t)1 << (head & 3);
-    uint64_t number;
-
-    if (!read_unsigned(reader, size, &number)) {
-        return cut_short(error);
+    if (is_signed && size < 8 && bits >> (size * 8 - 1)) {
+        bits |= UINT64_MAX << (size * 8);
     }
-    if (negative && size < 8 && number >> (size * 8 - 1)) {
-        number |= UINT64_MAX << (size * 8);
+    if (!is_signed && bits > INT64_MAX) {
+        return (struct pack_value){.kind = PACK_FLOAT, .number = (double)bits};
     }
-    *value = (struct pack_value){.kind = PACK_INTEGER, .integer = (int64_t)number};
-    if (!negative && number > INT64_MAX) {
-        *value = (struct pack_value){.kind = PACK_FLOAT, .number = (double)number};
-    }
-    return 0;
+    return (struct pack_value){.kind = PACK_INTEGER, .integer = (int64_t)bits};
 }
 
-static int read_float(struct pack_reader *reader, unsigned char head, struct pack_value *value,
-                      struct error *error)
+static double float_of(uint64_t bits, size_t size)
 {
-    uint64_t bits;
-
-    *value = (struct pack_value){.kind = PACK_FLOAT};
-    if (!read_unsigned(reader, head == 0xca ? 4 : 8, &bits)) {
-        return cut_short(error);
-    }
-    if (head == 0xca) {
-        uint32_t narrow = (uint32_t)bits;
+    union {
+        uint32_t bits;
         float number;
-        memcpy(&number, &narrow, sizeof number);
-        value->number = (double)number;
+    } narrow = {(uint32_t)bits};
+    double wide;
+
+    memcpy(&wide, &bits, sizeof wide);
+    return size == 4 ? (double)narrow.number : wide;
+}
+
+/* Reads `length` bytes, or the head of a container with `length` items. Every item needs at least one byte. */
+static int read_sized(struct pack_reader *reader, enum pack_kind kind, uint64_t length,
+                      struct pack_value *value, struct error *error)
+{
+    if (left(reader) < (kind == PACK_MAP ? 2 * length : length)) {
+        return cut_short(error);
+    }
+    if (kind == PACK_MAP || kind == PACK_ARRAY) {
+        *value = (struct pack_value){.kind = kind, .count = (uint32_t)length};
     } else {
-        memcpy(&value->number, &bits, sizeof bits);
+        *value = (struct pack_value){.kind = kind, .text = {reader->at, length}};
+        reader->at += length;
     }
     return 0;
 }
 
-static int read_text(struct pack_reader *reader, enum pack_kind kind, size_t length, struct pack_value *value,
-                     struct error *error)
+static int read_format(struct pack_reader *reader, unsigned char head, struct pack_value *value,
+                       struct error *error)
 {
-    if (left(reader) < length) {
+    const struct pack_format *format = &formats[head - 0xc0];
+    uint64_t number = 0;
+
+    if (head == 0xc1) {
+        return error_set(error, ERROR_NOT_MESSAGEPACK, "not MessagePack: byte 0xc1 has no meaning");
+    }
+    if (left(reader) < format->size) {
         return cut_short(error);
     }
-    *value = (struct pack_value){.kind = kind, .text = {reader->at, length}};
-    reader->at += length;
+    for (size_t i = 0; i < format->size; i++) {
+        number = number << 8 | (unsigned char)*reader->at++;
+    }
+    if (format->kind == PACK_NIL || format->kind == PACK_BOOLEAN) {
+        *value = (struct pack_value){.kind = format->kind, .boolean = head == 0xc3};
+    } else if (format->kind == PACK_INTEGER) {
+        *value = integer_of(number, format->size, head >= 0xd0);
+    } else if (format->kind == PACK_FLOAT) {
+        *value = (struct pack_value){.kind = PACK_FLOAT, .number = float_of(number, format->size)};
+    } else {
+        return read_sized(reader, format->kind, number + format->extra, value, error);
+    }
     return 0;
-}
-
-/* Every item needs at least one byte, which bounds `count`. */
-static int read_container(struct pack_reader *reader, enum pack_kind kind, uint64_t count,
-                          struct pack_value *value, struct error *error)
-{
-    if (left(reader) / (kind == PACK_MAP ? 2 : 1) < count) {
-        return cut_short(error);
-    }
-    *value = (struct pack_value){.kind = kind, .count = (uint32_t)count};
-    return 0;
-}
-
-/* Reads a value whose length follows in 1, 2 or 4 bytes. */
-static int read_sized(struct pack_reader *reader, unsigned char head, struct pack_value *value,
-                      struct error *error)
-{
-    static const unsigned char sizes[] = {[0xc4 - 0xc4] = 1, [0xc5 - 0xc4] = 2, [0xc6 - 0xc4] = 4,
-                                          [0xc7 - 0xc4] = 1, [0xc8 - 0xc4] = 2, [0xc9 - 0xc4] = 4,
-                                          [0xd9 - 0xc4] = 1, [0xda - 0xc4] = 2, [0xdb - 0xc4] = 4,
-                                          [0xdc - 0xc4] = 2, [0xdd - 0xc4] = 4, [0xde - 0xc4] = 2,
-                                          [0xdf - 0xc4] = 4};
-    uint64_t length;
-
-    if (!read_unsigned(reader, sizes[head - 0xc4], &length)) {
-        return cut_short(error);
-    }
-    if (head >= 0xdc) {
-        return read_container(reader, head >= 0xde ? PACK_MAP : PACK_ARRAY, length, value, error);
-    }
-    if (head >= 0xd9) {
-        return read_text(reader, PACK_STRING, length, value, error);
-    }
-    if (head >= 0xc7) { /* an extension has one more byte, its type */
-        return read_text(reader, PACK_EXTENSION, length + 1, value, error);
-    }
-    return read_text(reader, PACK_BYTES, length, value, error);
-}
-
-static int read_short(struct pack_reader *reader, unsigned char head, struct pack_value *value,
-                      struct error *error)
-{
-    if (head <= 0x7f || head >= 0xe0) {
-        *value = (struct pack_value){.kind = PACK_INTEGER, .integer = (signed char)head};
-        return 0;
-    }
-    if (head <= 0x8f) {
-        return read_container(reader, PACK_MAP, head & 0x0f, value, error);
-    }
-    if (head <= 0x9f) {
-        return read_container(reader, PACK_ARRAY, head & 0x0f, value, error);
-    }
-    return read_text(reader, PACK_STRING, head & 0x1f, value, error);
 }
 
 int pack_read(struct pack_reader *reader, struct pack_value *value, struct error *error)
@@ -150,56 +143,39 @@ int pack_read(struct pack_reader *reader, struct pack_value *value, struct error
         return cut_short(error);
     }
     unsigned char head = (unsigned char)*reader->at++;
-    if (head < 0xc0 || head >= 0xe0) {
-        return read_short(reader, head, value, error);
-    }
-    if (head == 0xc0 || head == 0xc2 || head == 0xc3) {
-        *value = (struct pack_value){.kind = head == 0xc0 ? PACK_NIL : PACK_BOOLEAN, .boolean = head == 0xc3};
+    if (head < 0x80 || head >= 0xe0) {
+        *value = (struct pack_value){.kind = PACK_INTEGER, .integer = (signed char)head};
         return 0;
     }
-    if (head == 0xc1) {
-        return error_set(error, ERROR_NOT_MESSAGEPACK, "not MessagePack: byte 0xc1 has no meaning");
+    if (head < 0xa0) {
+        return read_sized(reader, head < 0x90 ? PACK_MAP : PACK_ARRAY, head & 0x0f, value, error);
     }
-    if (head == 0xca || head == 0xcb) {
-        return read_float(reader, head, value, error);
+    if (head < 0xc0) {
+        return read_sized(reader, PACK_STRING, head & 0x1f, value, error);
     }
-    if (head >= 0xcc && head <= 0xd3) {
-        return read_integer(reader, head, value, error);
-    }
-    if (head >= 0xd4 && head <= 0xd8) {
-        return read_text(reader, PACK_EXTENSION, ((size_t)1 << (head - 0xd4)) + 1, value, error);
-    }
-    return read_sized(reader, head, value, error);
+    return read_format(reader, head, value, error);
 }
 
-static uint64_t values_in(const struct pack_value *head)
+static int skip(struct pack_reader *reader, uint64_t count, unsigned depth, struct error *error)
 {
-    return head->kind == PACK_MAP ? (uint64_t)head->count * 2 : head->kind == PACK_ARRAY ? head->count : 0;
+    int code = 0;
+
+    if (depth > PACK_DEPTH_MAX) {
+        return error_set(error, ERROR_NOT_MESSAGEPACK, "nested deeper than %d levels", PACK_DEPTH_MAX);
+    }
+    for (uint64_t i = 0; i < count && code == 0; i++) {
+        struct pack_value value = {0};
+        code = pack_read(reader, &value, error);
+        if (code == 0 && value.count > 0) {
+            code = skip(reader, values_in(&value), depth + 1, error);
+        }
+    }
+    return code;
 }
 
 int pack_skip(struct pack_reader *reader, const struct pack_value *head, struct error *error)
 {
-    uint64_t missing[PACK_DEPTH_MAX] = {values_in(head)}; /* items left at each level */
-    size_t depth = 1;
-    int code = 0;
-
-    while (code == 0 && depth > 0) {
-        struct pack_value value = {0};
-        if (missing[depth - 1] == 0) {
-            depth--;
-            continue;
-        }
-        missing[depth - 1]--;
-        code = pack_read(reader, &value, error);
-        if (code != 0 || values_in(&value) == 0) {
-            continue;
-        }
-        if (depth == PACK_DEPTH_MAX) {
-            return error_set(error, ERROR_NOT_MESSAGEPACK, "nested deeper than %d levels", PACK_DEPTH_MAX);
-        }
-        missing[depth++] = values_in(&value);
-    }
-    return code;
+    return skip(reader, values_in(head), 1, error);
 }
 
 /* ---- writing ---- */
@@ -212,16 +188,18 @@ static int add_bytes(void *out, const char *bytes, size_t length)
 
 msgpack_packer pack_onto(struct buffer *out)
 {
-    msgpack_packer packer;
-
-    msgpack_packer_init(&packer, out, add_bytes);
-    return packer;
+    return (msgpack_packer){.data = out, .callback = add_bytes};
 }
 
 void pack_text(msgpack_packer *packer, struct text text)
 {
     msgpack_pack_str(packer, text.length);
     msgpack_pack_str_body(packer, text.bytes, text.length);
+}
+
+void pack_boolean(msgpack_packer *packer, bool value)
+{
+    (void)(value ? msgpack_pack_true(packer) : msgpack_pack_false(packer));
 }
 
 /* ---- from JSON ---- */
@@ -298,20 +276,14 @@ static void add_value(struct from_json *from)
     if (!json_scan_skip(&from->scan, &value)) {
         return;
     }
-    switch (c) {
-    case '"':
+    if (c == '"') {
         add_string(from, (struct text){value.bytes + 1, value.length - 2});
-        break;
-    case 't':
-    case 'f':
-        (void)(c == 't' ? msgpack_pack_true(&from->packer) : msgpack_pack_false(&from->packer));
-        break;
-    case 'n':
+    } else if (c == 't' || c == 'f') {
+        pack_boolean(&from->packer, c == 't');
+    } else if (c == 'n') {
         msgpack_pack_nil(&from->packer);
-        break;
-    default:
+    } else {
         add_number(from, value);
-        break;
     }
 }
 

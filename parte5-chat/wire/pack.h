@@ -5,17 +5,14 @@
  *       of 2
  *
  * msgpack-c does the writing. Its reader trusts the input: five bytes that announce a hundred million values make it
- * allocate 4 GiB. So this reader works in place, does not allocate or recurse, and checks every length. */
+ * allocate 4 GiB. So this reader works in place, allocates nothing, and checks every length and the depth. */
 #ifndef ORDEM_CHAT_PACK_H
 #define ORDEM_CHAT_PACK_H
 
 #include "common/buffer.h"
 #include "common/error.h"
-#include "common/text.h"
 
 #include <msgpack.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 #define PACK_DEPTH_MAX 32 /* levels of arrays and maps, in MessagePack and in JSON */
 
@@ -38,7 +35,7 @@ struct pack_value {
     int64_t integer;
     double number;
     struct text text; /* of a string or bytes; points into the input; may not be UTF-8 */
-    uint32_t count;   /* values of an array, pairs of a map */
+    uint32_t count;   /* values of an array, pairs of a map; else 0 */
 };
 
 /* The part that is left to read. */
@@ -47,7 +44,7 @@ struct pack_reader {
     const char *end;
 };
 
-/* "string", "array" … for messages to people. */
+/* Returns "string", "array" … for error messages. */
 const char *pack_kind_name(enum pack_kind kind);
 
 /* Reads the next value. ERROR_NOT_MESSAGEPACK: the input is truncated or invalid. */
@@ -60,6 +57,7 @@ int pack_skip(struct pack_reader *reader, const struct pack_value *head, struct 
 msgpack_packer pack_onto(struct buffer *out);
 
 void pack_text(msgpack_packer *packer, struct text text);
+void pack_boolean(msgpack_packer *packer, bool value);
 
 /* ---- JSON ---- */
 

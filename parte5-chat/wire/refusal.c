@@ -3,12 +3,9 @@
 #include "common/words.h"
 #include "parte5-chat/wire/chat_message_change.h"
 
-#include <string.h>
-
-#define HOLE      "%s"
 #define HOLES_MAX 2
 
-/* Reasons that concern the request itself. A hole stands for a name or a number. */
+/* Reasons that concern the request itself. Each %s is a hole for a name or a number. */
 static const char *const rejections[] = {
     N_("user %s has the name of a channel"),
     N_("user %s exists already"),
@@ -41,46 +38,29 @@ static const char *const outages[] = {
     NULL,
 };
 
-/* Finds the first occurrence of `needle`, or with `at_end` only a suffix. Returns NULL if there is none. */
-static const char *find_piece(struct text text, const char *needle, size_t length, bool at_end)
+/* Returns true and fills `holes` if the text from `at` to `end` matches the pattern. Each hole is as short as possible. */
+static bool match(const char *pattern, const char *at, const char *end, struct text *holes)
 {
-    if (length > text.length) {
-        return NULL;
-    }
-    const char *last = text.bytes + text.length - length;
-    if (at_end) {
-        return memcmp(last, needle, length) == 0 ? last : NULL;
-    }
-    return memmem(text.bytes, text.length, needle, length);
-}
+    size_t length = strcspn(pattern, "%");
 
-/* Returns true and fills `holes` if the reason matches the pattern. */
-static bool match(const char *pattern, struct text reason, struct text holes[HOLES_MAX])
-{
-    const char *hole = strstr(pattern, HOLE);
-    size_t length = hole != NULL ? (size_t)(hole - pattern) : strlen(pattern);
-
-    if (reason.length < length || memcmp(reason.bytes, pattern, length) != 0) {
+    if ((size_t)(end - at) < length || memcmp(at, pattern, length) != 0) {
         return false;
     }
-    reason = (struct text){reason.bytes + length, reason.length - length};
-    for (int i = 0; hole != NULL; i++) {
-        const char *piece = hole + strlen(HOLE);
-        hole = strstr(piece, HOLE);
-        length = hole != NULL ? (size_t)(hole - piece) : strlen(piece);
-        const char *found = find_piece(reason, piece, length, hole == NULL);
-        if (found == NULL) {
-            return false;
-        }
-        holes[i] = (struct text){reason.bytes, (size_t)(found - reason.bytes)};
-        reason = (struct text){found + length, (size_t)(reason.bytes + reason.length - found) - length};
+    at += length;
+    if (pattern[length] == '\0') {
+        return at == end;
     }
-    return reason.length == 0;
+    for (*holes = (struct text){at, 0}; holes->length <= (size_t)(end - at); holes->length++) {
+        if (match(pattern + length + strlen("%s"), at + holes->length, end, holes + 1)) {
+            return true;
+        }
+    }
+    return false;
 }
 
-static void fill(const char *pattern, const struct text holes[HOLES_MAX], struct buffer *out)
+static void fill(const char *pattern, const struct text *holes, struct buffer *out)
 {
-    for (const char *hole; (hole = strstr(pattern, HOLE)) != NULL; pattern = hole + strlen(HOLE), holes++) {
+    for (const char *hole; (hole = strstr(pattern, "%s")) != NULL; pattern = hole + strlen("%s"), holes++) {
         buffer_add(out, pattern, (size_t)(hole - pattern));
         buffer_add(out, holes->bytes, holes->length);
     }
@@ -93,7 +73,7 @@ static const char *find_pattern(const char *const *patterns, struct text reason,
     if (reason.length == 0) {
         return NULL;
     }
-    while (*patterns != NULL && !match(*patterns, reason, holes)) {
+    while (*patterns != NULL && !match(*patterns, reason.bytes, reason.bytes + reason.length, holes)) {
         patterns++;
     }
     return *patterns;

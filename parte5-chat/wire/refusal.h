@@ -2,16 +2,12 @@
 #ifndef ORDEM_CHAT_REFUSAL_H
 #define ORDEM_CHAT_REFUSAL_H
 
-#include "common/buffer.h"
-#include "common/text.h"
 #include "parte5-chat/wire/chat_message.h"
-
-#include <stdbool.h>
 
 /* Appends the reason to `out` in the user's language. For an unknown reason, appends it unchanged and returns false. */
 bool refusal_translate(struct text reason, struct buffer *out);
 
-/* The reason of a refusal, from the field that its service uses for it. */
+/* Returns the reason of a refusal, from the field that its service uses for it. */
 struct text refusal_reason(const struct chat_message *answer);
 
 /* Adds `outcome` to the refusal of a write. `attempted`: a server may have received or stored the write already. */

@@ -23,7 +23,6 @@ static void tell_the_rules(const struct chat_message *message, enum chat_directi
 
     if (note_from_message(message, &note)) {
         assert(note.from <= SERVERS_MAX && note.changes.count <= REPLICATION_CHANGES_MAX);
-        replication_note_free(&note);
     }
     if (notice_from_message(message, direction, &notice)) {
         assert(notice.from <= SERVERS_MAX);
@@ -47,8 +46,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (chat_message_decode(&message, direction, bytes, CHAT_MESSAGE_MAX, &error) != 0) {
         assert(error.code != ERROR_NONE && error.text[0] != '\0');
         assert(text_is_utf8(text_of(error.text)) && !text_has_control(text_of(error.text)));
-        chat_message_refuse(&again, &message, text_of(error.text)); /* it can be answered */
-        encode(&again, CHAT_ANSWER, message.encoding, &first);
+        struct chat_message refusal = chat_message_refusal(&message, error.text); /* it can be answered */
+        encode(&refusal, CHAT_ANSWER, message.encoding, &first);
         return 0;
     }
     tell_the_rules(&message, direction);

@@ -149,7 +149,7 @@ static void obey(char *command)
     } else if (strcmp(command, "connect") == 0) {
         report(zmq_socket_connect(&probe, rest, &error), &error);
     } else if (strcmp(command, "disconnect") == 0) {
-        report(zmq_socket_disconnect(&probe, rest, &error), &error);
+        zmq_socket_disconnect(&probe, rest);
     } else if (strcmp(command, "quiet") == 0) {
         quiet = true;
     } else if (strcmp(command, "counters") == 0) {

@@ -59,7 +59,7 @@ static void of_two_of_one_name_one_leads(void **state)
 static void a_released_or_removed_lock_keeps_the_number(void **state)
 {
     struct fixture *f = *state;
-    char path[REIGN_PATH_MAX];
+    char path[PATH_MAX];
 
     lead(f, 1);
     expect_lock(swap(f, 1, (struct lock){1, 1, 0}, (struct lock){NO_SERVER, 1, 1}), NO_SERVER, 1, 0);
@@ -108,7 +108,7 @@ static void expect_damaged(struct fixture *f, const char *path, struct text byte
 static void a_damaged_lock_is_an_error_until_it_is_renewed(void **state)
 {
     struct fixture *f = *state;
-    char path[REIGN_PATH_MAX];
+    char path[PATH_MAX];
     char much[5000];
 
     memset(much, ' ', sizeof much);
@@ -132,7 +132,7 @@ static void a_lock_that_is_not_a_file_fails_without_blocking(void **state)
 {
     struct fixture *f = *state;
     struct lock lock;
-    char path[REIGN_PATH_MAX];
+    char path[PATH_MAX];
 
     lead(f, 1);
     path_of(f, 1, "leader.lock", path);
@@ -153,7 +153,7 @@ static void a_lock_that_is_not_a_file_fails_without_blocking(void **state)
 static void bytes_that_were_changed_at_random_are_refused_or_make_sense(void **state)
 {
     struct fixture *f = *state;
-    char path[REIGN_PATH_MAX];
+    char path[PATH_MAX];
     char bytes[300];
     struct lock lock;
     unsigned refused = 0;

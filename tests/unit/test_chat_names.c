@@ -50,7 +50,7 @@ static int read_pages(const struct chat *chat, enum chat_service service, enum c
 
     do {
         struct chat_message question = {.service = service, .encoding = encoding, .after = text_of(last)};
-        chat_message_clear(&answer);
+        chat_message_free(&answer);
         answer.service = service;
         assert_int_equal(names_answer(chat, &question, &answer, NULL), 0);
         buffer_clear(&bytes);

@@ -85,15 +85,12 @@ static void assert_notes_equal(const struct replication_note *a, const struct re
 static void carry_note(struct fixture *f, const struct replication_note *note, enum chat_service service)
 {
     for (int encoding = CHAT_MESSAGEPACK; encoding <= CHAT_JSON; encoding++) {
-        struct chat_message message = {0};
+        struct chat_message message = message_from_note(note);
         struct replication_note heard;
-        message_from_note(note, &message);
         assert_int_equal(message.service, service);
         carry(f, &message, CHAT_REQUEST, (enum chat_encoding)encoding);
         assert_true(note_from_message(&f->message, &heard));
         assert_notes_equal(note, &heard);
-        replication_note_free(&heard);
-        chat_message_free(&message);
     }
 }
 
@@ -218,13 +215,12 @@ static void what_is_said_is_published_on_its_topic(void **state)
         const char *topic;
     } cases[] = {{CHANGE_PUBLISH, SERVICE_PUBLICATION, "geral"},
                  {CHANGE_MESSAGE, SERVICE_PRIVATE_MESSAGE, "rui"}};
-    struct chat_message message = {0};
-    struct text topic;
 
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct change *change = make_change(cases[i].type, 8);
-        assert_true(publication_from_change(change, &message, &topic));
-        assert_text_equal(topic, text_of(cases[i].topic));
+        struct chat_message message = message_from_change(change);
+        assert_true(change_is_message(change));
+        assert_text_equal(change->target, text_of(cases[i].topic));
         carry(*state, &message, CHAT_REQUEST, CHAT_MESSAGEPACK);
         struct chat_message *heard = &((struct fixture *)*state)->message;
         assert_int_equal(heard->service, cases[i].service);
@@ -234,7 +230,7 @@ static void what_is_said_is_published_on_its_topic(void **state)
         change_unref(change);
     }
     struct change *login = make_change(CHANGE_LOGIN, 8);
-    assert_false(publication_from_change(login, &message, &topic));
+    assert_false(change_is_message(login));
     change_unref(login);
 }
 
@@ -296,8 +292,8 @@ static void notices_reach_the_coordination(void **state)
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
         struct notice notice = {.type = types[i], .from = 3, .epoch = 67};
         struct notice heard;
-        struct chat_message message = {0};
-        enum chat_direction direction = message_from_notice(&notice, TEXT("server3"), &message);
+        struct chat_message message = message_from_notice(&notice, TEXT("server3"));
+        enum chat_direction direction = notice.type == NOTICE_ELECTION_OK ? CHAT_ANSWER : CHAT_REQUEST;
         carry(*state, &message, direction, CHAT_MESSAGEPACK);
         assert_true(notice_from_message(&((struct fixture *)*state)->message, direction, &heard));
         assert_int_equal(heard.type, notice.type);

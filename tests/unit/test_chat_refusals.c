@@ -219,7 +219,7 @@ static void a_refused_question_can_be_answered_in_kind(void **state)
                      ERROR_FIELD_TYPE);
     assert_int_equal(f->message.service, SERVICE_PUBLISH);
     assert_text_equal(f->message.request_id, TEXT(UUID));
-    chat_message_refuse(&answer, &f->message, text_of(f->error.text));
+    answer = chat_message_refusal(&f->message, f->error.text);
     assert_int_equal(chat_message_encode(&answer, CHAT_ANSWER, f->message.encoding, CHAT_MESSAGE_MAX,
                                          &f->bytes, NULL),
                      0);
@@ -229,7 +229,7 @@ static void a_refused_question_can_be_answered_in_kind(void **state)
              "\",\"message\":\"user is of type integer, it must be of type string\",\"status\":\"erro\"}}"));
 
     assert_int_equal(decode(f, CHAT_REQUEST, TEXT("\xff\xff")), ERROR_NOT_MESSAGEPACK);
-    chat_message_refuse(&answer, &f->message, text_of(f->error.text));
+    answer = chat_message_refusal(&f->message, f->error.text);
     buffer_clear(&f->bytes);
     assert_int_equal(chat_message_encode(&answer, CHAT_ANSWER, f->message.encoding, CHAT_MESSAGE_MAX,
                                          &f->bytes, NULL),

@@ -97,7 +97,7 @@ static void a_reign_that_never_got_its_files_is_passed_over(void **state)
     struct fixture *f = *state;
     struct reign first;
     struct reign third;
-    char path[REIGN_PATH_MAX];
+    char path[PATH_MAX];
 
     begin(f, 1, &first);
     take(&first, "ana");
@@ -114,7 +114,7 @@ static void old_reigns_are_removed_but_for_the_last_one(void **state)
 {
     struct fixture *f = *state;
     struct reign reign;
-    char path[REIGN_PATH_MAX];
+    char path[PATH_MAX];
 
     for (unsigned i = 0; i < 6; i++) {
         begin(f, i % SERVERS + 1, &reign);
@@ -131,7 +131,7 @@ static void two_copies_need_room_and_no_third(void **state)
 {
     struct fixture *f = *state;
     struct reign reign;
-    char path[REIGN_PATH_MAX];
+    char path[PATH_MAX];
 
     for (unsigned self = 1; self <= 2; self++) {
         begin(f, self, &reign);
@@ -155,7 +155,7 @@ static void only_the_servers_can_read_what_is_in_a_reign(void **state)
     struct fixture *f = *state;
     struct reign reign;
     struct stat status;
-    char path[REIGN_PATH_MAX];
+    char path[PATH_MAX];
 
     for (unsigned self = 1; self <= 2; self++) {
         begin(f, self, &reign);
@@ -171,7 +171,7 @@ static void damaged_files_are_refused_and_left_alone(void **state)
 {
     struct fixture *f = *state;
     struct reign reign;
-    char path[REIGN_PATH_MAX];
+    char path[PATH_MAX];
     char bytes[100];
 
     begin(f, 1, &reign);
@@ -196,7 +196,7 @@ static void names_lead_to_the_last_reign(void **state)
 {
     struct fixture *f = *state;
     struct reign reign;
-    char path[REIGN_PATH_MAX + 20];
+    char path[PATH_MAX + 20];
     char bytes[300];
 
     begin(f, 1, &reign);

@@ -204,9 +204,9 @@ static unsigned talk(struct fixture *f, struct replication *primary)
         const struct replication_action action = f->out.items[i]; /* the list may move */
         if (action.type == REPLICATION_SEND && action.note.type == NOTE_FETCH) {
             questions++;
-            replication_send_what_follows(primary, &action.note, &answers);
+            replication_answer_fetch(primary, &action.note, &answers);
             replication_hear(&f->replication, &answers.items[0].note, f->now_ms, &f->out);
-            replication_actions_clear(&answers);
+            replication_actions_free(&answers);
         }
     }
     replication_actions_free(&answers);

@@ -28,7 +28,7 @@ static void a_candidate_that_slept_long_asks_anew(void **state)
     f->now_ms += 60000;
     replication_tick(&f->replication, f->now_ms, &f->out);
     assert_int_equal(sent(f, 2, NOTE_ASK), 2);
-    assert_false(f->replication.members[2].answered);
+    assert_false(f->replication.answered & SERVER_BIT(2));
     wait(f, PATIENCE_MS - 50);
     assert_int_equal(wanted(f, REPLICATION_LEADING), 0);
 }

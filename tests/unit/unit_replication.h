@@ -96,7 +96,7 @@ static inline void answer(struct fixture *f, unsigned from, bool vouches)
 
 static inline void clear(struct fixture *f)
 {
-    replication_actions_clear(&f->out);
+    replication_actions_free(&f->out);
 }
 
 static inline int submit(struct fixture *f, unsigned request)

@@ -37,7 +37,7 @@ static inline int setup(void **state)
     assert_non_null(mkdtemp(f.folder));
     assert_int_equal(log_open(&f.log, &(struct log_options){.node = "test", .screen = -1}, &f.error), 0);
     for (unsigned i = 1; i <= SERVERS; i++) {
-        snprintf(f.members.items[i - 1].name, sizeof f.members.items[i - 1].name, "server%u", i);
+        snprintf(f.members.items[i].name, sizeof f.members.items[i].name, "server%u", i);
         open_lock(&f, i);
     }
     return 0;
@@ -83,10 +83,9 @@ static inline void lead(struct fixture *f, unsigned self)
     expect_lock(swap(f, self, found, wanted), self, wanted.fence, 0);
 }
 
-static inline void path_of(const struct fixture *f, int64_t fence, const char *name,
-                           char path[REIGN_PATH_MAX])
+static inline void path_of(const struct fixture *f, int64_t fence, const char *name, char path[PATH_MAX])
 {
-    reign_path(path, f->folder, fence, name);
+    strcpy(path, reign_path(f->folder, fence, name).text);
 }
 
 static inline void write_file(const char *path, struct text bytes)

@@ -4,20 +4,12 @@
 #include "common/memory.h"
 #include "common/net/listener.h"
 #include "common/net/target.h"
-#include "common/text.h"
 
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <errno.h>
 #include <netdb.h>
-#include <netinet/in.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <sys/time.h>
 #include <unistd.h>
 #include <utlist.h>
 
@@ -30,77 +22,17 @@
 #define ZMQ_ZERO_COPY_RECV 10
 #endif
 
-/* ---- endpoints ---- */
-
-static const char start[] = "tcp://";
-static const char local[] = "tcp://localhost:";
-
-/* libzmq would truncate port 99999 to 34463. */
-static bool is_port(const char *text)
-{
-    int64_t port;
-
-    return strcmp(text, "*") == 0 || text_to_int(text_of(text), 0, UINT16_MAX, &port);
-}
-
-/* Accepts tcp://HOST:PORT. */
-static bool endpoint_is_valid(const char *endpoint)
-{
-    const char *colon = strrchr(endpoint, ':');
-
-    return strncmp(endpoint, start, strlen(start)) == 0 && strlen(endpoint) < ZMQ_ENDPOINT_LENGTH &&
-           is_port(colon + 1);
-}
-
-/* Copies a valid endpoint, replacing localhost by 127.0.0.1 or ::1. */
-static void endpoint_localize(const char *endpoint, bool ipv6, char out[ZMQ_ENDPOINT_LENGTH])
-{
-    bool is_local = strncmp(endpoint, local, strlen(local)) == 0;
-    const char *address = ipv6 ? "tcp://[::1]:" : "tcp://127.0.0.1:";
-
-    snprintf(out, ZMQ_ENDPOINT_LENGTH, "%s%s", is_local ? address : "",
-             endpoint + (is_local ? strlen(local) : 0));
-}
-
-static bool listens(int family, const struct sockaddr *address, socklen_t size)
-{
-    const struct timeval patience = {.tv_usec = 100000};
-    int descriptor = socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool found = false;
-
-    if (descriptor < 0) {
-        return false;
-    }
-    if (setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience) == 0) {
-        found = connect(descriptor, address, size) == 0 || errno == EINPROGRESS; /* a busy listener */
-    }
-    close(descriptor);
-    return found;
-}
-
-/* Returns true if the endpoint's port is open at ::1 but not at 127.0.0.1. Loopback connections answer at once. */
-static bool endpoint_is_ipv6_only(const char *endpoint)
-{
-    uint16_t port = htons((uint16_t)strtoul(strrchr(endpoint, ':') + 1, NULL, 10));
-    const struct sockaddr_in ipv4 = {.sin_family = AF_INET,
-                                     .sin_port = port,
-                                     .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    const struct sockaddr_in6 ipv6 = {.sin6_family = AF_INET6,
-                                      .sin6_port = port,
-                                      .sin6_addr = IN6ADDR_LOOPBACK_INIT};
-
-    return !listens(AF_INET, (const struct sockaddr *)&ipv4, sizeof ipv4) &&
-           listens(AF_INET6, (const struct sockaddr *)&ipv6, sizeof ipv6);
-}
-
-/* ---- queues ---- */
-
 /* A message that waits to be sent. */
 struct zmq_message {
     struct zmq_message *prev, *next;
     size_t count;
     struct text frames[ZMQ_FRAMES_MAX]; /* the bytes follow the struct */
 };
+
+static int set(const struct zmq_socket *socket, int option, int value)
+{
+    return zmq_setsockopt(socket->raw, option, &value, sizeof value);
+}
 
 /* Returns ZMQ_POLLIN, ZMQ_POLLOUT or both. The call also makes libzmq process the commands from its I/O thread,
  * which a send does not always do. */
@@ -131,43 +63,38 @@ static bool receive_frame(const struct zmq_socket *socket, zmq_msg_t *frame)
     return true;
 }
 
-/* Discards the rest of a message that has too many frames. */
-static void skip_frames(const struct zmq_socket *socket)
-{
-    zmq_msg_t frame;
-    bool more = true;
-
-    while (more && receive_frame(socket, &frame)) {
-        more = zmq_msg_more(&frame);
-        zmq_msg_close(&frame);
-    }
-}
-
 /* Receives one message, or returns false with errno set. libzmq delivers all frames of a message together. */
 static bool receive(struct zmq_socket *socket)
 {
-    zmq_msg_t parts[ZMQ_FRAMES_MAX];
+    zmq_msg_t parts[ZMQ_FRAMES_MAX + 1]; /* the last one takes the surplus frames */
     struct text frames[ZMQ_FRAMES_MAX];
     size_t count = 0;
     bool more = true;
+    bool too_many = false;
 
-    while (more && count < ZMQ_FRAMES_MAX && receive_frame(socket, &parts[count])) {
-        frames[count] = (struct text){zmq_msg_data(&parts[count]), zmq_msg_size(&parts[count])};
+    while (more && receive_frame(socket, &parts[count])) {
         more = zmq_msg_more(&parts[count]);
-        count++;
+        too_many = count == ZMQ_FRAMES_MAX;
+        if (too_many) {
+            zmq_msg_close(&parts[count]);
+        } else {
+            frames[count] = (struct text){zmq_msg_data(&parts[count]), zmq_msg_size(&parts[count])};
+            count++;
+        }
     }
     if (count == 0) {
         return false;
     }
-    if (more) {
-        skip_frames(socket);
+    if (too_many || more) {
         socket->counters.malformed++;
         if (socket->on_malformed != NULL) {
             socket->on_malformed(socket, frames, count);
         }
     } else {
         socket->counters.received++;
-        socket->on_message(socket, frames, count);
+        if (socket->on_message != NULL) {
+            socket->on_message(socket, frames, count);
+        }
     }
     for (size_t i = 0; i < count; i++) {
         zmq_msg_close(&parts[i]);
@@ -209,15 +136,13 @@ static int send_frames(const struct zmq_socket *socket, const struct text *frame
  * sends to no subscriber. So the first attempt detects the overflow, and the second serves the other subscribers. */
 static int publish(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
-    static const int careful = 1;
-    static const int lossy = 0;
     int status = send_frames(socket, frames, count);
 
     if (status == EAGAIN) {
         socket->counters.overflowed++;
-        (void)zmq_setsockopt(socket->raw, ZMQ_XPUB_NODROP, &lossy, sizeof lossy);
+        (void)set(socket, ZMQ_XPUB_NODROP, 0);
         status = send_frames(socket, frames, count);
-        (void)zmq_setsockopt(socket->raw, ZMQ_XPUB_NODROP, &careful, sizeof careful);
+        (void)set(socket, ZMQ_XPUB_NODROP, 1);
     }
     return status;
 }
@@ -326,11 +251,6 @@ void zmq_hub_close(struct zmq_hub *hub)
 
 /* ---- opening ---- */
 
-static int set(const struct zmq_socket *socket, int option, int value)
-{
-    return zmq_setsockopt(socket->raw, option, &value, sizeof value);
-}
-
 static int set_by_type(const struct zmq_socket *socket)
 {
     switch (socket->options.type) {
@@ -355,7 +275,8 @@ static int set_all(const struct zmq_socket *socket)
     status |= set(socket, ZMQ_SNDHWM, options->high_water) | set(socket, ZMQ_RCVHWM, options->high_water);
     status |= set(socket, ZMQ_LINGER, options->linger_ms) | set(socket, ZMQ_IPV6, 1);
     status |= set(socket, ZMQ_BACKLOG, BACKLOG) | set(socket, ZMQ_TCP_KEEPALIVE, 1);
-    status |= set(socket, ZMQ_TCP_KEEPALIVE_IDLE, KEEPALIVE_S);
+    status |=
+        set(socket, ZMQ_TCP_KEEPALIVE_IDLE, KEEPALIVE_S) | set(socket, ZMQ_IMMEDIATE, options->immediate);
     status |= set(socket, ZMQ_RECONNECT_IVL, RECONNECT_MS);
     status |= set(socket, ZMQ_RECONNECT_IVL_MAX, options->heartbeat_ms > 0 ? RECONNECT_MS : RECONNECT_MAX_MS);
     if (options->heartbeat_ms > 0) {
@@ -415,7 +336,7 @@ int zmq_socket_open(struct zmq_socket *socket, struct zmq_hub *hub, const struct
     socket->closing = false;
     socket->waiting = NULL;
     socket->waiting_count = 0;
-    socket->named_peers = NULL;
+    socket->peers = NULL;
     socket->raw = zmq_socket(hub->context, options->type);
     if (socket->raw != NULL && set_all(socket) == 0 && watch(socket)) {
         return 0;
@@ -427,36 +348,81 @@ int zmq_socket_open(struct zmq_socket *socket, struct zmq_hub *hub, const struct
     return ERROR_PROCESS;
 }
 
-/* ---- peers with host names ---- */
+/* ---- endpoints ---- */
+
+/* Returns the "host:port" of tcp://host:port, or NULL. */
+static const char *address_of(const char *endpoint)
+{
+    const size_t prefix = strlen("tcp://");
+
+    return strncmp(endpoint, "tcp://", prefix) == 0 && strlen(endpoint) < ZMQ_ENDPOINT_LENGTH
+               ? endpoint + prefix
+               : NULL;
+}
+
+/* `reason` is libzmq's errno. */
+static int refuse_endpoint(const char *endpoint, int reason, struct error *error)
+{
+    if (reason == EINVAL) {
+        return error_set(error, ERROR_CONFIG,
+                         "\"%.200s\" is no endpoint: one like tcp://127.0.0.1:5555 is allowed", endpoint);
+    }
+    return error_set_errno(error, ERROR_NETWORK, reason, "%.200s cannot be used", endpoint);
+}
+
+/* libzmq would truncate port 99999 to 34463. */
+static bool is_port(const char *text)
+{
+    int64_t port;
+
+    return strcmp(text, "*") == 0 || text_to_int(text_of(text), 0, UINT16_MAX, &port);
+}
+
+int zmq_socket_bind(struct zmq_socket *socket, const char *endpoint, struct error *error)
+{
+    if (address_of(endpoint) == NULL || !is_port(strrchr(endpoint, ':') + 1)) {
+        return refuse_endpoint(endpoint, EINVAL, error);
+    }
+    touch(socket);
+    return zmq_bind(socket->raw, endpoint) == 0 ? 0 : refuse_endpoint(endpoint, errno, error);
+}
+
+unsigned zmq_socket_port(const struct zmq_socket *socket)
+{
+    char endpoint[ZMQ_ENDPOINT_LENGTH] = "";
+    size_t size = sizeof endpoint;
+
+    (void)zmq_getsockopt(socket->raw, ZMQ_LAST_ENDPOINT, endpoint, &size);
+    const char *colon = strrchr(endpoint, ':');
+    return colon != NULL ? (unsigned)strtoul(colon + 1, NULL, 10) : 0;
+}
+
+/* ---- peers ---- */
 
 /* libzmq resolves a name in its only I/O thread, at every reconnect, so one slow look-up would stall all sockets of the
  * process. It therefore gets numeric addresses only. The name is resolved here, and periodically, because a restarted
  * container may have a new address. A failed look-up keeps the last address. */
 #define RESOLVE_AGAIN_MS 1000
 
-struct zmq_named_peer {
-    struct zmq_named_peer *next;
+struct zmq_peer {
+    struct zmq_peer *next;
     struct zmq_socket *socket;
     struct target target;
     struct target_lookup *lookup; /* NULL between look-ups */
     uv_timer_t timer;
-    char endpoint[ZMQ_ENDPOINT_LENGTH]; /* numeric, as libzmq has it; "" until the name resolves */
+    char endpoint[ZMQ_ENDPOINT_LENGTH]; /* numeric, as libzmq has it; "" while there is none */
 };
 
-/* Returns true if the valid endpoint has a host name other than localhost. */
-static bool read_host_name(const char *endpoint, struct target *target)
+/* Replaces the peer's endpoint. "" only disconnects. Returns 0 or an errno. */
+static int move_peer(struct zmq_peer *peer, const char *endpoint)
 {
-    struct in_addr address;
-
-    if (target_read(target, endpoint + strlen("tcp://"), NULL) != 0) {
-        return false;
+    touch(peer->socket);
+    if (peer->endpoint[0] != '\0') {
+        (void)zmq_disconnect(peer->socket->raw, peer->endpoint);
     }
-    for (const char *c = target->host; *c != '\0'; c++) {
-        if (!isalnum((unsigned char)*c) && strchr(".-_", *c) == NULL) {
-            return false;
-        }
-    }
-    return strcmp(target->host, "localhost") != 0 && inet_pton(AF_INET, target->host, &address) != 1;
+    int reason = endpoint[0] == '\0' || zmq_connect(peer->socket->raw, endpoint) == 0 ? 0 : errno;
+    snprintf(peer->endpoint, sizeof peer->endpoint, "%s", reason == 0 ? endpoint : "");
+    return reason;
 }
 
 static void format_endpoint(const struct addrinfo *address, unsigned port, char endpoint[ZMQ_ENDPOINT_LENGTH])
@@ -468,16 +434,8 @@ static void format_endpoint(const struct addrinfo *address, unsigned port, char 
              host, port);
 }
 
-static void disconnect_named_peer(struct zmq_named_peer *peer)
-{
-    if (peer->endpoint[0] != '\0') {
-        (void)zmq_disconnect(peer->socket->raw, peer->endpoint);
-    }
-    touch(peer->socket);
-}
-
 /* Connects to the first address, unless the current one is still among them. */
-static void use_addresses(struct zmq_named_peer *peer, const struct addrinfo *addresses)
+static void use_addresses(struct zmq_peer *peer, const struct addrinfo *addresses)
 {
     char endpoint[ZMQ_ENDPOINT_LENGTH];
 
@@ -487,18 +445,15 @@ static void use_addresses(struct zmq_named_peer *peer, const struct addrinfo *ad
             return;
         }
     }
-    disconnect_named_peer(peer);
-    format_endpoint(addresses, peer->target.port, peer->endpoint);
-    if (zmq_connect(peer->socket->raw, peer->endpoint) != 0) {
-        peer->endpoint[0] = '\0';
-    }
+    format_endpoint(addresses, peer->target.port, endpoint);
+    (void)move_peer(peer, endpoint); /* the next look-up retries */
 }
 
 static void resolve(uv_timer_t *timer);
 
 static void on_resolved(void *owner, struct addrinfo *addresses, const char *failure)
 {
-    struct zmq_named_peer *peer = owner;
+    struct zmq_peer *peer = owner;
 
     (void)failure;
     peer->lookup = NULL;
@@ -511,31 +466,87 @@ static void on_resolved(void *owner, struct addrinfo *addresses, const char *fai
 
 static void resolve(uv_timer_t *timer)
 {
-    struct zmq_named_peer *peer = container_of(timer, struct zmq_named_peer, timer);
+    struct zmq_peer *peer = container_of(timer, struct zmq_peer, timer);
 
     peer->lookup = target_resolve(&peer->target, timer->loop, on_resolved, peer);
 }
 
-static void add_named_peer(struct zmq_socket *socket, const struct target *target)
+static bool is_host_name(const char *host)
 {
-    struct zmq_named_peer *peer = memory_new(sizeof *peer);
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
+    struct in_addr address;
 
-    *peer = (struct zmq_named_peer){.socket = socket, .target = *target};
-    LL_PREPEND(socket->named_peers, peer);
+    return host[strspn(host, allowed)] == '\0' && inet_pton(AF_INET, host, &address) != 1;
+}
+
+/* Loopback connections succeed or fail at once, unless the listener is busy. */
+static bool listens(const void *address, socklen_t size)
+{
+    const struct timeval patience = {.tv_usec = 100000};
+    int descriptor = socket(((const struct sockaddr *)address)->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (descriptor < 0) {
+        return false;
+    }
+    bool found = setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience) == 0 &&
+                 (connect(descriptor, address, size) == 0 || errno == EINPROGRESS);
+    close(descriptor);
+    return found;
+}
+
+/* libzmq tries only the first address of localhost, and the peer may listen on the other one. */
+static const char *address_of_localhost(uint16_t port)
+{
+    const struct sockaddr_in ipv4 = {AF_INET, htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    const struct sockaddr_in6 ipv6 = {AF_INET6, htons(port), .sin6_addr = IN6ADDR_LOOPBACK_INIT};
+
+    return !listens(&ipv4, sizeof ipv4) && listens(&ipv6, sizeof ipv6) ? "[::1]" : "127.0.0.1";
+}
+
+int zmq_socket_connect(struct zmq_socket *socket, const char *endpoint, struct error *error)
+{
+    char local[ZMQ_ENDPOINT_LENGTH];
+    struct target target;
+
+    if (address_of(endpoint) == NULL || target_read(&target, address_of(endpoint), NULL) != 0) {
+        return refuse_endpoint(endpoint, EINVAL, error);
+    }
+    struct zmq_peer *peer = memory_new(sizeof *peer);
+    *peer = (struct zmq_peer){.socket = socket, .target = target};
+    LL_PREPEND(socket->peers, peer);
     uv_timer_init(socket->hub->loop, &peer->timer);
-    resolve(&peer->timer);
+    if (strcmp(target.host, "localhost") == 0) {
+        snprintf(local, sizeof local, "tcp://%s:%u", address_of_localhost(target.port), target.port);
+        endpoint = local;
+    } else if (is_host_name(target.host)) {
+        resolve(&peer->timer);
+        return 0;
+    }
+    int reason = move_peer(peer, endpoint);
+    return reason == 0 ? 0 : refuse_endpoint(endpoint, reason, error);
 }
 
-static void free_named_peer(uv_handle_t *timer)
+static void free_peer(uv_handle_t *timer)
 {
-    free(container_of((uv_timer_t *)timer, struct zmq_named_peer, timer));
+    free(container_of((uv_timer_t *)timer, struct zmq_peer, timer));
 }
 
-static void remove_named_peer(struct zmq_socket *socket, struct zmq_named_peer *peer)
+static void remove_peer(struct zmq_socket *socket, struct zmq_peer *peer)
 {
-    LL_DELETE(socket->named_peers, peer);
+    LL_DELETE(socket->peers, peer);
     target_lookup_cancel(peer->lookup);
-    uv_close((uv_handle_t *)&peer->timer, free_named_peer);
+    uv_close((uv_handle_t *)&peer->timer, free_peer);
+}
+
+void zmq_socket_disconnect(struct zmq_socket *socket, const char *endpoint)
+{
+    for (struct zmq_peer *peer = socket->peers; peer != NULL; peer = peer->next) {
+        if (text_equal(text_of(peer->target.authority), text_of(address_of(endpoint)))) {
+            (void)move_peer(peer, "");
+            remove_peer(socket, peer);
+            return;
+        }
+    }
 }
 
 /* ---- closing ---- */
@@ -557,8 +568,8 @@ void zmq_socket_close(struct zmq_socket *socket)
     while (socket->waiting != NULL) {
         forget_first(socket);
     }
-    while (socket->named_peers != NULL) {
-        remove_named_peer(socket, socket->named_peers);
+    while (socket->peers != NULL) {
+        remove_peer(socket, socket->peers);
     }
     socket->handles = (struct closing){.on_closed = on_handles_closed};
     /* Stop polling before libzmq closes the descriptor. */
@@ -568,86 +579,7 @@ void zmq_socket_close(struct zmq_socket *socket)
     socket->raw = NULL;
 }
 
-/* ---- peers ---- */
-
-/* `reason` is libzmq's errno. */
-static int refuse_endpoint(const char *endpoint, int reason, struct error *error)
-{
-    if (reason == EINVAL) {
-        return error_set(error, ERROR_CONFIG,
-                         "\"%.200s\" is no endpoint: one like tcp://127.0.0.1:5555 is allowed", endpoint);
-    }
-    return error_set_errno(error, ERROR_NETWORK, reason, "%.200s cannot be used", endpoint);
-}
-
-static int use_endpoint(struct zmq_socket *socket, int (*use)(void *, const char *), const char *endpoint,
-                        struct error *error)
-{
-    if (!endpoint_is_valid(endpoint)) {
-        return refuse_endpoint(endpoint, EINVAL, error);
-    }
-    touch(socket);
-    return use(socket->raw, endpoint) == 0 ? 0 : refuse_endpoint(endpoint, errno, error);
-}
-
-int zmq_socket_bind(struct zmq_socket *socket, const char *endpoint, struct error *error)
-{
-    return use_endpoint(socket, zmq_bind, endpoint, error);
-}
-
-/* libzmq tries only the first address of localhost, and the peer may listen on the other one. */
-int zmq_socket_connect(struct zmq_socket *socket, const char *endpoint, struct error *error)
-{
-    char place[ZMQ_ENDPOINT_LENGTH];
-    struct target target;
-
-    if (!endpoint_is_valid(endpoint)) {
-        return refuse_endpoint(endpoint, EINVAL, error);
-    }
-    if (read_host_name(endpoint, &target)) {
-        add_named_peer(socket, &target);
-        return 0;
-    }
-    endpoint_localize(endpoint, false, place);
-    if (strcmp(place, endpoint) != 0) {
-        endpoint_localize(endpoint, endpoint_is_ipv6_only(endpoint), place);
-    }
-    return use_endpoint(socket, zmq_connect, place, error);
-}
-
-int zmq_socket_disconnect(struct zmq_socket *socket, const char *endpoint, struct error *error)
-{
-    char place[ZMQ_ENDPOINT_LENGTH];
-
-    if (!endpoint_is_valid(endpoint)) {
-        return refuse_endpoint(endpoint, EINVAL, error);
-    }
-    for (struct zmq_named_peer *peer = socket->named_peers; peer != NULL; peer = peer->next) {
-        if (strcmp(peer->target.authority, endpoint + strlen("tcp://")) == 0) {
-            disconnect_named_peer(peer);
-            remove_named_peer(socket, peer);
-            return 0;
-        }
-    }
-    endpoint_localize(endpoint, true, place);
-    if (strcmp(place, endpoint) != 0 && zmq_disconnect(socket->raw, place) == 0) {
-        return 0;
-    }
-    endpoint_localize(endpoint, false, place);
-    return use_endpoint(socket, zmq_disconnect, place, error);
-}
-
-unsigned zmq_socket_port(const struct zmq_socket *socket)
-{
-    char endpoint[ZMQ_ENDPOINT_LENGTH];
-    size_t size = sizeof endpoint;
-
-    if (zmq_getsockopt(socket->raw, ZMQ_LAST_ENDPOINT, endpoint, &size) != 0) {
-        return 0;
-    }
-    const char *colon = strrchr(endpoint, ':');
-    return colon != NULL ? (unsigned)strtoul(colon + 1, NULL, 10) : 0;
-}
+/* ---- messages ---- */
 
 static int set_topic(struct zmq_socket *socket, int option, struct text topic, struct error *error)
 {
@@ -667,8 +599,6 @@ int zmq_socket_unsubscribe(struct zmq_socket *socket, struct text topic, struct 
 {
     return set_topic(socket, ZMQ_UNSUBSCRIBE, topic, error);
 }
-
-/* ---- messages ---- */
 
 int zmq_socket_send(struct zmq_socket *socket, const struct text *frames, size_t count, struct error *error)
 {

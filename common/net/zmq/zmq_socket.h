@@ -14,9 +14,6 @@
 #include "common/net/closing.h"
 #include "common/text.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <uv.h>
 #include <zmq.h>
 
@@ -38,6 +35,7 @@ struct zmq_options {
     size_t frame_max;   /* bytes; a longer frame disconnects its sender. 0: ZMQ_FRAME_MAX */
     int high_water;     /* messages for each peer, each way, within libzmq; 0: ZMQ_HIGH_WATER */
     size_t waiting_max; /* messages that wait here; 0: ZMQ_WAITING_MAX */
+    bool immediate;     /* without a connection, messages wait here and not within libzmq */
     int linger_ms;      /* how long sent messages may take to leave after the close */
     /* After three missed heartbeats a peer is disconnected, then retried ten times a second. 0: no heartbeats, and
      * reconnects back off. */
@@ -54,7 +52,7 @@ struct zmq_counters {
 };
 
 struct zmq_message;
-struct zmq_named_peer;
+struct zmq_peer;
 
 struct zmq_socket {
     struct zmq_hub *hub;
@@ -63,7 +61,7 @@ struct zmq_socket {
     struct zmq_counters counters;
     bool closing;
 
-    /* The frames are valid during the call. The callback may use and close the socket. */
+    /* The frames are valid during the call. The callback may use and close the socket. May be NULL. */
     void (*on_message)(struct zmq_socket *, const struct text *frames, size_t count);
     /* Gets the first ZMQ_FRAMES_MAX frames of a longer message. May be NULL. */
     void (*on_malformed)(struct zmq_socket *, const struct text *frames, size_t count);
@@ -76,7 +74,7 @@ struct zmq_socket {
     uv_idle_t turn;              /* active while the socket needs polling */
     struct zmq_message *waiting; /* a list, owned */
     size_t waiting_count;
-    struct zmq_named_peer *named_peers; /* a list, owned */
+    struct zmq_peer *peers; /* a list, owned */
     struct closing handles;
 };
 
@@ -100,8 +98,8 @@ int zmq_socket_open(struct zmq_socket *socket, struct zmq_hub *hub, const struct
 int zmq_socket_bind(struct zmq_socket *socket, const char *endpoint, struct error *error);
 int zmq_socket_connect(struct zmq_socket *socket, const char *endpoint, struct error *error);
 
-/* Messages that are queued for this peer are lost. */
-int zmq_socket_disconnect(struct zmq_socket *socket, const char *endpoint, struct error *error);
+/* Does nothing if the socket is not connected to the endpoint. Messages that are queued for this peer are lost. */
+void zmq_socket_disconnect(struct zmq_socket *socket, const char *endpoint);
 
 /* Returns the port of the last endpoint, or 0. */
 unsigned zmq_socket_port(const struct zmq_socket *socket);

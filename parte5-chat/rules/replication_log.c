@@ -7,27 +7,27 @@
 
 /* ---- sending changes ---- */
 
-bool replication_send_what_follows(struct replication *replication, const struct replication_note *fetch,
-                                   struct replication_actions *out)
+bool replication_answer_fetch(struct replication *replication, const struct replication_note *fetch,
+                              struct replication_actions *out)
 {
     const struct change_list *all = &replication->chat->changes;
-    bool on_our_line = chat_has(replication->chat, fetch->seq, fetch->last_epoch);
+    bool has_change = chat_has(replication->chat, fetch->seq, fetch->last_epoch);
     struct replication_note note = {.type = NOTE_CHANGES,
-                                    .whole = !on_our_line,
-                                    .after_seq = on_our_line ? fetch->seq : CHANGE_NO_SEQ,
-                                    .after_epoch = on_our_line ? fetch->last_epoch : 0};
+                                    .whole = !has_change,
+                                    .after_seq = has_change ? fetch->seq : CHANGE_NO_SEQ,
+                                    .after_epoch = has_change ? fetch->last_epoch : 0};
     size_t from = change_list_below(all, note.after_seq + 1);
 
     for (size_t i = from; i < all->count && i - from < REPLICATION_CHANGES_MAX; i++) {
         change_list_add(&note.changes, all->items[i]);
     }
     replication_send(replication, fetch->from, note, out);
-    return on_our_line;
+    return has_change;
 }
 
 /* ---- fetching changes ---- */
 
-static int64_t place_in_question(const struct replication *replication)
+static int64_t seq_to_ask(const struct replication *replication)
 {
     return replication->disputed == 0
                ? chat_last_seq(replication->chat)
@@ -37,7 +37,7 @@ static int64_t place_in_question(const struct replication *replication)
 void replication_fetch(struct replication *replication, unsigned from, struct replication_actions *out)
 {
     const struct change_list *all = &replication->chat->changes;
-    int64_t seq = place_in_question(replication);
+    int64_t seq = seq_to_ask(replication);
     size_t below = change_list_below(all, seq);
 
     replication_send(replication, from, (struct replication_note){.type = NOTE_FETCH}, out);
@@ -46,7 +46,7 @@ void replication_fetch(struct replication *replication, unsigned from, struct re
 }
 
 /* Checks that the changes have no gap, and no epoch above the sender's. */
-static bool is_sound(const struct replication_note *note)
+static bool is_valid(const struct replication_note *note)
 {
     int64_t seq = note->after_seq;
     int64_t epoch = note->after_epoch;
@@ -87,19 +87,19 @@ static void append(struct replication *replication, const struct change_list *ch
     }
 }
 
-enum line_state replication_install(struct replication *replication, const struct replication_note *note,
-                                    struct replication_actions *out)
+enum logs_relation replication_install(struct replication *replication, const struct replication_note *note,
+                                       struct replication_actions *out)
 {
     const struct chat *chat = replication->chat;
     const struct change_list *changes = &note->changes;
     int64_t shared = note->after_seq;
     size_t known = 0;
 
-    if (!is_sound(note) || !chat_has(chat, note->after_seq, note->after_epoch)) {
-        return LINE_APART;
+    if (!is_valid(note) || !chat_has(chat, note->after_seq, note->after_epoch)) {
+        return LOGS_APART;
     }
     if (note->whole) {
-        replication->disputed = place_in_question(replication);
+        replication->disputed = seq_to_ask(replication);
     }
     while (known < changes->count &&
            chat_has(chat, changes->items[known]->seq, changes->items[known]->epoch)) {
@@ -114,5 +114,5 @@ enum line_state replication_install(struct replication *replication, const struc
     if (joined || replication->agreed >= replication->disputed) { /* the search is over */
         replication->agreed = replication->disputed = 0;
     }
-    return joined ? LINE_JOINED : LINE_SEARCHING;
+    return joined ? LOGS_JOINED : LOGS_SEARCHING;
 }

@@ -1,4 +1,4 @@
-/* parte5-chat/rules/replication_line: however two lines of changes part, the server that follows ends with the other's. */
+/* parte5-chat/rules/replication_log: wherever two logs diverge, the backup ends with the primary's log. */
 #include "tests/unit/unit_replication.h"
 
 #define LATER_EPOCH (EPOCH + EPOCHS_APART)
@@ -47,9 +47,9 @@ static void follow(struct fixture *f, unsigned common, unsigned surplus, unsigne
                                       .last_epoch = LATER_EPOCH});
     while (find_fetch(f, &fetch) && rounds++ < ROUNDS_MAX) {
         clear(f);
-        replication_send_what_follows(&primary, &fetch, &answers);
+        replication_answer_fetch(&primary, &fetch, &answers);
         replication_hear(&f->replication, &answers.items[0].note, f->now_ms, &f->out);
-        replication_actions_clear(&answers);
+        replication_actions_free(&answers);
     }
     if (f->chat.changes.count != line.changes.count || chat_last_epoch(&f->chat) != LATER_EPOCH) {
         fail_msg("%u in common, then %u here and %u there: %zu changes after %u rounds", common, surplus,
