@@ -113,51 +113,46 @@ static void help(struct chat_console *client)
                     "Put a name with spaces in quotes: pub \"study group\" hello\n"));
 }
 
+static bool ends_word(struct text text, size_t at)
+{
+    return at == text.length || strchr(" \t", text.bytes[at]) != NULL;
+}
+
 /* Takes the next word off `rest`. */
 static struct text next_word(struct text *rest)
 {
     struct text trimmed = text_trim(*rest);
     size_t length = 0;
 
-    while (length < trimmed.length && strchr(" \t", trimmed.bytes[length]) == NULL) {
+    while (!ends_word(trimmed, length)) {
         length++;
     }
     *rest = text_trim((struct text){trimmed.bytes + length, trimmed.length - length});
     return (struct text){trimmed.bytes, length};
 }
 
-/* Returns the length of a leading quoted text, including the quotes, or 0. The closing quote must end a word,
- * because names may contain quotes. */
-static size_t quoted_length(struct text text)
-{
-    for (size_t i = 2; i < text.length && text.bytes[0] == '"'; i++) {
-        if (text.bytes[i] == '"' && (i + 1 == text.length || strchr(" \t", text.bytes[i + 1]) != NULL)) {
-            return i + 1;
-        }
-    }
-    return 0;
-}
-
-/* Takes a name off `rest`: a word, or several in quotes. */
+/* Takes a name off the trimmed `rest`: a word, or several in quotes. The closing quote must end a word, because names
+ * may contain quotes. */
 static struct text next_name(struct text *rest)
 {
-    struct text trimmed = text_trim(*rest);
-    size_t length = quoted_length(trimmed);
+    struct text text = *rest;
 
-    if (length == 0) {
-        return next_word(rest);
+    for (size_t i = 2; i < text.length && text.bytes[0] == '"'; i++) {
+        if (text.bytes[i] == '"' && ends_word(text, i + 1)) {
+            *rest = text_trim((struct text){text.bytes + i + 1, text.length - i - 1});
+            return (struct text){text.bytes + 1, i - 1};
+        }
     }
-    *rest = text_trim((struct text){trimmed.bytes + length, trimmed.length - length});
-    return (struct text){trimmed.bytes + 1, length - 2};
+    return next_word(rest);
 }
 
-/* Returns the whole rest as a name, without surrounding quotes. */
-static struct text only_name(struct text rest)
+/* Returns the whole trimmed text as a name, without surrounding quotes. */
+static struct text only_name(struct text text)
 {
-    struct text trimmed = text_trim(rest);
-    bool quoted = trimmed.length > 0 && quoted_length(trimmed) == trimmed.length;
+    struct text rest = text;
+    struct text name = next_name(&rest);
 
-    return quoted ? (struct text){trimmed.bytes + 1, trimmed.length - 2} : trimmed;
+    return rest.length == 0 ? name : text;
 }
 
 static bool is_word(struct text word, const char *name)

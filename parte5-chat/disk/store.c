@@ -179,7 +179,7 @@ static int read_line(struct loaded_file *loaded, unsigned number, struct text li
 }
 
 /* Reads all complete lines, and sets the file's length. A line without a newline was cut off by a crash. */
-static int read_file(struct chat_store *store, unsigned number, struct loaded_file *loaded,
+static int read_file(struct chat_store *store, unsigned number, struct loaded_file *loaded, struct log *log,
                      struct error *error)
 {
     const char *name = store->files[number].name;
@@ -211,7 +211,7 @@ static int read_file(struct chat_store *store, unsigned number, struct loaded_fi
     if (code == 0 && ferror(file)) {
         code = refuse(store, name, EIO, error);
     } else if (code == 0 && length > 0) {
-        log_say(store->log, LOG_WARNING, "recover", "%s: the last line was cut, and is dropped", name);
+        log_say(log, LOG_WARNING, "recover", "%s: the last line was cut, and is dropped", name);
     }
     fclose(file);
     free(line);
@@ -257,14 +257,14 @@ static int keep_dropped(const struct chat_store *store, const struct loaded_file
 }
 
 static int truncate_after_gap(struct chat_store *store, unsigned number, const struct loaded_file *loaded,
-                              struct error *error)
+                              struct log *log, struct error *error)
 {
     struct store_file *file = &store->files[number];
     size_t dropped = loaded->changes.count - loaded->applied;
 
     if (dropped > 0) {
-        log_say(store->log, LOG_WARNING, "recover",
-                "%s: %zu changes follow a gap, and are moved to dropped.json", file->name, dropped);
+        log_say(log, LOG_WARNING, "recover", "%s: %zu changes follow a gap, and are moved to dropped.json",
+                file->name, dropped);
         int code = keep_dropped(store, loaded, error);
         if (code != 0) {
             return code;
@@ -279,19 +279,19 @@ static int truncate_after_gap(struct chat_store *store, unsigned number, const s
 }
 
 /* Loads the files into `chat`, and truncates them after the last applied change. */
-static int load(struct chat_store *store, struct chat *chat, struct error *error)
+static int load(struct chat_store *store, struct log *log, struct chat *chat, struct error *error)
 {
     struct loaded_file files[STORE_FILES] = {0};
     int code = 0;
 
     for (unsigned i = 0; i < STORE_FILES && code == 0; i++) {
-        code = read_file(store, i, &files[i], error);
+        code = read_file(store, i, &files[i], log, error);
     }
     if (code == 0) {
         apply_all(store, files, chat);
     }
     for (unsigned i = 0; i < STORE_FILES && code == 0; i++) {
-        code = truncate_after_gap(store, i, &files[i], error);
+        code = truncate_after_gap(store, i, &files[i], log, error);
     }
     for (unsigned i = 0; i < STORE_FILES; i++) {
         change_list_free(&files[i].changes);
@@ -400,7 +400,6 @@ int store_open(struct chat_store *store, const char *folder, const char *const n
     void (*on_progress)(struct chat_store *) = store->on_progress;
 
     store_init(store);
-    store->log = log;
     store->on_progress = on_progress;
     if (code == 0) {
         directory_warn(folder, log);
@@ -418,7 +417,7 @@ int store_open(struct chat_store *store, const char *folder, const char *const n
                                      "%.180s cannot be locked; DATA_DIR needs a file system with locks",
                                      store->folder);
     }
-    if (code == 0 && (code = read_epoch(store, error)) == 0 && (code = load(store, chat, error)) == 0) {
+    if (code == 0 && (code = read_epoch(store, error)) == 0 && (code = load(store, log, chat, error)) == 0) {
         int reason = directory_flush(folder);
         code = reason == 0 ? 0 : refuse(store, ".", reason, error);
     }

@@ -45,7 +45,6 @@ struct store_file {
 
 struct chat_store {
     char folder[STORE_PATH_MAX];
-    struct log *log;
     void (*on_progress)(struct chat_store *); /* called during a long load; may be NULL */
     struct store_file files[STORE_FILES];
     char kept[STORE_PATH_MAX + 48]; /* the folder to which the next commit moves lines; else "" */

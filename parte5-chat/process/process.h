@@ -40,7 +40,7 @@ struct chat_process {
 
 /* ---- starting ---- */
 
-/* A process cannot start after an error. So these functions print the error and exit with status 1. */
+/* A process cannot start after an error, so these functions print it and exit with status 1. */
 
 /* Continues only if `code` is 0. */
 void process_require(struct chat_process *process, int code, const struct error *error);

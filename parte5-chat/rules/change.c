@@ -6,11 +6,8 @@
 
 const char *change_type_name(enum change_type type)
 {
-    static const char *const names[] = {
-#define X(code, name) [code] = (name),
-        CHANGE_TYPES(X)
-#undef X
-    };
+    static const char *const names[CHANGE_TYPE_COUNT] = {"register", "login",   "channel", "subscribe",
+                                                         "leave",    "publish", "message", "reign"};
     return names[type];
 }
 

@@ -8,22 +8,16 @@
 
 #define CHANGE_NO_SEQ 0 /* sequence numbers start at 1 */
 
-/* code, name in files and logs */
-#define CHANGE_TYPES(X)                                                                                      \
-    X(CHANGE_REGISTER, "register")                                                                           \
-    X(CHANGE_LOGIN, "login")                                                                                 \
-    X(CHANGE_CHANNEL, "channel")                                                                             \
-    X(CHANGE_SUBSCRIBE, "subscribe")                                                                         \
-    X(CHANGE_LEAVE, "leave")                                                                                 \
-    X(CHANGE_PUBLISH, "publish")                                                                             \
-    X(CHANGE_MESSAGE, "message")                                                                             \
-    X(CHANGE_REIGN, "reign") /* from the primary: the new set of in-sync servers */
-
 enum change_type {
-#define X(code, name) code,
-    CHANGE_TYPES(X)
-#undef X
-        CHANGE_TYPE_COUNT
+    CHANGE_REGISTER,
+    CHANGE_LOGIN,
+    CHANGE_CHANNEL,
+    CHANGE_SUBSCRIBE,
+    CHANGE_LEAVE,
+    CHANGE_PUBLISH,
+    CHANGE_MESSAGE,
+    CHANGE_REIGN, /* from the primary: the new set of in-sync servers */
+    CHANGE_TYPE_COUNT
 };
 
 struct change {
@@ -46,7 +40,7 @@ static inline bool change_is_message(const struct change *change)
     return change->type == CHANGE_PUBLISH || change->type == CHANGE_MESSAGE;
 }
 
-/* Returns "login", "publish" … */
+/* Returns the name in files and logs: "login", "publish" … */
 const char *change_type_name(enum change_type type);
 
 /* Returns a copy of `fields` and its texts, with one reference. */

@@ -1,16 +1,5 @@
 #include "parte5-chat/rules/names.h"
 
-static bool has_separator(struct text name)
-{
-    return memchr(name.bytes, '/', name.length) != NULL || memchr(name.bytes, '\\', name.length) != NULL;
-}
-
-static bool is_reserved(struct text name)
-{
-    return text_equal(name, text_of(".")) || text_equal(name, text_of("..")) ||
-           text_equal(name, text_of(NAME_OF_SERVERS));
-}
-
 int name_check(struct text name, const char *what, struct error *error)
 {
     if (name.length == 0) {
@@ -26,13 +15,14 @@ int name_check(struct text name, const char *what, struct error *error)
     if (text_has_control(name)) {
         return error_set(error, ERROR_FIELD_VALUE, "%s: holds a control character", what);
     }
-    if (has_separator(name)) {
+    if (memchr(name.bytes, '/', name.length) != NULL || memchr(name.bytes, '\\', name.length) != NULL) {
         return error_set(error, ERROR_FIELD_VALUE, "%s: holds a path separator", what);
     }
     if (!text_equal(name, text_trim(name))) {
         return error_set(error, ERROR_FIELD_VALUE, "%s: begins or ends with a space", what);
     }
-    if (is_reserved(name)) {
+    if (text_equal(name, text_of(".")) || text_equal(name, text_of("..")) ||
+        text_equal(name, text_of(NAME_OF_SERVERS))) {
         return error_set(error, ERROR_FIELD_VALUE, "%s: %.*s is a reserved name", what, (int)name.length,
                          name.bytes);
     }

@@ -167,7 +167,7 @@ struct outgoing {
     struct text frames[ZMQ_FRAMES_MAX]; /* the bytes follow the struct */
 };
 
-void server_send(struct server *server, struct zmq_socket *to, const struct text *frames, size_t count)
+void server_send_frames(struct server *server, struct zmq_socket *to, const struct text *frames, size_t count)
 {
     struct outgoing *outgoing = memory_new(sizeof *outgoing + texts_length(frames, count));
 
@@ -183,8 +183,8 @@ void server_depends_on(struct server *server, int64_t seq)
     server->outgoing->prev->depends_on = seq; /* the last of the list */
 }
 
-void server_say(struct server *server, struct zmq_socket *to, const struct text *frames, size_t count,
-                struct chat_message *message, enum chat_direction direction)
+void server_send(struct server *server, struct zmq_socket *to, const struct text *frames, size_t count,
+                 struct chat_message *message, enum chat_direction direction)
 {
     struct buffer *encoded = &server->process.encoded;
     struct text all[ZMQ_FRAMES_MAX];
@@ -197,7 +197,7 @@ void server_say(struct server *server, struct zmq_socket *to, const struct text 
     memcpy(all, frames, count * sizeof *frames);
     all[count] = buffer_text(encoded);
     process_trace_sent(&server->process, message, all[count]);
-    server_send(server, to, all, count + 1);
+    server_send_frames(server, to, all, count + 1);
 }
 
 static void forget_outgoing(struct server *server, struct outgoing *outgoing)
@@ -323,7 +323,7 @@ static void publish(struct server *server, const struct change *change)
 {
     if (change_is_message(change)) {
         struct chat_message publication = message_from_change(change);
-        server_say(server, &server->publisher, &change->target, 1, &publication, CHAT_REQUEST);
+        server_send(server, &server->publisher, &change->target, 1, &publication, CHAT_REQUEST);
         server_depends_on(server, change->seq);
     }
 }
@@ -337,7 +337,7 @@ static void announce(struct server *server)
     struct chat_message message = message_from_notice(&notice, text_of(server->process.id));
     struct text topic = text_of(NAME_OF_SERVERS);
 
-    server_say(server, &server->publisher, &topic, 1, &message, CHAT_REQUEST);
+    server_send(server, &server->publisher, &topic, 1, &message, CHAT_REQUEST);
 }
 
 static void log_member(struct server *server, unsigned number, enum log_level level, const char *event,

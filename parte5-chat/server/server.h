@@ -56,9 +56,6 @@ struct taking_over {
     int64_t fence; /* of the new reign */
 
     /* Owned by the thread while `busy` is set. */
-    const char *volume;             /* not owned */
-    struct log_options log_options; /* the server's own log is not thread-safe */
-    struct log log;
     struct chat_store store;
     struct chat chat;
     int code;
@@ -168,15 +165,16 @@ void server_hear_notice(struct server *server, const struct notice *notice);
 void server_log_epoch(struct server *server, const char *event, const char *state, int64_t epoch);
 
 /* Copies the message and sends it after the next commit. */
-void server_send(struct server *server, struct zmq_socket *to, const struct text *frames, size_t count);
+void server_send_frames(struct server *server, struct zmq_socket *to, const struct text *frames,
+                        size_t count);
 
-/* Declares that the last message of server_send depends only on changes up to `seq`. If these are flushed, it leaves
+/* Declares that the last message of server_send_frames depends only on changes up to `seq`. If these are flushed, it leaves
  * before the commit. */
 void server_depends_on(struct server *server, int64_t seq);
 
-/* Stamps and encodes the message, and passes it to server_send after `frames`. */
-void server_say(struct server *server, struct zmq_socket *to, const struct text *frames, size_t count,
-                struct chat_message *message, enum chat_direction direction);
+/* Stamps and encodes the message, and passes it to server_send_frames after `frames`. */
+void server_send(struct server *server, struct zmq_socket *to, const struct text *frames, size_t count,
+                 struct chat_message *message, enum chat_direction direction);
 
 /* Logs the acknowledgement of a change, once the change is on disk. */
 void server_trace_reply(struct server *server, struct change *change);
@@ -209,8 +207,8 @@ void server_listen(struct server *server);
 void server_connect_peers(struct server *server);
 
 /* Does nothing if `to` is not another server. */
-void server_say_to_peer(struct server *server, unsigned to, struct chat_message *message,
-                        enum chat_direction direction);
+void server_send_to_peer(struct server *server, unsigned to, struct chat_message *message,
+                         enum chat_direction direction);
 
 void server_send_notice(struct server *server, unsigned to, const struct notice *notice);
 

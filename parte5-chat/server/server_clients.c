@@ -29,7 +29,7 @@ struct client_request {
 
 static void reply(struct server *server, const struct client_request *request, struct chat_message *answer)
 {
-    server_say(server, &server->clients, request->frames, request->count - 1, answer, CHAT_ANSWER);
+    server_send(server, &server->clients, request->frames, request->count - 1, answer, CHAT_ANSWER);
 }
 
 /* Returns true if the request has an id, and a change with that id is in the chat. */
@@ -183,7 +183,7 @@ void server_refuse_pending_writes(struct server *server, const char *why)
             struct chat_message answer = answer_to(pending);
             answer = chat_message_refusal(&answer, why);
             refusal_set_outcome(&answer, true); /* a backup may have it */
-            server_say(server, &server->clients, pending->frames, pending->count, &answer, CHAT_ANSWER);
+            server_send(server, &server->clients, pending->frames, pending->count, &answer, CHAT_ANSWER);
         }
     }
     server_forget_pending_writes(server, true);
@@ -228,7 +228,7 @@ void server_answer_write(struct server *server, struct change *change)
     if (pending->login_user[0] != '\0') { /* not change->user: a reused id may be another user's */
         answer.token = new_token(server, text_of(pending->login_user), &token);
     }
-    server_say(server, &server->clients, pending->frames, pending->count, &answer, CHAT_ANSWER);
+    server_send(server, &server->clients, pending->frames, pending->count, &answer, CHAT_ANSWER);
     server_depends_on(server, change->seq);
     forget_pending(server, pending);
 }

@@ -100,11 +100,11 @@ static void correct(struct server *server, int64_t epoch, int64_t round, int64_t
     }
 }
 
-static void say(struct server *server, unsigned to, struct chat_message message,
-                enum chat_direction direction)
+static void send_at_once(struct server *server, unsigned to, struct chat_message message,
+                         enum chat_direction direction)
 {
     message.from = server->self;
-    server_say_to_peer(server, to, &message, direction);
+    server_send_to_peer(server, to, &message, direction);
     server_depends_on(server, CHANGE_NO_SEQ); /* waiting for the disk would widen the bound */
 }
 
@@ -129,7 +129,7 @@ bool server_hear_clock(struct server *server, const struct chat_message *message
         struct chat_message answer = {SERVICE_CLOCK, .epoch = message->epoch, .round = message->round,
                                       .time = server_now_ms(server)};
         berkeley_asked(&server->clock.member, message->epoch, message->round);
-        say(server, from, answer, CHAT_ANSWER);
+        send_at_once(server, from, answer, CHAT_ANSWER);
     } else if (from_coordinator) {
         correct(server, message->epoch, message->round, message->add);
     }
@@ -173,7 +173,7 @@ void server_count_message(struct server *server)
     for (unsigned i = 1; i <= server->members.count; i++) {
         if (peers & SERVER_BIT(i)) {
             struct chat_message request = {SERVICE_CLOCK, .epoch = rounds->epoch, .round = rounds->round};
-            say(server, i, request, CHAT_REQUEST);
+            send_at_once(server, i, request, CHAT_REQUEST);
         }
     }
 }
@@ -199,7 +199,7 @@ void server_tick_clocks(struct server *server)
         } else {
             struct chat_message request = {SERVICE_CORRECT, .epoch = rounds->epoch, .round = rounds->round,
                                            .add = by->ahead_ms};
-            say(server, by->server, request, CHAT_REQUEST);
+            send_at_once(server, by->server, request, CHAT_REQUEST);
         }
     }
     if (begin_event(log, level_of(found.skew_ms), "round", rounds->epoch, rounds->round)) {

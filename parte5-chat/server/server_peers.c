@@ -54,7 +54,7 @@ static void send_note(struct server *server, unsigned to, const struct replicati
         server->sent_seq[to] = note->changes.items[note->changes.count - 1]->seq;
     }
     struct chat_message message = message_from_note(note);
-    server_say_to_peer(server, to, &message, CHAT_REQUEST);
+    server_send_to_peer(server, to, &message, CHAT_REQUEST);
     if (note->type == NOTE_CHANGES && replication_leads(&server->replication) &&
         store_has_promised(&server->store)) {
         server_depends_on(server, CHANGE_NO_SEQ); /* the backups flush in parallel with the primary */
@@ -121,14 +121,14 @@ static bool is_peer(const struct server *server, unsigned number)
     return number != NO_SERVER && number <= server->members.count && number != server->self;
 }
 
-void server_say_to_peer(struct server *server, unsigned to, struct chat_message *message,
-                        enum chat_direction direction)
+void server_send_to_peer(struct server *server, unsigned to, struct chat_message *message,
+                         enum chat_direction direction)
 {
     struct text frame = text_of(direction == CHAT_ANSWER ? answer_frame : "");
 
     if (is_peer(server, to)) {
         message->to_rank = to;
-        server_say(server, &server->peers[to], &frame, 1, message, direction);
+        server_send(server, &server->peers[to], &frame, 1, message, direction);
     }
 }
 
@@ -137,7 +137,8 @@ void server_send_notice(struct server *server, unsigned to, const struct notice 
     struct chat_message message = message_from_notice(notice, text_of(server->process.id));
 
     flush_batch(server, to);
-    server_say_to_peer(server, to, &message, notice->type == NOTICE_ELECTION_OK ? CHAT_ANSWER : CHAT_REQUEST);
+    server_send_to_peer(server, to, &message,
+                        notice->type == NOTICE_ELECTION_OK ? CHAT_ANSWER : CHAT_REQUEST);
 }
 
 void server_ask_reference(struct server *server)
@@ -147,8 +148,8 @@ void server_ask_reference(struct server *server)
                                      .user = text_of(server->process.id),
                                      .message = text_of(server->members.names)};
 
-    server_say(server, &server->reference, &empty, 1, &heartbeat, CHAT_REQUEST);
-    server_say(server, &server->reference, &empty, 1, &(struct chat_message){SERVICE_LIST}, CHAT_REQUEST);
+    server_send(server, &server->reference, &empty, 1, &heartbeat, CHAT_REQUEST);
+    server_send(server, &server->reference, &empty, 1, &(struct chat_message){SERVICE_LIST}, CHAT_REQUEST);
 }
 
 bool server_forward(struct server *server, const struct text *frames, size_t count)
@@ -161,7 +162,7 @@ bool server_forward(struct server *server, const struct text *frames, size_t cou
         return false;
     }
     memcpy(all + 2, frames, count * sizeof *frames);
-    server_send(server, &server->peers[to], all, count + 2);
+    server_send_frames(server, &server->peers[to], all, count + 2);
     server_depends_on(server, CHANGE_NO_SEQ);
     return true;
 }
@@ -224,7 +225,7 @@ static void answer_directly(struct server *server, const struct text *envelope, 
     } else if (hear_give_up(server, request->message, &error) != 0) {
         answer = chat_message_refusal(request, error.text);
     }
-    server_say(server, &server->listener, envelope, count, &answer, CHAT_ANSWER);
+    server_send(server, &server->listener, envelope, count, &answer, CHAT_ANSWER);
 }
 
 static void hear_message(struct server *server, const struct text *frames, size_t count,
@@ -283,7 +284,7 @@ static void hear_peer(struct server *server, const struct text *frames, size_t c
     process_discard(&server->process, &error, "a server");
     if (direction == CHAT_REQUEST) {
         struct chat_message refusal = chat_message_refusal(message, error.text);
-        server_say(server, &server->listener, frames, envelope_length(frames, count), &refusal, CHAT_ANSWER);
+        server_send(server, &server->listener, frames, envelope_length(frames, count), &refusal, CHAT_ANSWER);
     }
 }
 

@@ -29,8 +29,6 @@ static const char *open_data(struct server *server)
                               config_text("VOLUME_ID", NULL), &server->members, server->self, &error);
 
     process_require(&server->process, code, &error);
-    server->taking_over.volume = server->lock.folder;
-    server->taking_over.log_options = server->process.log.options;
     store_init(&server->store);
     return server->lock.folder;
 }
@@ -155,15 +153,17 @@ static void hear(struct server *server, const struct notice *notice, struct coor
 
 /* ---- leading ---- */
 
+/* Runs in another thread, and reads only settings of the server. */
 static void take_over(uv_work_t *work)
 {
-    struct taking_over *taking_over = container_of(work, struct taking_over, work);
+    struct server *server = container_of(work, struct server, taking_over.work);
+    struct taking_over *taken = &server->taking_over;
+    struct log log; /* the server's own log is not thread-safe */
 
-    /* After a failure the log still writes to the screen. */
-    (void)log_open(&taking_over->log, &taking_over->log_options, NULL);
-    taking_over->code = reign_open(&taking_over->store, taking_over->volume, taking_over->fence,
-                                   &taking_over->log, &taking_over->chat, &taking_over->error);
-    log_close(&taking_over->log);
+    (void)log_open(&log, &server->process.log.options, NULL); /* on failure it logs to the screen only */
+    taken->code =
+        reign_open(&taken->store, server->lock.folder, taken->fence, &log, &taken->chat, &taken->error);
+    log_close(&log);
 }
 
 static void fail_to_lead(struct server *server, const struct error *why)
@@ -180,7 +180,6 @@ static void begin_to_lead(struct server *server)
     struct error error;
 
     server->store = taken->store;
-    server->store.log = &server->process.log;
     server->chat = taken->chat;
     if (log_begin(&server->process.log, LOG_INFO, "recover")) {
         log_int(&server->process.log, "seq", chat_last_seq(&server->chat));

@@ -216,6 +216,7 @@ def test_every_setting_is_in_the_table_and_in_the_help():
     found = set()
     for name in glob.glob("**/*.c", root_dir=PART, recursive=True):
         found |= set(re.findall(r'config_\w+\("([A-Z_]+)"', read(name)))
+        found |= set(re.findall(r'process_read_\w+\([^,]+,\s+"([A-Z_]+)"', read(name)))
         found |= set(re.findall(r'"([A-Z]+_PORT)"', read(name)))
     assert len(found) > 15, found
     listed = set(re.findall(r"`([A-Z_]+)`", section("Settings")))
