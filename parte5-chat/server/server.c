@@ -236,9 +236,10 @@ static bool is_fenced_off(const struct server *server)
 static void write_all(struct server *server)
 {
     struct error error;
-    int code = is_fenced_off(server) ? 0 : store_commit(&server->store, &error);
+    bool skipped = is_fenced_off(server);
+    int code = skipped ? 0 : store_commit(&server->store, &error);
 
-    if (is_fenced_off(server)) { /* the process may have been paused meanwhile */
+    if (skipped || is_fenced_off(server)) { /* the process may have been paused meanwhile */
         depose(server);
     } else if (code != 0) {
         suspend(server, code, &error);

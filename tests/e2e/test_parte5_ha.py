@@ -232,6 +232,36 @@ def test_a_leader_looks_at_the_fence_before_it_says_ok():
         assert answers[0]["status"] == "OK" and chat.said() == ["after"] and chat.lock()["fence"] == 3
 
 
+ONE_LISTING_FAILS = """
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+DIR *opendir(const char *path) { return unlink(getenv("TRIGGER")) == 0 ? errno = EIO, NULL : fdopendir(open(path, O_DIRECTORY)); }
+"""
+
+
+def test_a_write_is_not_acknowledged_if_only_the_fence_check_before_its_commit_fails():
+    if "sanitize" in BUILD:
+        raise Skip("a sanitizer must be the first library")
+    with SharedChat(start=0, LEASE_MS="3600000") as chat, chat.client() as client:
+        library, trigger = os.path.join(chat.folder, "one_listing_fails.so"), os.path.join(chat.folder, "trigger")
+        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", library], input=ONE_LISTING_FAILS, text=True, check=True)
+        leader = chat.start_server(1, LD_PRELOAD=library, TRIGGER=trigger)
+        fill(client)
+        answers = []
+        asker = threading.Thread(target=lambda: answers.append(
+            client.ask("publish", user="ana", channel="geral", message="after")))
+        with open(trigger, "w"):
+            asker.start()
+        wait_until(lambda: answers or heard_by(leader, "step_down"), "an answer, or the end of the reign")
+        assert not answers and chat.said() == []
+        os.unlink(chat.path("reign-1", "leader.lock"))  # the next reign need not wait for the lease
+        asker.join()
+        assert answers[0]["status"] == "OK" and chat.said() == ["after"]
+
+
 def test_leaders_are_stopped_while_they_write():
     with SharedChat() as chat, chat.client() as client:
         fill(client)
