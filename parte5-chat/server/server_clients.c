@@ -158,11 +158,12 @@ static void forget_pending(struct server *server, struct pending_write *pending)
 void server_forget_pending_writes(struct server *server, bool all)
 {
     uint64_t now_ms = server_rules_ms(server);
-    struct pending_write *oldest;
+    struct pending_write *pending = server->pending_writes; /* the oldest is first */
 
-    while ((oldest = server->pending_writes) != NULL &&
-           (all || now_ms - oldest->since_ms >= PENDING_WRITES_WAIT_MS)) {
-        forget_pending(server, oldest);
+    while (pending != NULL && (all || now_ms - pending->since_ms >= PENDING_WRITES_WAIT_MS)) {
+        struct pending_write *next = pending->hh.next;
+        forget_pending(server, pending);
+        pending = next;
     }
 }
 

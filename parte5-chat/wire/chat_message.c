@@ -11,6 +11,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#define EXACT_MAX 9007199254740992.0 /* 2^53: a double holds every integer up to here */
+
 /* Returns the first field of a set that is not empty. `set &= set - 1` removes that field. */
 static const struct field *first_field(uint64_t set)
 {
@@ -62,7 +64,7 @@ static bool whole_number(const struct pack_value *value, bool drop_fraction, int
         *number = value->integer;
         return true;
     }
-    if (!(value->number >= -0x1p53 && value->number <= 0x1p53)) { /* NaN fails too */
+    if (!(value->number >= -EXACT_MAX && value->number <= EXACT_MAX)) { /* NaN fails too */
         return false;
     }
     *number = (int64_t)value->number;

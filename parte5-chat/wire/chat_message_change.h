@@ -1,5 +1,5 @@
 /* Conversions between messages and the types of the rules: changes, replication notes and coordination notices.
- * Each result borrows the texts and changes of its source, and must not be freed. */
+ * A converted value borrows the texts and changes of its source, and must not be freed. */
 #ifndef ORDEM_CHAT_MESSAGE_CHANGE_H
 #define ORDEM_CHAT_MESSAGE_CHANGE_H
 

@@ -73,7 +73,7 @@ static uint64_t values_in(const struct pack_value *head)
 
 static struct pack_value integer_of(uint64_t bits, size_t size, bool is_signed)
 {
-    if (is_signed && size < 8 && bits >> (size * 8 - 1)) {
+    if (is_signed && size < 8 && bits >= (UINT64_C(1) << size * 8) / 2) {
         bits |= UINT64_MAX << (size * 8);
     }
     if (!is_signed && bits > INT64_MAX) {
