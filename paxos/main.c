@@ -79,5 +79,5 @@ int main(int argc, char **argv)
             return roles[i].run();
         }
     }
-    return usage(stderr, 2);
+    return usage(stderr, EXIT_ARGUMENTS);
 }

@@ -30,6 +30,21 @@ static const char make_room[] = "CREATE TABLE IF NOT EXISTS room (bytes BLOB);"
                                 "DELETE FROM room;"
                                 "PRAGMA wal_checkpoint(RESTART);";
 
+/* ?1 is an instance or a standing, ?2 and ?3 are a ballot, ?4 is JSON, and ?5 is a generation. */
+static const struct {
+    const char *sql, *doing;
+} statements[ACCEPTOR_STATEMENTS] = {
+    [PUT_PROMISE] = {"UPDATE acceptor SET round = ?2, proposer = ?3", N_("writing a promise")},
+    [PUT_ACCEPTED] = {"INSERT OR REPLACE INTO accepted VALUES (?1, ?2, ?3, ?4)",
+                      N_("writing an accepted value")},
+    [PUT_FORGOTTEN] = {"UPDATE acceptor SET forgotten = ?1, round = ?2, proposer = ?3",
+                       N_("recording forgotten instances")},
+    [DROP_ACCEPTED] = {"DELETE FROM accepted WHERE instance <= ?1", N_("forgetting")},
+    [PUT_MEMBERS] = {"UPDATE membership SET standing = ?1, generation = coalesce(?5, generation), members = "
+                     "coalesce(?4, members)",
+                     N_("writing the member list")},
+};
+
 /* ---- opening ---- */
 
 static int take_owner(void *log, sqlite3_stmt *row, struct error *error)
@@ -69,17 +84,17 @@ int acceptor_log_open(struct acceptor_log *log, const char *folder, uint32_t id,
     struct database *database = &log->journal.database;
 
     error_set(&database->subject, ERROR_FILE, "the acceptor's file");
-    if (database_open(database, folder, "acceptor.db", schema, CHUNK, error) != 0 ||
-        check_owner(log, folder, id, error) != 0 ||
-        database_prepare(database, "INSERT OR REPLACE INTO accepted VALUES (?, ?, ?, ?)", &log->accept,
-                         error) != 0 ||
-        database_prepare(database, "UPDATE acceptor SET round = ?, proposer = ?", &log->promise, error) !=
-            0 ||
-        database_prepare(database, "DELETE FROM accepted WHERE instance <= ?", &log->forget, error) != 0) {
-        acceptor_log_close(log);
-        return error->code;
+    int code = database_open(database, folder, "acceptor.db", schema, CHUNK, error);
+    if (code == 0) {
+        code = check_owner(log, folder, id, error);
     }
-    return 0;
+    for (size_t i = 0; code == 0 && i < ACCEPTOR_STATEMENTS; i++) {
+        code = database_prepare(database, statements[i].sql, &log->statements[i], error);
+    }
+    if (code != 0) {
+        acceptor_log_close(log);
+    }
+    return code;
 }
 
 void acceptor_log_make_room(struct acceptor_log *log)
@@ -91,11 +106,11 @@ void acceptor_log_make_room(struct acceptor_log *log)
 
 void acceptor_log_close(struct acceptor_log *log)
 {
-    sqlite3_finalize(log->accept);
-    sqlite3_finalize(log->promise);
-    sqlite3_finalize(log->forget);
+    for (size_t i = 0; i < ACCEPTOR_STATEMENTS; i++) {
+        sqlite3_finalize(log->statements[i]);
+        log->statements[i] = NULL;
+    }
     database_close(&log->journal.database);
-    log->accept = log->promise = log->forget = NULL;
     buffer_free(&log->value);
 }
 
@@ -113,83 +128,48 @@ uint64_t acceptor_log_size(const struct acceptor_log *log)
 
 /* ---- writing ---- */
 
-static int write_accepted(struct acceptor_log *log, const struct paxos_record *record, struct error *error)
+/* Binds ?1 to ?3, and runs the statement. Binding a parameter that the statement lacks has no effect. */
+static int run(struct acceptor_log *log, enum acceptor_statement which, uint64_t number, struct ballot ballot,
+               struct error *error)
 {
-    sqlite3_bind_int64(log->accept, 1, (sqlite3_int64)record->instance);
-    sqlite3_bind_int64(log->accept, 2, (sqlite3_int64)record->ballot.round);
-    sqlite3_bind_int64(log->accept, 3, record->ballot.proposer);
-    if (record->value != NULL) {
-        buffer_clear(&log->value);
-        message_json_write_value(&log->value, record->value);
-        sqlite3_bind_blob(log->accept, 4, log->value.bytes, (int)log->value.length, SQLITE_STATIC);
-    }
-    return database_step(&log->journal.database, log->accept, N_("writing an accepted value"), error);
-}
+    sqlite3_stmt *statement = log->statements[which];
 
-static int write_promise(struct acceptor_log *log, struct error *error)
-{
-    sqlite3_bind_int64(log->promise, 1, (sqlite3_int64)log->promised.round);
-    sqlite3_bind_int64(log->promise, 2, log->promised.proposer);
-    return database_step(&log->journal.database, log->promise, N_("writing a promise"), error);
-}
-
-/* Accepted rows imply a promise, so store the promise before deleting them. */
-static int write_forgotten(struct acceptor_log *log, uint64_t instance, struct error *error)
-{
-    struct database *database = &log->journal.database;
-    char sql[96];
-    int code = write_promise(log, error);
-
-    snprintf(sql, sizeof sql, "UPDATE acceptor SET forgotten = %" PRIu64, instance);
-    if (code == 0) {
-        code = database_run(database, sql, N_("recording forgotten instances"), error);
-    }
-    if (code == 0) { /* else a binding would hide SQLite's error from the journal */
-        sqlite3_bind_int64(log->forget, 1, (sqlite3_int64)instance);
-        code = database_step(database, log->forget, N_("forgetting"), error);
-    }
-    return code;
-}
-
-static int write_members(struct acceptor_log *log, const struct paxos_record *record, struct error *error)
-{
-    enum standing standing = record->type == RECORD_MEMBERS ? STANDING_NAMED : STANDING_BEGUN;
-    sqlite3_stmt *update = NULL;
-    int code = database_prepare(&log->journal.database,
-                                "UPDATE membership SET standing = ?,"
-                                " generation = coalesce(?, generation), members = coalesce(?, members)",
-                                &update, error);
-
-    if (code != 0) {
-        return code;
-    }
-    sqlite3_bind_int(update, 1, (int)standing);
-    if (record->members != NULL) {
-        buffer_clear(&log->value);
-        message_json_write_members(&log->value, record->members);
-        sqlite3_bind_int64(update, 2, record->members->generation);
-        sqlite3_bind_text(update, 3, log->value.bytes, (int)log->value.length, SQLITE_STATIC);
-    }
-    code = database_step(&log->journal.database, update, N_("writing the member list"), error);
-    sqlite3_finalize(update);
-    return code;
+    sqlite3_bind_int64(statement, 1, (sqlite3_int64)number);
+    sqlite3_bind_int64(statement, 2, (sqlite3_int64)ballot.round);
+    sqlite3_bind_int64(statement, 3, ballot.proposer);
+    return database_step(&log->journal.database, statement, statements[which].doing, error);
 }
 
 static int write_record(struct acceptor_log *log, const struct paxos_record *record, struct error *error)
 {
-    if (record->type != RECORD_FORGET && ballot_compare(record->ballot, log->promised) > 0) {
+    struct buffer *json = &log->value;
+
+    buffer_clear(json);
+    if (ballot_compare(record->ballot, log->promised) > 0) {
         log->promised = record->ballot;
     }
     switch (record->type) {
     case RECORD_PROMISE:
-        return write_promise(log, error);
+        return run(log, PUT_PROMISE, 0, log->promised, error);
     case RECORD_ACCEPTED:
-        return write_accepted(log, record, error);
-    case RECORD_FORGET:
-        return write_forgotten(log, record->instance, error);
+        if (record->value != NULL) {
+            message_json_write_value(json, record->value);
+            sqlite3_bind_blob(log->statements[PUT_ACCEPTED], 4, json->bytes, (int)json->length,
+                              SQLITE_STATIC);
+        }
+        return run(log, PUT_ACCEPTED, record->instance, record->ballot, error);
+    case RECORD_FORGET: /* accepted rows imply a promise, so store the promise before deleting them */
+        if (run(log, PUT_FORGOTTEN, record->instance, log->promised, error) != 0) {
+            return error->code;
+        }
+        return run(log, DROP_ACCEPTED, record->instance, log->promised, error);
     case RECORD_MEMBERS:
+        message_json_write_members(json, record->members);
+        sqlite3_bind_text(log->statements[PUT_MEMBERS], 4, json->bytes, (int)json->length, SQLITE_STATIC);
+        sqlite3_bind_int64(log->statements[PUT_MEMBERS], 5, record->members->generation);
+        return run(log, PUT_MEMBERS, STANDING_NAMED, log->promised, error);
     case RECORD_BEGUN:
-        return write_members(log, record, error);
+        return run(log, PUT_MEMBERS, STANDING_BEGUN, log->promised, error);
     default:
         return 0; /* a proposer's record */
     }
@@ -224,12 +204,6 @@ int acceptor_log_replace(struct acceptor_log *log, const struct paxos_actions *a
 
 /* ---- reading ---- */
 
-struct acceptor_rows {
-    struct acceptor_log *log;
-    unsigned learners;
-    struct acceptor *acceptor;
-};
-
 /* Gives a new file, or one from before member lists, a random identity. */
 static const char make_membership[] =
     "INSERT INTO membership SELECT 1 + abs(random() % 4294967295),"
@@ -252,13 +226,11 @@ static struct membership *read_members(uint32_t generation, struct text text)
 
 static int take_membership(void *owner, sqlite3_stmt *row, struct error *error)
 {
-    const struct acceptor_rows *rows = owner;
-    const struct text text = {sqlite3_column_blob(row, 3), (size_t)sqlite3_column_bytes(row, 3)};
+    struct acceptor *acceptor = owner;
     enum standing standing = (enum standing)sqlite3_column_int(row, 1);
-    struct membership *members =
-        text.length > 0 ? read_members((uint32_t)sqlite3_column_int64(row, 2), text) : NULL;
+    struct membership *members = read_members((uint32_t)sqlite3_column_int64(row, 2), database_text(row, 3));
 
-    acceptor_init(rows->acceptor, rows->log->owner, rows->learners, (uint32_t)sqlite3_column_int64(row, 0),
+    acceptor_init(acceptor, acceptor->id, acceptor->learners, (uint32_t)sqlite3_column_int64(row, 0),
                   standing);
     if ((standing >= STANDING_NAMED) != (members != NULL)) {
         membership_release(members);
@@ -266,70 +238,73 @@ static int take_membership(void *owner, sqlite3_stmt *row, struct error *error)
                          "the acceptor's file is damaged: its list of members cannot be read");
     }
     if (members != NULL) {
-        acceptor_restore(rows->acceptor, &(struct paxos_record){.type = RECORD_MEMBERS, .members = members});
+        acceptor_restore(acceptor, &(struct paxos_record){.type = RECORD_MEMBERS, .members = members});
         membership_release(members);
     }
     if (standing == STANDING_BEGUN) {
-        acceptor_restore(rows->acceptor, &(struct paxos_record){.type = RECORD_BEGUN});
+        acceptor_restore(acceptor, &(struct paxos_record){.type = RECORD_BEGUN});
     }
     return 0;
 }
 
-static int take_promise(void *owner, sqlite3_stmt *row, struct error *error)
+/* Reads the first three columns: an instance and a ballot. */
+static struct paxos_record read_record(enum paxos_record_type type, sqlite3_stmt *row)
 {
-    const struct acceptor_rows *rows = owner;
+    struct ballot ballot = {(uint64_t)sqlite3_column_int64(row, 1), (uint32_t)sqlite3_column_int64(row, 2)};
+
+    return (struct paxos_record){type, ballot, (uint64_t)sqlite3_column_int64(row, 0)};
+}
+
+static int take_promise(void *acceptor, sqlite3_stmt *row, struct error *error)
+{
+    struct paxos_record record = read_record(RECORD_FORGET, row);
 
     (void)error;
-    rows->log->promised =
-        (struct ballot){(uint64_t)sqlite3_column_int64(row, 0), (uint32_t)sqlite3_column_int64(row, 1)};
-    acceptor_restore(rows->acceptor,
-                     &(struct paxos_record){.type = RECORD_FORGET,
-                                            .instance = (uint64_t)sqlite3_column_int64(row, 2)});
+    acceptor_restore(acceptor, &record);
+    record.type = RECORD_PROMISE;
+    acceptor_restore(acceptor, &record);
     return 0;
 }
 
+/* The rows are not in the order of their ballots, and the promise is the highest of them all. */
 static int take_accepted(void *owner, sqlite3_stmt *row, struct error *error)
 {
-    const struct acceptor_rows *rows = owner;
-    struct paxos_record record = {.type = RECORD_ACCEPTED,
-                                  .instance = (uint64_t)sqlite3_column_int64(row, 0),
-                                  .ballot = {(uint64_t)sqlite3_column_int64(row, 1),
-                                             (uint32_t)sqlite3_column_int64(row, 2)}};
+    struct acceptor *acceptor = owner;
+    struct paxos_record promise = {RECORD_PROMISE, acceptor->promised};
+    struct paxos_record record = read_record(RECORD_ACCEPTED, row);
     struct text text = {sqlite3_column_blob(row, 3), (size_t)sqlite3_column_bytes(row, 3)};
     bool is_noop = sqlite3_column_type(row, 3) == SQLITE_NULL;
-    struct error cause;
 
     if (!ballot_is_valid(record.ballot) ||
-        (!is_noop && message_json_read_value(text, "value", &record.value, &cause) != 0)) {
+        (!is_noop && message_json_read_value(text, "value", &record.value, error) != 0)) {
         return error_set(error, ERROR_FILE,
                          "the acceptor's file is damaged: the row of instance %" PRId64 " is invalid",
                          (int64_t)record.instance);
     }
-    acceptor_restore(rows->acceptor, &record);
+    acceptor_restore(acceptor, &record);
     value_release(record.value);
-    if (ballot_compare(record.ballot, rows->log->promised) > 0) {
-        rows->log->promised = record.ballot;
+    if (ballot_compare(promise.ballot, record.ballot) > 0) {
+        acceptor_restore(acceptor, &promise);
     }
     return 0;
 }
 
-/* Reads `forgotten` first, or the rows would be too far ahead. Restores the promise last: it is the highest ballot
- * of all rows. */
+/* Reads `forgotten` before the accepted rows, or they would be too far ahead. */
 int acceptor_log_read(struct acceptor_log *log, unsigned learners, struct acceptor *acceptor,
                       struct error *error)
 {
     struct database *database = &log->journal.database;
-    struct acceptor_rows rows = {log, learners, acceptor};
 
+    *acceptor = (struct acceptor){.id = log->owner, .learners = learners};
     if (database_run(database, make_membership, N_("making its row"), error) != 0 ||
         database_each(database, "SELECT identity, standing, generation, members FROM membership",
-                      take_membership, &rows, error) != 0 ||
-        database_each(database, "SELECT round, proposer, forgotten FROM acceptor", take_promise, &rows,
+                      take_membership, acceptor, error) != 0 ||
+        database_each(database, "SELECT forgotten, round, proposer FROM acceptor", take_promise, acceptor,
                       error) != 0 ||
         database_each(database, "SELECT instance, round, proposer, value FROM accepted ORDER BY instance",
-                      take_accepted, &rows, error) != 0) {
+                      take_accepted, acceptor, error) != 0) {
         return error->code;
     }
-    acceptor_restore(acceptor, &(struct paxos_record){.type = RECORD_PROMISE, .ballot = log->promised});
+    log->promised = acceptor->promised;
     return 0;
 }

@@ -9,6 +9,15 @@
 
 #define ACCEPTOR_ANY 0 /* as `id`: open the file of any acceptor */
 
+enum acceptor_statement {
+    PUT_PROMISE,
+    PUT_ACCEPTED,
+    PUT_FORGOTTEN,
+    DROP_ACCEPTED,
+    PUT_MEMBERS,
+    ACCEPTOR_STATEMENTS
+};
+
 struct acceptor_log {
     struct journal journal; /* opened by the caller */
     uint32_t owner;         /* the acceptor's number */
@@ -16,7 +25,7 @@ struct acceptor_log {
 
     /* Private. */
 
-    struct sqlite3_stmt *accept, *promise, *forget;
+    struct sqlite3_stmt *statements[ACCEPTOR_STATEMENTS];
     struct ballot promised; /* the highest ballot of all records */
     struct buffer value;
 };

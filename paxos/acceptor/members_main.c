@@ -1,8 +1,6 @@
 /* paxos members: replaces the acceptors of a stopped cluster. This file reads and writes their disks; the rule is in
  * paxos/rules/succession.c. */
 #include "common/directory.h"
-#include "common/memory.h"
-#include "common/text.h"
 #include "common/words.h"
 #include "paxos/acceptor/acceptor_log.h"
 #include "paxos/process/process.h"
@@ -11,12 +9,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 
-#define DISKS_MAX      (2 * PAXOS_MEMBERS_MAX) /* old and new members */
-#define FOLDER_MAX     4000
-#define EXIT_ARGUMENTS 2
+#define DISKS_MAX  (2 * PAXOS_MEMBERS_MAX) /* old and new members */
+#define FOLDER_MAX 4000
 
 struct member_disk {
     char folder[FOLDER_MAX];
@@ -31,32 +27,6 @@ struct members_change {
 };
 
 /* ---- disks ---- */
-
-static int read_disk(struct member_disk *disk, struct heir *heir, uint32_t number, struct error *error)
-{
-    struct acceptor_log *log = &disk->log;
-    int code = acceptor_log_open(log, disk->folder, number, error);
-
-    if (number > 0 && log->owner > 0 && log->owner != number) {
-        return error_set(error, ERROR_CONFIG,
-                         "%.200s is the folder of acceptor %" PRIu32 ", but is at position %" PRIu32
-                         " of --to",
-                         disk->folder, log->owner, number);
-    }
-    return code == 0 ? acceptor_log_read(log, 0, &heir->acceptor, error) : code;
-}
-
-/* Returns the index of a folder, or `count` if it is new. */
-static size_t find_disk(const struct members_change *change, const struct stat *status)
-{
-    size_t i = 0;
-
-    while (i < change->count && (change->disks[i].status.st_dev != status->st_dev ||
-                                 change->disks[i].status.st_ino != status->st_ino)) {
-        i++;
-    }
-    return i;
-}
 
 /* `number` is the number of a new member, or 0 for an old one. */
 static int add_disk(struct members_change *change, struct text folder, uint32_t number, struct error *error)
@@ -76,18 +46,28 @@ static int add_disk(struct members_change *change, struct text folder, uint32_t 
     if (code != 0 || stat(disk->folder, &disk->status) != 0) {
         return code != 0 ? code : error_set(error, ERROR_FILE, "%.200s cannot be read", disk->folder);
     }
-    size_t known = find_disk(change, &disk->status);
-    if (known < change->count && (number > 0 || change->heirs[known].was_member)) {
-        return error_set(error, ERROR_CONFIG, "%.200s is named twice", disk->folder);
-    }
-    if (known < change->count) {
-        change->heirs[known].was_member = true;
+    for (size_t i = 0; i < change->count; i++) {
+        const struct stat *known = &change->disks[i].status;
+        if (known->st_dev != disk->status.st_dev || known->st_ino != disk->status.st_ino) {
+            continue;
+        }
+        if (number > 0 || change->heirs[i].was_member) {
+            return error_set(error, ERROR_CONFIG, "%.200s is named twice", disk->folder);
+        }
+        change->heirs[i].was_member = true;
         return 0;
     }
     heir->stays = number > 0;
     heir->was_member = number == 0;
     change->count++;
-    return read_disk(disk, heir, number, error);
+    code = acceptor_log_open(&disk->log, disk->folder, number, error);
+    if (number > 0 && disk->log.owner > 0 && disk->log.owner != number) {
+        return error_set(error, ERROR_CONFIG,
+                         "%.200s is the folder of acceptor %" PRIu32 ", but is at position %" PRIu32
+                         " of --to",
+                         disk->folder, disk->log.owner, number);
+    }
+    return code == 0 ? acceptor_log_read(&disk->log, 0, &heir->acceptor, error) : code;
 }
 
 static int add_disks(struct members_change *change, const char *list, bool stay, struct error *error)
@@ -95,25 +75,49 @@ static int add_disks(struct members_change *change, const char *list, bool stay,
     uint32_t number = 0;
     int code = 0;
 
-    for (const char *at = list; code == 0 && at != NULL;) {
-        const char *comma = strchr(at, ',');
-        size_t length = comma != NULL ? (size_t)(comma - at) : strlen(at);
+    while (code == 0 && list != NULL) {
+        size_t length = strcspn(list, ",");
         if (++number > PAXOS_MEMBERS_MAX || length == 0 || length >= FOLDER_MAX) {
             return error_set(error, ERROR_CONFIG, "%s takes 1 to %d folders with commas between them",
                              stay ? "--to" : "--from", PAXOS_MEMBERS_MAX);
         }
-        code = add_disk(change, (struct text){at, length}, stay ? number : 0, error);
-        at = comma != NULL ? comma + 1 : NULL;
+        code = add_disk(change, (struct text){list, length}, stay ? number : 0, error);
+        list = list[length] == ',' ? list + length + 1 : NULL;
     }
     return code;
 }
 
 /* ---- the change ---- */
 
-static int refuse(const struct members_change *change, enum succession verdict, size_t culprit,
-                  struct error *error)
+/* Frees `all`. */
+static int write_disks(struct members_change *change, struct acceptor *all, struct error *error)
 {
-    switch (verdict) {
+    struct paxos_actions actions = {0};
+    int code = 0;
+
+    succession_record(all, &actions);
+    acceptor_free(all);
+    for (unsigned turn = 0; turn <= SUCCESSION_TURNS; turn++) {
+        for (size_t i = 0; code == 0 && i < change->count; i++) {
+            if (succession_turn(&change->heirs[i]) == turn) {
+                code = acceptor_log_replace(&change->disks[i].log, &actions, error);
+            }
+        }
+    }
+    paxos_actions_free(&actions);
+    return code;
+}
+
+static int change_members(struct members_change *change, struct error *error)
+{
+    struct acceptor all;
+    size_t culprit = 0;
+
+    switch (succession_judge(change->heirs, change->count, &all, &culprit)) {
+    case SUCCESSION_READY:
+        return write_disks(change, &all, error);
+    case SUCCESSION_DONE:
+        return 0;
     case SUCCESSION_FOREIGN:
         return error_set(
             error, ERROR_CONFIG,
@@ -130,40 +134,6 @@ static int refuse(const struct members_change *change, enum succession verdict, 
     }
 }
 
-static int write_disks(struct members_change *change, const struct acceptor *all, struct error *error)
-{
-    struct paxos_actions actions = {0};
-    int code = 0;
-
-    succession_record(all, &actions);
-    for (unsigned turn = 0; turn <= SUCCESSION_TURNS; turn++) {
-        for (size_t i = 0; code == 0 && i < change->count; i++) {
-            if (succession_turn(&change->heirs[i]) == turn) {
-                code = acceptor_log_replace(&change->disks[i].log, &actions, error);
-            }
-        }
-    }
-    paxos_actions_free(&actions);
-    return code;
-}
-
-static int change_members(struct members_change *change, struct error *error)
-{
-    struct acceptor all;
-    size_t culprit = 0;
-    enum succession verdict = succession_judge(change->heirs, change->count, &all, &culprit);
-
-    if (verdict == SUCCESSION_DONE) {
-        return 0;
-    }
-    if (verdict != SUCCESSION_READY) {
-        return refuse(change, verdict, culprit, error);
-    }
-    int code = write_disks(change, &all, error);
-    acceptor_free(&all);
-    return code;
-}
-
 static void print_members(const struct members_change *change)
 {
     uint32_t number = 0;
@@ -174,15 +144,6 @@ static void print_members(const struct members_change *change)
             printf("  NODE_ID=%" PRIu32 " DATA_DIR=%s\n", ++number, change->disks[i].folder);
         }
     }
-}
-
-static void free_change(struct members_change *change)
-{
-    for (size_t i = 0; i < change->count; i++) {
-        acceptor_free(&change->heirs[i].acceptor);
-        acceptor_log_close(&change->disks[i].log);
-    }
-    free(change);
 }
 
 /* ---- the command ---- */
@@ -202,6 +163,7 @@ static int usage(FILE *out, int status)
 
 int members_main(int argc, char **argv)
 {
+    static struct members_change change;
     const char *from = NULL;
     const char *to = NULL;
     struct error error;
@@ -210,25 +172,26 @@ int members_main(int argc, char **argv)
         if (strcmp(argv[i], "--help") == 0) {
             return usage(stdout, 0);
         }
-        const char **list = strcmp(argv[i], "--from") == 0 ? &from
-                            : strcmp(argv[i], "--to") == 0 ? &to
-                                                           : NULL;
-        if (list == NULL || i + 1 == argc) {
+        if (strcmp(argv[i], "--from") == 0 && i + 1 < argc) {
+            from = argv[++i];
+        } else if (strcmp(argv[i], "--to") == 0 && i + 1 < argc) {
+            to = argv[++i];
+        } else {
             return usage(stderr, EXIT_ARGUMENTS);
         }
-        *list = argv[++i];
     }
     if (from == NULL || to == NULL) {
         return usage(stderr, EXIT_ARGUMENTS);
     }
-    struct members_change *change = memory_new_zeroed(1, sizeof *change);
-    bool done = add_disks(change, to, true, &error) == 0 && add_disks(change, from, false, &error) == 0 &&
-                change_members(change, &error) == 0;
+    bool done = add_disks(&change, to, true, &error) == 0 && add_disks(&change, from, false, &error) == 0 &&
+                change_members(&change, &error) == 0;
     if (done) {
-        print_members(change);
+        print_members(&change);
     } else {
         fprintf(stderr, "paxos members: %s\n", error.words);
     }
-    free_change(change);
+    for (size_t i = 0; i < change.count; i++) {
+        acceptor_log_close(&change.disks[i].log);
+    }
     return done ? EXIT_SUCCESS : EXIT_FAILURE;
 }

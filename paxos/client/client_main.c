@@ -1,19 +1,14 @@
-/* paxos client. With NODE_ID it is a service: it takes operations over HTTP, generates load, and serves the page that shows
- * the cluster. */
-#include "common/clock.h"
+/* paxos client: a prompt. With NODE_ID it is also a service: it accepts operations over HTTP, generates load, and serves the
+ * page that shows the cluster. */
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/memory.h"
 #include "common/random.h"
 #include "common/words.h"
+#include "paxos/client/client.h"
 #include "paxos/client/client_members.h"
-#include "paxos/client/client_prompt.h"
 #include "paxos/wire/fields.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #define LOAD_FLIGHT_MAX          256
@@ -27,6 +22,14 @@
 #define SERVICE_OPERATIONS_MAX   (CLIENT_LANES - 1) /* concurrent requests to /operation */
 #define SERVICE_LOAD_SAMPLE_MS   100                /* the history samples a load at this interval */
 #define SERVICE_NOTIFICATION_MAX 4096               /* bytes */
+
+struct client_options {
+    const char *targets;  /* --target or PROPOSERS, or NULL; not owned */
+    const char *variable; /* which of them, for errors */
+    bool service;         /* NODE_ID is set, and there is no --target */
+    bool json;            /* --json, or standard output is not a terminal */
+    uint64_t timeout_ms;  /* for one command, including retries */
+};
 
 struct client_load_settings {
     uint64_t rate;       /* operations a second */
@@ -48,26 +51,23 @@ struct client_load {
     struct random random;
     unsigned in_flight;
     struct buffer value; /* of settings.size, a JSON string */
-    struct buffer resource, request;
 };
 
 struct client_service {
     struct process process;
     struct http_server page_server; /* the same paths at PAGE_PORT */
-    struct http_cluster cluster;
-    struct client_identity identity;
+    struct client client;
     struct client_members members;
-    struct client_prompt prompt;
     struct client_load load;
     struct client_history history;       /* of operations */
     struct client_history notifications; /* from learners */
     unsigned operation_count;
-    uint64_t timeout_ms, load_sampled_ms;
+    uint64_t load_sampled_ms;
     struct buffer scratch, entry;
     struct json_object object;
 };
 
-static inline struct client_service *service_of(struct process *process)
+static struct client_service *service_of(struct process *process)
 {
     return container_of(process, struct client_service, process);
 }
@@ -84,10 +84,9 @@ static void add_json(struct buffer *out, const char *name, struct text json)
 
 /* Adds an outcome to the history. `from` is "http", "prompt" or "load". */
 static void service_remember(struct client_service *service, const char *from,
-                             const struct client_operation *operation, const struct cluster_answer *answer)
+                             const struct client_operation *operation, const struct client_result *result)
 {
     struct buffer *out = &service->entry;
-    struct client_result result = client_result_of(answer);
     char time[CLOCK_TEXT_LENGTH + 1];
 
     clock_format(clock_wall_us(), time);
@@ -100,8 +99,8 @@ static void service_remember(struct client_service *service, const char *from,
     add_json(out, "resource", operation->resource);
     add_json(out, "data", operation->data);
     buffer_add_format(out, ",\"stale\":%s,\"status\":%d,\"result\":", operation->stale ? "true" : "false",
-                      answer->status);
-    client_result_write(out, &result, true, &service->object);
+                      result->status);
+    client_result_write(out, result, true, &service->object);
     buffer_add_char(out, '}');
     client_history_add(&service->history, buffer_text(out));
 }
@@ -111,30 +110,18 @@ static void service_remember(struct client_service *service, const char *from,
 /* Sends operations on random keys at a fixed rate, without waiting for answers (an open loop). While LOAD_FLIGHT_MAX
  * are under way, further ones are skipped and counted. */
 
-struct load_item {
-    struct cluster_ask ask;
-    struct client_load *load;
-    bool is_read;
-    unsigned lane;
-    uint64_t key;
-};
-
 static int read_share(const struct json_object *object, double *share, struct error *error)
 {
     const struct json_member *member = json_object_get(object, "readShare");
     char digits[32];
-    char *end = digits;
 
     *share = 0.5;
     if (member == NULL) {
         return 0;
     }
-    if (member->kind == JSON_NUMBER && member->text.length < sizeof digits) {
-        memcpy(digits, member->text.bytes, member->text.length);
-        digits[member->text.length] = '\0';
-        *share = strtod(digits, &end);
-    }
-    if (end == digits || !(*share >= 0 && *share <= 1)) {
+    snprintf(digits, sizeof digits, "%.*s", (int)member->text.length, member->text.bytes);
+    *share = strtod(digits, NULL);
+    if (member->kind != JSON_NUMBER || member->text.length >= sizeof digits || *share < 0 || *share > 1) {
         return error_set(error, ERROR_FIELD_VALUE, "readShare is %.*s: a number from 0 to 1 is allowed",
                          (int)(member->text.length < 40 ? member->text.length : 40), member->text.bytes);
     }
@@ -153,17 +140,6 @@ static int client_load_read(struct client_load_settings *settings, const struct 
     return read_share(object, &settings->read_share, error);
 }
 
-/* Returns the operation without its value. */
-static struct client_operation operation_of(struct client_load *load, const struct load_item *item)
-{
-    struct client_operation operation = {.operation = text_of(item->is_read ? "GET" : "SET")};
-
-    buffer_clear(&load->resource);
-    buffer_add_format(&load->resource, "\"key%" PRIu64 "\"", item->key);
-    operation.resource = buffer_text(&load->resource);
-    return operation;
-}
-
 static void log_if_ended(struct client_load *load)
 {
     struct log *log = &container_of(load, struct client_service, load)->process.log;
@@ -176,65 +152,44 @@ static void log_if_ended(struct client_load *load)
     }
 }
 
-static void on_load_done(struct cluster_ask *ask, const struct cluster_answer *answer)
+static void on_load_done(const struct client_call *call, const struct client_result *result)
 {
-    struct load_item *item = container_of(ask, struct load_item, ask);
-    struct client_load *load = item->load;
-    struct client_service *service = container_of(load, struct client_service, load);
+    struct client_service *service = container_of(call->client, struct client_service, client);
+    struct client_load *load = &service->load;
+    struct client_operation without_value = {call->operation.operation, call->operation.resource};
     uint64_t now_ms = uv_now(load->timer.loop);
-    struct client_operation operation = operation_of(load, item);
 
-    if (answer->status >= 200 && answer->status < 300) {
+    if (result->status >= 200 && result->status < 300) {
         load->done++;
-        latencies_add(&load->latencies, answer->latency_us);
+        latencies_add(&load->latencies, result->latency_us);
     } else {
         load->failed++;
     }
-    client_log_operation(&service->process.log, buffer_text(&ask->body), answer);
     if (now_ms - service->load_sampled_ms >= SERVICE_LOAD_SAMPLE_MS) {
         service->load_sampled_ms = now_ms;
-        service_remember(service, "load", &operation, answer);
+        service_remember(service, "load", &without_value, result);
     }
-    client_lane_release(&load->identity, item->lane);
-    cluster_ask_free(ask);
-    free(item);
     load->in_flight--;
     log_if_ended(load);
 }
 
-/* Makes values distinct: each begins with the number of its operation. */
-static void number_value(struct client_load *load)
-{
-    char digits[24];
-    int length = snprintf(digits, sizeof digits, "%" PRIu64 "-", load->sent);
-
-    memcpy(load->value.bytes + 1, digits,
-           (uint64_t)length < load->settings.size ? (size_t)length : (size_t)load->settings.size);
-}
-
 static void ask_one(struct client_load *load)
 {
-    struct client_service *service = container_of(load, struct client_service, load);
-    struct load_item *item = memory_new_zeroed(1, sizeof *item);
+    struct client *client = &container_of(load, struct client_service, load)->client;
+    bool is_read = random_below(&load->random, READ_UNIT) < (uint64_t)(load->settings.read_share * READ_UNIT);
+    char key[32];
+    char digits[24];
 
-    item->load = load;
-    item->ask.on_done = on_load_done;
-    item->is_read =
-        random_below(&load->random, READ_UNIT) < (uint64_t)(load->settings.read_share * READ_UNIT);
-    item->key = random_below(&load->random, load->settings.keys);
+    snprintf(key, sizeof key, "\"key%" PRIu64 "\"", random_below(&load->random, load->settings.keys));
+    struct client_operation operation = {text_of(is_read ? "GET" : "SET"), text_of(key)};
     load->sent++;
     load->in_flight++;
-    struct client_operation operation = operation_of(load, item);
-    if (!item->is_read) {
-        number_value(load);
+    if (!is_read) { /* values are distinct: each begins with the number of its operation */
+        size_t length = (size_t)snprintf(digits, sizeof digits, "%" PRIu64 "-", load->sent);
+        memcpy(load->value.bytes + 1, digits, length < load->settings.size ? length : load->settings.size);
         operation.data = buffer_text(&load->value);
     }
-    item->lane = operation.lane = client_lane_take(&load->identity);
-    buffer_clear(&load->request);
-    client_operation_write(&load->request, &load->identity, &operation, clock_wall_us());
-    client_log_operation(&service->process.log, buffer_text(&load->request), NULL);
-    http_cluster_ask(&service->cluster, &item->ask, client_operation_path(&operation),
-                     buffer_text(&load->request), service->timeout_ms);
+    client_send(&(struct client_call){client, &load->identity, operation, on_load_done});
 }
 
 /* Operations under way are still answered. */
@@ -303,79 +258,31 @@ static void client_load_write(const struct client_load *load, cJSON *page)
 
 /* ---- one operation ---- */
 
-/* A request to /operation that waits for the cluster. */
-struct service_operation {
-    struct cluster_ask ask;
-    struct client_service *service;
-    struct http_exchange *exchange;
-    struct client_operation operation;
-    struct buffer texts;
-};
-
-static void on_answer(struct cluster_ask *ask, const struct cluster_answer *answer)
+static void on_operation_done(const struct client_call *call, const struct client_result *result)
 {
-    struct service_operation *waiting = container_of(ask, struct service_operation, ask);
-    struct client_service *service = waiting->service;
-    struct client_result result = client_result_of(answer);
+    struct client_service *service = container_of(call->client, struct client_service, client);
     struct buffer *out = process_body(&service->process);
 
-    if (!waiting->operation.stale) {
-        client_log_operation(&service->process.log, buffer_text(&ask->body), answer);
-    }
-    client_result_write(out, &result, false, &service->object);
-    process_reply(waiting->exchange, (enum http_status)answer->status, out);
-    service_remember(service, "http", &waiting->operation, answer);
-    client_lane_release(&service->identity, waiting->operation.lane);
+    client_result_write(out, result, false, &service->object);
+    process_reply(call->context, (enum http_status)result->status, out);
+    service_remember(service, "http", &call->operation, result);
     service->operation_count--;
-    cluster_ask_free(ask);
-    buffer_free(&waiting->texts);
-    free(waiting);
 }
 
-/* Copies the texts, because the operation outlives the request's body. */
-static void keep_texts(struct service_operation *waiting, const struct client_operation *operation)
+static int post_operation(struct process_request *request)
 {
-    struct client_operation *kept = &waiting->operation;
-    struct text *const texts[] = {&kept->operation, &kept->resource, &kept->data};
-    size_t at = 0;
+    struct client_service *service = service_of(request->process);
+    struct client_call call = {&service->client, &service->client.identity, .on_done = on_operation_done,
+                               .context = request->exchange};
 
-    *kept = *operation;
-    for (size_t i = 0; i < 3; i++) {
-        buffer_add(&waiting->texts, texts[i]->bytes, texts[i]->length);
-    }
-    for (size_t i = 0; i < 3; at += texts[i++]->length) {
-        texts[i]->bytes = texts[i]->bytes != NULL ? waiting->texts.bytes + at : NULL;
-    }
-}
-
-static int service_post_operation(struct process *process, struct process_request *request)
-{
-    struct client_service *service = service_of(process);
-    struct client_operation operation;
-    const struct json_object *object = process_read(process, request);
-
-    if (object == NULL ||
-        client_operation_read(&operation, object, &service->scratch, &request->error) != 0) {
+    if (client_operation_read(&call.operation, request->object, &service->scratch, &request->error) != 0) {
         return request->error.code;
     }
-    if (process->leaving || service->operation_count >= SERVICE_OPERATIONS_MAX) {
+    if (service->process.leaving || service->operation_count >= SERVICE_OPERATIONS_MAX) {
         return process_fail(request, HTTP_UNAVAILABLE, "too many operations are under way already");
     }
-    struct service_operation *waiting = memory_new_zeroed(1, sizeof *waiting);
-    waiting->service = service;
-    waiting->exchange = request->exchange;
-    waiting->ask.on_done = on_answer;
-    waiting->ask.anybody = operation.stale;
-    keep_texts(waiting, &operation);
-    waiting->operation.lane = client_lane_take(&service->identity);
     service->operation_count++;
-    buffer_clear(&service->entry);
-    client_operation_write(&service->entry, &service->identity, &waiting->operation, clock_wall_us());
-    if (!operation.stale) { /* a stale read promises nothing */
-        client_log_operation(&process->log, buffer_text(&service->entry), NULL);
-    }
-    http_cluster_ask(&service->cluster, &waiting->ask, client_operation_path(&waiting->operation),
-                     buffer_text(&service->entry), service->timeout_ms);
+    client_send(&call);
     return 0;
 }
 
@@ -390,45 +297,38 @@ static cJSON *describe_load(const struct client_service *service)
     return page;
 }
 
-static int service_post_start(struct process *process, struct process_request *request)
+static int post_start(struct process_request *request)
 {
-    struct client_service *service = service_of(process);
+    struct client_service *service = service_of(request->process);
     struct client_load_settings settings;
-    const struct json_object *object = process_read(process, request);
 
-    if (object == NULL || client_load_read(&settings, object, &request->error) != 0) {
+    if (client_load_read(&settings, request->object, &request->error) != 0) {
         return request->error.code;
     }
-    if (process->leaving || service->load.running || service->load.in_flight > 0) {
+    if (request->process->leaving || service->load.running || service->load.in_flight > 0) {
         return process_fail(request, HTTP_CONFLICT, "a load is running: POST /stop ends it");
     }
-    log_say(&process->log, LOG_INFO, "load", "a load of %" PRIu64 " operations a second begins",
+    log_say(&request->process->log, LOG_INFO, "load", "a load of %" PRIu64 " operations a second begins",
             settings.rate);
     client_load_start(&service->load, &settings);
-    return process_reply_page(process, request, describe_load(service));
+    return process_reply_page(request, describe_load(service));
 }
 
-static int service_post_stop(struct process *process, struct process_request *request)
+static int post_stop(struct process_request *request)
 {
-    struct client_service *service = service_of(process);
+    struct client_service *service = service_of(request->process);
 
     client_load_stop(&service->load);
-    return process_reply_page(process, request, describe_load(service));
+    return process_reply_page(request, describe_load(service));
 }
 
-static int service_post_notification(struct process *process, struct process_request *request)
+static int post_notification(struct process_request *request)
 {
-    struct client_service *service = service_of(process);
-
-    if (process_read(process, request) == NULL) {
-        return request->error.code;
-    }
     if (request->body.length > SERVICE_NOTIFICATION_MAX) {
         return process_fail(request, HTTP_CONTENT_TOO_LARGE, "a notification is at most 4096 bytes long");
     }
-    client_history_add(&service->notifications, request->body);
-    http_reply(request->exchange, HTTP_OK, "application/json", text_of("{}\n"));
-    return 0;
+    client_history_add(&service_of(request->process)->notifications, request->body);
+    return process_reply_fixed(request->exchange, "{}\n");
 }
 
 static int read_after(struct process_request *request, const char *name, uint64_t *after)
@@ -436,9 +336,9 @@ static int read_after(struct process_request *request, const char *name, uint64_
     return process_query_number(request, name, 0, UINT64_MAX >> 1, 0, after);
 }
 
-static int service_get_history(struct process *process, struct process_request *request)
+static int get_history(struct process_request *request)
 {
-    struct client_service *service = service_of(process);
+    struct client_service *service = service_of(request->process);
     uint64_t after = 0;
     uint64_t count = 0;
 
@@ -449,13 +349,13 @@ static int service_get_history(struct process *process, struct process_request *
     cJSON *page = cJSON_CreateObject();
     document_add(page, "operations", client_history_page(&service->history, after, count));
     document_add(page, "notifications", client_history_page(&service->notifications, 0, count));
-    return process_reply_page(process, request, page);
+    return process_reply_page(request, page);
 }
 
 /* Answers with everything that the page draws. ?operations= and ?lines= skip items that it already has. */
-static int service_get_cluster(struct process *process, struct process_request *request)
+static int get_cluster(struct process_request *request)
 {
-    struct client_service *service = service_of(process);
+    struct client_service *service = service_of(request->process);
     uint64_t operations = 0;
     uint64_t lines = 0;
 
@@ -464,20 +364,20 @@ static int service_get_cluster(struct process *process, struct process_request *
     }
     client_members_look(&service->members);
     cJSON *page = cJSON_CreateObject();
-    cJSON_AddStringToObject(page, "name", process->name);
-    cJSON_AddBoolToObject(page, "clusterStore", process->cluster_store);
+    cJSON_AddStringToObject(page, "name", request->process->name);
+    cJSON_AddBoolToObject(page, "clusterStore", request->process->cluster_store);
     client_members_write(&service->members, cJSON_AddArrayToObject(page, "members"));
     document_add(page, "load", describe_load(service));
     document_add(page, "operations", client_history_page(&service->history, operations, HISTORY_KEPT));
     document_add(page, "lines", client_history_page(&service->members.lines, lines, HISTORY_KEPT));
-    return process_reply_page(process, request, page);
+    return process_reply_page(request, page);
 }
 
-static int service_get_member(struct process *process, struct process_request *request)
+static int get_member(struct process_request *request)
 {
     const char *path = request->route->path + strlen("/members/{id}");
 
-    return client_members_ask(&service_of(process)->members, request, path);
+    return client_members_ask(&service_of(request->process)->members, request, path);
 }
 
 /* ---- the page ---- */
@@ -493,7 +393,7 @@ static const char policy[] =
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-static int client_page_get(struct process *process, struct process_request *request)
+static int get_page_file(struct process_request *request)
 {
     const struct {
         const char *type;
@@ -506,7 +406,6 @@ static int client_page_get(struct process *process, struct process_request *requ
     };
     int file = request->route->type;
 
-    (void)process;
     http_add_header(request->exchange, "Content-Security-Policy", text_of(policy));
     http_add_header(request->exchange, "X-Content-Type-Options", text_of("nosniff"));
     http_add_header(request->exchange, "Cache-Control", text_of("no-cache"));
@@ -514,21 +413,22 @@ static int client_page_get(struct process *process, struct process_request *requ
     return 0;
 }
 
-static const struct process_route service_routes[] = {
-    {"GET", "/", client_page_get, PAGE_HTML},
-    {"GET", "/page.css", client_page_get, PAGE_STYLE},
-    {"GET", "/page.js", client_page_get, PAGE_SCRIPT},
-    {"POST", "/operation", service_post_operation},
-    {"POST", "/start", service_post_start},
-    {"POST", "/stop", service_post_stop},
-    {"POST", "/notification", service_post_notification},
-    {"GET", "/history", service_get_history},
-    {"GET", "/cluster", service_get_cluster},
-    {"GET", "/members/{id}/status", service_get_member},
-    {"GET", "/members/{id}/stats", service_get_member},
-    {"GET", "/members/{id}/health", service_get_member},
-    {"GET", "/members/{id}/logs", service_get_member},
-    {"GET", "/members/{id}/logs/important", service_get_member},
+static const struct process_route routes[] = {
+    {"GET", "/", get_page_file, PAGE_HTML},
+    {"GET", "/page.css", get_page_file, PAGE_STYLE},
+    {"GET", "/page.js", get_page_file, PAGE_SCRIPT},
+    {"POST", "/operation", post_operation, .reads_json = true},
+    {"POST", "/start", post_start, .reads_json = true},
+    {"POST", "/stop", post_stop},
+    {"POST", "/notification", post_notification, .reads_json = true},
+    {"GET", "/history", get_history},
+    {"GET", "/cluster", get_cluster},
+    {"GET", "/members/{id}/status", get_member},
+    {"GET", "/members/{id}/stats", get_member},
+    {"GET", "/members/{id}/health", get_member},
+    {"GET", "/members/{id}/logs", get_member},
+    {"GET", "/members/{id}/logs/important", get_member},
+    {NULL},
 };
 
 /* ---- callbacks ---- */
@@ -539,22 +439,20 @@ static void write_status(struct process *process, cJSON *page)
 
     client_load_write(&service->load, page);
     document_add_unsigned(page, "pagePort", service->page_server.tcp.port);
-    cJSON_AddStringToObject(page, "leader", http_cluster_leader(&service->cluster));
+    cJSON_AddStringToObject(page, "leader", http_cluster_leader(&service->client.cluster));
 }
 
-static void on_prompt_answer(struct client_prompt *prompt, const struct client_operation *operation,
-                             const struct cluster_answer *answer)
+static void on_prompt_answer(struct client *client, const struct client_operation *operation,
+                             const struct client_result *result)
 {
-    service_remember(container_of(prompt, struct client_service, prompt), "prompt", operation, answer);
+    service_remember(container_of(client, struct client_service, client), "prompt", operation, result);
 }
 
 /* EXIT stops the service; the end of piped input does not. */
-static void on_prompt_end(struct client_prompt *prompt)
+static void on_prompt_end(struct client *client)
 {
-    struct client_service *service = container_of(prompt, struct client_service, prompt);
-
-    if (prompt->commands.prompt.source == PROMPT_TERMINAL || !prompt->commands.ended) {
-        process_leave(&service->process, 0);
+    if (client->commands.prompt.source == PROMPT_TERMINAL || !client->commands.ended) {
+        process_leave(&container_of(client, struct client_service, client)->process);
     }
 }
 
@@ -577,86 +475,139 @@ static void on_leave(struct process *process)
 {
     struct client_service *service = service_of(process);
 
-    command_prompt_close(&service->prompt.commands);
+    command_prompt_close(&service->client.commands);
     client_load_stop(&service->load);
-    http_cluster_close(&service->cluster);
+    http_cluster_close(&service->client.cluster);
     uv_close((uv_handle_t *)&service->load.timer, NULL);
     http_server_close(&service->page_server, PROCESS_GRACE_MS);
 }
 
-/* ---- starting ---- */
+/* ---- starting the service ---- */
 
-static int open_page(struct client_service *service, struct error *error)
-{
-    int64_t port = 0;
-
-    if (config_int("PAGE_PORT", 0, UINT16_MAX, PAGE_PORT, &port, error) != 0 ||
-        http_server_open(&service->page_server, &service->process.runtime.loop, &service->process.log,
-                         config_text("HOST", "0.0.0.0"), (uint16_t)port, error) != 0) {
-        return error->code;
-    }
-    return 0;
-}
-
-static int open_all(struct client_service *service, const struct client_options *options, struct error *error)
+static int open_service(struct client_service *service, const struct client_options *options,
+                        struct error *error)
 {
     struct process *process = &service->process;
+    struct client *client = &service->client;
     uv_loop_t *loop = &process->runtime.loop;
     const struct uuid uuid = uuid_new();
     const struct uuid load_uuid = uuid_new();
+    int64_t port = 0;
 
-    if (process_open(process, error) != 0) {
+    if (process_open(process, error) != 0 ||
+        http_cluster_open(&client->cluster, loop, options->targets, options->variable, error) != 0 ||
+        client_members_open(&service->members, process, error) != 0 ||
+        config_int("PAGE_PORT", 0, UINT16_MAX, PAGE_PORT, &port, error) != 0 ||
+        http_server_open(&service->page_server, loop, &process->log, config_text("HOST", "0.0.0.0"),
+                         (uint16_t)port, error) != 0) {
         return error->code;
     }
     uv_timer_init(loop, &service->load.timer);
-    client_identity_init(&service->identity, process->name, &uuid);
     client_identity_init(&service->load.identity, process->name, &load_uuid);
-    if (http_cluster_open(&service->cluster, loop, options->targets, options->variable, error) != 0 ||
-        client_members_open(&service->members, process, error) != 0 || open_page(service, error) != 0) {
-        return error->code;
-    }
-    service->identity.notify = client_members_address(&service->members);
-    return client_prompt_open(&service->prompt, loop, &process->log, process->name, error);
+    client_identity_init(&client->identity, process->name, &uuid);
+    client->identity.notify = client_members_address(&service->members);
+    return client_prompt_open(client, loop, process->name, error);
 }
 
-static int client_service_run(const struct client_options *options)
+static int run_service(const struct client_options *options)
 {
     static struct client_service service = {
         .process = {.role = "client",
-                    .routes = service_routes,
-                    .route_count = sizeof service_routes / sizeof *service_routes,
+                    .routes = routes,
                     .write_status = write_status,
                     .on_tick = on_tick,
                     .on_leave = on_leave},
-        .page_server = {.on_request = on_page_request},
-        .prompt = {.cluster = &service.cluster,
-                   .identity = &service.identity,
-                   .on_answer = on_prompt_answer,
-                   .on_end = on_prompt_end},
+        .page_server.on_request = on_page_request,
     };
     struct error error;
 
-    service.timeout_ms = service.prompt.timeout_ms = options->timeout_ms;
-    service.prompt.json = options->json;
-    if (open_all(&service, options, &error) != 0) {
+    service.client = (struct client){.log = &service.process.log,
+                                     .timeout_ms = options->timeout_ms,
+                                     .json = options->json,
+                                     .on_end = on_prompt_end,
+                                     .on_answer = on_prompt_answer};
+    if (open_service(&service, options, &error) != 0) {
         return process_refuse_start(&service.process, &error);
     }
     process_make_ready(&service.process);
     log_say(&service.process.log, LOG_INFO, "ready", "the page is at port %u",
             (unsigned)service.page_server.tcp.port);
-    int status = process_run(&service.process);
-    client_prompt_free(&service.prompt);
-    buffer_free(&service.load.value);
-    buffer_free(&service.load.resource);
-    buffer_free(&service.load.request);
-    client_members_free(&service.members);
-    http_cluster_free(&service.cluster);
-    client_history_free(&service.history);
-    client_history_free(&service.notifications);
-    buffer_free(&service.scratch);
-    buffer_free(&service.entry);
-    json_object_free(&service.object);
-    return status;
+    process_run(&service.process);
+    return 0;
+}
+
+/* ---- a client with only a prompt ---- */
+
+struct console {
+    struct runtime runtime;
+    struct log log; /* written to a file only: the screen shows the answers */
+    struct client client;
+    bool leaving;
+};
+
+/* Prints why the client cannot start. Returns the exit status. */
+static int refuse(const char *sentence)
+{
+    fprintf(stderr, "paxos client: %s\n", sentence);
+    return EXIT_ARGUMENTS;
+}
+
+static void on_console_end(struct client *client)
+{
+    struct console *console = container_of(client, struct console, client);
+
+    if (!console->leaving) {
+        console->leaving = true;
+        command_prompt_close(&client->commands);
+        http_cluster_close(&client->cluster);
+        runtime_close(&console->runtime);
+    }
+}
+
+static void on_console_signal(struct runtime *runtime, const char *name)
+{
+    struct client *client = &container_of(runtime, struct console, runtime)->client;
+
+    (void)name;
+    client->commands.failed |= command_prompt_waits(&client->commands);
+    on_console_end(client);
+}
+
+/* Returns the exit status: 0; 1 if a command from a pipe or a file failed; 2 if the client cannot start. */
+static int run_console(const struct client_options *options)
+{
+    static struct console console = {.runtime.on_signal = on_console_signal};
+    struct client *client = &console.client;
+    uv_loop_t *loop = &console.runtime.loop;
+    const struct log_options log_options = {.node = client->identity.id,
+                                            .level = LOG_INFO,
+                                            .screen = -1,
+                                            .file = config_text("PROMPT_LOG_FILE", NULL)};
+    const struct uuid uuid = uuid_new();
+    struct error error;
+
+    *client = (struct client){.log = &console.log,
+                              .timeout_ms = options->timeout_ms,
+                              .json = options->json,
+                              .on_end = on_console_end};
+    client_identity_init(&client->identity, "client", &uuid);
+    if (log_open(&console.log, &log_options, &error) != 0 ||
+        runtime_open(&console.runtime, &console.log, &error) != 0 ||
+        http_cluster_open(&client->cluster, loop, options->targets, options->variable, &error) != 0 ||
+        client_prompt_open(client, loop, "paxos", &error) != 0) {
+        return refuse(error.words);
+    }
+    if (client->commands.prompt.source == PROMPT_NONE) {
+        return refuse(_("standard input holds no commands (docker exec needs -i for that)"));
+    }
+    bool typed = client->commands.prompt.source == PROMPT_TERMINAL;
+    if (typed) {
+        prompt_answer(&client->commands.prompt, _("%s: type HELP for the commands\n"),
+                      http_cluster_leader(&client->cluster));
+    }
+    runtime_run(&console.runtime);
+    log_close(&console.log);
+    return client->commands.failed && !typed ? 1 : 0;
 }
 
 /* ---- the command line ---- */
@@ -697,14 +648,14 @@ int client_main(int argc, char **argv)
             options.json = true;
         } else if (strcmp(argv[i], "--timeout") == 0 && has_value) {
             if (!command_timeout_read(argv[++i], &options.timeout_ms)) {
-                return client_refuse(_("--timeout takes seconds, from 0.001 to 86400"));
+                return refuse(_("--timeout takes seconds, from 0.001 to 86400"));
             }
         } else {
             return usage(stderr, EXIT_ARGUMENTS);
         }
     }
     if (options.targets == NULL) {
-        return client_refuse(_("no proposer given: use --target HOST:PORT, or set PROPOSERS"));
+        return refuse(_("no proposer given: use --target HOST:PORT, or set PROPOSERS"));
     }
-    return options.service ? client_service_run(&options) : client_console_run(&options);
+    return options.service ? run_service(&options) : run_console(&options);
 }

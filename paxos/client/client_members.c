@@ -1,34 +1,9 @@
 #include "paxos/client/client_members.h"
 
-#include "common/container_of.h"
-#include "common/memory.h"
-
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <utlist.h>
-
 #define LOG_PATH "/logs/important"
-#define ROLES    (sizeof roles / sizeof *roles)
 
-static const struct {
-    const char *role, *variable;
-} roles[] = {{"proposer", "PROPOSERS"},
-             {"acceptor", "ACCEPTORS"},
-             {"learner", "LEARNERS"},
-             {"store", "STORES"},
-             {"client", "CLIENTS"}};
-
-/* Tags of calls. Forwarded requests have higher ones. */
-enum { TAG_STATUS = 1, TAG_LOG = 2 };
-
-/* A request that was forwarded to a member. */
-struct member_question {
-    struct http_exchange *exchange;
-    uint64_t tag;
-    struct member_question *prev, *next;
-};
+/* Tags of calls. Forwarded requests have lower ones. */
+enum { TAG_STATUS = MEMBERS_ASKED_MAX, TAG_LOG };
 
 static uint64_t now_of(const struct client_members *members)
 {
@@ -38,37 +13,26 @@ static uint64_t now_of(const struct client_members *members)
 /* ---- answers of members ---- */
 
 /* Stores a status without its long list of peers. */
-static void keep_status(struct client_members *members, struct polled_member *member, struct text body)
+static void keep_status(struct client_members *members, struct polled_member *member,
+                        const struct peer_reply *reply)
 {
-    bool first = true;
 
-    if (body.length > MEMBERS_STATUS || json_object_read(&members->object, body, NULL) != 0) {
+    if (reply->status != HTTP_OK || reply->body.length > MEMBERS_STATUS ||
+        json_object_read(&members->object, reply->body, NULL) != 0) {
         return;
     }
     buffer_clear(&member->status);
     buffer_add_char(&member->status, '{');
     for (size_t i = 0; i < members->object.count; i++) {
         const struct json_member *item = &members->object.members[i];
-        if (text_equal(item->name, text_of("peers"))) {
-            continue;
+        if (!text_equal(item->name, text_of("peers"))) {
+            json_add_string(&member->status, member->status.length > 1 ? "," : "", item->name);
+            buffer_add_char(&member->status, ':');
+            json_write_member(&member->status, item);
         }
-        json_add_string(&member->status, first ? "" : ",", item->name);
-        buffer_add_char(&member->status, ':');
-        json_write_member(&member->status, item);
-        first = false;
     }
     buffer_add_char(&member->status, '}');
     member->status_ms = now_of(members);
-}
-
-static void on_status(struct client_members *members, struct polled_member *member,
-                      const struct peer_reply *reply)
-{
-    member->polled = false;
-    member->state = reply->status == HTTP_OK ? MEMBER_UP : MEMBER_DOWN;
-    if (reply->status == HTTP_OK) {
-        keep_status(members, member, reply->body);
-    }
 }
 
 /* Stores a log line if it is newer than `after`. */
@@ -86,8 +50,6 @@ static void keep_line(struct client_members *members, struct polled_member *memb
         return;
     }
     snprintf(member->log_after, sizeof member->log_after, "%.*s", (int)ts->text.length, ts->text.bytes);
-    snprintf(member->log_path, sizeof member->log_path, LOG_PATH "?after=%.*s", (int)ts->text.length,
-             ts->text.bytes);
     client_history_add(&members->lines, line);
 }
 
@@ -99,7 +61,7 @@ static void on_log(struct client_members *members, struct polled_member *member,
     char after[sizeof member->log_after]; /* a copy: several lines may have the same time */
 
     memcpy(after, member->log_after, sizeof after);
-    member->read = false;
+    member->awaits_log = false;
     while (reply->status == HTTP_OK && rest.length > 0) {
         struct text line = text_take(&rest, '\n');
         if (rest.length == 0 && line.length >= 2) {
@@ -111,38 +73,33 @@ static void on_log(struct client_members *members, struct polled_member *member,
     }
 }
 
-static void on_question(struct client_members *members, const struct peer *peer,
-                        const struct peer_reply *reply)
+static void on_forwarded(struct http_exchange **exchange, const struct peer *peer,
+                         const struct peer_reply *reply)
 {
-    struct member_question *question;
     char sentence[PROCESS_NAME_MAX + 40];
 
-    DL_SEARCH_SCALAR(members->questions, question, tag, reply->tag);
-    if (question == NULL) {
-        return;
-    }
     if (reply->status > 0) {
-        http_reply(question->exchange, (enum http_status)reply->status, "application/json", reply->body);
+        http_reply(*exchange, (enum http_status)reply->status, "application/json", reply->body);
     } else {
         snprintf(sentence, sizeof sentence, "%s does not answer", peer->name);
-        http_fail(question->exchange, HTTP_UNAVAILABLE, sentence);
+        http_fail(*exchange, HTTP_UNAVAILABLE, sentence);
     }
-    DL_DELETE(members->questions, question);
-    members->question_count--;
-    free(question);
+    *exchange = NULL;
 }
 
-static void on_reply(struct peers *peers, struct peer *peer, const struct peer_reply *reply)
+static void on_reply(struct peer *peer, const struct peer_reply *reply)
 {
-    struct member_role *role = container_of(peers, struct member_role, peers);
+    struct member_role *role = container_of(peer->peers, struct member_role, peers);
     struct polled_member *member = &role->items[peer->number - 1];
 
     if (reply->tag == TAG_STATUS) {
-        on_status(role->members, member, reply);
+        member->awaits_status = false;
+        member->state = reply->status == HTTP_OK ? MEMBER_UP : MEMBER_DOWN;
+        keep_status(role->members, member, reply);
     } else if (reply->tag == TAG_LOG) {
         on_log(role->members, member, reply);
     } else {
-        on_question(role->members, peer, reply);
+        on_forwarded(&role->members->forwarded[reply->tag], peer, reply);
     }
 }
 
@@ -151,16 +108,17 @@ static void on_reply(struct peers *peers, struct peer *peer, const struct peer_r
 static void poll_member(struct member_role *role, uint32_t number)
 {
     struct polled_member *member = &role->items[number - 1];
-    const struct text none = {0};
 
-    if (!member->polled) {
-        member->polled =
-            peers_call(&role->peers, number, "GET", "/status", none, TAG_STATUS, MEMBERS_WAIT_MS);
-        member->state = member->polled ? member->state : MEMBER_DOWN; /* its circuit is open */
+    if (!member->awaits_status) {
+        member->awaits_status =
+            peers_call(&role->peers, members_bit(number), "/status", NULL, TAG_STATUS, MEMBERS_WAIT_MS);
+        member->state = member->awaits_status ? member->state : MEMBER_DOWN; /* its circuit is open */
     }
-    if (!member->read && member->state == MEMBER_UP) {
-        const char *path = member->log_path[0] != '\0' ? member->log_path : LOG_PATH;
-        member->read = peers_call(&role->peers, number, "GET", path, none, TAG_LOG, MEMBERS_WAIT_MS);
+    if (!member->awaits_log && member->state == MEMBER_UP) {
+        snprintf(member->log_path, sizeof member->log_path, LOG_PATH "%s%s",
+                 member->log_after[0] != '\0' ? "?after=" : "", member->log_after);
+        member->awaits_log =
+            peers_call(&role->peers, members_bit(number), member->log_path, NULL, TAG_LOG, MEMBERS_WAIT_MS);
     }
 }
 
@@ -186,14 +144,13 @@ void client_members_look(struct client_members *members)
 }
 
 /* Returns NULL for an unknown name. */
-static struct member_role *find_member(struct client_members *members, struct text name, uint32_t *number)
+static struct peer *find_member(const struct client_members *members, struct text name)
 {
     for (size_t i = 0; i < ROLES; i++) {
         const struct peers *peers = &members->roles[i].peers;
-        for (uint32_t n = 1; n <= peers->count; n++) {
-            if (text_equal(text_of(peers->items[n - 1].name), name)) {
-                *number = n;
-                return &members->roles[i];
+        for (uint32_t n = 0; n < peers->count; n++) {
+            if (text_equal(text_of(peers->items[n].name), name)) {
+                return &peers->items[n];
             }
         }
     }
@@ -202,24 +159,22 @@ static struct member_role *find_member(struct client_members *members, struct te
 
 int client_members_ask(struct client_members *members, struct process_request *request, const char *path)
 {
-    uint32_t number = 0;
-    struct member_role *role = find_member(members, request->id, &number);
+    const struct peer *peer = find_member(members, request->id);
+    unsigned tag = 0;
 
-    if (role == NULL) {
+    if (peer == NULL) {
         return process_fail(request, HTTP_NOT_FOUND, "there is no member of that name");
     }
-    if (members->question_count >= MEMBERS_ASKED_MAX) {
+    while (tag < MEMBERS_ASKED_MAX && members->forwarded[tag] != NULL) {
+        tag++;
+    }
+    if (tag == MEMBERS_ASKED_MAX) {
         return process_fail(request, HTTP_UNAVAILABLE, "too many requests to members are under way");
     }
-    uint64_t tag = ++members->last_tag + TAG_LOG;
-    if (!peers_call(&role->peers, number, "GET", path, (struct text){0}, tag, MEMBERS_WAIT_MS)) {
+    if (!peers_call(peer->peers, members_bit(peer->number), path, NULL, tag, MEMBERS_WAIT_MS)) {
         return process_fail(request, HTTP_UNAVAILABLE, "that member has not answered for a while");
     }
-    struct member_question *question = memory_new_zeroed(1, sizeof *question);
-    question->exchange = request->exchange;
-    question->tag = tag;
-    DL_APPEND(members->questions, question);
-    members->question_count++;
+    members->forwarded[tag] = request->exchange;
     return 0;
 }
 
@@ -232,7 +187,7 @@ static void write_member(const struct client_members *members, const struct peer
     cJSON *item = document_add(list, NULL, cJSON_CreateObject());
 
     cJSON_AddStringToObject(item, "name", peer->name);
-    cJSON_AddStringToObject(item, "role", peer->peers->role);
+    cJSON_AddStringToObject(item, "role", peer->peers->role_name);
     document_add_unsigned(item, "number", peer->number);
     cJSON_AddStringToObject(item, "address", peer->client.target.authority);
     cJSON_AddStringToObject(item, "state", states[member->state]);
@@ -258,13 +213,11 @@ void client_members_write(const struct client_members *members, cJSON *list)
 
 const char *client_members_address(const struct client_members *members)
 {
-    const struct peers *clients = &members->roles[ROLES - 1].peers;
+    const struct peers *clients = &members->roles[ROLE_CLIENT].peers;
     uint32_t id = members->process->id;
 
     return id <= clients->count ? clients->items[id - 1].client.target.authority : NULL;
 }
-
-/* ---- opening and closing ---- */
 
 int client_members_open(struct client_members *members, struct process *process, struct error *error)
 {
@@ -274,18 +227,7 @@ int client_members_open(struct client_members *members, struct process *process,
     for (size_t i = 0; i < ROLES && code == 0; i++) {
         members->roles[i].members = members;
         members->roles[i].peers.on_reply = on_reply;
-        code = peers_open(&members->roles[i].peers, process, roles[i].role, roles[i].variable, false, error);
+        code = peers_open(&members->roles[i].peers, process, (enum peer_role)i, false, error);
     }
     return code;
-}
-
-void client_members_free(struct client_members *members)
-{
-    for (size_t i = 0; i < ROLES; i++) {
-        for (size_t n = 0; n < PAXOS_MEMBERS_MAX; n++) {
-            buffer_free(&members->roles[i].items[n].status);
-        }
-    }
-    client_history_free(&members->lines);
-    json_object_free(&members->object);
 }

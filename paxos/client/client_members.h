@@ -4,9 +4,7 @@
 #define ORDEM_PAXOS_CLIENT_MEMBERS_H
 
 #include "common/clock.h"
-#include "common/json.h"
 #include "paxos/process/peers.h"
-#include "paxos/process/process.h"
 #include "paxos/wire/client_request.h"
 
 #define MEMBERS_POLL_MS   1000
@@ -19,10 +17,10 @@ enum member_state { MEMBER_UNKNOWN, MEMBER_UP, MEMBER_DOWN };
 
 struct polled_member {
     enum member_state state;
-    struct buffer status;                  /* the last one, as JSON; kept while the member is down */
-    uint64_t status_ms;                    /* uv_now, when it arrived */
-    bool polled, read;                     /* a request for the status, or the log, is under way */
-    char log_path[80];                     /* requests the next lines; "" at first */
+    struct buffer status; /* the last one, as JSON; kept while the member is down */
+    uint64_t status_ms;   /* uv_now, when it arrived */
+    bool awaits_status, awaits_log;
+    char log_path[80];                     /* of the last request for lines */
     char log_after[CLOCK_TEXT_LENGTH + 1]; /* the time of the last line received */
 };
 
@@ -32,16 +30,12 @@ struct member_role {
     struct polled_member items[PAXOS_MEMBERS_MAX]; /* items[i] is number i + 1 */
 };
 
-struct member_question;
-
 struct client_members {
     struct process *process;
-    struct member_role roles[5];
-    struct client_history lines;       /* of all logs, in order of arrival */
-    struct member_question *questions; /* under way: a list, owned */
-    unsigned question_count;
-    uint64_t last_tag;
-    uint64_t looked_ms, polled_ms; /* uv_now; 0 for never */
+    struct member_role roles[ROLES];
+    struct client_history lines;                        /* of all logs, in order of arrival */
+    struct http_exchange *forwarded[MEMBERS_ASKED_MAX]; /* requests under way, by the tag of their call */
+    uint64_t looked_ms, polled_ms;                      /* uv_now; 0 for never */
     struct json_object object;
 };
 
@@ -62,7 +56,5 @@ int client_members_ask(struct client_members *members, struct process_request *r
 
 /* Returns this process's entry in CLIENTS, or NULL. */
 const char *client_members_address(const struct client_members *members);
-
-void client_members_free(struct client_members *members);
 
 #endif

@@ -4,9 +4,17 @@
 #include "common/memory.h"
 #include "common/words.h"
 
+#include <endian.h>
+#include <inttypes.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#define SESSIONS_PER_ROW 1024                                   /* numbers 1 to 1024, 1025 to 2048, … */
+#define SESSION_ROWS     (SESSIONS_KEPT / SESSIONS_PER_ROW + 1) /* used as a ring */
+
+/* The `entries` of a row are an array of struct session, in little-endian byte order. */
+_Static_assert(sizeof(struct session) == 16, "the format of the file");
 
 static const char schema[] =
     "BEGIN IMMEDIATE;"
@@ -23,14 +31,14 @@ static const char schema[] =
 /* ---- opening ---- */
 
 int learner_disk_open(struct learner_disk *disk, uv_loop_t *loop, const char *folder,
-                      struct learner_state *state, struct sessions *sessions, struct error *error)
+                      struct snapshot *snapshot, struct error *error)
 {
     struct database *database = &disk->database;
 
     disk->loop = loop;
     error_set(&database->subject, ERROR_FILE, "the learner's checkpoint");
     if (database_open(database, folder, "learner.db", schema, 0, error) != 0 ||
-        learner_disk_read(disk, state, sessions, error) != 0 ||
+        learner_disk_read(disk, snapshot, error) != 0 ||
         database_prepare(database, "INSERT OR REPLACE INTO resources VALUES (?, ?, ?, ?)",
                          &disk->put_resource, error) != 0 ||
         database_prepare(database, "INSERT OR REPLACE INTO sessions VALUES (?, ?, ?)", &disk->put_sessions,
@@ -62,41 +70,22 @@ static int write_resources(struct learner_disk *disk, struct error *error)
     return code;
 }
 
-static void write_number(unsigned char *bytes, uint64_t number)
-{
-    for (int i = 0; i < 8; i++, number >>= 8) {
-        bytes[i] = (unsigned char)number;
-    }
-}
-
-/* Writes `count` sessions into one row. `first` is the number of the first. */
-static int write_row(struct learner_disk *disk, uint64_t first, const struct session *sessions, size_t count,
-                     struct error *error)
-{
-    unsigned char entries[SESSIONS_PER_ROW * SESSION_BYTES];
-
-    for (size_t i = 0; i < count; i++) {
-        write_number(entries + i * SESSION_BYTES, sessions[i].client);
-        write_number(entries + i * SESSION_BYTES + 8, sessions[i].timestamp);
-    }
-    sqlite3_bind_int64(disk->put_sessions, 1, (sqlite3_int64)((first - 1) / SESSIONS_PER_ROW % SESSION_ROWS));
-    sqlite3_bind_int64(disk->put_sessions, 2, (sqlite3_int64)first);
-    sqlite3_bind_blob(disk->put_sessions, 3, entries, (int)(count * SESSION_BYTES), SQLITE_STATIC);
-    return database_step(&disk->database, disk->put_sessions, N_("writing"), error);
-}
-
 static int write_sessions(struct learner_disk *disk, struct error *error)
 {
     const struct checkpoint *next = &disk->next;
-    uint64_t first = next->noted - next->session_count + 1;
     int code = 0;
 
     for (size_t done = 0; code == 0 && done < next->session_count;) {
-        size_t count = SESSIONS_PER_ROW - (size_t)((first + done - 1) % SESSIONS_PER_ROW);
+        uint64_t before = next->noted - next->session_count + done; /* the number of the previous session */
+        size_t count = SESSIONS_PER_ROW - (size_t)(before % SESSIONS_PER_ROW);
         if (count > next->session_count - done) {
             count = next->session_count - done;
         }
-        code = write_row(disk, first + done, next->sessions + done, count, error);
+        sqlite3_bind_int64(disk->put_sessions, 1, (sqlite3_int64)(before / SESSIONS_PER_ROW % SESSION_ROWS));
+        sqlite3_bind_int64(disk->put_sessions, 2, (sqlite3_int64)before + 1);
+        sqlite3_bind_blob64(disk->put_sessions, 3, next->sessions + done, count * sizeof *next->sessions,
+                            SQLITE_STATIC);
+        code = database_step(&disk->database, disk->put_sessions, N_("writing"), error);
         done += count;
     }
     return code;
@@ -108,13 +97,10 @@ static void write_checkpoint(uv_work_t *work)
     const struct checkpoint *next = &disk->next;
     char end[320];
 
-    snprintf(
-        end, sizeof end,
-        "UPDATE counters SET instance = %llu, commands = %llu, writes = %llu, noted = %llu, forgotten = %llu;"
-        "COMMIT;",
-        (unsigned long long)next->instance, (unsigned long long)next->commands,
-        (unsigned long long)next->writes, (unsigned long long)next->noted,
-        (unsigned long long)next->forgotten);
+    snprintf(end, sizeof end,
+             "UPDATE counters SET instance = %" PRIu64 ", commands = %" PRIu64 ", writes = %" PRIu64
+             ", noted = %" PRIu64 ", forgotten = %" PRIu64 "; COMMIT;",
+             next->instance, next->commands, next->writes, next->noted, next->forgotten);
     if (database_run(&disk->database,
                      next->whole ? "BEGIN; DELETE FROM resources; DELETE FROM sessions;" : "BEGIN;",
                      N_("beginning"), &disk->error) != 0 ||
@@ -125,14 +111,6 @@ static void write_checkpoint(uv_work_t *work)
 }
 
 /* ---- checkpoints, on the loop ---- */
-
-static void free_checkpoint(struct checkpoint *checkpoint)
-{
-    buffer_free(&checkpoint->bytes);
-    free(checkpoint->rows);
-    free(checkpoint->sessions);
-    *checkpoint = (struct checkpoint){0};
-}
 
 static void on_written(uv_work_t *work, int status)
 {
@@ -149,8 +127,11 @@ static void on_written(uv_work_t *work, int status)
     disk->instance = disk->next.instance;
     disk->writes = disk->next.writes;
     disk->noted = disk->next.noted;
-    if (disk->next.whole) {
-        free_checkpoint(&disk->next); /* later checkpoints need much less memory */
+    if (disk->next.whole) { /* later checkpoints need much less memory */
+        buffer_free(&disk->next.bytes);
+        free(disk->next.rows);
+        free(disk->next.sessions);
+        disk->next = (struct checkpoint){0};
     }
     disk->on_saved(disk);
 }
@@ -180,7 +161,9 @@ static void gather_sessions(struct checkpoint *next, const struct sessions *sess
         first = sessions->forgotten + 1;
     }
     for (uint64_t i = first; noted < sessions->noted && i <= sessions->noted; i++) {
-        *memory_add(next->sessions, next->session_count, next->session_capacity) = sessions_get(sessions, i);
+        struct session session = sessions_get(sessions, i);
+        *memory_add(next->sessions, next->session_count, next->session_capacity) =
+            (struct session){htole64(session.client), htole64(session.timestamp)};
     }
 }
 
@@ -209,8 +192,6 @@ void learner_disk_close(struct learner_disk *disk)
     sqlite3_finalize(disk->put_resource);
     sqlite3_finalize(disk->put_sessions);
     database_close(&disk->database);
-    free_checkpoint(&disk->next);
-    disk->put_resource = disk->put_sessions = NULL;
 }
 
 /* ---- reading ---- */
@@ -220,90 +201,81 @@ static int refuse_damaged(const char *what, struct error *error)
     return error_set_because(error, ERROR_FILE, what, "the learner's checkpoint is damaged");
 }
 
-struct checkpoint_reader {
-    struct learner_disk *disk;
-    struct learner_state *state;
-    struct sessions *sessions;
-};
+struct resource resource_from_row(sqlite3_stmt *row)
+{
+    return (struct resource){.name = database_text(row, 0),
+                             .data = database_text(row, 1),
+                             .version = (uint64_t)sqlite3_column_int64(row, 2),
+                             .timestamp = (uint64_t)sqlite3_column_int64(row, 3)};
+}
 
 static int take_counters(void *owner, sqlite3_stmt *row, struct error *error)
 {
-    struct checkpoint_reader *reader = owner;
-    struct learner_disk *disk = reader->disk;
-    int64_t values[5];
+    uint64_t *const *counters = owner;
 
-    for (int i = 0; i < 5; i++) {
-        values[i] = sqlite3_column_int64(row, i);
-        if (values[i] < 0) {
+    for (int i = 0; i < sqlite3_column_count(row); i++) {
+        if (sqlite3_column_int64(row, i) < 0) {
             return refuse_damaged(N_("a number is negative"), error);
         }
+        *counters[i] = (uint64_t)sqlite3_column_int64(row, i);
     }
-    disk->instance = (uint64_t)values[0];
-    reader->state->commands = (uint64_t)values[1];
-    disk->writes = reader->state->writes = (uint64_t)values[2];
-    disk->noted = (uint64_t)values[3];
-    sessions_forget(reader->sessions, (uint64_t)values[4]);
     return 0;
 }
 
 static int take_resource(void *owner, sqlite3_stmt *row, struct error *error)
 {
-    struct checkpoint_reader *reader = owner;
-    struct resource resource = {.name = database_text(row, 0),
-                                .data = database_text(row, 1),
-                                .version = (uint64_t)sqlite3_column_int64(row, 2),
-                                .timestamp = (uint64_t)sqlite3_column_int64(row, 3)};
+    struct learner_state *state = owner;
+    struct resource resource = resource_from_row(row);
 
-    if (resource.version <= resources_version(&reader->state->resources) ||
-        resource.version > reader->state->writes) {
+    if (resource.version <= resources_version(&state->resources) || resource.version > state->writes) {
         return refuse_damaged(N_("a version is out of order"), error);
     }
-    resources_set(&reader->state->resources, &resource);
+    resources_set(&state->resources, &resource);
     return 0;
-}
-
-static uint64_t read_number(const unsigned char *bytes)
-{
-    uint64_t number = 0;
-
-    for (int i = 7; i >= 0; i--) {
-        number = number << 8 | bytes[i];
-    }
-    return number;
 }
 
 static int take_sessions(void *owner, sqlite3_stmt *row, struct error *error)
 {
-    struct checkpoint_reader *reader = owner;
+    struct sessions *sessions = owner;
     uint64_t number = (uint64_t)sqlite3_column_int64(row, 0);
-    const unsigned char *bytes = sqlite3_column_blob(row, 1);
-    int count = sqlite3_column_bytes(row, 1) / SESSION_BYTES;
+    const char *bytes = sqlite3_column_blob(row, 1);
+    struct session session;
+    size_t count = (size_t)sqlite3_column_bytes(row, 1) / sizeof session;
 
-    for (int i = 0; i < count; i++, number++, bytes += SESSION_BYTES) {
-        if (number <= reader->sessions->noted) {
+    for (size_t i = 0; i < count; i++, number++) {
+        if (number <= sessions->noted) {
             continue; /* forgotten since it was written */
         }
-        if (number != reader->sessions->noted + 1 ||
-            !sessions_note(reader->sessions, read_number(bytes), read_number(bytes + 8))) {
+        memcpy(&session, bytes + i * sizeof session, sizeof session);
+        if (number != sessions->noted + 1 ||
+            !sessions_note(sessions, le64toh(session.client), le64toh(session.timestamp))) {
             return refuse_damaged(N_("a remembered command is missing, or there twice"), error);
         }
     }
     return 0;
 }
 
-int learner_disk_read(struct learner_disk *disk, struct learner_state *state, struct sessions *sessions,
-                      struct error *error)
+int learner_disk_read(struct learner_disk *disk, struct snapshot *snapshot, struct error *error)
 {
-    struct checkpoint_reader reader = {disk, state, sessions};
+    struct database *database = &disk->database;
+    uint64_t forgotten = 0;
+    uint64_t *counters[] = {&disk->instance, &snapshot->state.commands, &disk->writes, &disk->noted,
+                            &forgotten};
+    int code = database_each(database, "SELECT instance, commands, writes, noted, forgotten FROM counters",
+                             take_counters, counters, error);
 
-    if (database_each(&disk->database, "SELECT instance, commands, writes, noted, forgotten FROM counters",
-                      take_counters, &reader, error) != 0 ||
-        database_each(&disk->database,
-                      "SELECT name, data, version, timestamp FROM resources ORDER BY version", take_resource,
-                      &reader, error) != 0 ||
-        database_each(&disk->database, "SELECT first, entries FROM sessions ORDER BY first", take_sessions,
-                      &reader, error) != 0) {
+    snapshot->whole = true;
+    snapshot->instance = disk->instance;
+    snapshot->state.writes = disk->writes;
+    sessions_forget(&snapshot->sessions, forgotten);
+    if (code != 0 ||
+        database_each(database, "SELECT name, data, version, timestamp FROM resources ORDER BY version",
+                      take_resource, &snapshot->state, error) != 0 ||
+        database_each(database, "SELECT first, entries FROM sessions ORDER BY first", take_sessions,
+                      &snapshot->sessions, error) != 0) {
         return error->code;
     }
-    return sessions->noted == disk->noted ? 0 : refuse_damaged(N_("remembered commands are missing"), error);
+    return snapshot->sessions.noted == disk->noted
+               ? 0
+               : refuse_damaged(N_("remembered commands are missing"), error);
 }

@@ -5,18 +5,10 @@
 #ifndef ORDEM_PAXOS_LEARNER_DISK_H
 #define ORDEM_PAXOS_LEARNER_DISK_H
 
-#include "common/buffer.h"
 #include "common/database.h"
-#include "paxos/rules/sessions.h"
 #include "paxos/wire/state_json.h"
 
-#include <stdbool.h>
-#include <stdint.h>
 #include <uv.h>
-
-#define SESSION_BYTES    16                                     /* client and timestamp, little-endian */
-#define SESSIONS_PER_ROW 1024                                   /* numbers 1 to 1024, 1025 to 2048, … */
-#define SESSION_ROWS     (SESSIONS_KEPT / SESSIONS_PER_ROW + 1) /* used as a ring */
 
 /* A resource to write. Its name and data are in the checkpoint's `bytes`. */
 struct checkpoint_row {
@@ -48,14 +40,13 @@ struct learner_disk {
     void (*on_failed)(struct learner_disk *, const struct error *); /* the file is unchanged */
 };
 
-/* Opens or creates the file in `folder`, and loads it into the empty `state` and `sessions`. Set the callbacks
+/* Opens or creates the file in `folder`, and loads it into the empty `snapshot`. Set the callbacks
  * first. ERROR_FILE, also if the file is in use or damaged. */
 int learner_disk_open(struct learner_disk *disk, uv_loop_t *loop, const char *folder,
-                      struct learner_state *state, struct sessions *sessions, struct error *error);
+                      struct snapshot *snapshot, struct error *error);
 
 /* Loads the file again. No checkpoint may be under way. ERROR_FILE. */
-int learner_disk_read(struct learner_disk *disk, struct learner_state *state, struct sessions *sessions,
-                      struct error *error);
+int learner_disk_read(struct learner_disk *disk, struct snapshot *snapshot, struct error *error);
 
 /* Copies the changes since the last checkpoint, or with `whole` everything, and starts writing them. Returns false
  * if a checkpoint is already under way. */
@@ -64,5 +55,8 @@ bool learner_disk_save(struct learner_disk *disk, uint64_t instance, const struc
 
 /* No checkpoint may be under way. */
 void learner_disk_close(struct learner_disk *disk);
+
+/* Reads the columns name, data, version and timestamp. The texts are valid until the next row. */
+struct resource resource_from_row(struct sqlite3_stmt *row);
 
 #endif

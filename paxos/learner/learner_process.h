@@ -2,40 +2,12 @@
 #ifndef ORDEM_PAXOS_LEARNER_PROCESS_H
 #define ORDEM_PAXOS_LEARNER_PROCESS_H
 
-#include "common/container_of.h"
+#include "common/clock.h"
 #include "paxos/learner/learner_disk.h"
 #include "paxos/process/peers.h"
-#include "paxos/process/process.h"
 #include "paxos/rules/coordinator.h"
+#include "paxos/rules/kept.h"
 #include "paxos/rules/learner.h"
-#include "paxos/wire/state_json.h"
-
-#include <stdbool.h>
-#include <stdint.h>
-#include <uv.h>
-
-#define DECIDED_KEPT       1024               /* recent instances whose values GET /instance/{id} shows */
-#define DECIDED_BYTES      (32 * 1024 * 1024) /* their total size */
-#define LEARNER_READS_MAX  4096               /* requests to /read that wait */
-#define LEARNER_READS_SIZE (64 * 1024 * 1024) /* their total size */
-
-/* An instance that was applied not long ago. */
-struct decided {
-    uint64_t instance;   /* 0: none */
-    struct value *value; /* a counted reference; NULL is a no-op */
-    size_t bytes;
-};
-
-/* A request to /read. It waits until `instance` is applied, and then until the stores have its writes. */
-struct learner_read {
-    struct http_exchange *exchange;
-    uint64_t instance, deadline_ms;
-    uint64_t number; /* the last write that it must see; 0 until the instance is applied */
-    unsigned tried;  /* failed calls to stores */
-    uint64_t ticket; /* the tag of the call to a store, or 0 */
-    struct buffer question;
-    struct learner_read *prev, *next;
-};
 
 /* The current batch of writes. Its bodies are kept for retransmission. */
 struct learner_stores {
@@ -44,7 +16,7 @@ struct learner_stores {
     uint32_t asked; /* the set of stores with a call under way */
     uint64_t batches;
     uint32_t offered; /* the set of stores that have not answered POST /backup yet */
-    unsigned beats;
+    unsigned beats;   /* heartbeats so far */
 };
 
 /* A snapshot that is being fetched or saved. */
@@ -64,13 +36,12 @@ struct learner_process {
     struct learner_disk disk;
     uint64_t saved_ms; /* when the last checkpoint was begun */
 
-    struct decided decided[DECIDED_KEPT]; /* each at instance % DECIDED_KEPT */
-    size_t decided_bytes;
-    bool told_stranded, told_disk; /* the trouble was logged, and lasts */
-    bool told_members;             /* a mismatch with ACCEPTORS was logged */
-    uint64_t delivered;            /* commands applied since the start */
-    uint64_t repeated;             /* retries that were not applied again */
-    uint64_t current_ms;           /* when the learner was last known to be up to date */
+    struct kept recent; /* the values of the last applied instances, for GET /instance; no-ops are left out */
+    bool logged_stranded, logged_disk; /* the failure was logged, and still lasts */
+    bool logged_members;               /* a mismatch with ACCEPTORS was logged */
+    uint64_t delivered;                /* commands applied since the start */
+    uint64_t repeated;                 /* retries that were not applied again */
+    uint64_t current_ms;               /* when the learner was last known to be up to date */
 
     struct learner_read *reads; /* oldest first; owned */
     size_t read_count, read_bytes;
@@ -81,7 +52,7 @@ struct learner_process {
 
     struct paxos_actions actions; /* of the event being handled */
     struct json_object body, item;
-    struct buffer scratch, canonical;
+    struct buffer canonical;
 };
 
 static inline struct learner_process *learner_of(struct process *process)

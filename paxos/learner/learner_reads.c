@@ -2,15 +2,27 @@
  * the writes, and then one store answers it. */
 #include "paxos/learner/learner_process.h"
 
-#include "common/clock.h"
 #include "common/memory.h"
-#include "paxos/wire/fields.h"
 #include "paxos/wire/message_json.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <utlist.h>
 
-#define TIMEOUTS 2 /* a read waits this many times TIMEOUT_MS */
+#define TIMEOUTS           2                  /* a read waits this many times TIMEOUT_MS */
+#define LEARNER_READS_MAX  4096               /* requests to /read that wait */
+#define LEARNER_READS_SIZE (64 * 1024 * 1024) /* their total size */
+
+/* A request to /read. It waits until `instance` is applied, and then until the stores have its writes. */
+struct learner_read {
+    struct http_exchange *exchange;
+    uint64_t instance, deadline_ms;
+    uint64_t number; /* the last write that it must see; 0 until the instance is applied */
+    unsigned tried;  /* failed calls to stores */
+    uint64_t ticket; /* the tag of the call to a store, or 0 */
+    struct buffer question;
+    struct learner_read *prev, *next;
+};
 
 /* ---- from the learner's own state ---- */
 
@@ -23,29 +35,32 @@ static void forget(struct learner_process *node, struct learner_read *read)
     free(read);
 }
 
-static void begin_answer(const struct learner_process *node, struct buffer *out)
+static struct buffer *begin_answer(struct learner_process *node)
 {
-    buffer_add_format(out, "{\"instanceId\":%llu,\"ageMs\":%llu", (unsigned long long)node->learner.applied,
-                      (unsigned long long)(clock_monotonic_ms() - node->current_ms));
+    return process_format(&node->process, "{\"instanceId\":%" PRIu64 ",\"ageMs\":%" PRIu64,
+                          node->learner.applied, clock_monotonic_ms() - node->current_ms);
+}
+
+static void fail(struct learner_process *node, struct learner_read *read, enum http_status status,
+                 const char *sentence)
+{
+    http_fail(read->exchange, status, sentence);
+    forget(node, read);
 }
 
 static void answer(struct learner_process *node, struct learner_read *read)
 {
-    struct buffer *out = process_body(&node->process);
+    struct buffer *out = begin_answer(node);
     struct error error;
-    int code = json_object_read(&node->body, buffer_text(&read->question), &error);
 
-    begin_answer(node, out);
     buffer_add_string(out, ",\"values\":");
-    if (code == 0) {
-        code = reads_answer(&node->state.resources, &node->body, &node->item, out, &error);
+    if (json_object_read(&node->body, buffer_text(&read->question), &error) != 0 ||
+        reads_answer(&node->state.resources, &node->body, &node->item, out, &error) != 0) {
+        fail(node, read, HTTP_CONTENT_TOO_LARGE, error.text);
+        return;
     }
     buffer_add_char(out, '}');
-    if (code == 0) {
-        process_reply(read->exchange, HTTP_OK, out);
-    } else {
-        http_fail(read->exchange, HTTP_CONTENT_TOO_LARGE, error.text);
-    }
+    process_reply(read->exchange, HTTP_OK, out);
     forget(node, read);
 }
 
@@ -55,29 +70,27 @@ static void answer(struct learner_process *node, struct learner_read *read)
 static void ask_store(struct learner_process *node, struct learner_read *read)
 {
     uint32_t live = node->to_stores.coordinator.live;
-    struct buffer *body = &node->scratch;
+    struct buffer *body = process_body(&node->process);
     unsigned skip =
         members_count(live) > 0 ? (unsigned)((node->read_tickets + read->tried) % members_count(live)) : 0;
 
     for (uint32_t i = 1; i <= node->stores.count; i++) {
-        if ((live & members_bit(i)) == 0 || skip-- > 0) {
+        if (!members_contain(live, i) || skip-- > 0) {
             continue;
         }
-        buffer_clear(body);
         buffer_add(body, read->question.bytes, read->question.length - 1);
-        buffer_add_format(body, ",\"number\":%llu}", (unsigned long long)read->number);
-        read->ticket = ++node->read_tickets;
-        if (!peers_call(&node->stores, i, "POST", "/read", buffer_text(body), read->ticket,
-                        node->process.timeout_ms)) {
-            read->ticket = 0;
-        }
+        buffer_add_format(body, ",\"number\":%" PRIu64 "}", read->number);
+        uint64_t ticket = ++node->read_tickets;
+        read->ticket =
+            peers_call(&node->stores, members_bit(i), "/read", body, ticket, node->process.timeout_ms)
+                ? ticket
+                : 0;
         return;
     }
 }
 
 void learner_reads_answered(struct learner_process *node, const struct peer_reply *reply)
 {
-    struct buffer *out = process_body(&node->process);
     struct learner_read *read = NULL;
 
     DL_SEARCH_SCALAR(node->reads, read, ticket, reply->tag);
@@ -91,9 +104,8 @@ void learner_reads_answered(struct learner_process *node, const struct peer_repl
         learner_reads_go_on(node);
         return;
     }
-    begin_answer(node, out);
-    buffer_add_char(out, ',');
-    buffer_add(out, values.bytes + 1, values.length - 1);
+    struct buffer *out = begin_answer(node);
+    json_add_value(out, ",", (struct text){values.bytes + 1, values.length - 1});
     process_reply(read->exchange, HTTP_OK, out);
     forget(node, read);
 }
@@ -106,8 +118,7 @@ static void go_on(struct learner_process *node, struct learner_read *read, uint6
     struct error why;
 
     if ((!applied || node->learner.applied == 0) && learner_cannot_catch_up(node, &why)) {
-        http_fail(read->exchange, HTTP_UNAVAILABLE, why.text);
-        forget(node, read);
+        fail(node, read, HTTP_UNAVAILABLE, why.text);
         return;
     }
     if (applied && !node->process.cluster_store) {
@@ -121,10 +132,9 @@ static void go_on(struct learner_process *node, struct learner_read *read, uint6
         ask_store(node, read);
     }
     if (now_ms >= read->deadline_ms) {
-        http_fail(read->exchange, HTTP_UNAVAILABLE,
-                  applied ? "no store has answered in time"
-                          : "this learner has not yet applied the instance that the read needs");
-        forget(node, read);
+        fail(node, read, HTTP_UNAVAILABLE,
+             applied ? "no store has answered in time"
+                     : "this learner has not yet applied the instance that the read needs");
     }
 }
 
@@ -143,20 +153,18 @@ void learner_reads_go_on(struct learner_process *node)
 void learner_reads_end(struct learner_process *node)
 {
     while (node->reads != NULL) {
-        http_fail(node->reads->exchange, HTTP_UNAVAILABLE, "this learner is shutting down: ask another");
-        forget(node, node->reads);
+        fail(node, node->reads, HTTP_UNAVAILABLE, "this learner is shutting down: ask another");
     }
 }
 
-int learner_post_read(struct process *process, struct process_request *request)
+int learner_post_read(struct process_request *request)
 {
-    struct learner_process *node = learner_of(process);
-    const struct json_object *body = process_read(process, request);
+    struct learner_process *node = learner_of(request->process);
     uint64_t instance = 0;
 
-    if (body == NULL ||
-        field_number_or(body, "instanceId", 0, PAXOS_INSTANCE_MAX, 0, &instance, &request->error) != 0 ||
-        reads_check(body, &node->item, &request->error) != 0) {
+    if (field_number_or(request->object, "instanceId", 0, PAXOS_INSTANCE_MAX, 0, &instance,
+                        &request->error) != 0 ||
+        reads_check(request->object, &node->item, &request->error) != 0) {
         return request->error.code;
     }
     if (node->read_count >= LEARNER_READS_MAX ||
@@ -166,7 +174,7 @@ int learner_post_read(struct process *process, struct process_request *request)
     struct learner_read *read = memory_new_zeroed(1, sizeof *read);
     read->exchange = request->exchange;
     read->instance = instance;
-    read->deadline_ms = clock_monotonic_ms() + TIMEOUTS * (uint64_t)process->timeout_ms;
+    read->deadline_ms = clock_monotonic_ms() + TIMEOUTS * (uint64_t)request->process->timeout_ms;
     struct text question = text_trim(request->body);
     buffer_add(&read->question, question.bytes, question.length);
     DL_APPEND(node->reads, read);
@@ -178,16 +186,12 @@ int learner_post_read(struct process *process, struct process_request *request)
 
 /* ---- inspection ---- */
 
-int learner_get_resource(struct process *process, struct process_request *request)
+int learner_get_resource(struct process_request *request)
 {
-    struct learner_process *node = learner_of(process);
+    struct learner_process *node = learner_of(request->process);
     const struct resource *resource = resources_find(&node->state.resources, request->id);
-    struct buffer stale = {0};
-    bool is_stale =
-        http_query_get(request->query, "stale", &stale) && text_equal(buffer_text(&stale), text_of("true"));
 
-    buffer_free(&stale);
-    if (!is_stale) {
+    if (!text_equal(process_query(request, "stale"), text_of("true"))) {
         return process_fail(request, HTTP_BAD_REQUEST,
                             "a learner's value may be old: ask with ?stale=true, or ask a proposer");
     }
@@ -197,63 +201,61 @@ int learner_get_resource(struct process *process, struct process_request *reques
     if (resource == NULL) {
         return process_fail(request, HTTP_NOT_FOUND, "no resource of that name was ever written");
     }
-    struct buffer *out = process_body(process);
-    begin_answer(node, out);
+    struct buffer *out = begin_answer(node);
     json_add_string(out, ",\"resource\":", resource->name);
-    buffer_add_format(out,
-                      ",\"version\":%llu,\"timestamp\":%llu,\"data\":", (unsigned long long)resource->version,
-                      (unsigned long long)resource->timestamp);
-    buffer_add(out, resource->data.bytes, resource->data.length);
+    buffer_add_format(out, ",\"version\":%" PRIu64 ",\"timestamp\":%" PRIu64, resource->version,
+                      resource->timestamp);
+    json_add_value(out, ",\"data\":", resource->data);
     buffer_add_char(out, '}');
     return process_reply(request->exchange, HTTP_OK, out);
 }
 
-/* Writes an applied instance with its value, or an open one with its votes. */
-static bool write_instance(const struct learner_process *node, uint64_t instance, struct buffer *out)
+/* True for an instance that is applied, or has votes. */
+static bool knows_instance(const struct learner_process *node, uint64_t instance)
 {
-    const struct decided *decided = &node->decided[instance % DECIDED_KEPT];
-    const struct tally *tally = learner_tally(&node->learner, instance);
-
-    if (instance <= node->learner.applied) {
-        buffer_add_format(out, "{\"instanceId\":%llu,\"state\":\"applied\"", (unsigned long long)instance);
-        if (decided->instance == instance) {
-            buffer_add_string(out, ",\"value\":");
-            message_json_write_value(out, decided->value);
-        }
-        buffer_add_char(out, '}');
-        return true;
-    }
-    if (tally == NULL) {
-        return false;
-    }
-    buffer_add_format(out,
-                      "{\"instanceId\":%llu,\"state\":\"accepted\",\"proposalNumber\":%llu,\"proposerId\":%u,"
-                      "\"acceptors\":%u,\"value\":",
-                      (unsigned long long)instance, (unsigned long long)tally->ballot.round,
-                      tally->ballot.proposer, members_count(tally->accepted));
-    message_json_write_value(out, tally->value);
-    buffer_add_char(out, '}');
-    return true;
+    return instance <= node->learner.applied || learner_tally(&node->learner, instance) != NULL;
 }
 
-int learner_get_instance(struct process *process, struct process_request *request)
+/* Writes an open instance with its votes, or an applied one with its value if that is recent. */
+static void write_instance(const struct learner_process *node, uint64_t instance, struct buffer *out)
 {
+    const struct proposal *recent = kept_find(&node->recent, instance);
+    const struct tally *tally = learner_tally(&node->learner, instance);
+
+    buffer_add_format(out, "{\"instanceId\":%" PRIu64 ",\"state\":\"%s\"", instance,
+                      tally != NULL ? "accepted" : "applied");
+    if (tally != NULL) {
+        buffer_add_format(out,
+                          ",\"proposalNumber\":%" PRIu64 ",\"proposerId\":%u,\"acceptors\":%u,\"value\":",
+                          tally->ballot.round, tally->ballot.proposer, members_count(tally->accepted));
+        message_json_write_value(out, tally->value);
+    } else if (instance > node->recent.forgotten) {
+        buffer_add_string(out, ",\"value\":");
+        message_json_write_value(out, recent != NULL ? recent->value : NULL);
+    }
+    buffer_add_char(out, '}');
+}
+
+int learner_get_instance(struct process_request *request)
+{
+    const struct learner_process *node = learner_of(request->process);
+    struct buffer *out = process_body(request->process);
     uint64_t instance = 0;
 
-    if (process_read_number(request->id, "the instance", 1, PAXOS_INSTANCE_MAX, &instance, &request->error) !=
-        0) {
+    if (process_path_number(request, "the instance", &instance) != 0) {
         return request->error.code;
     }
-    struct buffer *out = process_body(process);
-    return write_instance(learner_of(process), instance, out)
-               ? process_reply(request->exchange, HTTP_OK, out)
-               : process_fail(request, HTTP_NOT_FOUND, "this learner has no votes for that instance");
+    if (!knows_instance(node, instance)) {
+        return process_fail(request, HTTP_NOT_FOUND, "this learner has no votes for that instance");
+    }
+    write_instance(node, instance, out);
+    return process_reply(request->exchange, HTTP_OK, out);
 }
 
 /* Without ?from=…&count=…, lists the last 20. */
-int learner_get_instances(struct process *process, struct process_request *request)
+int learner_get_instances(struct process_request *request)
 {
-    const struct learner_process *node = learner_of(process);
+    const struct learner_process *node = learner_of(request->process);
     uint64_t applied = node->learner.applied;
     uint64_t standard = applied > 20 ? applied - 19 : 1;
     uint64_t from = 0;
@@ -264,15 +266,12 @@ int learner_get_instances(struct process *process, struct process_request *reque
         process_query_number(request, "count", 1, PAXOS_FETCH_MAX, 20, &count) != 0) {
         return request->error.code;
     }
-    struct buffer *out = process_body(process);
-    buffer_add_format(out, "{\"applied\":%llu,\"instances\":[", (unsigned long long)applied);
+    struct buffer *out =
+        process_format(request->process, "{\"applied\":%" PRIu64 ",\"instances\":[", applied);
     for (uint64_t i = from; i < from + count && out->length < MESSAGE_JSON_FULL; i++) {
-        size_t before = out->length;
-        buffer_add_string(out, written > 0 ? "," : "");
-        if (write_instance(node, i, out)) {
-            written++;
-        } else {
-            out->length = before;
+        if (knows_instance(node, i)) {
+            buffer_add_string(out, written++ > 0 ? "," : "");
+            write_instance(node, i, out);
         }
     }
     buffer_add_string(out, "]}");

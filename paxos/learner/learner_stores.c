@@ -4,10 +4,7 @@
  * would be too large, the stores are left out and copy the state instead. */
 #include "paxos/learner/learner_process.h"
 
-#include "common/clock.h"
-#include "paxos/wire/fields.h"
-
-#include <string.h>
+#include <inttypes.h>
 
 #define BACKUP_BEATS 10 /* between two offers of the same checkpoint: a store may have lost its backup */
 
@@ -16,8 +13,8 @@
 static void begin_body(const struct learner_process *node, struct buffer *body, uint64_t last)
 {
     buffer_clear(body);
-    buffer_add_format(body, "{\"learnerId\":%u,\"first\":%llu,\"last\":%llu", node->process.id,
-                      (unsigned long long)node->to_stores.coordinator.finished + 1, (unsigned long long)last);
+    buffer_add_format(body, "{\"learnerId\":%u,\"first\":%" PRIu64 ",\"last\":%" PRIu64, node->process.id,
+                      node->to_stores.coordinator.finished + 1, last);
 }
 
 /* Builds the bodies of both phases. Returns false if the writes do not fit into one batch. */
@@ -67,14 +64,9 @@ static void send_phase(struct learner_process *node)
     bool prepares = stores->coordinator.phase == COORDINATOR_PREPARES;
     uint32_t wanted = coordinator_unanswered(&stores->coordinator) & ~stores->asked;
 
-    for (uint32_t i = 1; i <= node->stores.count; i++) {
-        if ((wanted & members_bit(i)) != 0 &&
-            peers_call(&node->stores, i, "POST", prepares ? "/prepare" : "/commit",
-                       buffer_text(prepares ? &stores->prepare : &stores->commit), stores->coordinator.number,
-                       node->process.timeout_ms)) {
-            stores->asked |= members_bit(i);
-        }
-    }
+    stores->asked |= peers_call(&node->stores, wanted, prepares ? "/prepare" : "/commit",
+                                prepares ? &stores->prepare : &stores->commit, stores->coordinator.number,
+                                node->process.timeout_ms);
 }
 
 void learner_stores_go_on(struct learner_process *node)
@@ -91,20 +83,12 @@ static void offer_checkpoint(struct learner_process *node)
 {
     const struct learner *learner = &node->learner;
     struct learner_stores *stores = &node->to_stores;
-    struct buffer *body = &node->scratch;
 
-    if (++stores->beats % BACKUP_BEATS != 0 && learner->backup >= learner->checkpoint &&
-        !learner_needs_backup(learner)) {
-        return;
-    }
-    buffer_clear(body);
-    buffer_add_format(body, "{\"learnerId\":%u,\"instanceId\":%llu}", learner->id,
-                      (unsigned long long)learner->checkpoint);
-    for (uint32_t i = 1; i <= node->stores.count; i++) {
-        if ((stores->offered & members_bit(i)) == 0 &&
-            peers_post(&node->stores, i, "/backup", buffer_text(body), 0)) {
-            stores->offered |= members_bit(i);
-        }
+    if (++stores->beats % BACKUP_BEATS == 0 || learner->backup < learner->checkpoint ||
+        learner_needs_backup(learner)) {
+        struct buffer *body = process_format(&node->process, "{\"learnerId\":%u,\"instanceId\":%" PRIu64 "}",
+                                             learner->id, learner->checkpoint);
+        stores->offered |= peers_post(&node->stores, ~stores->offered, "/backup", body, 0);
     }
 }
 
@@ -138,9 +122,9 @@ static void log_live_changes(struct learner_process *node, uint32_t before)
     uint32_t live = node->to_stores.coordinator.live;
 
     for (uint32_t i = 1; i <= node->stores.count; i++) {
-        if (((live ^ before) & members_bit(i)) != 0) {
-            log_say(&node->process.log, LOG_INFO, (live & members_bit(i)) != 0 ? "connect" : "disconnect",
-                    "store-%u %s", i, (live & members_bit(i)) != 0 ? "takes part in writes" : "is left out");
+        if (members_contain(live ^ before, i)) {
+            log_say(&node->process.log, LOG_INFO, members_contain(live, i) ? "connect" : "disconnect",
+                    "store-%u %s", i, members_contain(live, i) ? "takes part in writes" : "is left out");
         }
     }
 }
@@ -149,19 +133,11 @@ static void log_live_changes(struct learner_process *node, uint32_t before)
 static void poll_absent_stores(struct learner_process *node)
 {
     struct learner_stores *stores = &node->to_stores;
-    struct buffer *body = &node->scratch;
+    uint32_t absent = ~(stores->coordinator.live | stores->asked);
+    struct buffer *body = process_format(&node->process, "{\"learnerId\":%u,\"finished\":%" PRIu64 "}",
+                                         node->process.id, stores->coordinator.finished);
 
-    buffer_clear(body);
-    buffer_add_format(body, "{\"learnerId\":%u,\"finished\":%llu}", node->process.id,
-                      (unsigned long long)stores->coordinator.finished);
-    for (uint32_t i = 1; i <= node->stores.count; i++) {
-        uint32_t bit = members_bit(i);
-        if (((stores->coordinator.live | stores->asked) & bit) == 0 &&
-            peers_call(&node->stores, i, "POST", "/synchronize", buffer_text(body), 0,
-                       node->process.timeout_ms)) {
-            stores->asked |= bit;
-        }
-    }
+    stores->asked |= peers_call(&node->stores, absent, "/synchronize", body, 0, node->process.timeout_ms);
 }
 
 void learner_stores_tick(struct learner_process *node, uint64_t now_ms)
@@ -185,8 +161,6 @@ void learner_stores_tick(struct learner_process *node, uint64_t now_ms)
 static bool read_answer(struct learner_process *node, const struct peer_reply *reply,
                         enum store_answer *answer)
 {
-    static const char *const names[] = {
-        [STORE_READY] = "ready", [STORE_BUSY] = "busy", [STORE_DONE] = "done", [STORE_UNKNOWN] = "unknown"};
     struct error error;
 
     if ((reply->status != HTTP_OK && reply->status != HTTP_CONFLICT) ||
@@ -194,8 +168,8 @@ static bool read_answer(struct learner_process *node, const struct peer_reply *r
         return false;
     }
     const struct json_member *member = json_object_get(&node->body, "answer");
-    for (unsigned i = 0; member != NULL && i < sizeof names / sizeof *names; i++) {
-        if (text_equal(member->text, text_of(names[i]))) {
+    for (unsigned i = 0; member != NULL && i <= STORE_UNKNOWN; i++) {
+        if (text_equal(member->text, text_of(store_answer_names[i]))) {
             *answer = (enum store_answer)i;
             return true;
         }
@@ -232,42 +206,40 @@ void learner_stores_answered(struct learner_process *node, struct peer *peer, co
 
 /* ---- requests of stores ---- */
 
-/* Parses a store's request. Returns NULL after answering it, or after setting request->error. */
-static const struct json_object *read_question(struct learner_process *node, struct process_request *request,
-                                               uint64_t *store)
+/* Returns the sender of a store's request. Returns 0 after answering it, or after setting request->error. */
+static uint32_t read_store(struct process_request *request)
 {
-    const struct json_object *body = process_read(&node->process, request);
+    uint32_t count = learner_of(request->process)->stores.count;
+    uint64_t store = 0;
 
-    if (body != NULL && !node->process.cluster_store) {
+    if (!request->process->cluster_store) {
         process_fail(request, HTTP_UNAVAILABLE, "this learner drives no stores: USE_CLUSTER_STORE is false");
-        return NULL;
+        return 0;
     }
-    return body != NULL && field_number(body, "storeId", 1, node->stores.count, store, &request->error) == 0
-               ? body
-               : NULL;
+    return field_number(request->object, "storeId", 1, count, &store, &request->error) == 0 ? (uint32_t)store
+                                                                                            : 0;
 }
 
 /* A store asks to rejoin. If it is still behind, the next batch waits for it. */
-int learner_post_rejoin(struct process *process, struct process_request *request)
+int learner_post_rejoin(struct process_request *request)
 {
-    struct learner_process *node = learner_of(process);
+    struct learner_process *node = learner_of(request->process);
     struct coordinator *coordinator = &node->to_stores.coordinator;
-    uint64_t store = 0;
+    uint32_t store = read_store(request);
     uint64_t complete = 0;
     uint32_t before = coordinator->live;
-    const struct json_object *body = read_question(node, request, &store);
 
-    if (body == NULL ||
-        field_number(body, "complete", 0, PAXOS_INSTANCE_MAX, &complete, &request->error) != 0) {
+    if (store == 0 ||
+        field_number(request->object, "complete", 0, PAXOS_INSTANCE_MAX, &complete, &request->error) != 0) {
         return request->error.code;
     }
-    bool live = coordinator_rejoin(coordinator, (uint32_t)store, complete);
+    bool live = coordinator_rejoin(coordinator, store, complete);
     if (!live) {
         coordinator_hold(coordinator, clock_monotonic_ms());
     }
-    struct buffer *out = process_body(process);
-    buffer_add_format(out, "{\"learnerId\":%u,\"live\":%s,\"finished\":%llu}", process->id,
-                      live ? "true" : "false", (unsigned long long)coordinator->finished);
+    struct buffer *out =
+        process_format(request->process, "{\"learnerId\":%u,\"live\":%s,\"finished\":%" PRIu64 "}",
+                       request->process->id, live ? "true" : "false", coordinator->finished);
     process_reply(request->exchange, live ? HTTP_OK : HTTP_CONFLICT, out);
     log_live_changes(node, before);
     learner_stores_go_on(node);
@@ -275,25 +247,23 @@ int learner_post_rejoin(struct process *process, struct process_request *request
 }
 
 /* A store in doubt asks for the outcome of writes: {"storeId":2,"numbers":[7,8]} → {"committed":[7]}. */
-int learner_post_outcome(struct process *process, struct process_request *request)
+int learner_post_outcome(struct process_request *request)
 {
-    struct learner_process *node = learner_of(process);
+    struct learner_process *node = learner_of(request->process);
     struct json_scan items;
     struct text item;
-    uint64_t store = 0;
     uint64_t number = 0;
-    unsigned told = 0;
-    const struct json_object *body = read_question(node, request, &store);
+    unsigned listed = 0;
 
-    if (body == NULL || field_array(body, "numbers", &items, &request->error) != 0) {
+    if (read_store(request) == 0 || field_array(request->object, "numbers", &items, &request->error) != 0) {
         return request->error.code;
     }
-    struct buffer *out = process_body(process);
-    buffer_add_format(out, "{\"learnerId\":%u,\"committed\":[", process->id);
+    struct buffer *out =
+        process_format(request->process, "{\"learnerId\":%u,\"committed\":[", request->process->id);
     while (field_next(&items, &item)) {
         if (field_item_number(item, &number) &&
             coordinator_is_committed(&node->to_stores.coordinator, number)) {
-            buffer_add_format(out, "%s%llu", told++ > 0 ? "," : "", (unsigned long long)number);
+            buffer_add_format(out, "%s%" PRIu64, listed++ > 0 ? "," : "", number);
         }
     }
     buffer_add_string(out, "]}");
@@ -301,14 +271,13 @@ int learner_post_outcome(struct process *process, struct process_request *reques
 }
 
 /* Sends a page of applied writes to a store. They are decided, so the store may treat them as committed. */
-int learner_post_writes(struct process *process, struct process_request *request)
+int learner_post_writes(struct process_request *request)
 {
-    struct learner_process *node = learner_of(process);
-    const struct json_object *body = process_read(process, request);
-    struct buffer *page = process_body(process);
+    struct learner_process *node = learner_of(request->process);
+    struct buffer *page = process_body(request->process);
 
-    if (body == NULL ||
-        writes_put_page(page, &node->state.resources, node->state.writes, body, &request->error) != 0) {
+    if (writes_put_page(page, &node->state.resources, node->state.writes, request->object, &request->error) !=
+        0) {
         return request->error.code;
     }
     return process_reply(request->exchange, HTTP_OK, page);

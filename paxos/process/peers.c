@@ -1,23 +1,24 @@
 #include "paxos/process/peers.h"
 
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/json.h"
 #include "common/memory.h"
+#include "paxos/wire/message_json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
+#include <sys/param.h>
 #include <utlist.h>
+
+#define HELD_BODY_MAX 4096 /* a longer body is not logged */
 
 /* A call, from peers_call to on_reply. */
 struct peer_call {
     struct http_call call;
     struct peer *peer;
-    const char *method, *path;
+    const char *path;
     uint64_t tag;
-    size_t length;        /* of the body */
+    size_t length;        /* of the body; 0 for GET */
     uint64_t deadline_ms; /* uv_now */
 
     /* while it is held or stalled */
@@ -25,8 +26,7 @@ struct peer_call {
     uint64_t held_at_ms;
     struct stalled stalled;
     struct buffer body; /* the request, later the answer */
-    bool has_body;
-    int status; /* of the answer; 0 until there is one */
+    int status;         /* of the answer; 0 until there is one */
 };
 
 /* ---- the circuit breaker ---- */
@@ -58,53 +58,38 @@ static void log_circuit(const struct peer *peer, enum log_level level, const cha
     }
 }
 
-static void open_circuit(struct peer *peer)
-{
-    bool was_closed = peer->circuit == CIRCUIT_CLOSED;
-
-    peer->pause_ms = was_closed ? PEER_PAUSE_MIN_MS : 2 * peer->pause_ms;
-    peer->pause_ms = peer->pause_ms < PEER_PAUSE_MAX_MS ? peer->pause_ms : PEER_PAUSE_MAX_MS;
-    peer->open_until_ms = uv_now(peer->client.loop) + peer->pause_ms;
-    peer->circuit = CIRCUIT_OPEN;
-    if (was_closed) {
-        log_circuit(peer, LOG_WARNING, "disconnect");
-    }
-}
-
-static void close_circuit(struct peer *peer)
-{
-    bool was_closed = peer->circuit == CIRCUIT_CLOSED;
-
-    peer->circuit = CIRCUIT_CLOSED;
-    peer->failures = 0;
-    if (!was_closed) {
-        log_circuit(peer, LOG_INFO, "connect");
-    }
-}
-
 static void peer_circuit_note(struct peer *peer, int status, struct text why)
 {
-    if (status >= 0) { /* any answer shows that the peer is up */
-        close_circuit(peer);
-        return;
-    }
+    bool was_closed = peer->circuit == CIRCUIT_CLOSED;
+
     if (status == HTTP_CANCELLED) {
         return;
     }
+    if (status >= 0) { /* any answer shows that the peer is up */
+        peer->circuit = CIRCUIT_CLOSED;
+        peer->failures = 0;
+        if (!was_closed) {
+            log_circuit(peer, LOG_INFO, "connect");
+        }
+        return;
+    }
     peer->failures++;
-    snprintf(peer->last_error, sizeof peer->last_error, "%.*s", (int)(why.length < 159 ? why.length : 159),
-             why.bytes);
+    snprintf(peer->last_error, sizeof peer->last_error, "%.*s", (int)why.length, why.bytes);
     text_make_printable(peer->last_error);
     /* Failures of calls sent before the circuit opened do not lengthen the pause. */
-    if (peer->circuit == CIRCUIT_HALF_OPEN ||
-        (peer->circuit == CIRCUIT_CLOSED && peer->failures >= PEER_FAILURES)) {
-        open_circuit(peer);
+    if (peer->circuit == CIRCUIT_HALF_OPEN || (was_closed && peer->failures >= PEER_FAILURES)) {
+        peer->pause_ms = was_closed ? PEER_PAUSE_MIN_MS : MIN(2 * peer->pause_ms, PEER_PAUSE_MAX_MS);
+        peer->open_until_ms = uv_now(peer->client.loop) + peer->pause_ms;
+        peer->circuit = CIRCUIT_OPEN;
+        if (was_closed) {
+            log_circuit(peer, LOG_WARNING, "disconnect");
+        }
     }
 }
 
 /* ---- the bad network: one stream in each direction ---- */
 
-static void peer_call_send(struct peer_call *call, struct text body);
+static void peer_call_pass(struct peer_call *call, struct text body);
 
 static void peer_call_end(struct peer_call *call, int status, struct text body)
 {
@@ -115,9 +100,10 @@ static void peer_call_end(struct peer_call *call, int status, struct text body)
     peer->call_bytes -= call->length;
     peer->answered += status >= 0;
     peer->failed += status < 0;
+    peer->peers->process->messages += status >= 0;
     peer_circuit_note(peer, status, body);
     if (peer->peers->on_reply != NULL) {
-        peer->peers->on_reply(peer->peers, peer, &reply);
+        peer->peers->on_reply(peer, &reply);
     }
     http_call_free(&call->call);
     buffer_free(&call->body);
@@ -140,20 +126,12 @@ static void log_fault(const struct peer_call *call, const char *fault, int64_t d
     }
 }
 
-static void on_due_there(struct stalls *stalls, struct stalled *stalled)
+static void on_due(struct stalls *stalls, struct stalled *stalled)
 {
     struct peer_call *call = container_of(stalled, struct peer_call, stalled);
 
     (void)stalls;
-    peer_call_send(call, call->has_body ? buffer_text(&call->body) : (struct text){0});
-}
-
-static void on_due_back(struct stalls *stalls, struct stalled *stalled)
-{
-    struct peer_call *call = container_of(stalled, struct peer_call, stalled);
-
-    (void)stalls;
-    peer_call_end(call, call->status, buffer_text(&call->body));
+    peer_call_pass(call, buffer_text(&call->body));
 }
 
 static void on_late(struct stalls *stalls, struct stalled *stalled)
@@ -161,13 +139,6 @@ static void on_late(struct stalls *stalls, struct stalled *stalled)
     (void)stalls;
     peer_call_end(container_of(stalled, struct peer_call, stalled), HTTP_TIMED_OUT,
                   text_of("stalled by a simulated network fault"));
-}
-
-static void keep_body(struct peer_call *call, struct text body)
-{
-    buffer_clear(&call->body);
-    buffer_add(&call->body, body.bytes, body.length);
-    call->has_body = body.bytes != NULL;
 }
 
 static bool must_wait(struct peer_call *call)
@@ -187,21 +158,21 @@ static bool must_wait(struct peer_call *call)
     return waits;
 }
 
-#define HELD_BODY_MAX 4096 /* a longer body is not logged */
-
-/* The kind for NET_HOLD of a request (status 0) or an answer. NULL for messages that are never held. */
-static const char *kind_of(const struct peer_call *call, int status)
+/* The kind for NET_HOLD of the request, or of the answer once there is one. NULL for messages that are never held. */
+static const char *kind_of(const struct peer_call *call)
 {
     bool prepares = strcmp(call->path, "/prepare") == 0;
 
-    if (strcmp(call->peer->peers->role, "acceptor") != 0 ||
-        (!prepares && strcmp(call->path, "/accept") != 0)) {
-        return status == 0 && strcmp(call->path, "/learn") == 0 ? "learn" : NULL;
+    if (call->peer->peers->role != ROLE_ACCEPTOR || (!prepares && strcmp(call->path, "/accept") != 0)) {
+        return call->status == 0 && strcmp(call->path, "/learn") == 0 ? "learn" : NULL;
     }
-    if (status == 0) {
+    if (call->status == 0) {
         return prepares ? "prepare" : "accept";
     }
-    return status != HTTP_OK ? "refused" : prepares ? "promise" : "accepted";
+    if (call->status == HTTP_OK) {
+        return prepares ? "promise" : "accepted";
+    }
+    return "refused";
 }
 
 static void describe_held(struct held_message *held, struct log *log)
@@ -218,62 +189,42 @@ static void describe_held(struct held_message *held, struct log *log)
 static void on_order(struct fault_watch *watch, struct held_message *held, enum fault_order order)
 {
     struct peer_call *call = container_of(held, struct peer_call, held);
-    struct stalls *stalls = call->status == 0 ? &call->peer->peers->going : &call->peer->peers->coming;
 
     (void)watch;
     call->deadline_ms += uv_now(call->peer->client.loop) - call->held_at_ms;
     if (order == FAULT_DROP) {
         peer_call_end(call, HTTP_TIMED_OUT, text_of("dropped by NET_NEXT"));
     } else if (!must_wait(call)) {
-        stalls->on_due(stalls, &call->stalled);
+        peer_call_pass(call, buffer_text(&call->body));
     }
 }
 
-/* Holds the request (status 0) or the answer of a call if NET_HOLD names its kind. */
-static bool hold(struct peer_call *call, struct text body)
+/* Passes on the request, or the answer once there is one, unless the bad network holds or stalls it. */
+static void peer_call_travel(struct peer_call *call, struct text body)
 {
-    struct fault_watch *watch = &call->peer->peers->process->faults.watch;
-    const char *kind = watch->active ? kind_of(call, call->status) : NULL;
+    struct fault_watch *watch = &call->peer->peers->process->faults;
+    const char *kind = watch->active ? kind_of(call) : NULL;
+    bool holds = kind != NULL && fault_watch_holds(watch, kind);
 
-    if (kind == NULL || !fault_watch_holds(watch, kind)) {
-        return false;
+    if (!holds && !must_wait(call)) {
+        peer_call_pass(call, body);
+        return;
     }
-    keep_body(call, body);
-    call->held = (struct held_message){kind, describe_held, on_order};
-    call->held_at_ms = uv_now(call->peer->client.loop);
-    fault_watch_hold(watch, &call->held);
-    return true;
+    buffer_clear(&call->body);
+    buffer_add(&call->body, body.bytes, body.length);
+    if (holds) {
+        call->held = (struct held_message){kind, describe_held, on_order};
+        call->held_at_ms = uv_now(call->peer->client.loop);
+        fault_watch_hold(watch, &call->held);
+    }
 }
 
-/* Returns true if the bad network keeps the request (status 0) or the answer, and passes it on later. */
-static bool intercept(struct peer_call *call, int status, struct text body)
+void peers_release(struct process *process)
 {
-    call->status = status;
-    if (hold(call, body)) {
-        return true;
+    for (struct peers *peers = process->peers; peers != NULL; peers = peers->next) {
+        stalls_release(&peers->going);
+        stalls_release(&peers->coming);
     }
-    if (!must_wait(call)) {
-        return false;
-    }
-    keep_body(call, body);
-    return true;
-}
-
-void peers_release(struct peers *peers)
-{
-    stalls_release(&peers->going);
-    stalls_release(&peers->coming);
-}
-
-static void drop(struct stalls *stalls)
-{
-    struct stalled *stalled;
-
-    while ((stalled = stalls_take(stalls)) != NULL) {
-        peer_call_end(container_of(stalled, struct peer_call, stalled), HTTP_CANCELLED,
-                      text_of("this process is leaving"));
-    }
-    stalls_close(stalls);
 }
 
 /* ---- calls ---- */
@@ -282,66 +233,81 @@ static void on_done(struct http_call *http_call, const struct http_response *res
 {
     struct peer_call *call = container_of(http_call, struct peer_call, call);
 
-    if (response->status < 0 || !intercept(call, response->status, response->body)) {
+    call->status = response->status;
+    if (response->status <= 0) {
         peer_call_end(call, response->status, response->body);
+    } else {
+        peer_call_travel(call, response->body);
     }
 }
 
-static void peer_call_send(struct peer_call *call, struct text body)
+/* Sends the request to the peer, or delivers the answer to the role. */
+static void peer_call_pass(struct peer_call *call, struct text body)
 {
     uint64_t now_ms = uv_now(call->peer->client.loop);
     uint64_t left_ms = call->deadline_ms > now_ms ? call->deadline_ms - now_ms : 1;
 
-    call->call.on_done = on_done;
-    http_client_call(&call->peer->client, &call->call, call->method, call->path, body, left_ms);
+    if (call->status == 0) {
+        http_client_call(&call->peer->client, &call->call, call->length > 0 ? "POST" : "GET", call->path,
+                         body, left_ms);
+    } else {
+        peer_call_end(call, call->status, body);
+    }
 }
 
-bool peers_call(struct peers *peers, uint32_t number, const char *method, const char *path, struct text body,
-                uint64_t tag, uint64_t timeout_ms)
+static bool call_one(struct peer *peer, const char *path, struct text body, uint64_t tag, uint64_t timeout_ms)
 {
-    if (number == 0 || number > peers->count || peers->closing) {
-        return false;
-    }
-    struct peer *peer = &peers->items[number - 1];
     bool full = peer->call_count >= PEER_CALLS_MAX ||
                 (peer->call_count > 0 && peer->call_bytes + body.length > PEER_BYTES_MAX);
+
     if (full || !peer_circuit_admit(peer)) {
         peer->dropped++;
         return false;
     }
-    struct peer_call *call = memory_new_zeroed(1, sizeof *call);
-    call->peer = peer;
-    call->method = method;
-    call->path = path;
-    call->tag = tag;
-    call->length = body.length;
-    call->deadline_ms = uv_now(peer->client.loop) + timeout_ms;
+    struct peer_call *call = memory_new(sizeof *call);
+    *call = (struct peer_call){
+        {.on_done = on_done}, peer, path, tag, body.length, uv_now(peer->client.loop) + timeout_ms};
     peer->sent++;
+    peer->peers->process->messages++;
     peer->call_count++;
     peer->call_bytes += body.length;
-    if (!intercept(call, 0, body)) {
-        peer_call_send(call, body);
-    }
+    peer_call_travel(call, body);
     return true;
 }
 
-bool peers_post(struct peers *peers, uint32_t number, const char *path, struct text body, uint64_t tag)
+uint32_t peers_call(struct peers *peers, uint32_t set, const char *path, const struct buffer *body,
+                    uint64_t tag, uint64_t timeout_ms)
 {
-    return peers_call(peers, number, "POST", path, body, tag,
-                      (uint64_t)PEER_TIMEOUTS * peers->process->timeout_ms);
+    struct text text = body != NULL ? buffer_text(body) : (struct text){0};
+    uint32_t called = 0;
+
+    for (uint32_t i = 1; i <= peers->count && !peers->process->closed; i++) {
+        if (members_contain(set, i) && call_one(&peers->items[i - 1], path, text, tag, timeout_ms)) {
+            called |= members_bit(i);
+        }
+    }
+    return called;
 }
 
-static bool is_self(const struct peer *peer)
+uint32_t peers_post(struct peers *peers, uint32_t set, const char *path, const struct buffer *body,
+                    uint64_t tag)
 {
-    const struct process *process = peer->peers->process;
-    return peer->number == process->id && strcmp(peer->peers->role, process->role) == 0;
+    return peers_call(peers, set, path, body, tag, (uint64_t)PEER_TIMEOUTS * peers->process->timeout_ms);
 }
 
-void peers_post_all(struct peers *peers, const char *path, struct text body, uint64_t tag)
+void peers_send(struct process *process, const struct paxos_action *action)
 {
-    for (uint32_t i = 1; i <= peers->count; i++) {
-        if (!is_self(&peers->items[i - 1])) {
-            peers_post(peers, i, path, body, tag);
+    static const char *const paths[] = {[PAXOS_PREPARE] = "/prepare", [PAXOS_ACCEPT] = "/accept",
+                                        [PAXOS_CONFIRM] = "/confirm", [PAXOS_HEARTBEAT] = "/leader-heartbeat",
+                                        [PAXOS_FETCH] = "/fetch",     [PAXOS_CHECKPOINT] = "/checkpoint",
+                                        [PAXOS_MEET] = "/members"};
+    struct buffer *body = process_body(process);
+
+    message_json_write(body, action->message);
+    for (struct peers *peers = process->peers; peers != NULL; peers = peers->next) {
+        if (peers->role == (enum peer_role)action->to) {
+            uint32_t set = action->number == 0 ? peers->others : members_bit(action->number);
+            peers_post(peers, set, paths[action->message->type], body, 0);
         }
     }
 }
@@ -364,87 +330,96 @@ static void add_peer(cJSON *list, const struct peer *peer)
     document_add_unsigned(item, "dropped", peer->dropped);
 }
 
-void peers_write_status(const struct peers *peers, cJSON *list)
+void peers_write_status(const struct process *process, cJSON *list)
 {
-    for (uint32_t i = 0; i < peers->count; i++) {
-        if (!is_self(&peers->items[i])) {
-            add_peer(list, &peers->items[i]);
+    for (const struct peers *peers = process->peers; peers != NULL; peers = peers->next) {
+        for (uint32_t i = 1; i <= peers->count; i++) {
+            if (members_contain(peers->others, i)) {
+                add_peer(list, &peers->items[i - 1]);
+            }
         }
     }
 }
 
 /* ---- opening and closing ---- */
 
-static int open_peer(struct peers *peers, const char *variable, const char *address, struct error *error)
+static int open_peer(struct peers *peers, const char *variable, struct text item, struct error *error)
 {
-    struct peer *peer = &peers->items[peers->count];
+    char address[TARGET_HOST_MAX + 16];
     struct error cause;
 
-    peer->peers = peers;
-    peer->number = peers->count + 1;
-    snprintf(peer->name, sizeof peer->name, "%s-%" PRIu32, peers->role, peer->number);
+    if (peers->count == PAXOS_MEMBERS_MAX) {
+        return error_set(error, ERROR_CONFIG, "%s holds more than %d addresses", variable, PAXOS_MEMBERS_MAX);
+    }
+    struct peer *peer = &peers->items[peers->count];
+    snprintf(address, sizeof address, "%.*s", (int)item.length, item.bytes);
     if (http_client_init(&peer->client, &peers->process->runtime.loop, address, PEER_CONNECTIONS, &cause) !=
         0) {
         error_set(error, ERROR_CONFIG, "%s does not hold addresses as host:port,host:port", variable);
         error_because_of(error, &cause);
         return ERROR_CONFIG;
     }
-    peers->count++;
+    peer->peers = peers;
+    peer->number = ++peers->count;
+    snprintf(peer->name, sizeof peer->name, "%s-%" PRIu32, peers->role_name, peer->number);
+    peers->others |= strcmp(peer->name, peers->process->name) != 0 ? members_bit(peer->number) : 0;
     return 0;
 }
 
-static int open_all(struct peers *peers, const char *variable, const char *list, struct error *error)
+int peers_open(struct peers *peers, struct process *process, enum peer_role role, bool required,
+               struct error *error)
 {
-    char address[TARGET_HOST_MAX + 16];
+    static const char *const names[ROLES] = {"proposer", "acceptor", "learner", "store", "client"};
+    static const char *const variables[ROLES] = {"PROPOSERS", "ACCEPTORS", "LEARNERS", "STORES", "CLIENTS"};
+    const char *list = config_text(variables[role], NULL);
     int code = 0;
 
-    for (const char *at = list; code == 0 && at != NULL;) {
-        const char *comma = strchr(at, ',');
-        size_t length = comma != NULL ? (size_t)(comma - at) : strlen(at);
-        struct text item = text_trim((struct text){at, length});
-        if (peers->count == PAXOS_MEMBERS_MAX) {
-            return error_set(error, ERROR_CONFIG, "%s holds more than %d addresses", variable,
-                             PAXOS_MEMBERS_MAX);
-        }
-        snprintf(address, sizeof address, "%.*s", (int)(item.length < 300 ? item.length : 300), item.bytes);
-        code = open_peer(peers, variable, address, error);
-        at = comma != NULL ? comma + 1 : NULL;
+    if (list == NULL && required) {
+        return error_set(error, ERROR_CONFIG, "%s is not set: host:port,host:port,… of all of them is needed",
+                         variables[role]);
+    }
+    *peers = (struct peers){process, role, names[role], .on_reply = peers->on_reply};
+    peers->items = memory_new_zeroed(PAXOS_MEMBERS_MAX, sizeof *peers->items);
+    peers->going = peers->coming = (struct stalls){.on_due = on_due, .on_late = on_late};
+    stalls_open(&peers->going, &process->runtime.loop, &process->request_faults);
+    stalls_open(&peers->coming, &process->runtime.loop, &process->answer_faults);
+    LL_APPEND(process->peers, peers);
+    while (code == 0 && list != NULL) {
+        size_t length = strcspn(list, ",");
+        code = open_peer(peers, variables[role], text_trim((struct text){list, length}), error);
+        list = list[length] == ',' ? list + length + 1 : NULL;
     }
     return code;
 }
 
-int peers_open(struct peers *peers, struct process *process, const char *role, const char *variable,
-               bool required, struct error *error)
+static void cancel(struct peer_call *call)
 {
-    const char *list = config_text(variable, NULL);
-
-    *peers = (struct peers){.process = process, .role = role, .on_reply = peers->on_reply};
-    if (list == NULL && required) {
-        return error_set(error, ERROR_CONFIG, "%s is not set: host:port,host:port,… of all of them is needed",
-                         variable);
-    }
-    peers->items = memory_new_zeroed(PAXOS_MEMBERS_MAX, sizeof *peers->items);
-    peers->going.on_due = on_due_there;
-    peers->coming.on_due = on_due_back;
-    peers->going.on_late = peers->coming.on_late = on_late;
-    stalls_open(&peers->going, &process->runtime.loop, &process->faults.going);
-    stalls_open(&peers->coming, &process->runtime.loop, &process->faults.coming);
-    LL_APPEND(process->peers, peers);
-    return list != NULL ? open_all(peers, variable, list, error) : 0;
+    peer_call_end(call, HTTP_CANCELLED, text_of("this process is leaving"));
 }
 
-void peers_close(struct peers *peers)
+static void close_stalls(struct stalls *stalls)
+{
+    struct stalled *stalled;
+
+    while ((stalled = stalls_take(stalls)) != NULL) {
+        cancel(container_of(stalled, struct peer_call, stalled));
+    }
+    stalls_close(stalls);
+}
+
+void peers_close(struct process *process)
 {
     struct held_message *held;
 
-    peers->closing = true;
-    while ((held = fault_watch_take(&peers->process->faults.watch)) != NULL) {
-        peer_call_end(container_of(held, struct peer_call, held), HTTP_CANCELLED,
-                      text_of("this process is leaving"));
+    process->closed = true;
+    while ((held = fault_watch_take(&process->faults)) != NULL) {
+        cancel(container_of(held, struct peer_call, held));
     }
-    drop(&peers->going);
-    drop(&peers->coming);
-    for (uint32_t i = 0; i < peers->count; i++) {
-        http_client_close(&peers->items[i].client);
+    for (struct peers *peers = process->peers; peers != NULL; peers = peers->next) {
+        close_stalls(&peers->going);
+        close_stalls(&peers->coming);
+        for (uint32_t i = 0; i < peers->count; i++) {
+            http_client_close(&peers->items[i].client);
+        }
     }
 }

@@ -1,16 +1,17 @@
 /* POST /propose: the writes and reads of clients, from the request to the answer. */
-#include "common/json_scan.h"
 #include "common/memory.h"
 #include "paxos/proposer/proposer_process.h"
+#include "paxos/wire/fields.h"
 #include "paxos/wire/message_json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <utlist.h>
 
-#define LIST_MAX          400
+#define LIST_MAX          400   /* bytes of a list of identities */
+#define WAIT_MS           10000 /* a client waits this long for a decision or a read */
+#define WAIT_FULL_MS      1000  /* the same, while the disks of the acceptors are full */
 #define OBSTACLE_PAUSE_MS 10000 /* between two logged obstacles */
 #define READS_TOGETHER    256   /* so that a request stays small */
 #define SLOW              2     /* heartbeats after which another learner is asked */
@@ -54,38 +55,31 @@ static void explain_other_members(const struct proposer *role, struct error *err
     }
 }
 
-/* Lists the silent acceptors, or those with new disks: "acceptor-2, acceptor-3". */
-static void write_names(char *names, size_t size, const struct proposer *role, bool silent)
+/* Explains OBSTACLE_SILENT with the names of the silent acceptors, or OBSTACLE_EMPTY with those that have new disks. */
+static void explain_acceptors(const struct proposer *role, struct error *error)
 {
+    char names[160] = "";
     size_t length = 0;
+    unsigned answers = 0;
+    bool has_list = false;
 
-    names[0] = '\0';
-    for (uint32_t i = 1; i <= role->options.acceptors && length < size; i++) {
+    for (uint32_t i = 1; i <= role->options.acceptors; i++) {
         const struct paxos_message *answer = role->answers[i];
         bool is_new = answer != NULL && answer->standing == STANDING_NEW;
-        if (silent ? answer == NULL : is_new) {
-            length += (size_t)snprintf(names + length, size - length, "%sacceptor-%" PRIu32,
+        answers += answer != NULL;
+        has_list = has_list || (answer != NULL && answer->members != NULL);
+        if ((role->obstacle == OBSTACLE_SILENT ? answer == NULL : is_new) && length < sizeof names) {
+            length += (size_t)snprintf(names + length, sizeof names - length, "%sacceptor-%" PRIu32,
                                        length > 0 ? ", " : "", i);
         }
     }
-}
-
-static void explain_silence(const struct proposer_process *proposer, struct error *error)
-{
-    const struct proposer *role = &proposer->proposer;
-    unsigned answers = 0;
-    bool has_list = false;
-    char names[160];
-
-    for (uint32_t i = 1; i <= role->options.acceptors; i++) {
-        answers += role->answers[i] != NULL;
-        has_list = has_list || (role->answers[i] != NULL && role->answers[i]->members != NULL);
-    }
-    write_names(names, sizeof names, role, true);
-    if (names[0] != '\0' && !has_list && answers >= members_majority(role->options.acceptors)) {
+    if (role->obstacle == OBSTACLE_EMPTY) {
+        error_set(error, ERROR_CONFIG,
+                  "other acceptors have a history, and the disk of %s is new: see paxos members", names);
+    } else if (length > 0 && !has_list && answers >= members_majority(role->options.acceptors)) {
         error_set(error, ERROR_NETWORK,
                   "no answer from %s, and a new cluster begins when all its acceptors have answered", names);
-    } else if (names[0] != '\0') {
+    } else if (length > 0) {
         error_set(error, ERROR_NETWORK, "no answer from %s", names);
     }
 }
@@ -111,34 +105,26 @@ static bool obstacle_is_stranded(const struct proposer_process *proposer)
     return proposer->proposer.phase == PROPOSER_LEADS && proposer->stranded != 0 && proposer->following == 0;
 }
 
+/* Leaves `error` unchanged if there is no obstacle. */
 static void write_obstacle(const struct proposer_process *proposer, struct error *error)
 {
     const struct proposer *role = &proposer->proposer;
-    char names[160];
 
-    *error = (struct error){0};
-    for (uint32_t i = 0; i < proposer->acceptors.count; i++) {
-        if ((proposer->full & members_bit(i + 1)) != 0) {
-            error_set(error, ERROR_FULL, "the disk of acceptor-%" PRIu32 " is full", i + 1);
-            return;
-        }
-    }
-    if (obstacle_is_stranded(proposer)) {
+    if (proposer->full != 0) {
+        uint32_t lowest = (uint32_t)__builtin_ctz(proposer->full);
+        error_set(error, ERROR_FULL, "the disk of acceptor-%" PRIu32 " is full", lowest);
+    } else if (obstacle_is_stranded(proposer)) {
         error_set(error, ERROR_CONFIG,
                   "the learners cannot catch up: start a learner or store that has the data, or delete the "
                   "data of all members to start afresh");
     } else if (role->obstacle == OBSTACLE_OTHERS) {
         explain_other_members(role, error);
-    } else if (role->obstacle == OBSTACLE_EMPTY) {
-        write_names(names, sizeof names, role, false);
-        error_set(error, ERROR_CONFIG,
-                  "other acceptors have a history, and the disk of %s is new: see paxos members", names);
     } else if (role->obstacle == OBSTACLE_LOST) {
         error_set(error, ERROR_CONFIG,
                   "nothing is on the disks of the acceptors, and proposers or learners know of decisions: "
                   "bring those disks back, or remove the data of all of them, too, to begin anew");
-    } else if (role->obstacle == OBSTACLE_SILENT) {
-        explain_silence(proposer, error);
+    } else if (role->obstacle == OBSTACLE_SILENT || role->obstacle == OBSTACLE_EMPTY) {
+        explain_acceptors(role, error);
     }
 }
 
@@ -153,22 +139,17 @@ static bool obstacle_is_full(const struct proposer_process *proposer)
 static void obstacle_fail(struct proposer_process *proposer, struct http_exchange *exchange,
                           enum http_status status, const char *sentence)
 {
-    struct buffer *out = process_body(&proposer->process);
-    struct error why;
+    struct error why = {0};
+    char explained[2 * sizeof why.text];
 
     write_obstacle(proposer, &why);
-    buffer_add_string(out, sentence);
-    if (why.code != ERROR_NONE) {
-        buffer_add_format(out, " (%s)", why.text);
-    }
-    buffer_add_char(out, '\0');
-    http_fail(exchange, status, out->bytes);
+    snprintf(explained, sizeof explained, "%s (%s)", sentence, why.text);
+    http_fail(exchange, status, why.code != ERROR_NONE ? explained : sentence);
 }
 
 /* Names an acceptor that is not counted because its disk is not in the member list. */
 static void write_stranger(const struct proposer *role, struct error *error)
 {
-    *error = (struct error){0};
     for (uint32_t i = 1; role->members != NULL && i <= role->options.acceptors; i++) {
         if (role->answers[i] != NULL && !membership_has(role->members, i, role->answers[i]->identity)) {
             error_set(error, ERROR_CONFIG,
@@ -182,7 +163,7 @@ static void write_stranger(const struct proposer *role, struct error *error)
 }
 
 /* Logs an obstacle that needs an operator, once. Its text may change while answers arrive, hence the pause. */
-void obstacle_tick(struct proposer_process *proposer, uint64_t now_ms)
+static void obstacle_tick(struct proposer_process *proposer, uint64_t now_ms)
 {
     const struct proposer *role = &proposer->proposer;
     struct error error = {0};
@@ -288,56 +269,6 @@ static void settle(struct proposer_process *proposer, const struct client_comman
     free(asked);
 }
 
-void clients_answer(struct proposer_process *proposer, const struct paxos_action *action)
-{
-    if (action->type == PAXOS_REFUSE) {
-        const struct client_command command = {.client = action->client, .timestamp = action->token};
-        settle(proposer, &command, PAXOS_REFUSE, 0);
-        return;
-    }
-    for (size_t i = 0; action->value != NULL && i < action->value->count; i++) {
-        settle(proposer, &action->value->commands[i], action->type, action->instance);
-    }
-    size_t count = action->value != NULL ? action->value->count : 0;
-    proposer->stats.instances += action->type == PAXOS_DECIDED;
-    proposer->stats.decided += action->type == PAXOS_DECIDED ? count : 0;
-    proposer->stats.unknown += action->type == PAXOS_UNKNOWN ? count : 0;
-}
-
-/* Times out waiting clients. The command stays under way, and may still be decided. */
-void clients_tick(struct proposer_process *proposer, uint64_t now_ms)
-{
-    bool full = obstacle_is_full(proposer);
-
-    for (struct open_command *asked = proposer->asked; asked != NULL; asked = asked->hh.next) {
-        if (now_ms - asked->since_ms < (full ? PROPOSER_FULL_MS : PROPOSER_WAIT_MS)) {
-            return;
-        }
-        while (asked->waiters != NULL) {
-            obstacle_fail(proposer, take_waiter(asked), HTTP_GATEWAY_TIMEOUT,
-                          full ? "no decision so far: it may still come"
-                               : "no decision within ten seconds: it may still come");
-            proposer->stats.late++;
-        }
-    }
-}
-
-void clients_leave(struct proposer_process *proposer)
-{
-    struct open_command *asked = proposer->asked;
-
-    HASH_CLEAR(hh, proposer->asked);
-    while (asked != NULL) {
-        struct open_command *next = asked->hh.next;
-        while (asked->waiters != NULL) {
-            http_fail(take_waiter(asked), HTTP_GATEWAY_TIMEOUT,
-                      "this proposer is shutting down: the command may or may not be decided");
-        }
-        free(asked);
-        asked = next;
-    }
-}
-
 /* ---- answering reads ---- */
 
 /* The rule releases a read once it has confirmed the leadership (paxos/rules/proposer_read.c). Then any learner that
@@ -357,22 +288,31 @@ static void client_read_fail(struct proposer_process *proposer, struct client_re
     }
 }
 
-static void client_read_free(struct client_read *read)
+/* Removes a read from its list, and frees it. */
+static void client_read_free(struct client_read **list, struct client_read *read)
 {
-    free((char *)read->resource.bytes);
+    DL_DELETE(*list, read);
     free(read);
+}
+
+/* Fails and frees all reads of a list. */
+static void client_reads_fail(struct proposer_process *proposer, struct client_read **list,
+                              const char *sentence)
+{
+    while (*list != NULL) {
+        client_read_fail(proposer, *list, sentence);
+        client_read_free(list, *list);
+    }
 }
 
 /* The age is the time since the last heartbeat at which `applied` was still up to date. */
 static void write_age(const struct proposer_process *proposer, struct buffer *out, uint64_t applied)
 {
-    uint64_t now_ms = uv_now(&proposer->process.runtime.loop);
-
-    for (size_t i = 1; i <= proposer->position_count; i++) {
+    for (uint64_t back = 1; back <= proposer->position_count && back <= PROPOSER_POSITIONS; back++) {
         const struct log_position *position =
-            &proposer->positions[(proposer->position_next + PROPOSER_POSITIONS - i) % PROPOSER_POSITIONS];
+            &proposer->positions[(proposer->position_count - back) % PROPOSER_POSITIONS];
         if (position->first <= applied + 1) {
-            buffer_add_format(out, ",\"ageMs\":%" PRIu64, now_ms - position->at_ms);
+            buffer_add_format(out, ",\"ageMs\":%" PRIu64, proposer_now(proposer) - position->at_ms);
             return;
         }
     }
@@ -389,10 +329,9 @@ static void client_read_reply(struct proposer_process *proposer, struct client_r
     if (read->exchange == NULL) {
         return;
     }
-    int code = json_object_read(&proposer->object, item, NULL);
-    const struct json_member *data =
-        code == 0 ? json_object_get(&proposer->object, is_one ? "data" : "snapshot") : NULL;
-    const struct json_member *version = code == 0 ? json_object_get(&proposer->object, "version") : NULL;
+    (void)json_object_read(&proposer->item, item, NULL); /* an invalid item has no members */
+    const struct json_member *data = json_object_get(&proposer->item, is_one ? "data" : "snapshot");
+    const struct json_member *version = json_object_get(&proposer->item, "version");
     if (data == NULL) {
         client_read_fail(proposer, read, client_read_bad_answer);
         return;
@@ -413,7 +352,6 @@ static void client_read_reply(struct proposer_process *proposer, struct client_r
     }
     buffer_add_char(out, '}');
     process_reply(read->exchange, HTTP_OK, out);
-    read->exchange = NULL;
     proposer->stats.reads += !read->is_stale;
     proposer->stats.reads_stale += read->is_stale;
 }
@@ -423,25 +361,13 @@ static void client_read_reply(struct proposer_process *proposer, struct client_r
 /* Reads that are released together share a request. If a learner is slow, the next one is asked too, and the first
  * answer counts (Dean and Barroso 2013, "The Tail at Scale": hedged requests). */
 
-static void free_batch(struct proposer_process *proposer, struct read_batch *batch)
+/* Fails the reads that are left with `sentence`, and frees the batch. */
+static void end_batch(struct proposer_process *proposer, struct read_batch *batch, const char *sentence)
 {
-    struct client_read *read;
-
-    while ((read = batch->reads) != NULL) {
-        LL_DELETE(batch->reads, read);
-        client_read_free(read);
-    }
+    client_reads_fail(proposer, &batch->reads, sentence);
     HASH_DEL(proposer->batches, batch);
     buffer_free(&batch->body);
     free(batch);
-}
-
-static void fail_batch(struct proposer_process *proposer, struct read_batch *batch, const char *sentence)
-{
-    for (struct client_read *read = batch->reads; read != NULL; read = read->next) {
-        client_read_fail(proposer, read, sentence);
-    }
-    free_batch(proposer, batch);
 }
 
 /* Asks the next untried learner outside the set `but`. Batches start with different learners. */
@@ -450,14 +376,12 @@ static bool ask_one(struct proposer_process *proposer, struct read_batch *batch,
     uint32_t count = proposer->learners.count;
 
     for (uint32_t i = 0; i < count; i++) {
-        uint32_t number = 1 + (uint32_t)((batch->tag + i) % count);
-        if (((batch->tried | but) & members_bit(number)) == 0) {
-            batch->tried |= members_bit(number);
-            if (peers_post(&proposer->learners, number, "/read", buffer_text(&batch->body), batch->tag)) {
-                batch->asked_ms = uv_now(&proposer->process.runtime.loop);
-                batch->owing |= members_bit(number);
-                return true;
-            }
+        uint32_t learner = members_bit(1 + (uint32_t)((batch->tag + i) % count)) & ~(batch->tried | but);
+        batch->tried |= learner;
+        if (peers_post(&proposer->learners, learner, "/read", &batch->body, batch->tag) != 0) {
+            batch->asked_ms = proposer_now(proposer);
+            batch->owing |= learner;
+            return true;
         }
     }
     return false;
@@ -470,136 +394,104 @@ static void ask(struct proposer_process *proposer, struct read_batch *batch)
 
     if (in_vain ||
         (!ask_one(proposer, batch, proposer->slow) && !ask_one(proposer, batch, 0) && batch->owing == 0)) {
-        fail_batch(proposer, batch, "no learner answers: ask again");
+        end_batch(proposer, batch, "no learner answers: ask again");
     }
 }
 
-void read_batches_tick(struct proposer_process *proposer, uint64_t now_ms)
+void read_batches_tick(struct proposer_process *proposer)
 {
     struct read_batch *batch = NULL;
     struct read_batch *next = NULL;
 
     HASH_ITER(hh, proposer->batches, batch, next)
     {
-        if (now_ms - batch->asked_ms >= SLOW * (uint64_t)proposer->process.heartbeat_ms) {
+        if (proposer_now(proposer) - batch->asked_ms >= SLOW * (uint64_t)proposer->process.heartbeat_ms) {
             proposer->slow |= batch->owing;
             ask(proposer, batch);
         }
     }
 }
 
-static struct read_batch *new_batch(uint64_t instance)
+/* Takes over a list of reads, which must see all up to `instance`. */
+static void send_batch(struct proposer_process *proposer, struct client_read *reads, uint64_t instance)
 {
-    struct read_batch *batch = memory_new_zeroed(1, sizeof *batch);
+    struct read_batch *batch = memory_new(sizeof *batch);
 
-    buffer_add_format(&batch->body, "{\"instanceId\":%" PRIu64 ",\"reads\":[", instance);
-    return batch;
-}
-
-static void add_to_batch(struct read_batch *batch, struct client_read *read)
-{
-    if (batch->count++ > 0) {
-        buffer_add_char(&batch->body, ',');
-        batch->last->next = read;
-    } else {
-        batch->reads = read;
+    *batch = (struct read_batch){.tag = ++proposer->last_tag, .reads = reads};
+    json_add_int(&batch->body, "{\"instanceId\":", (int64_t)instance);
+    for (const struct client_read *read = reads; read != NULL; read = read->next) {
+        buffer_add_string(&batch->body, read == reads ? ",\"reads\":[" : ",");
+        if (read->resource.bytes != NULL) {
+            json_add_string(&batch->body, "{\"resource\":", read->resource);
+            buffer_add_char(&batch->body, '}');
+        } else {
+            buffer_add_string(&batch->body, "{\"all\":true}");
+        }
     }
-    batch->last = read;
-    read->next = NULL;
-    if (read->resource.bytes != NULL) {
-        json_add_string(&batch->body, "{\"resource\":", read->resource);
-        buffer_add_char(&batch->body, '}');
-    } else {
-        buffer_add_string(&batch->body, "{\"all\":true}");
-    }
-}
-
-static void send_batch(struct proposer_process *proposer, struct read_batch *batch)
-{
     buffer_add_string(&batch->body, "]}");
-    batch->tag = ++proposer->last_tag;
     HASH_ADD(hh, proposer->batches, tag, sizeof batch->tag, batch);
     ask(proposer, batch);
 }
 
-/* Sends the reads that the rule has released. All wait for the highest of their instances. */
+/* Returns NULL after a shutdown has failed the read. The rule ends reads in their order, so the search is short. */
+static struct client_read *find_read(const struct proposer_process *proposer, uint64_t token)
+{
+    struct client_read *read;
+
+    DL_SEARCH_SCALAR(proposer->reads, read, token, token);
+    return read;
+}
+
+/* Sends the reads that the rule has released. Each batch waits for the highest of its instances. */
 void read_batches_send(struct proposer_process *proposer, const struct paxos_actions *actions)
 {
-    struct read_batch *batch = NULL;
+    struct client_read *reads = NULL;
     uint64_t instance = 0;
+    unsigned count = 0;
 
     for (size_t i = 0; i < actions->count; i++) {
-        if (actions->items[i].type == PAXOS_READ && actions->items[i].instance > instance) {
-            instance = actions->items[i].instance;
-        }
-    }
-    for (size_t i = 0; i < actions->count; i++) {
-        struct client_read *read = NULL;
-        if (actions->items[i].type == PAXOS_READ) {
-            HASH_FIND(hh, proposer->reads, &actions->items[i].token, sizeof(uint64_t), read);
-        }
+        const struct paxos_action *action = &actions->items[i];
+        struct client_read *read = action->type == PAXOS_READ ? find_read(proposer, action->token) : NULL;
         if (read == NULL) {
             continue;
         }
-        HASH_DEL(proposer->reads, read);
-        batch = batch != NULL ? batch : new_batch(instance);
-        add_to_batch(batch, read);
-        if (batch->count == READS_TOGETHER) {
-            send_batch(proposer, batch);
-            batch = NULL;
+        DL_DELETE(proposer->reads, read);
+        DL_APPEND(reads, read);
+        instance = action->instance > instance ? action->instance : instance;
+        if (++count % READS_TOGETHER == 0) {
+            send_batch(proposer, reads, instance);
+            reads = NULL;
         }
     }
-    if (batch != NULL) {
-        send_batch(proposer, batch);
+    if (reads != NULL) {
+        send_batch(proposer, reads, instance);
     }
 }
 
 /* ---- answers of learners ---- */
 
-/* {"instanceId":…,"values":[…]} */
-static bool read_answer(struct text body, uint64_t *applied, struct text *values)
+/* Answers the reads for which {"instanceId":…,"values":[…]} has a value. */
+static void reply_batch(struct proposer_process *proposer, struct read_batch *batch, struct text body)
 {
-    struct json_scan scan = json_scan_of(body);
-    struct text name;
-    struct text other;
-
-    *applied = UINT64_MAX;
-    *values = (struct text){0};
-    json_scan_enter(&scan, '{');
-    while (json_scan_member(&scan, &name)) {
-        if (text_equal(name, text_of("values")) && json_scan_peek(&scan) == '[') {
-            json_scan_skip(&scan, values);
-        } else if (!text_equal(name, text_of("instanceId")) || !json_scan_number(&scan, applied)) {
-            json_scan_skip(&scan, &other);
-        }
-    }
-    return json_scan_end(&scan) && *applied <= PAXOS_INSTANCE_MAX && values->bytes != NULL;
-}
-
-/* Returns false unless the body has a value for each read. */
-static bool reply_batch(struct proposer_process *proposer, struct read_batch *batch, struct text body)
-{
-    struct text values;
+    struct json_scan values;
     struct text item;
+    struct error error;
     uint64_t applied;
 
-    if (!text_is_utf8(body) || !read_answer(body, &applied, &values)) {
-        return false;
+    if (field_read_batch(&proposer->object, body, &error) != 0 ||
+        field_number(&proposer->object, "instanceId", 0, PAXOS_INSTANCE_MAX, &applied, &error) != 0 ||
+        field_array(&proposer->object, "values", &values, &error) != 0) {
+        return;
     }
-    struct json_scan scan = json_scan_of(values);
-    json_scan_enter(&scan, '[');
-    while (batch->reads != NULL && json_scan_item(&scan) && json_scan_skip(&scan, &item)) {
-        struct client_read *read = batch->reads;
-        client_read_reply(proposer, read, applied, item);
-        LL_DELETE(batch->reads, read);
-        client_read_free(read);
+    while (batch->reads != NULL && field_next(&values, &item)) {
+        client_read_reply(proposer, batch->reads, applied, item);
+        client_read_free(&batch->reads, batch->reads);
     }
-    return batch->reads == NULL;
 }
 
-void read_batches_answered(struct peers *peers, struct peer *peer, const struct peer_reply *answer)
+void read_batches_answered(struct peer *peer, const struct peer_reply *answer)
 {
-    struct proposer_process *proposer = proposer_of(peers->process);
+    struct proposer_process *proposer = proposer_of(peer->peers->process);
     struct read_batch *batch;
 
     if (answer->tag == 0) {
@@ -614,114 +506,136 @@ void read_batches_answered(struct peers *peers, struct peer *peer, const struct 
     }
     batch->owing &= ~members_bit(peer->number);
     if (answer->status == HTTP_CANCELLED) {
-        fail_batch(proposer, batch, "this proposer is shutting down");
+        end_batch(proposer, batch, "this proposer is shutting down");
     } else if (answer->status != HTTP_OK) {
         ask(proposer, batch);
-    } else if (reply_batch(proposer, batch, answer->body)) {
-        free_batch(proposer, batch);
     } else {
-        proposer->stats.bad_replies++;
-        fail_batch(proposer, batch, client_read_bad_answer);
+        reply_batch(proposer, batch, answer->body);
+        proposer->stats.bad_replies += batch->reads != NULL;
+        end_batch(proposer, batch, client_read_bad_answer);
     }
 }
 
-/* ---- starting and ending reads ---- */
+/* ---- outcomes and time-outs ---- */
 
-static void client_read_begin(struct proposer_process *proposer, struct http_exchange *exchange,
-                              const struct paxos_operation *operation, bool is_stale, struct text query)
+void clients_answer(struct proposer_process *proposer, const struct paxos_action *action)
 {
-    struct client_read *read = memory_new(sizeof *read);
+    size_t count = action->value != NULL ? action->value->count : 0;
+    struct client_read *read = action->type == PAXOS_REFUSE_READ ? find_read(proposer, action->token) : NULL;
 
-    *read = (struct client_read){.token = ++proposer->last_token,
-                                 .exchange = exchange,
-                                 .since_ms = uv_now(&proposer->process.runtime.loop),
-                                 .is_stale = is_stale};
-    if (operation->type == COMMAND_GET) {
-        read->resource.bytes = memory_copy_text(operation->resource.bytes, operation->resource.length);
-        read->resource.length = operation->resource.length;
-    }
-    if (is_stale) {
-        struct read_batch *batch = new_batch(0); /* waits for no instance */
-        add_to_batch(batch, read);
-        send_batch(proposer, batch);
-        return;
-    }
-    proposer_read(&proposer->proposer, read->token, &proposer->actions);
-    if (proposer->actions.count > 0) { /* the only possible action is a refusal */
-        uint32_t leader = proposer->actions.items[0].number;
-        paxos_actions_clear(&proposer->actions);
-        clients_refuse(proposer, exchange, leader, query);
-        client_read_free(read);
-        return;
-    }
-    HASH_ADD(hh, proposer->reads, token, sizeof read->token, read);
-}
-
-/* This proposer has stepped down. */
-void client_read_refused(struct proposer_process *proposer, const struct paxos_action *action)
-{
-    struct client_read *read;
-
-    HASH_FIND(hh, proposer->reads, &action->token, sizeof action->token, read);
     if (read != NULL) {
-        HASH_DEL(proposer->reads, read);
         client_read_fail(proposer, read, "this proposer no longer leads: ask again");
-        client_read_free(read);
+        client_read_free(&proposer->reads, read);
     }
+    if (action->type == PAXOS_REFUSE) {
+        settle(proposer, &(struct client_command){action->client, action->token}, PAXOS_REFUSE, 0);
+    }
+    for (size_t i = 0; i < count; i++) {
+        settle(proposer, &action->value->commands[i], action->type, action->instance);
+    }
+    proposer->stats.instances += action->type == PAXOS_DECIDED;
+    proposer->stats.decided += action->type == PAXOS_DECIDED ? count : 0;
+    proposer->stats.unknown += action->type == PAXOS_UNKNOWN ? count : 0;
 }
 
-/* Records how far the log is decided now, for the age of stale reads. */
-void client_read_note_position(struct proposer_process *proposer, uint64_t now_ms)
+void client_read_note_position(struct proposer_process *proposer)
 {
-    proposer->positions[proposer->position_next] = (struct log_position){now_ms, proposer->proposer.first};
-    proposer->position_next = (proposer->position_next + 1) % PROPOSER_POSITIONS;
-    proposer->position_count += proposer->position_count < PROPOSER_POSITIONS;
+    proposer->positions[proposer->position_count++ % PROPOSER_POSITIONS] =
+        (struct log_position){proposer_now(proposer), proposer->proposer.first};
 }
 
-/* Times out waiting clients. The read stays until the rule releases or refuses it. */
-void client_read_tick(struct proposer_process *proposer, uint64_t now_ms)
+/* After a time-out, a command stays under way and may still be decided. A read stays until the rule ends it. */
+void clients_tick(struct proposer_process *proposer, uint64_t now_ms)
 {
-    for (struct client_read *read = proposer->reads; read != NULL; read = read->hh.next) {
-        if (now_ms - read->since_ms < PROPOSER_WAIT_MS) {
-            return;
+    bool full = obstacle_is_full(proposer);
+    struct open_command *asked = proposer->asked;
+    struct client_read *read = proposer->reads;
+
+    obstacle_tick(proposer, now_ms);
+    for (; asked != NULL && proposer_now(proposer) - asked->since_ms >= (full ? WAIT_FULL_MS : WAIT_MS);
+         asked = asked->hh.next) {
+        while (asked->waiters != NULL) {
+            obstacle_fail(proposer, take_waiter(asked), HTTP_GATEWAY_TIMEOUT,
+                          full ? "no decision so far: it may still come"
+                               : "no decision within ten seconds: it may still come");
+            proposer->stats.late++;
         }
+    }
+    for (; read != NULL && proposer_now(proposer) - read->since_ms >= WAIT_MS; read = read->next) {
         client_read_fail(proposer, read, "no majority confirms that this proposer leads: ask again");
     }
 }
 
-void client_read_leave(struct proposer_process *proposer)
+void clients_leave(struct proposer_process *proposer)
 {
-    struct client_read *read = proposer->reads;
+    struct open_command *asked = proposer->asked;
 
-    HASH_CLEAR(hh, proposer->reads);
-    while (read != NULL) {
-        struct client_read *next = read->hh.next;
-        client_read_fail(proposer, read, "this proposer is shutting down");
-        client_read_free(read);
-        read = next;
+    HASH_CLEAR(hh, proposer->asked);
+    while (asked != NULL) {
+        struct open_command *next = asked->hh.next;
+        while (asked->waiters != NULL) {
+            http_fail(take_waiter(asked), HTTP_GATEWAY_TIMEOUT,
+                      "this proposer is shutting down: the command may or may not be decided");
+        }
+        free(asked);
+        asked = next;
     }
+    client_reads_fail(proposer, &proposer->reads, "this proposer is shutting down");
 }
 
 /* ---- POST /propose ---- */
 
-static struct open_command *submit(struct proposer_process *proposer, struct http_exchange *exchange,
+/* Call it after passing a command or a read to the rule, whose only possible action is a refusal. */
+static bool was_refused(struct proposer_process *proposer, struct process_request *request)
+{
+    if (proposer->actions.count == 0) {
+        return false;
+    }
+    clients_refuse(proposer, request->exchange, proposer->actions.items[0].number, request->query);
+    paxos_actions_clear(&proposer->actions);
+    return true;
+}
+
+static void take_read(struct proposer_process *proposer, struct process_request *request,
+                      struct text resource, bool is_stale)
+{
+    uint64_t token = ++proposer->last_token;
+    struct client_read *alone = NULL;
+
+    if (!is_stale) {
+        proposer_read(&proposer->proposer, token, &proposer->actions);
+    }
+    if (was_refused(proposer, request)) {
+        return;
+    }
+    struct client_read *read = memory_new(sizeof *read + resource.length);
+    *read = (struct client_read){token, request->exchange, proposer_now(proposer), is_stale};
+    if (resource.bytes != NULL) {
+        texts_copy(&read->resource, (char *)(read + 1), &resource, 1);
+    }
+    if (is_stale) {
+        DL_APPEND(alone, read);
+        send_batch(proposer, alone, 0); /* waits for no instance */
+    } else {
+        DL_APPEND(proposer->reads, read);
+    }
+}
+
+/* Returns NULL after refusing the command. */
+static struct open_command *submit(struct proposer_process *proposer, struct process_request *request,
                                    const struct paxos_operation *operation,
-                                   const struct client_command *command, struct text query)
+                                   const struct client_command *command)
 {
     if (obstacle_is_stranded(proposer)) {
-        clients_refuse(proposer, exchange, 0, query);
+        clients_refuse(proposer, request->exchange, 0, request->query);
         return NULL;
     }
     proposer_submit(&proposer->proposer, command, &proposer->actions);
-    if (proposer->actions.count > 0) { /* the only possible action is a refusal */
-        uint32_t leader = proposer->actions.items[0].number;
-        paxos_actions_clear(&proposer->actions);
-        clients_refuse(proposer, exchange, leader, query);
+    if (was_refused(proposer, request)) {
         return NULL;
     }
     struct open_command *asked = memory_new(sizeof *asked);
-    *asked = (struct open_command){.name = {command->client, command->timestamp},
-                                   .since_ms = uv_now(&proposer->process.runtime.loop)};
+    *asked = (struct open_command){{command->client, command->timestamp}, proposer_now(proposer)};
     HASH_ADD(hh, proposer->asked, name, sizeof asked->name, asked);
     proposer->stats.submitted++;
     if (proposer_logs_commands(proposer)) {
@@ -732,65 +646,55 @@ static struct open_command *submit(struct proposer_process *proposer, struct htt
     return asked;
 }
 
-static void take_command(struct proposer_process *proposer, struct http_exchange *exchange,
+static void take_command(struct proposer_process *proposer, struct process_request *request,
                          const struct paxos_operation *operation, const struct client_command *command,
-                         bool waits, struct text query)
+                         bool waits)
 {
-    struct open_command *asked = find_open_command(proposer, command);
-    bool repeats = asked != NULL;
+    struct open_command *known = find_open_command(proposer, command);
+    struct open_command *asked = known != NULL ? known : submit(proposer, request, operation, command);
 
-    if (repeats) {
-        proposer->stats.joined++;
-    } else {
-        asked = submit(proposer, exchange, operation, command, query);
-    }
-    if (asked == NULL) {
-        return;
-    }
-    if (waits) {
+    proposer->stats.joined += known != NULL;
+    if (asked != NULL && waits) {
         struct waiter *waiter = memory_new(sizeof *waiter);
-        *waiter = (struct waiter){.exchange = exchange, .repeats = repeats};
+        *waiter = (struct waiter){.exchange = request->exchange, .repeats = known != NULL};
         LL_PREPEND(asked->waiters, waiter);
-    } else {
-        struct buffer *out = process_body(&proposer->process);
-        buffer_add_format(out, "{\"status\":\"accepted\",\"proposerId\":%" PRIu32 "}", proposer->process.id);
-        process_reply(exchange, HTTP_ACCEPTED, out);
+    } else if (asked != NULL) {
+        struct buffer *out = process_format(&proposer->process, "{\"status\":\"accepted\",\"proposerId\":%u}",
+                                            proposer->process.id);
+        process_reply(request->exchange, HTTP_ACCEPTED, out);
     }
 }
 
 /* Reads ?wait=decided or ?stale=true. Any other value is an error. */
-static int read_query(struct proposer_process *proposer, struct text query, const char *name,
-                      const char *allowed, bool *value, struct error *error)
+static int read_query(struct process_request *request, const char *name, const char *allowed, bool *is_set)
 {
-    buffer_clear(&proposer->text);
-    *value = query.length > 0 && http_query_get(query, name, &proposer->text);
-    if (*value && !text_equal(buffer_text(&proposer->text), text_of(allowed))) {
-        return error_set(error, ERROR_FIELD_VALUE, "%s is \"%.*s\", it must be %s or not be there", name,
-                         (int)(proposer->text.length < 40 ? proposer->text.length : 40),
-                         proposer->text.length > 0 ? proposer->text.bytes : "", allowed);
+    struct text value = process_query(request, name);
+
+    *is_set = value.bytes != NULL;
+    if (*is_set && !text_equal(value, text_of(allowed))) {
+        return error_set(&request->error, ERROR_FIELD_VALUE, "%s is \"%.*s\", it must be %s or not be there",
+                         name, (int)(value.length < 40 ? value.length : 40), value.bytes, allowed);
     }
     return 0;
 }
 
-int post_propose(struct process *process, struct process_request *request)
+int post_propose(struct process_request *request)
 {
-    struct proposer_process *proposer = proposer_of(process);
-    const struct json_object *object = process_read(process, request);
+    struct proposer_process *proposer = proposer_of(request->process);
     struct paxos_operation operation;
     struct client_command command;
     bool waits;
     bool is_stale;
 
-    if (object == NULL ||
-        command_json_read(object, &proposer->bytes, &operation, &command, &request->error) != 0 ||
-        read_query(proposer, request->query, "wait", "decided", &waits, &request->error) != 0 ||
-        read_query(proposer, request->query, "stale", "true", &is_stale, &request->error) != 0) {
+    if (command_json_read(request->object, &proposer->bytes, &operation, &command, &request->error) != 0 ||
+        read_query(request, "wait", "decided", &waits) != 0 ||
+        read_query(request, "stale", "true", &is_stale) != 0) {
         return request->error.code;
     }
     if (operation.type != COMMAND_SET && (waits || is_stale)) {
-        client_read_begin(proposer, request->exchange, &operation, is_stale, request->query);
+        take_read(proposer, request, operation.resource, is_stale);
     } else {
-        take_command(proposer, request->exchange, &operation, &command, waits, request->query);
+        take_command(proposer, request, &operation, &command, waits);
     }
     return 0;
 }

@@ -11,13 +11,7 @@
 
 #include "paxos/process/process.h"
 
-#define PROPOSER_CHECKPOINTS 5 /* older ones are deleted */
-
-struct proposer_checkpoint {
-    uv_work_t work;
-    uint64_t number, round, first;
-    struct error error;
-};
+#define STATE_PATH_MAX (PROCESS_PATH_MAX + 64)
 
 struct proposer_state {
     struct process *process;
@@ -26,9 +20,12 @@ struct proposer_state {
 
     /* Private. */
 
+    char path[STATE_PATH_MAX];  /* of the state */
     uint64_t checkpoint_number; /* of the last one */
-    bool writing;
-    struct proposer_checkpoint checkpoint;
+    bool writing;               /* the thread owns the following fields */
+    uv_work_t work;
+    uint64_t next_round, next_first;
+    struct error error;
 };
 
 /* Reads the files. ERROR_FILE. */

@@ -1,9 +1,8 @@
-/* The memory of the cluster: what an acceptor has promised and accepted. See acceptor.c for its rules. */
+/* An acceptor stores its promise and the values that it has accepted. See acceptor.c for its rules. */
 #ifndef ORDEM_PAXOS_ACCEPTOR_H
 #define ORDEM_PAXOS_ACCEPTOR_H
 
 #include "paxos/rules/kept.h"
-#include "paxos/rules/limits.h"
 #include "paxos/rules/paxos_actions.h"
 
 struct acceptor {

@@ -2,7 +2,7 @@
  *
  * Rule: when every store that is not left out has committed it, after every one of them was ready (Gray 1978; Bernstein,
  * Hadzilacos and Goodman 1987, chapter 8, write-all-available). A store that does not answer in time is left out, and takes
- * part again when it has what it missed.
+ * part again when it has copied the writes that it missed.
  *
  * Guarantees: every live store has every write that was finished, also after a crash of either. Does not guarantee: that a
  * write ends while no store is live, nor that a store knows that it was left out: a read must name the last write that it
@@ -61,7 +61,7 @@ bool coordinator_answer(struct coordinator *coordinator, uint32_t store, uint64_
     enum store_answer wanted = coordinator->phase == COORDINATOR_PREPARES ? STORE_READY : STORE_DONE;
 
     if (store == 0 || store > coordinator->stores || coordinator->phase == COORDINATOR_IDLE ||
-        number != coordinator->number || (coordinator->live & members_bit(store)) == 0) {
+        number != coordinator->number || !members_contain(coordinator->live, store)) {
         return false;
     }
     if (answer == STORE_UNKNOWN) {

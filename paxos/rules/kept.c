@@ -1,7 +1,6 @@
 #include "paxos/rules/kept.h"
 
 #include "common/memory.h"
-#include "paxos/rules/limits.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,7 @@
-/* A learner finds out what is decided and applies it. See learner.c for its rules. */
+/* A learner counts votes, and applies decided values in order. See learner.c for its rules. */
 #ifndef ORDEM_PAXOS_LEARNER_H
 #define ORDEM_PAXOS_LEARNER_H
 
-#include "paxos/rules/limits.h"
 #include "paxos/rules/paxos_actions.h"
 #include "paxos/rules/sessions.h"
 

@@ -2,6 +2,7 @@
 #ifndef ORDEM_PAXOS_LIMITS_H
 #define ORDEM_PAXOS_LIMITS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define PAXOS_MEMBERS_MAX  31    /* of one role: a set of them is the bits of a uint32_t */
@@ -24,6 +25,11 @@ static inline unsigned members_count(uint32_t set)
 static inline uint32_t members_bit(uint32_t member)
 {
     return UINT32_C(1) << member;
+}
+
+static inline bool members_contain(uint32_t set, uint32_t member)
+{
+    return (set & members_bit(member)) != 0;
 }
 
 /* Any two majorities share a member: all of Paxos rests on it. */

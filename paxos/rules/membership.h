@@ -9,9 +9,6 @@
 
 #include "paxos/rules/limits.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 /* Immutable and reference-counted. */
 struct membership {
     unsigned references;

@@ -1,12 +1,13 @@
-/* The messages between the roles. One message may cover several instances: a request on the wire is one message.
+/* Ballots, values, and the messages between the roles. A request on the wire is one message, and may cover several
+ * instances.
  *
- *   PREPARE    proposer → acceptors   ballot, first instance (instance 0 is who leads; see proposer.c)
- *   PROMISE    acceptor → proposer    ballot, what is forgotten, what was accepted from the first instance on
+ *   PREPARE    proposer → acceptors   ballot, first instance 
+ *   PROMISE    acceptor → proposer    ballot, last forgotten instance, accepted proposals from the first instance on
  *   ACCEPT     proposer → acceptors   ballot, proposals
  *   ACCEPTED   acceptor → proposer and learners    the proposals, each with the ballot that it was accepted in
  *   NACK       acceptor → proposer    the ballot that it has promised, which is higher
- *   CONFIRM    proposer → acceptors   ballot, number of the round: is it still the highest?
- *   CONFIRMED  acceptor → proposer    ballot, number: it is
+ *   CONFIRM    proposer → acceptors   ballot, number of the round: checks that the ballot is still the highest
+ *   CONFIRMED  acceptor → proposer    the same ballot and number
  *   HEARTBEAT  leader → proposers and learners     ballot, first instance that it does not know to be decided
  *   FETCH      learner → acceptors, proposers      first instance that it misses
  *   CHECKPOINT learner → acceptors    all up to this instance is on its disk, applied
@@ -20,9 +21,64 @@
 #ifndef ORDEM_PAXOS_MESSAGES_H
 #define ORDEM_PAXOS_MESSAGES_H
 
-#include "paxos/rules/ballot.h"
 #include "paxos/rules/membership.h"
-#include "paxos/rules/value.h"
+
+#include <stddef.h>
+
+/* ---- ballots ---- */
+
+/* The largest integer that JSON readers represent exactly. A higher round can only come from a faulty sender, and is
+ * refused. */
+#define BALLOT_ROUND_MAX (UINT64_C(1) << 53)
+
+/* Rounds grow by one for each election. A larger jump than this is refused, so that a faulty sender cannot use up
+ * all rounds. */
+#define BALLOT_STEP_MAX (UINT64_C(1) << 32)
+
+/* Rounds order attempts, and the proposer's number breaks ties. So no two proposers own the same ballot (Lamport 2001,
+ * section 2.2: proposers choose their numbers from disjoint sets). A proposer records its round before it uses it,
+ * and so never owns the same ballot twice. */
+struct ballot {
+    uint64_t round;    /* from 1; 0 is below all: no ballot */
+    uint32_t proposer; /* from 1 */
+};
+
+/* Negative, zero or positive, as a is lower than, the same as or higher than b. */
+int ballot_compare(struct ballot a, struct ballot b);
+
+/* True if a proposer could own the ballot. */
+bool ballot_is_valid(struct ballot ballot);
+
+/* True if the ballot is valid and at most BALLOT_STEP_MAX above round `seen`. */
+bool ballot_may_follow(struct ballot ballot, uint64_t seen);
+
+/* ---- values ---- */
+
+/* (client, timestamp) identifies a command across retries. The rules never read its bytes. */
+struct client_command {
+    uint64_t client, timestamp;
+    const char *bytes;
+    size_t length;
+};
+
+/* The value that an instance decides: an ordered batch of commands, or NULL for a no-op. It is immutable. */
+struct value {
+    unsigned references;
+    size_t count;
+    struct client_command commands[]; /* their bytes follow in the same allocation */
+};
+
+/* Copies `count` commands, at least one. The caller holds one reference. */
+struct value *value_create(const struct client_command *commands, size_t count);
+
+/* These accept NULL. */
+struct value *value_keep(struct value *value);
+void value_release(struct value *value);
+
+/* The total size of the commands; 0 for NULL. */
+size_t value_bytes(const struct value *value);
+
+/* ---- messages ---- */
 
 enum paxos_type {
     PAXOS_PREPARE,
@@ -53,8 +109,8 @@ struct paxos_message {
     uint32_t from; /* the sender's number in its role, from 1 */
     struct ballot ballot;
     uint64_t instance; /* the first one meant, or the last one forgotten */
-    uint64_t
-        number; /* CONFIRM: its round; ACCEPTED: the number of members, or 0; MET: the highest checkpoint */
+    /* CONFIRM: its round; PROMISE: the first instance; ACCEPTED: the number of members, or 0; MET: the highest checkpoint */
+    uint64_t number;
     uint64_t membership;        /* the name of the member list, or 0 */
     struct membership *members; /* MEET, MET, STRANGER: a counted reference, or NULL */
     uint32_t identity;          /* MET, STRANGER: the sender's; 0 from a version without lists */

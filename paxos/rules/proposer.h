@@ -1,15 +1,14 @@
-/* A proposer puts clients' commands into instances. See proposer.c for how one of them comes to lead, proposer_lead.c for
- * what the leader does and proposer_read.c for reads. */
+/* A proposer puts clients' commands into instances. See proposer.c for the election, proposer_lead.c for the
+ * leader's proposals, and proposer_read.c for reads. */
 #ifndef ORDEM_PAXOS_PROPOSER_H
 #define ORDEM_PAXOS_PROPOSER_H
 
 #include "paxos/rules/kept.h"
-#include "paxos/rules/limits.h"
 #include "paxos/rules/paxos_actions.h"
 
 enum proposer_phase { PROPOSER_FOLLOWS, PROPOSER_PREPARES, PROPOSER_LEADS };
 
-/* Why its acceptors cannot decide together (proposer_meet.c). */
+/* The reason why the acceptors cannot decide together (proposer_meet.c). */
 enum obstacle {
     OBSTACLE_NONE,
     OBSTACLE_SILENT, /* no majority answers; in a new cluster, not all do */
@@ -23,8 +22,7 @@ struct proposer_options {
     unsigned acceptors;
     unsigned window, batch; /* `batch` at most PAXOS_BATCH */
     unsigned heartbeat_ms;  /* the interval of heartbeats and retransmissions */
-    unsigned
-        timeout_ms; /* without a leader for this long, and up to twice as long, a proposer tries to lead */
+    unsigned timeout_ms;    /* a proposer tries to lead after one to two of these without a leader */
 };
 
 /* An instance under way. */
@@ -68,8 +66,8 @@ struct proposer {
     size_t slots_gone, slots_capacity;
     uint64_t sent_before;  /* instances below it were sent before the last heartbeat */
     uint64_t repair_at_ms; /* a learner's fetch is ignored before this time */
-    struct client_command
-        *queue; /* commands that wait for an instance, from queue_first on; their bytes are owned */
+    /* Commands that wait for an instance, from queue_first on. Their bytes are owned. */
+    struct client_command *queue;
     size_t queue_first, queue_count, queue_capacity;
     size_t queue_bytes;
 

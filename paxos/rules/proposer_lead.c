@@ -26,22 +26,17 @@ static void send_accept(struct paxos_message *accept, struct paxos_actions *out)
     }
 }
 
-static struct paxos_message *new_accept(const struct proposer *proposer)
-{
-    return meet_create(proposer, PAXOS_ACCEPT, 0);
-}
-
 /* Phase 2a: sends the undecided instances in [from, to), split into small messages. */
 static void send_slots(const struct proposer *proposer, uint64_t from, uint64_t to, struct paxos_actions *out)
 {
-    struct paxos_message *accept = new_accept(proposer);
+    struct paxos_message *accept = meet_create(proposer, PAXOS_ACCEPT, 0);
     size_t bytes = 0;
 
     for (uint64_t i = from; i < to; i++) {
         const struct slot *slot = proposer_slot(proposer, i);
         if (accept->count == PAXOS_FETCH_MAX || bytes > PAXOS_BATCH_BYTES) {
             send_accept(accept, out);
-            accept = new_accept(proposer);
+            accept = meet_create(proposer, PAXOS_ACCEPT, 0);
             bytes = 0;
         }
         if (!slot->decided) {
@@ -195,9 +190,8 @@ static void enqueue(struct proposer *proposer, const struct client_command *comm
                 proposer->queue_count * sizeof *proposer->queue);
         proposer->queue_first = 0;
     }
-    proposer->queue = memory_grow(proposer->queue, &proposer->queue_capacity, proposer->queue_count + 1,
-                                  sizeof *proposer->queue);
-    struct client_command *copy = &proposer->queue[proposer->queue_count++];
+    struct client_command *copy =
+        memory_add(proposer->queue, proposer->queue_count, proposer->queue_capacity);
     *copy = *command;
     copy->bytes = memory_copy_text(command->length > 0 ? command->bytes : "", command->length);
     proposer->queue_bytes += command->length;
@@ -210,12 +204,11 @@ void proposer_submit(struct proposer *proposer, const struct client_command *com
                 command->length > PAXOS_QUEUE_BYTES - proposer->queue_bytes;
 
     if (proposer->phase != PROPOSER_LEADS || full) {
+        uint32_t leader = proposer->leader_in_sight && !full ? proposer->highest.proposer : 0;
         paxos_actions_add(out, (struct paxos_action){.type = PAXOS_REFUSE,
                                                      .client = command->client,
                                                      .token = command->timestamp,
-                                                     .number = proposer->leader_in_sight && !full
-                                                                   ? proposer->highest.proposer
-                                                                   : 0});
+                                                     .number = leader});
         return;
     }
     enqueue(proposer, command);
@@ -249,9 +242,7 @@ static void pass_decided(struct proposer *proposer)
     }
     size_t count = (size_t)(proposer->next - proposer->first);
     if (proposer->slots_gone > count) {
-        if (count > 0) {
-            memmove(proposer->slots, proposer->slots + proposer->slots_gone, count * sizeof *proposer->slots);
-        }
+        memmove(proposer->slots, proposer->slots + proposer->slots_gone, count * sizeof *proposer->slots);
         proposer->slots_gone = 0;
     }
 }

@@ -32,7 +32,7 @@ static unsigned count_answers(const struct proposer *proposer)
 }
 
 /* Counts the members of a list that report it. */
-static unsigned count_tellers(const struct proposer *proposer, const struct membership *members)
+static unsigned count_reporters(const struct proposer *proposer, const struct membership *members)
 {
     unsigned count = 0;
 
@@ -50,7 +50,7 @@ static struct membership *find_begun(const struct proposer *proposer)
         const struct paxos_message *answer = proposer->answers[i];
         if (answer != NULL && answer->standing == STANDING_BEGUN && answer->members != NULL &&
             answer->members->count == proposer->options.acceptors &&
-            count_tellers(proposer, answer->members) >= members_majority(answer->members->count)) {
+            count_reporters(proposer, answer->members) >= members_majority(answer->members->count)) {
             return answer->members;
         }
     }
@@ -150,7 +150,7 @@ static enum verdict judge(struct proposer *proposer, struct membership **members
         identities[i - 1] = proposer->answers[i]->identity;
     }
     *members = membership_create(1, identities, count);
-    if (count_tellers(proposer, *members) == count) {
+    if (count_reporters(proposer, *members) == count) {
         return VERDICT_AGREED;
     }
     proposer->obstacle = find_gap(proposer);

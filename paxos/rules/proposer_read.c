@@ -15,12 +15,10 @@
 void proposer_read(struct proposer *proposer, uint64_t token, struct paxos_actions *out)
 {
     if (proposer->phase != PROPOSER_LEADS || proposer->reads_count >= PAXOS_QUEUE_MAX) {
-        paxos_actions_add(out, (struct paxos_action){.type = PAXOS_REFUSE_READ,
-                                                     .token = token,
-                                                     .number = proposer->phase != PROPOSER_LEADS &&
-                                                                       proposer->leader_in_sight
-                                                                   ? proposer->highest.proposer
-                                                                   : 0});
+        bool follows = proposer->phase != PROPOSER_LEADS && proposer->leader_in_sight;
+        uint32_t leader = follows ? proposer->highest.proposer : 0;
+        paxos_actions_add(out,
+                          (struct paxos_action){.type = PAXOS_REFUSE_READ, .token = token, .number = leader});
         return;
     }
     proposer->reads = memory_grow(proposer->reads, &proposer->reads_capacity, proposer->reads_count + 1,

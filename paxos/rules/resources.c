@@ -39,7 +39,7 @@ const struct resource *resources_after(const struct resources *resources, uint64
     if (resource != NULL && resource->version == version) {
         return resource->next;
     }
-    if (resources->first == NULL || resources->first->prev->version <= version) {
+    if (resources_version(resources) <= version) {
         return NULL;
     }
     resource = resources->first->prev;

@@ -8,8 +8,6 @@
 
 #include "common/text.h"
 
-#include <stddef.h>
-#include <stdint.h>
 #include <uthash.h>
 
 struct resource {

@@ -4,10 +4,6 @@
 
 #include "paxos/rules/resources.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #define STORE_PENDING_MAX 4096 /* writes that wait for their outcome, of all coordinators */
 
 enum store_answer {

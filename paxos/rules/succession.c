@@ -45,7 +45,7 @@ static bool is_keeper(const struct heir *heir, const struct membership *members)
 /* Marks the disks to merge: the members that store the latest list. If they are no majority, a change was
  * interrupted. Then every disk with that list is merged, and so are the members of the previous list, which may have
  * continued. Returns false if no majority of a list is present. */
-static bool find_givers(struct heir *heirs, size_t count)
+static bool mark_sources(struct heir *heirs, size_t count)
 {
     const struct membership *members = find_list(heirs, count, UINT64_MAX);
     bool is_whole = false;
@@ -126,7 +126,7 @@ enum succession succession_judge(struct heir *heirs, size_t count, struct accept
     const struct membership *latest = find_list(heirs, count, UINT64_MAX);
     bool is_done = true;
 
-    if (!find_givers(heirs, count)) {
+    if (!mark_sources(heirs, count)) {
         return SUCCESSION_FEW;
     }
     acceptor_init(all, 0, 0, 0, STANDING_BEGUN);

@@ -4,9 +4,6 @@
 
 #include "paxos/rules/acceptor.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-
 #define SUCCESSION_TURNS 2
 
 /* An acceptor that takes part in a change. */

@@ -1,9 +1,6 @@
 #include "paxos/store/store_backup.h"
 
-#include "common/container_of.h"
-#include "paxos/wire/fields.h"
-
-#include <stdio.h>
+#include <inttypes.h>
 
 /* ---- the disk ---- */
 
@@ -24,30 +21,21 @@ static void on_failed(struct learner_disk *disk, const struct error *error)
 
 int store_backup_open(struct store_backup *backup, struct peers *learners, struct error *error)
 {
-    struct snapshot *snapshot = &backup->snapshot;
     char folder[PROCESS_PATH_MAX + 8];
     struct error cause;
 
     *backup =
         (struct store_backup){.learners = learners, .disk = {.on_saved = on_saved, .on_failed = on_failed}};
     snprintf(folder, sizeof folder, "%s/backup", learners->process->folder);
-    if (learner_disk_open(&backup->disk, &learners->process->runtime.loop, folder, &snapshot->state,
-                          &snapshot->sessions, &cause) != 0) {
+    if (learner_disk_open(&backup->disk, &learners->process->runtime.loop, folder, &backup->snapshot,
+                          &cause) != 0) {
         error_set(error, ERROR_FILE,
                   "cannot open the backup in DATA_DIR/backup (if you remove that folder, the store fetches a "
                   "new backup from a learner)");
         error_because_of(error, &cause);
         return ERROR_FILE;
     }
-    snapshot->instance = backup->disk.instance;
-    snapshot->whole = true;
     return 0;
-}
-
-void store_backup_close(struct store_backup *backup)
-{
-    learner_disk_close(&backup->disk);
-    snapshot_free(&backup->snapshot);
 }
 
 /* ---- updating it ---- */
@@ -61,11 +49,9 @@ static void abandon_update(struct store_backup *backup)
     backup->fetching = false;
     if (!snapshot->whole) {
         snapshot_free(snapshot);
-        if (learner_disk_read(&backup->disk, &snapshot->state, &snapshot->sessions, &error) != 0) {
+        if (learner_disk_read(&backup->disk, snapshot, &error) != 0) {
             process_die(backup->learners->process, &error);
         }
-        snapshot->instance = backup->disk.instance;
-        snapshot->whole = true;
     }
 }
 
@@ -75,7 +61,7 @@ static void request_page(struct store_backup *backup, uint32_t learner)
 
     snapshot_put_question(body, &backup->snapshot);
     backup->fetching = true;
-    if (!peers_post(backup->learners, learner, "/snapshot", buffer_text(body), 0)) {
+    if (!peers_post(backup->learners, members_bit(learner), "/snapshot", body, 0)) {
         abandon_update(backup);
     }
 }
@@ -110,37 +96,32 @@ void store_backup_take_page(struct store_backup *backup, uint32_t learner, const
 
 int store_backup_update(struct store_backup *backup, struct process_request *request)
 {
-    struct process *process = backup->learners->process;
-    const struct json_object *body = process_read(process, request);
     uint64_t learner = 0;
     uint64_t instance = 0;
 
-    if (body == NULL ||
-        field_number(body, "learnerId", 1, backup->learners->count, &learner, &request->error) != 0 ||
-        field_number(body, "instanceId", 0, PAXOS_INSTANCE_MAX, &instance, &request->error) != 0) {
+    if (field_number(request->object, "learnerId", 1, backup->learners->count, &learner, &request->error) !=
+            0 ||
+        field_number(request->object, "instanceId", 0, PAXOS_INSTANCE_MAX, &instance, &request->error) != 0) {
         return request->error.code;
     }
     if (instance > backup->disk.instance && !backup->fetching && !backup->disk.writing) {
         request_page(backup, (uint32_t)learner);
     }
-    struct buffer *out = process_body(process);
-    json_add_int(out, "{\"instanceId\":", (int64_t)backup->disk.instance);
-    buffer_add_char(out, '}');
+    struct buffer *out =
+        process_format(request->process, "{\"instanceId\":%" PRIu64 "}", backup->disk.instance);
     return process_reply(request->exchange, HTTP_OK, out);
 }
 
 int store_backup_send_page(struct store_backup *backup, struct process_request *request)
 {
-    struct process *process = backup->learners->process;
     const struct snapshot *snapshot = &backup->snapshot;
-    const struct json_object *question = process_read(process, request);
-    struct buffer *out = process_body(process);
+    struct buffer *out = process_body(request->process);
 
     if (!snapshot->whole) {
         return process_fail(request, HTTP_UNAVAILABLE, "the backup is being updated: try again");
     }
-    if (question == NULL || snapshot_put_page(out, 0, snapshot->instance, &snapshot->state,
-                                              &snapshot->sessions, question, &request->error) != 0) {
+    if (snapshot_put_page(out, 0, snapshot->instance, &snapshot->state, &snapshot->sessions, request->object,
+                          &request->error) != 0) {
         return request->error.code;
     }
     return process_reply(request->exchange, HTTP_OK, out);

@@ -11,11 +11,10 @@
 
 #include "paxos/learner/learner_disk.h"
 #include "paxos/process/peers.h"
-#include "paxos/wire/state_json.h"
 
 struct store_backup {
     struct peers *learners;
-    struct learner_disk disk;
+    struct learner_disk disk; /* closed by the owner */
     struct snapshot snapshot; /* whole, except during an update */
     bool fetching;
     bool failed; /* the last attempt to save it failed, and was logged */
@@ -30,8 +29,5 @@ int store_backup_send_page(struct store_backup *backup, struct process_request *
 
 /* Handles a learner's answer to POST /snapshot. */
 void store_backup_take_page(struct store_backup *backup, uint32_t learner, const struct peer_reply *reply);
-
-/* Call it after the loop has ended. */
-void store_backup_close(struct store_backup *backup);
 
 #endif

@@ -1,6 +1,8 @@
 #include "paxos/store/store_disk.h"
 
+#include "common/clock.h"
 #include "common/words.h"
+#include "paxos/learner/learner_disk.h"
 
 #include <sqlite3.h>
 
@@ -28,72 +30,53 @@ static const char *const texts[STORE_RECORDS][2] = {
 
 /* ---- reading ---- */
 
-struct store_rows {
-    struct store *store;
-    uint64_t now_ms;
-};
-
-static struct resource read_write(sqlite3_stmt *row)
+static int take_resource(void *store, sqlite3_stmt *row, struct error *error)
 {
-    return (struct resource){.name = database_text(row, 0),
-                             .data = database_text(row, 1),
-                             .version = (uint64_t)sqlite3_column_int64(row, 2),
-                             .timestamp = (uint64_t)sqlite3_column_int64(row, 3)};
-}
-
-static int take_resource(void *owner, sqlite3_stmt *row, struct error *error)
-{
-    const struct store_rows *rows = owner;
-    struct resource write = read_write(row);
+    struct resource write = resource_from_row(row);
 
     (void)error;
-    store_synchronize(rows->store, &write);
+    store_synchronize(store, &write);
     return 0;
 }
 
-static int take_pending(void *owner, sqlite3_stmt *row, struct error *error)
+static int take_pending(void *store, sqlite3_stmt *row, struct error *error)
 {
-    const struct store_rows *rows = owner;
-    struct resource write = read_write(row);
+    struct resource write = resource_from_row(row);
 
     (void)error;
-    store_prepare(rows->store, &write, rows->now_ms);
+    store_prepare(store, &write, clock_monotonic_ms());
     return 0;
 }
 
-static int take_complete(void *owner, sqlite3_stmt *row, struct error *error)
+static int take_complete(void *store, sqlite3_stmt *row, struct error *error)
 {
-    const struct store_rows *rows = owner;
-
     (void)error;
-    store_completed(rows->store, 1, (uint64_t)sqlite3_column_int64(row, 0));
+    store_completed(store, 1, (uint64_t)sqlite3_column_int64(row, 0));
     return 0;
 }
 
-int store_disk_read(struct store_disk *disk, struct store *store, uint64_t now_ms, struct error *error)
+int store_disk_read(struct store_disk *disk, struct store *store, struct error *error)
 {
     struct database *database = &disk->journal.database;
-    struct store_rows rows = {store, now_ms};
 
     if (database_each(database, "SELECT name, data, version, timestamp FROM resources ORDER BY version",
-                      take_resource, &rows, error) != 0 ||
+                      take_resource, store, error) != 0 ||
         database_each(database, "SELECT name, data, number, timestamp FROM pendings ORDER BY number",
-                      take_pending, &rows, error) != 0 ||
-        database_each(database, "SELECT complete FROM counters", take_complete, &rows, error) != 0) {
+                      take_pending, store, error) != 0 ||
+        database_each(database, "SELECT complete FROM counters", take_complete, store, error) != 0) {
         return error->code;
     }
     return 0;
 }
 
-int store_disk_open(struct store_disk *disk, const char *folder, struct store *store, uint64_t now_ms,
-                    struct error *error)
+int store_disk_open(struct store_disk *disk, const char *folder, struct store *store, struct error *error)
 {
     struct database *database = &disk->journal.database;
 
     error_set(&database->subject, ERROR_FILE, "the store's file");
     int code = database_open(database, folder, "store.db", schema, 0, error);
     if (code == 0) {
-        code = store_disk_read(disk, store, now_ms, error);
+        code = store_disk_read(disk, store, error);
     }
     for (size_t i = 0; code == 0 && i < (size_t)2 * STORE_RECORDS; i++) {
         const char *text = texts[i / 2][i % 2];

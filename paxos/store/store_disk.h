@@ -6,8 +6,6 @@
 #include "common/net/journal.h"
 #include "paxos/rules/store.h"
 
-#include <stdint.h>
-
 enum store_record {
     STORE_RECORD_READY,     /* the write waits for its outcome */
     STORE_RECORD_COMMITTED, /* the whole write, committed here or copied */
@@ -24,11 +22,10 @@ struct store_disk {
 
 /* Opens or creates the file in `folder`, and loads it into the empty `store`. ERROR_FILE, also if it is in use or
  * damaged. */
-int store_disk_open(struct store_disk *disk, const char *folder, struct store *store, uint64_t now_ms,
-                    struct error *error);
+int store_disk_open(struct store_disk *disk, const char *folder, struct store *store, struct error *error);
 
-/* Reads all again into the empty `store`, after the journal has failed. ERROR_FILE. */
-int store_disk_read(struct store_disk *disk, struct store *store, uint64_t now_ms, struct error *error);
+/* Loads the file again into the empty `store`, after the journal has failed. ERROR_FILE. */
+int store_disk_read(struct store_disk *disk, struct store *store, struct error *error);
 
 /* The journal commits the record at the end of this turn of the loop. */
 void store_disk_append(struct store_disk *disk, enum store_record type, const struct resource *write);

@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #define ITEM_BYTES 4096 /* a larger buffer is freed before reuse */
 
@@ -30,31 +29,13 @@ void client_lane_release(struct client_identity *identity, unsigned lane)
 
 /* ---- requests ---- */
 
-/* Appends the value of a member, if it exists, and returns its range in `scratch`. */
-static void take_json(const struct json_object *object, const char *name, struct buffer *scratch,
-                      size_t *start, size_t *end)
-{
-    const struct json_member *member = json_object_get(object, name);
-
-    *start = scratch->length;
-    if (member != NULL) {
-        json_write_member(scratch, member);
-    }
-    *end = scratch->length;
-}
-
-static struct text piece(const struct buffer *scratch, size_t start, size_t end)
-{
-    return start < end ? (struct text){scratch->bytes + start, end - start} : (struct text){0};
-}
-
 int client_operation_read(struct client_operation *operation, const struct json_object *object,
                           struct buffer *scratch, struct error *error)
 {
     const struct json_member *name = json_object_get(object, "operation");
     const struct json_member *stale = json_object_get(object, "stale");
-    size_t resource[2];
-    size_t data[2];
+    const struct json_member *resource = json_object_get(object, "resource");
+    const struct json_member *data = json_object_get(object, "data");
 
     if (name == NULL) {
         return error_set(error, ERROR_FIELD_MISSING, "the field operation is missing");
@@ -68,12 +49,18 @@ int client_operation_read(struct client_operation *operation, const struct json_
                          json_kind_name(stale->kind));
     }
     buffer_clear(scratch);
-    take_json(object, "resource", scratch, &resource[0], &resource[1]);
-    take_json(object, "data", scratch, &data[0], &data[1]);
+    if (resource != NULL) {
+        json_write_member(scratch, resource);
+    }
+    size_t middle = scratch->length;
+    if (data != NULL) {
+        json_write_member(scratch, data);
+    }
     *operation =
         (struct client_operation){.operation = name->text,
-                                  .resource = piece(scratch, resource[0], resource[1]),
-                                  .data = piece(scratch, data[0], data[1]),
+                                  .resource = {resource != NULL ? scratch->bytes : NULL, middle},
+                                  .data = {data != NULL ? scratch->bytes + middle : NULL,
+                                           scratch->length - middle},
                                   .stale = stale != NULL && text_equal(stale->text, text_of("true"))};
     return 0;
 }
@@ -115,56 +102,40 @@ void client_write_brief(struct buffer *out, struct text json)
         return;
     }
     char start[CLIENT_SHORT_MAX + sizeof "…"];
-    size_t length = text_cut(json, CLIENT_SHORT_MAX).length;
-    memcpy(start, json.bytes, length);
-    memcpy(start + length, "…", sizeof "…");
+    snprintf(start, sizeof start, "%.*s…", (int)text_cut(json, CLIENT_SHORT_MAX).length, json.bytes);
     json_write_string(out, text_of(start));
 }
 
-static void write_value(struct buffer *out, const struct json_member *member, bool brief)
+static void write_members(struct buffer *out, const struct json_object *object, bool brief)
 {
-    size_t start = out->length;
+    struct buffer value = {0};
 
-    json_write_member(out, member);
-    if (brief && out->length - start > CLIENT_SHORT_MAX) {
-        struct buffer whole = {0};
-        buffer_add(&whole, out->bytes + start, out->length - start);
-        out->length = start;
-        client_write_brief(out, buffer_text(&whole));
-        buffer_free(&whole);
-    }
-}
-
-static void write_body(struct buffer *out, const struct json_object *object, bool brief)
-{
     for (size_t i = 0; i < object->count; i++) {
         json_write_string(out, object->members[i].name);
         buffer_add_char(out, ':');
-        write_value(out, &object->members[i], brief);
+        json_write_member(brief ? &value : out, &object->members[i]);
+        if (brief) {
+            client_write_brief(out, buffer_text(&value));
+            buffer_clear(&value);
+        }
         buffer_add_char(out, ',');
     }
-}
-
-static void write_error(struct buffer *out, const char *sentence)
-{
-    json_add_string(out, "\"error\":", text_of(sentence));
-    buffer_add_char(out, ',');
+    buffer_free(&value);
 }
 
 bool client_result_write(struct buffer *out, const struct client_result *result, bool brief,
                          struct json_object *object)
 {
-    bool understood = false;
-    struct error error;
+    bool understood = result->error == NULL && json_object_read(object, result->body, NULL) == 0;
 
     buffer_add_char(out, '{');
-    if (result->error != NULL) {
-        write_error(out, result->error);
-    } else if (json_object_read(object, result->body, &error) != 0) {
-        write_error(out, "the proposer's answer is not understood");
+    if (understood) {
+        write_members(out, object, brief);
     } else {
-        understood = true;
-        write_body(out, object, brief);
+        json_add_string(out, "\"error\":",
+                        text_of(result->error != NULL ? result->error
+                                                      : "the proposer's answer is not understood"));
+        buffer_add_char(out, ',');
     }
     if (result->proposer != NULL) {
         json_add_string(out, "\"proposer\":", text_of(result->proposer));
@@ -204,17 +175,9 @@ cJSON *client_history_page(const struct client_history *history, uint64_t after,
     return page;
 }
 
-void client_history_free(struct client_history *history)
-{
-    for (size_t i = 0; i < HISTORY_KEPT; i++) {
-        buffer_free(&history->items[i]);
-    }
-    *history = (struct client_history){0};
-}
-
 /* ---- latencies ---- */
 
-/* Below LATENCY_STEPS a bin is a microsecond; above, the five bits behind the highest one choose it. */
+/* Below LATENCY_STEPS a bin is a microsecond; above, the five bits after the highest one choose it. */
 static size_t bin_of(uint64_t us)
 {
     unsigned shift = 0;

@@ -2,16 +2,9 @@
 #ifndef ORDEM_PAXOS_CLIENT_REQUEST_H
 #define ORDEM_PAXOS_CLIENT_REQUEST_H
 
-#include "common/buffer.h"
 #include "common/document.h"
-#include "common/error.h"
 #include "common/json.h"
-#include "common/text.h"
 #include "common/uuid.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 
 #define CLIENT_LANES     1025 /* operations of one identity that may be under way at once */
 #define CLIENT_SHORT_MAX 240  /* bytes of a value in a history */
@@ -88,15 +81,12 @@ void client_history_add(struct client_history *history, struct text json);
  * call. A number from before a restart that is too high counts as 0. */
 cJSON *client_history_page(const struct client_history *history, uint64_t after, size_t most);
 
-void client_history_free(struct client_history *history);
-
 /* ---- latencies ---- */
 
-/* Counts latencies in bins that are at most 1/32 of their time wide: percentiles in constant memory. Pure. */
+/* Counts latencies in bins that are at most 1/32 of their time wide: percentiles in constant memory. */
 
-#define LATENCY_STEPS 32 /* to each doubling of the time */
-#define LATENCY_BINS                                                                                         \
-    (LATENCY_STEPS + LATENCY_STEPS * 32) /* from 0 to about an hour and a half, in microseconds */
+#define LATENCY_STEPS 32                   /* to each doubling of the time */
+#define LATENCY_BINS  (33 * LATENCY_STEPS) /* in microseconds, up to more than an hour */
 
 /* Zeroed to start with. */
 struct latency_histogram {

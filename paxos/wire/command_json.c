@@ -3,18 +3,17 @@
 #include "common/random.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <strings.h>
 
 #define SHOWN_MAX 40 /* bytes of a value quoted in an error */
 
 /* The field names of one of the two forms. */
-struct form {
+struct command_form {
     const char *operation, *resource, *data, *client;
 };
 
-static const struct form native_form = {"operation", "resource", "data", "clientId"};
-static const struct form message_form = {"command_type", "key", "value", "sender_id"};
+static const struct command_form native_form = {"operation", "resource", "data", "clientId"};
+static const struct command_form message_form = {"command_type", "key", "value", "sender_id"};
 
 /* ---- reading ---- */
 
@@ -118,31 +117,22 @@ static int read_number(const struct json_member *member, const char *name, struc
     return 0;
 }
 
-/* A clientId may be a number, too. */
-static int read_client(const struct json_object *object, const struct form *form,
-                       struct paxos_operation *operation, struct error *error)
-{
-    const struct json_member *member = json_object_value(object, form->client);
-
-    if (form == &native_form && member != NULL && member->kind == JSON_NUMBER) {
-        return read_number(member, form->client, &operation->client, error);
-    }
-    return read_name(member, form->client, OPERATION_CLIENT_MAX, &operation->client, error);
-}
-
-/* The name of a command: (clientId, timestamp), or message_uuid. */
-static int read_identity(const struct json_object *object, const struct form *form,
+/* A command is identified by (clientId, timestamp), or by its message_uuid. A clientId may be a number, too. */
+static int read_identity(const struct json_object *object, const struct command_form *form,
                          struct paxos_operation *operation, struct error *error)
 {
+    const struct json_member *client = json_object_value(object, form->client);
     const struct json_member *timestamp = json_object_value(object, "timestamp");
-    int code = read_client(object, form, operation, error);
+    int code = form == &native_form && client != NULL && client->kind == JSON_NUMBER
+                   ? read_number(client, form->client, &operation->client, error)
+                   : read_name(client, form->client, OPERATION_CLIENT_MAX, &operation->client, error);
 
     if (form == &message_form && code == 0) {
-        const struct json_member *member = json_object_value(object, "message_uuid");
-        code = read_name(member, "message_uuid", UUID_LENGTH, &operation->message_uuid, error);
+        const struct json_member *uuid = json_object_value(object, "message_uuid");
+        code = read_name(uuid, "message_uuid", UUID_LENGTH, &operation->message_uuid, error);
         if (code == 0 && !uuid_is_valid(operation->message_uuid)) {
-            code = error_set(error, ERROR_FIELD_VALUE, "message_uuid is %s, it must be a UUID",
-                             show(member).text);
+            code =
+                error_set(error, ERROR_FIELD_VALUE, "message_uuid is %s, it must be a UUID", show(uuid).text);
         }
     }
     if (code == 0 && (form == &native_form || timestamp != NULL)) {
@@ -151,7 +141,7 @@ static int read_identity(const struct json_object *object, const struct form *fo
     return code;
 }
 
-static int read_operation(const struct json_object *object, const struct form *form,
+static int read_operation(const struct json_object *object, const struct command_form *form,
                           struct paxos_operation *operation, struct error *error)
 {
     int code = read_type(object, form->operation, &operation->type, error);
@@ -175,73 +165,60 @@ static int read_operation(const struct json_object *object, const struct form *f
 
 /* ---- the canonical form ---- */
 
-static void write_name(struct buffer *out, const char *name)
-{
-    buffer_add_string(out, out->length == 0 ? "{\"" : ",\"");
-    buffer_add_string(out, name);
-    buffer_add_string(out, "\":");
-}
-
-static void write_text(struct buffer *out, const char *name, struct text text)
+/* `before` is the comma and the name. A text without bytes is left out. */
+static void write_text(struct buffer *out, const char *before, struct text text)
 {
     if (text.bytes != NULL) {
-        write_name(out, name);
-        json_write_string(out, text);
+        json_add_string(out, before, text);
     }
 }
 
-/* Appends the data of a SET, and returns its offset. */
-static size_t write_data(struct buffer *out, const char *name, const struct json_object *object,
-                         const struct paxos_operation *operation)
+/* Appends the data of a SET, and sets its length in `operation`. Returns its offset. */
+static size_t write_data(struct buffer *out, const char *before, const struct json_member *data,
+                         struct paxos_operation *operation)
 {
-    size_t start = 0;
-
-    if (operation->type == COMMAND_SET) {
-        write_name(out, name);
-        start = out->length;
-        json_write_member(out, json_object_get(object, name));
+    if (operation->type != COMMAND_SET) {
+        return 0;
     }
+    buffer_add_string(out, before);
+    size_t start = out->length;
+    json_write_member(out, data);
+    operation->data.length = out->length - start;
     return start;
 }
 
 /* A number stays a number: 7 and "7" are two clients. */
 static size_t write_native(struct buffer *out, const struct json_object *object,
-                           const struct paxos_operation *operation, size_t *data_end)
+                           struct paxos_operation *operation)
 {
-    write_name(out, "clientId");
+    buffer_add_string(out, "{\"clientId\":");
     json_write_member(out, json_object_value(object, "clientId"));
-    size_t start = write_data(out, "data", object, operation);
-    *data_end = out->length;
-    write_text(out, "notify", operation->notify);
-    write_text(out, "operation", text_of(command_type_name(operation->type)));
-    write_text(out, "resource", operation->resource);
-    write_name(out, "timestamp");
-    buffer_add(out, operation->timestamp.bytes, operation->timestamp.length);
-    return start;
+    size_t data = write_data(out, ",\"data\":", json_object_get(object, "data"), operation);
+    write_text(out, ",\"notify\":", operation->notify);
+    write_text(out, ",\"operation\":", text_of(command_type_name(operation->type)));
+    write_text(out, ",\"resource\":", operation->resource);
+    json_add_value(out, ",\"timestamp\":", operation->timestamp);
+    return data;
 }
 
 static size_t write_message(struct buffer *out, const struct json_object *object,
-                            const struct paxos_operation *operation, size_t *data_end)
+                            struct paxos_operation *operation)
 {
-    write_text(out, "command_type", text_of(command_type_name(operation->type)));
-    write_text(out, "key", operation->resource);
-    write_text(out, "message_uuid", operation->message_uuid);
-    write_text(out, "notify", operation->notify);
-    write_text(out, "sender_id", operation->client);
+    write_text(out, "{\"command_type\":", text_of(command_type_name(operation->type)));
+    write_text(out, ",\"key\":", operation->resource);
+    write_text(out, ",\"message_uuid\":", operation->message_uuid);
+    write_text(out, ",\"notify\":", operation->notify);
+    write_text(out, ",\"sender_id\":", operation->client);
     if (operation->timestamp.bytes != NULL) {
-        write_name(out, "timestamp");
-        buffer_add(out, operation->timestamp.bytes, operation->timestamp.length);
+        json_add_value(out, ",\"timestamp\":", operation->timestamp);
     }
-    size_t start = write_data(out, "value", object, operation);
-    *data_end = out->length;
-    return start;
+    return write_data(out, ",\"value\":", json_object_get(object, "value"), operation);
 }
 
 int command_json_read(const struct json_object *object, struct buffer *bytes,
                       struct paxos_operation *operation, struct client_command *command, struct error *error)
 {
     bool is_message = json_object_get(object, "command_type") != NULL;
-    size_t data_end = 0;
 
     *operation = (struct paxos_operation){0};
     int code = read_operation(object, is_message ? &message_form : &native_form, operation, error);
@@ -249,15 +226,13 @@ int command_json_read(const struct json_object *object, struct buffer *bytes,
         return code;
     }
     buffer_clear(bytes);
-    size_t data = (is_message ? write_message : write_native)(bytes, object, operation, &data_end);
+    size_t data = (is_message ? write_message : write_native)(bytes, object, operation);
     buffer_add_char(bytes, '}');
     if (bytes->length > PAXOS_COMMAND_MAX) {
         return error_set(error, ERROR_TOO_LONG, "the command is %zu bytes long, at most %d are allowed",
                          bytes->length, PAXOS_COMMAND_MAX);
     }
-    if (operation->type == COMMAND_SET) {
-        operation->data = (struct text){bytes->bytes + data, data_end - data};
-    }
+    operation->data.bytes = operation->type == COMMAND_SET ? bytes->bytes + data : NULL;
     command_json_identify(buffer_text(bytes), command); /* cannot fail on a canonical form */
     return 0;
 }

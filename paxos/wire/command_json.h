@@ -1,4 +1,4 @@
-/* Clients' commands, as JSON. Two forms are taken:
+/* Clients' commands, as JSON. Two forms are accepted:
  *
  *     {"clientId": "c1", "timestamp": 17, "operation": "SET", "resource": "x", "data": 1, "notify": "client-1:8080"}
  *     {"command_type": "SET", "key": "x", "value": 1, "sender_id": "node1", "message_uuid": "5f1d…", "timestamp": 0.5}
@@ -8,14 +8,13 @@
  * clientId it names the command. `notify` may be left out.
  *
  * In the cluster a command is the same object in its canonical form: no white space, members sorted by name, only those
- * that are known. These bytes are made once, where a client asks, and passed on unread. */
+ * that are known. The proposer makes these bytes once, and the acceptors pass them on unread. */
 #ifndef ORDEM_PAXOS_COMMAND_JSON_H
 #define ORDEM_PAXOS_COMMAND_JSON_H
 
 #include "common/json.h"
 #include "common/message.h"
-#include "paxos/rules/limits.h"
-#include "paxos/rules/value.h"
+#include "paxos/rules/messages.h"
 
 #define OPERATION_CLIENT_MAX    256 /* bytes of clientId and sender_id */
 #define OPERATION_TIMESTAMP_MAX 32  /* characters */

@@ -4,13 +4,9 @@
 
 #include "common/json.h"
 #include "common/json_scan.h"
-#include "common/text.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
-/* Like json_object_read, but "writes" and "sessions" may stay as they are in `text`, which must outlive the object. Their
- * items are parsed one by one afterwards, so a canonical copy of the arrays would be wasted. */
+/* Like json_object_read, but the arrays "writes", "sessions" and "values" may stay as they are in `text`, which must
+ * outlive the object. Their items are parsed one by one afterwards, so a canonical copy would be wasted. */
 int field_read_batch(struct json_object *object, struct text text, struct error *error);
 
 /* A whole number from `low` to `high`. ERROR_FIELD_MISSING, ERROR_FIELD_TYPE, ERROR_FIELD_VALUE, as for those below; the

@@ -1,8 +1,6 @@
 #include "paxos/wire/message_json.h"
 
-#include "common/json.h"
 #include "common/json_scan.h"
-#include "paxos/rules/limits.h"
 #include "paxos/wire/command_json.h"
 
 #include <inttypes.h>
@@ -30,10 +28,12 @@ enum field {
 
 #define BIT(field) (1U << (field))
 
-/* The numbers of an object that were read so far. */
-struct numbers {
+/* The members of a message or a proposal that were read so far. */
+struct found_fields {
     uint64_t of[FIELD_COUNT];
     unsigned present;
+    struct value *value; /* a counted reference */
+    bool has_value;
 };
 
 static const struct {
@@ -55,19 +55,11 @@ static const struct {
     [FIELD_ACCEPTORS] = {"acceptors", 0, PAXOS_MEMBERS_MAX},
 };
 
-static int refuse_number(enum field field, struct text shown, struct error *error)
-{
-    return error_set(error, ERROR_FIELD_VALUE,
-                     "%s is %.*s: a whole number from %" PRIu64 " to %" PRIu64 " is allowed",
-                     fields[field].name, (int)(shown.length < SHOWN_MAX ? shown.length : SHOWN_MAX),
-                     shown.bytes, fields[field].low, fields[field].high);
-}
-
 /* Fails unless all fields in the set `needed` are present. */
-static int require_fields(const struct numbers *numbers, unsigned needed, struct error *error)
+static int require_fields(const struct found_fields *found, unsigned needed, struct error *error)
 {
     for (unsigned field = 0; field < FIELD_COUNT; field++) {
-        if ((needed & ~numbers->present & BIT(field)) != 0) {
+        if ((needed & ~found->present & BIT(field)) != 0) {
             return error_set(error, ERROR_FIELD_MISSING,
                              "%s is missing: a whole number from %" PRIu64 " to %" PRIu64 " is needed",
                              fields[field].name, fields[field].low, fields[field].high);
@@ -88,30 +80,38 @@ static int refuse_type(struct json_scan *scan, const char *name, const char *wan
                      (int)(value.length < SHOWN_MAX ? value.length : SHOWN_MAX), value.bytes, wanted);
 }
 
-/* Reads the member `name`, or skips it if it is unknown. Syntax errors stay in the scan, and are reported at the end. */
-static int read_number(struct json_scan *scan, struct text name, struct numbers *numbers, struct error *error)
+/* Syntax errors stay in the scan, and are reported at the end. */
+static int read_number(struct json_scan *scan, enum field field, struct found_fields *found,
+                       struct error *error)
 {
-    uint64_t number;
+    struct json_scan before = *scan;
+    uint64_t *number = &found->of[field];
     struct text shown;
-    unsigned field = 0;
 
-    while (field < FIELD_COUNT && !text_equal(name, text_of(fields[field].name))) {
-        field++;
-    }
-    if (field == FIELD_COUNT) {
-        json_scan_skip(scan, NULL);
+    if (json_scan_number(scan, number) && *number >= fields[field].low && *number <= fields[field].high) {
+        found->present |= BIT(field);
         return 0;
     }
-    struct json_scan before = *scan;
-    if (!json_scan_number(scan, &number)) {
-        return json_scan_skip(scan, &shown) ? refuse_number((enum field)field, shown, error) : 0;
+    *scan = before;
+    if (!json_scan_skip(scan, &shown)) {
+        return 0;
     }
-    if (number < fields[field].low || number > fields[field].high) {
-        json_scan_skip(&before, &shown);
-        return refuse_number((enum field)field, shown, error);
+    return error_set(error, ERROR_FIELD_VALUE,
+                     "%s is %.*s: a whole number from %" PRIu64 " to %" PRIu64 " is allowed",
+                     fields[field].name, (int)(shown.length < SHOWN_MAX ? shown.length : SHOWN_MAX),
+                     shown.bytes, fields[field].low, fields[field].high);
+}
+
+/* Reads the member `name`, or skips it if it is unknown. */
+static int read_field(struct json_scan *scan, struct text name, struct found_fields *found,
+                      struct error *error)
+{
+    for (unsigned field = 0; field < FIELD_COUNT; field++) {
+        if (text_equal(name, text_of(fields[field].name))) {
+            return read_number(scan, (enum field)field, found, error);
+        }
     }
-    numbers->of[field] = number;
-    numbers->present |= BIT(field);
+    json_scan_skip(scan, NULL);
     return 0;
 }
 
@@ -132,28 +132,16 @@ static int make_canonical(struct text text, struct client_command *command, stru
     return code;
 }
 
-struct batch {
+struct command_batch {
     struct client_command commands[PAXOS_BATCH];
     struct buffer made[PAXOS_BATCH]; /* bytes of those that did not come in their canonical form */
     size_t count;
 };
 
-/* The fast path. */
-static bool take_plain(struct json_scan *scan, struct client_command *command)
+static int read_command(struct json_scan *scan, const char *name, struct command_batch *batch,
+                        struct error *error)
 {
     struct paxos_operation operation;
-    size_t length =
-        command_json_read_plain((struct text){scan->at, (size_t)(scan->end - scan->at)}, &operation, command);
-
-    if (length > 0) {
-        json_scan_pass(scan, length);
-    }
-    return length > 0;
-}
-
-static int read_command(struct json_scan *scan, const char *name, struct batch *batch, struct error *error)
-{
-    struct text text;
 
     if (batch->count == PAXOS_BATCH) {
         return error_set(error, ERROR_FIELD_VALUE, "%s holds more than %d commands", name, PAXOS_BATCH);
@@ -162,10 +150,12 @@ static int read_command(struct json_scan *scan, const char *name, struct batch *
         return error_set(error, ERROR_FIELD_TYPE, "%s has an item that is not an object", name);
     }
     struct buffer *made = &batch->made[batch->count];
-    struct client_command *command = &batch->commands[batch->count];
+    struct client_command *command = &batch->commands[batch->count++];
+    struct text text = {scan->at, (size_t)(scan->end - scan->at)};
+    size_t plain = command_json_read_plain(text, &operation, command);
     *made = (struct buffer){0};
-    if (take_plain(scan, command)) {
-        batch->count++;
+    if (plain > 0) { /* the fast path */
+        json_scan_pass(scan, plain);
         return 0;
     }
     if (!json_scan_skip(scan, &text)) {
@@ -175,14 +165,13 @@ static int read_command(struct json_scan *scan, const char *name, struct batch *
         return error_set(error, ERROR_FIELD_VALUE, "%s holds a command of %zu bytes: %d are allowed", name,
                          text.length, PAXOS_COMMAND_MAX);
     }
-    batch->count++;
     return command_json_identify(text, command) ? 0 : make_canonical(text, command, made, error);
 }
 
 /* Reads the next value; NULL for null. The caller holds the reference. */
 static int scan_value(struct json_scan *scan, const char *name, struct value **value, struct error *error)
 {
-    struct batch batch;
+    struct command_batch batch;
     int code = 0;
 
     *value = NULL;
@@ -226,25 +215,24 @@ int message_json_read_value(struct text text, const char *name, struct value **v
 /* ---- the shapes of messages ---- */
 
 /* The required fields of a message. `from` is the field that names the sender. */
-struct shape {
+struct message_shape {
     enum field from;
     unsigned needs;
     const char *list; /* the name of its array of proposals, or NULL */
 };
 
+#define BALLOT    (BIT(FIELD_ROUND) | BIT(FIELD_PROPOSER))
 #define MET_NEEDS (BIT(FIELD_IDENTITY) | BIT(FIELD_STANDING) | BIT(FIELD_INSTANCE) | BIT(FIELD_APPLIED))
 
-static const struct shape shapes[] = {
-    [PAXOS_PREPARE] = {FIELD_PROPOSER, BIT(FIELD_ROUND) | BIT(FIELD_INSTANCE)},
-    [PAXOS_PROMISE] = {FIELD_ACCEPTOR, BIT(FIELD_ROUND) | BIT(FIELD_PROPOSER) | BIT(FIELD_FORGOTTEN),
-                       "accepted"},
-    [PAXOS_ACCEPT] = {FIELD_PROPOSER, BIT(FIELD_ROUND), "proposals"},
-    [PAXOS_ACCEPTED] = {FIELD_ACCEPTOR, BIT(FIELD_ROUND) | BIT(FIELD_PROPOSER) | BIT(FIELD_FORGOTTEN),
-                        "instances"},
-    [PAXOS_NACK] = {FIELD_ACCEPTOR, BIT(FIELD_ROUND) | BIT(FIELD_PROPOSER)},
-    [PAXOS_CONFIRM] = {FIELD_PROPOSER, BIT(FIELD_ROUND) | BIT(FIELD_NUMBER)},
-    [PAXOS_CONFIRMED] = {FIELD_ACCEPTOR, BIT(FIELD_ROUND) | BIT(FIELD_PROPOSER) | BIT(FIELD_NUMBER)},
-    [PAXOS_HEARTBEAT] = {FIELD_PROPOSER, BIT(FIELD_ROUND) | BIT(FIELD_INSTANCE)},
+static const struct message_shape shapes[] = {
+    [PAXOS_PREPARE] = {FIELD_PROPOSER, BALLOT | BIT(FIELD_INSTANCE)},
+    [PAXOS_PROMISE] = {FIELD_ACCEPTOR, BALLOT | BIT(FIELD_FORGOTTEN), "accepted"},
+    [PAXOS_ACCEPT] = {FIELD_PROPOSER, BALLOT, "proposals"},
+    [PAXOS_ACCEPTED] = {FIELD_ACCEPTOR, BALLOT | BIT(FIELD_FORGOTTEN), "instances"},
+    [PAXOS_NACK] = {FIELD_ACCEPTOR, BALLOT},
+    [PAXOS_CONFIRM] = {FIELD_PROPOSER, BALLOT | BIT(FIELD_NUMBER)},
+    [PAXOS_CONFIRMED] = {FIELD_ACCEPTOR, BALLOT | BIT(FIELD_NUMBER)},
+    [PAXOS_HEARTBEAT] = {FIELD_PROPOSER, BALLOT | BIT(FIELD_INSTANCE)},
     [PAXOS_FETCH] = {FIELD_LEARNER, BIT(FIELD_INSTANCE)},
     [PAXOS_CHECKPOINT] = {FIELD_LEARNER, BIT(FIELD_INSTANCE)},
     [PAXOS_MEET] = {FIELD_PROPOSER, 0},
@@ -253,51 +241,67 @@ static const struct shape shapes[] = {
 };
 
 /* PAXOS_ACCEPTED as the body of /learn. */
-static const struct shape learn_shape = {FIELD_ACCEPTOR, BIT(FIELD_FORGOTTEN), "accepted"};
+static const struct message_shape learn_shape = {FIELD_ACCEPTOR, BIT(FIELD_FORGOTTEN), "accepted"};
 
 struct message_reader {
     struct json_scan scan;
-    const struct shape *shape;
+    const struct message_shape *shape;
     struct paxos_message *message;
-    struct numbers numbers;
-    struct value *value;
-    bool has_value, has_list;
+    struct found_fields found;
+    bool has_list;
     uint32_t identities[PAXOS_MEMBERS_MAX], identity_count;
     struct error *error;
 };
 
-static bool tells_members(const struct message_reader *reader)
+static bool has_members(const struct message_reader *reader)
 {
     enum paxos_type type = reader->message->type;
     return type == PAXOS_MEET || type == PAXOS_MET || type == PAXOS_STRANGER;
 }
 
-static struct ballot ballot_of(const struct numbers *numbers)
+static struct ballot ballot_of(const struct found_fields *found)
 {
-    return (struct ballot){numbers->of[FIELD_ROUND], (uint32_t)numbers->of[FIELD_PROPOSER]};
+    return (struct ballot){found->of[FIELD_ROUND], (uint32_t)found->of[FIELD_PROPOSER]};
 }
 
-/* ---- lists of proposals ---- */
+/* ---- lists ---- */
 
-static int add_proposal(struct message_reader *reader, const struct numbers *numbers, struct value *value)
+static int read_value(struct message_reader *reader, struct found_fields *found)
 {
-    if (numbers->of[FIELD_INSTANCE] == 0) {
+    value_release(found->value);
+    found->has_value = true;
+    return scan_value(&reader->scan, "value", &found->value, reader->error);
+}
+
+/* `needs` is the set of fields that the proposal must have besides its instance and its value. */
+static int add_proposal(struct message_reader *reader, const struct found_fields *found, unsigned needs)
+{
+    if (reader->scan.wrong != NULL) {
+        return 0;
+    }
+    int code = require_fields(found, BIT(FIELD_INSTANCE) | needs, reader->error);
+    if (code != 0) {
+        return code;
+    }
+    if (!found->has_value) {
+        return error_set(reader->error, ERROR_FIELD_MISSING,
+                         "value is missing: null or an array of commands");
+    }
+    if (found->of[FIELD_INSTANCE] == 0) {
         return error_set(reader->error, ERROR_FIELD_VALUE, "instanceId is 0: instances count from 1");
     }
     if (reader->message->count == PAXOS_KEPT_MAX) {
         return error_set(reader->error, ERROR_FIELD_VALUE, "more than %d instances", PAXOS_KEPT_MAX);
     }
-    paxos_message_add(reader->message, numbers->of[FIELD_INSTANCE], ballot_of(numbers), value);
+    paxos_message_add(reader->message, found->of[FIELD_INSTANCE], ballot_of(found), found->value);
     return 0;
 }
 
 /* Reads {"instanceId":7,"value":[…]}. An accepted proposal also has a ballot. */
 static int read_proposal(struct message_reader *reader)
 {
-    struct numbers numbers = {0};
-    struct value *value = NULL;
+    struct found_fields found = {0};
     struct text name;
-    bool has_value = false;
     int code = 0;
 
     if (json_scan_peek(&reader->scan) != '{') {
@@ -305,49 +309,36 @@ static int read_proposal(struct message_reader *reader)
     }
     json_scan_enter(&reader->scan, '{');
     while (code == 0 && json_scan_member(&reader->scan, &name)) {
-        if (text_equal(name, text_of("value"))) {
-            value_release(value);
-            code = scan_value(&reader->scan, "value", &value, reader->error);
-            has_value = true;
-            continue;
-        }
-        code = read_number(&reader->scan, name, &numbers, reader->error);
+        code = text_equal(name, text_of("value")) ? read_value(reader, &found)
+                                                  : read_field(&reader->scan, name, &found, reader->error);
     }
-    unsigned ballot = reader->message->type == PAXOS_ACCEPT ? 0 : BIT(FIELD_ROUND) | BIT(FIELD_PROPOSER);
-    if (code == 0 && reader->scan.wrong == NULL) {
-        code = require_fields(&numbers, BIT(FIELD_INSTANCE) | ballot, reader->error);
+    if (code == 0) {
+        code = add_proposal(reader, &found, reader->message->type == PAXOS_ACCEPT ? 0 : BALLOT);
     }
-    if (code == 0 && reader->scan.wrong == NULL && !has_value) {
-        code =
-            error_set(reader->error, ERROR_FIELD_MISSING, "value is missing: null or an array of commands");
-    }
-    if (code == 0 && reader->scan.wrong == NULL) {
-        code = add_proposal(reader, &numbers, value);
-    }
-    value_release(value);
+    value_release(found.value);
     return code;
 }
 
 /* Reads an item of "instances". */
 static int read_instance(struct message_reader *reader)
 {
-    struct numbers numbers = {0};
-    int code = read_number(&reader->scan, text_of("instanceId"), &numbers, reader->error);
+    struct found_fields found = {.has_value = true};
+    int code = read_number(&reader->scan, FIELD_INSTANCE, &found, reader->error);
 
-    return code == 0 && reader->scan.wrong == NULL ? add_proposal(reader, &numbers, NULL) : code;
+    return code == 0 ? add_proposal(reader, &found, 0) : code;
 }
 
 /* Reads an item of "members". */
 static int read_identity(struct message_reader *reader)
 {
-    struct numbers numbers = {0};
-    int code = read_number(&reader->scan, text_of("identity"), &numbers, reader->error);
+    struct found_fields found = {0};
+    int code = read_number(&reader->scan, FIELD_IDENTITY, &found, reader->error);
 
     if (code == 0 && reader->identity_count == PAXOS_MEMBERS_MAX) {
         return error_set(reader->error, ERROR_FIELD_VALUE, "more than %d members", PAXOS_MEMBERS_MAX);
     }
     if (code == 0) {
-        reader->identities[reader->identity_count++] = (uint32_t)numbers.of[FIELD_IDENTITY];
+        reader->identities[reader->identity_count++] = (uint32_t)found.of[FIELD_IDENTITY];
     }
     return code;
 }
@@ -381,7 +372,7 @@ static int read_ballot(struct message_reader *reader)
 
     json_scan_enter(&reader->scan, '{');
     while (code == 0 && json_scan_member(&reader->scan, &name)) {
-        code = read_number(&reader->scan, name, &reader->numbers, reader->error);
+        code = read_field(&reader->scan, name, &reader->found, reader->error);
     }
     return code;
 }
@@ -396,104 +387,80 @@ static int read_member(struct message_reader *reader, struct text name)
         return read_ballot(reader);
     }
     if (type == PAXOS_HEARTBEAT && text_equal(name, text_of("firstUndecided"))) {
-        return read_number(&reader->scan, text_of("instanceId"), &reader->numbers, reader->error);
+        return read_number(&reader->scan, FIELD_INSTANCE, &reader->found, reader->error);
     }
     if (list != NULL && text_equal(name, text_of(list))) {
         bool answers = reader->shape == &shapes[PAXOS_ACCEPTED];
         return read_list(reader, list, answers ? read_instance : read_proposal);
     }
-    if (tells_members(reader) && text_equal(name, text_of("members"))) {
+    if (has_members(reader) && text_equal(name, text_of("members"))) {
         return read_list(reader, "members", read_identity);
     }
     if (type == PAXOS_ACCEPT && text_equal(name, text_of("value"))) {
-        value_release(reader->value);
-        reader->has_value = true;
-        return scan_value(&reader->scan, "value", &reader->value, reader->error);
+        return read_value(reader, &reader->found);
     }
-    return read_number(&reader->scan, name, &reader->numbers, reader->error);
+    return read_field(&reader->scan, name, &reader->found, reader->error);
 }
 
-/* The proposals of an Accept have its ballot; so have the instances that an acceptor answers with. */
-static int finish_list(struct message_reader *reader)
+/* Copies the numbers that this type of message uses. */
+static void fill_message(struct message_reader *reader)
 {
     struct paxos_message *message = reader->message;
-    bool short_form = message->type == PAXOS_ACCEPT && reader->has_value && !reader->has_list;
+    const uint64_t *of = reader->found.of;
+    unsigned needs = reader->shape->needs;
 
-    if (short_form) {
-        int code = require_fields(&reader->numbers, BIT(FIELD_INSTANCE), reader->error);
-        if (code == 0) {
-            code = add_proposal(reader, &reader->numbers, reader->value);
-        }
-        if (code != 0) {
-            return code;
-        }
-    } else if (reader->shape->list != NULL && !reader->has_list) {
-        return error_set(reader->error, ERROR_FIELD_MISSING, "%s is missing: an array is needed",
-                         reader->shape->list);
+    message->from = (uint32_t)of[reader->shape->from];
+    message->ballot = (needs & BALLOT) != 0 ? ballot_of(&reader->found) : (struct ballot){0};
+    message->membership = of[FIELD_MEMBERSHIP];
+    if ((needs & BIT(FIELD_FORGOTTEN)) != 0) {
+        message->instance = of[FIELD_FORGOTTEN];
+    } else if ((needs & BIT(FIELD_INSTANCE)) != 0) {
+        message->instance = of[FIELD_INSTANCE];
     }
-    for (size_t i = 0; i < message->count && reader->shape != &learn_shape && message->type != PAXOS_PROMISE;
-         i++) {
-        message->proposals[i].ballot = message->ballot;
-    }
-    return 0;
-}
-
-/* Returns 0 for a field that this type of message does not use. */
-static uint64_t needed(const struct numbers *numbers, const struct shape *shape, enum field field)
-{
-    return (shape->needs & BIT(field)) != 0 ? numbers->of[field] : 0;
-}
-
-/* Fills in the fields about the member list. */
-static int finish_members(struct message_reader *reader)
-{
-    struct paxos_message *message = reader->message;
-    const struct numbers *numbers = &reader->numbers;
-
-    message->membership = numbers->of[FIELD_MEMBERSHIP];
     if (reader->shape == &learn_shape) {
-        message->number = numbers->of[FIELD_ACCEPTORS];
-    } else if (tells_members(reader)) {
-        message->identity = (uint32_t)numbers->of[FIELD_IDENTITY];
-        message->standing = (enum standing)numbers->of[FIELD_STANDING];
-        message->number = numbers->of[FIELD_APPLIED];
+        message->number = of[FIELD_ACCEPTORS];
+    } else if (message->type == PAXOS_PROMISE) {
+        message->number = of[FIELD_INSTANCE];
+    } else if ((needs & BIT(FIELD_NUMBER)) != 0) {
+        message->number = of[FIELD_NUMBER];
+    } else if (has_members(reader)) {
+        message->number = of[FIELD_APPLIED];
+        message->identity = (uint32_t)of[FIELD_IDENTITY];
+        message->standing = (enum standing)of[FIELD_STANDING];
     }
-    if (reader->identity_count == 0) {
-        return 0;
+    if (reader->identity_count > 0) {
+        message->members =
+            membership_create((uint32_t)of[FIELD_GENERATION], reader->identities, reader->identity_count);
     }
-    int code = require_fields(numbers, BIT(FIELD_GENERATION), reader->error);
-    if (code == 0) {
-        message->members = membership_create((uint32_t)numbers->of[FIELD_GENERATION], reader->identities,
-                                             reader->identity_count);
-    }
-    return code;
 }
 
 static int finish(struct message_reader *reader)
 {
     struct paxos_message *message = reader->message;
-    const struct numbers *numbers = &reader->numbers;
-    const struct shape *shape = reader->shape;
+    const struct message_shape *shape = reader->shape;
+    unsigned needs =
+        BIT(shape->from) | shape->needs | (reader->identity_count > 0 ? BIT(FIELD_GENERATION) : 0);
 
     if (!json_scan_end(&reader->scan)) {
         return json_scan_refuse(&reader->scan, reader->error);
     }
-    int code = require_fields(numbers, BIT(shape->from) | shape->needs, reader->error);
-    if (code != 0) {
-        return code;
+    int code = require_fields(&reader->found, needs, reader->error);
+    if (code == 0 && shape->list != NULL && !reader->has_list) {
+        code = reader->found.has_value
+                   ? add_proposal(reader, &reader->found, 0) /* the short form of an Accept */
+                   : error_set(reader->error, ERROR_FIELD_MISSING, "%s is missing: an array is needed",
+                               shape->list);
     }
-    message->from = (uint32_t)numbers->of[shape->from];
-    message->ballot = (shape->needs & BIT(FIELD_ROUND)) != 0 ? ballot_of(numbers) : (struct ballot){0};
-    message->instance =
-        needed(numbers, shape, (shape->needs & BIT(FIELD_FORGOTTEN)) != 0 ? FIELD_FORGOTTEN : FIELD_INSTANCE);
-    message->number =
-        message->type == PAXOS_PROMISE ? numbers->of[FIELD_INSTANCE] : needed(numbers, shape, FIELD_NUMBER);
-    code = finish_members(reader);
-    return code == 0 ? finish_list(reader) : code;
+    fill_message(reader);
+    /* The proposals of an Accept, and of the answer to it, have the ballot of the message. */
+    for (size_t i = 0; i < message->count && shape != &learn_shape && message->type != PAXOS_PROMISE; i++) {
+        message->proposals[i].ballot = message->ballot;
+    }
+    return code;
 }
 
-static struct paxos_message *read_message(enum paxos_type type, const struct shape *shape, struct text body,
-                                          struct error *error)
+static struct paxos_message *read_message(enum paxos_type type, const struct message_shape *shape,
+                                          struct text body, struct error *error)
 {
     struct message_reader reader = {.scan = json_scan_of(body), .shape = shape, .error = error};
     struct text name;
@@ -507,7 +474,7 @@ static struct paxos_message *read_message(enum paxos_type type, const struct sha
     if (code == 0) {
         code = finish(&reader);
     }
-    value_release(reader.value);
+    value_release(reader.found.value);
     if (code != 0) {
         paxos_message_release(reader.message);
         return NULL;
@@ -533,8 +500,9 @@ static void write_number(struct buffer *out, const char *before, uint64_t number
     buffer_add_int(out, (int64_t)number); /* none is larger than 2^53 */
 }
 
-static void write_ballot(struct buffer *out, struct ballot ballot)
+static void write_ballot(struct buffer *out, const char *before, struct ballot ballot)
 {
+    buffer_add_string(out, before);
     write_number(out, "\"proposalNumber\":", ballot.round);
     write_number(out, ",\"proposerId\":", ballot.proposer);
 }
@@ -555,98 +523,11 @@ void message_json_write_value(struct buffer *out, const struct value *value)
 void message_json_write_proposal(struct buffer *out, const struct proposal *proposal)
 {
     write_number(out, "{\"instanceId\":", proposal->instance);
-    buffer_add_char(out, ',');
-    write_ballot(out, proposal->ballot);
+    write_ballot(out, ",", proposal->ballot);
     buffer_add_string(out, ",\"value\":");
     message_json_write_value(out, proposal->value);
     buffer_add_char(out, '}');
 }
-
-static void write_membership(struct buffer *out, const struct paxos_message *message)
-{
-    if (message->membership != 0) {
-        write_number(out, ",\"membership\":", message->membership);
-    }
-}
-
-/* Appends `"accepted":[…]}` from proposal `from`, up to about `enough` bytes. Returns the first one left out. */
-static size_t write_accepted(struct buffer *out, const struct paxos_message *message, size_t from,
-                             size_t enough)
-{
-    size_t start = out->length;
-
-    buffer_add_string(out, ",\"accepted\":[");
-    for (; from < message->count && out->length - start < enough; from++) {
-        buffer_add_string(out, out->bytes[out->length - 1] == '[' ? "" : ",");
-        message_json_write_proposal(out, &message->proposals[from]);
-    }
-    buffer_add_string(out, "]}");
-    return from;
-}
-
-/* ---- from proposers ---- */
-
-static void write_from_proposer(struct buffer *out, const struct paxos_message *message, const char *name,
-                                uint64_t number)
-{
-    buffer_add_char(out, '{');
-    write_ballot(out, message->ballot);
-    write_number(out, name, number);
-    write_membership(out, message);
-    buffer_add_char(out, '}');
-}
-
-static void write_accept(struct buffer *out, const struct paxos_message *message)
-{
-    buffer_add_char(out, '{');
-    write_ballot(out, message->ballot);
-    write_membership(out, message);
-    buffer_add_string(out, ",\"proposals\":[");
-    for (size_t i = 0; i < message->count; i++) {
-        write_number(out, i > 0 ? ",{\"instanceId\":" : "{\"instanceId\":", message->proposals[i].instance);
-        buffer_add_string(out, ",\"value\":");
-        message_json_write_value(out, message->proposals[i].value);
-        buffer_add_char(out, '}');
-    }
-    buffer_add_string(out, "]}");
-}
-
-/* ---- from acceptors ---- */
-
-static void write_from_acceptor(struct buffer *out, const struct paxos_message *message, const char *outcome)
-{
-    write_number(out, "{\"acceptorId\":", message->from);
-    buffer_add_string(out, outcome);
-    write_ballot(out, message->ballot);
-}
-
-static void write_answer_to_accept(struct buffer *out, const struct paxos_message *message)
-{
-    write_from_acceptor(out, message, ",\"accepted\":true,");
-    write_number(out, ",\"forgotten\":", message->instance);
-    buffer_add_string(out, ",\"instances\":[");
-    for (size_t i = 0; i < message->count; i++) {
-        write_number(out, i > 0 ? "," : "", message->proposals[i].instance);
-    }
-    buffer_add_string(out, "]}");
-}
-
-void message_json_begin_learn(struct buffer *out, const struct paxos_message *message)
-{
-    write_number(out, "{\"acceptorId\":", message->from);
-    write_number(out, ",\"forgotten\":", message->instance);
-    if (message->number != 0) {
-        write_number(out, ",\"acceptors\":", message->number);
-    }
-}
-
-size_t message_json_write_learn(struct buffer *out, const struct paxos_message *message, size_t from)
-{
-    message_json_begin_learn(out, message);
-    return write_accepted(out, message, from, MESSAGE_JSON_FULL);
-}
-
-/* ---- member lists ---- */
 
 void message_json_write_members(struct buffer *out, const struct membership *members)
 {
@@ -656,67 +537,107 @@ void message_json_write_members(struct buffer *out, const struct membership *mem
     buffer_add_char(out, ']');
 }
 
-static void write_list(struct buffer *out, const struct paxos_message *message)
+/* Appends `,"accepted":[…]` from proposal `from`, up to about `enough` bytes. Returns the first one left out. */
+static size_t write_accepted(struct buffer *out, const struct paxos_message *message, size_t from,
+                             size_t enough)
 {
+    size_t start = out->length;
+    size_t i = from;
+
+    buffer_add_string(out, ",\"accepted\":[");
+    for (; i < message->count && out->length - start < enough; i++) {
+        buffer_add_string(out, i > from ? "," : "");
+        message_json_write_proposal(out, &message->proposals[i]);
+    }
+    buffer_add_char(out, ']');
+    return i;
+}
+
+size_t message_json_write_learn(struct buffer *out, const struct paxos_message *message, size_t from)
+{
+    write_number(out, "{\"acceptorId\":", message->from);
+    write_number(out, ",\"forgotten\":", message->instance);
+    if (message->number != 0) {
+        write_number(out, ",\"acceptors\":", message->number);
+    }
+    size_t next = write_accepted(out, message, from, MESSAGE_JSON_FULL);
+    buffer_add_char(out, '}');
+    return next;
+}
+
+/* Writes a message that has a proposer's ballot, without the closing brace. */
+static void write_from_proposer(struct buffer *out, const struct paxos_message *message)
+{
+    write_ballot(out, "{", message->ballot);
+    if (message->type == PAXOS_CONFIRM) {
+        write_number(out, ",\"number\":", message->number);
+    } else if (message->type != PAXOS_ACCEPT) {
+        write_number(out, ",\"instanceId\":", message->instance);
+    }
+    if (message->membership != 0) {
+        write_number(out, ",\"membership\":", message->membership);
+    }
+    if (message->type == PAXOS_ACCEPT) {
+        buffer_add_string(out, ",\"proposals\":[");
+        for (size_t i = 0; i < message->count; i++) {
+            write_number(out,
+                         i > 0 ? ",{\"instanceId\":" : "{\"instanceId\":", message->proposals[i].instance);
+            buffer_add_string(out, ",\"value\":");
+            message_json_write_value(out, message->proposals[i].value);
+            buffer_add_char(out, '}');
+        }
+        buffer_add_char(out, ']');
+    }
+}
+
+/* Writes an acceptor's answer, without the closing brace. */
+static void write_from_acceptor(struct buffer *out, const struct paxos_message *message)
+{
+    write_number(out, "{\"acceptorId\":", message->from);
+    if (message->type == PAXOS_PROMISE) {
+        write_ballot(out, ",\"promised\":true,", message->ballot);
+        write_number(out, ",\"instanceId\":", message->number);
+        write_number(out, ",\"forgotten\":", message->instance);
+        write_accepted(out, message, 0, SIZE_MAX);
+    } else if (message->type == PAXOS_ACCEPTED) {
+        write_ballot(out, ",\"accepted\":true,", message->ballot);
+        write_number(out, ",\"forgotten\":", message->instance);
+        buffer_add_string(out, ",\"instances\":[");
+        for (size_t i = 0; i < message->count; i++) {
+            write_number(out, i > 0 ? "," : "", message->proposals[i].instance);
+        }
+        buffer_add_char(out, ']');
+    } else if (message->type == PAXOS_NACK) {
+        write_ballot(out, ",\"promised\":false,", message->ballot);
+    } else if (message->type == PAXOS_CONFIRMED) {
+        write_ballot(out, ",\"confirmed\":true,", message->ballot);
+        write_number(out, ",\"number\":", message->number);
+    } else { /* MET or STRANGER */
+        write_number(out, ",\"identity\":", message->identity);
+        write_number(out, ",\"standing\":", message->standing);
+        write_number(out, ",\"instanceId\":", message->instance);
+        write_number(out, ",\"applied\":", message->number);
+    }
+}
+
+void message_json_write(struct buffer *out, const struct paxos_message *message)
+{
+    enum field sender = shapes[message->type].from;
+
+    if (sender == FIELD_ACCEPTOR) {
+        write_from_acceptor(out, message);
+    } else if (sender == FIELD_LEARNER) {
+        write_number(out, "{\"learnerId\":", message->from);
+        write_number(out, ",\"instanceId\":", message->instance);
+    } else if (message->type == PAXOS_MEET) {
+        write_number(out, "{\"proposerId\":", message->from);
+    } else {
+        write_from_proposer(out, message);
+    }
     if (message->members != NULL) {
         write_number(out, ",\"generation\":", message->members->generation);
         buffer_add_string(out, ",\"members\":");
         message_json_write_members(out, message->members);
     }
     buffer_add_char(out, '}');
-}
-
-/* ---- any message ---- */
-
-void message_json_write(struct buffer *out, const struct paxos_message *message)
-{
-    switch (message->type) {
-    case PAXOS_PREPARE:
-    case PAXOS_HEARTBEAT:
-        write_from_proposer(out, message, ",\"instanceId\":", message->instance);
-        break;
-    case PAXOS_CONFIRM:
-        write_from_proposer(out, message, ",\"number\":", message->number);
-        break;
-    case PAXOS_ACCEPT:
-        write_accept(out, message);
-        break;
-    case PAXOS_PROMISE:
-        write_from_acceptor(out, message, ",\"promised\":true,");
-        write_number(out, ",\"instanceId\":", message->number);
-        write_number(out, ",\"forgotten\":", message->instance);
-        write_accepted(out, message, 0, SIZE_MAX);
-        break;
-    case PAXOS_ACCEPTED:
-        write_answer_to_accept(out, message);
-        break;
-    case PAXOS_NACK:
-        write_from_acceptor(out, message, ",\"promised\":false,");
-        buffer_add_char(out, '}');
-        break;
-    case PAXOS_CONFIRMED:
-        write_from_acceptor(out, message, ",\"confirmed\":true,");
-        write_number(out, ",\"number\":", message->number);
-        buffer_add_char(out, '}');
-        break;
-    case PAXOS_FETCH:
-    case PAXOS_CHECKPOINT:
-        write_number(out, "{\"learnerId\":", message->from);
-        write_number(out, ",\"instanceId\":", message->instance);
-        buffer_add_char(out, '}');
-        break;
-    case PAXOS_MEET:
-        write_number(out, "{\"proposerId\":", message->from);
-        write_list(out, message);
-        break;
-    case PAXOS_MET:
-    case PAXOS_STRANGER:
-        write_number(out, "{\"acceptorId\":", message->from);
-        write_number(out, ",\"identity\":", message->identity);
-        write_number(out, ",\"standing\":", message->standing);
-        write_number(out, ",\"instanceId\":", message->instance);
-        write_number(out, ",\"applied\":", message->number);
-        write_list(out, message);
-        break;
-    }
 }

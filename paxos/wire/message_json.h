@@ -15,19 +15,18 @@
  *     POST /leader-heartbeat  {"proposalNumber":3,"proposerId":1,"instanceId":8}, or the answer of GET /leader-status
  *     POST /members     {"proposerId":1}, or {"proposerId":1,"generation":1,"members":[81524,60312,99710]}
  *          200          {"acceptorId":2,"identity":60312,"standing":3,"instanceId":7,"applied":6,
- *                        "generation":1,"members":[81524,60312,99710]}; `standing` is an enum standing; where there is no
- *                        list the last two are not there
+ *                        "generation":1,"members":[81524,60312,99710]}; `standing` is an enum standing; an acceptor
+ *                        without a list omits the last two
  *     421 to /prepare, /accept and /confirm: the same, where "membership" names another list
  *
- * /prepare, /accept and /confirm may have "membership":812 (membership.h), and /learn "acceptors":3, how many decide.
+ * /prepare, /accept and /confirm may have "membership":812 (membership.h), and /learn "acceptors":3, the number of members.
  * A value is an array of commands in their canonical form (command_json.h), whose bytes are kept as they came; null is a
- * no-op. Pure: nothing is opened or sent here. */
+ * no-op. */
 #ifndef ORDEM_PAXOS_MESSAGE_JSON_H
 #define ORDEM_PAXOS_MESSAGE_JSON_H
 
 #include "common/buffer.h"
 #include "common/error.h"
-#include "common/text.h"
 #include "paxos/rules/messages.h"
 
 /* A body of this size gets no more instances. With one more value of the largest size it is still within
@@ -48,9 +47,6 @@ void message_json_write(struct buffer *out, const struct paxos_message *message)
 /* Appends a body of /learn with as many proposals from index `from` as fit. Returns the index of the first one left
  * out. */
 size_t message_json_write_learn(struct buffer *out, const struct paxos_message *message, size_t from);
-
-/* The beginning of such a body, without its proposals. */
-void message_json_begin_learn(struct buffer *out, const struct paxos_message *message);
 
 /* A list of members: their identities, in the order of their numbers. */
 void message_json_write_members(struct buffer *out, const struct membership *members);

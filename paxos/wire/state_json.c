@@ -2,9 +2,8 @@
 
 #include "common/memory.h"
 #include "common/words.h"
-#include "paxos/rules/limits.h"
-#include "paxos/wire/fields.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #define TIMESTAMP_MAX 9007199254740992.0 /* 2^53: JSON readers represent it exactly */
@@ -48,6 +47,9 @@ void learner_state_free(struct learner_state *state)
 
 /* ---- parsing writes ---- */
 
+const char *const store_answer_names[] = {
+    [STORE_READY] = "ready", [STORE_BUSY] = "busy", [STORE_DONE] = "done", [STORE_UNKNOWN] = "unknown"};
+
 /* Appends the name, a NUL and the data to `bytes`. The pointers are set later, because `bytes` may still move. */
 static int read_one(struct writes *writes, const struct json_object *object, bool with_data,
                     struct error *error)
@@ -74,11 +76,21 @@ static int read_one(struct writes *writes, const struct json_object *object, boo
     return 0;
 }
 
-static int read_items(struct writes *writes, struct json_scan *items, bool with_data, struct error *error)
+static int read_batch(struct writes *writes, const struct json_object *body, bool with_data,
+                      struct error *error)
 {
+    const struct json_member *part = json_object_get(body, "part");
+    struct json_scan items;
     struct text item;
 
-    while (field_next(items, &item)) {
+    if (field_number(body, "first", 1, PAXOS_INSTANCE_MAX, &writes->first, error) != 0 ||
+        field_number(body, "last", writes->first - 1, PAXOS_INSTANCE_MAX, &writes->last, error) != 0 ||
+        field_check_kind(part, "part", JSON_BOOLEAN, error) != 0 ||
+        field_array(body, "writes", &items, error) != 0) {
+        return error->code;
+    }
+    writes->part = part != NULL && part->text.bytes[0] == 't';
+    while (field_next(&items, &item)) {
         if (writes->count == WRITES_MAX) {
             return error_set(error, ERROR_TOO_LONG, "writes has more than %d items", WRITES_MAX);
         }
@@ -102,22 +114,8 @@ static void point_into_bytes(struct writes *writes)
     }
 }
 
-static int read_range(struct writes *writes, const struct json_object *body, struct error *error)
-{
-    const struct json_member *part = json_object_get(body, "part");
-
-    if (field_number(body, "first", 1, PAXOS_INSTANCE_MAX, &writes->first, error) != 0 ||
-        field_number(body, "last", writes->first - 1, PAXOS_INSTANCE_MAX, &writes->last, error) != 0 ||
-        field_check_kind(part, "part", JSON_BOOLEAN, error) != 0) {
-        return error->code;
-    }
-    writes->part = part != NULL && part->text.bytes[0] == 't';
-    return 0;
-}
-
 int writes_read(struct writes *writes, const struct json_object *body, bool with_data, struct error *error)
 {
-    struct json_scan items;
     int code;
 
     writes->count = 0;
@@ -127,10 +125,7 @@ int writes_read(struct writes *writes, const struct json_object *body, bool with
         code = read_one(writes, body, with_data, error);
         writes->first = writes->last = code == 0 ? writes->items[0].version : 0;
     } else {
-        bool failed = read_range(writes, body, error) != 0 ||
-                      field_array(body, "writes", &items, error) != 0 ||
-                      read_items(writes, &items, with_data, error) != 0;
-        code = failed ? error->code : 0;
+        code = read_batch(writes, body, with_data, error);
     }
     point_into_bytes(writes);
     return code;
@@ -202,22 +197,10 @@ int writes_put_page(struct buffer *out, const struct resources *resources, uint6
     if (code != 0) {
         return code;
     }
-    buffer_add_format(out, "{\"first\":1,\"last\":%llu", (unsigned long long)complete);
+    buffer_add_format(out, "{\"first\":1,\"last\":%" PRIu64, complete);
     const struct resource *last = writes_put(out, first);
     buffer_add_format(out, ",\"part\":%s}", last != NULL && last->next != NULL ? "true" : "false");
     return 0;
-}
-
-/* A resource that was never written (NULL) has data null and version 0. */
-static void writes_put_value(struct buffer *out, const struct resource *resource)
-{
-    static const struct resource none = {.data = {"null", 4}};
-    const struct resource *shown = resource != NULL ? resource : &none;
-
-    json_add_value(out, "{\"data\":", shown->data);
-    json_add_int(out, ",\"version\":", (int64_t)shown->version);
-    json_add_int(out, ",\"timestamp\":", (int64_t)shown->timestamp);
-    buffer_add_char(out, '}');
 }
 
 /* ---- reads ---- */
@@ -242,8 +225,7 @@ void reads_snapshot(const struct resources *resources, struct buffer *out)
     buffer_add_char(out, '{');
     for (size_t i = 0; i < count; i++) {
         json_add_string(out, i > 0 ? ", " : "", sorted[i]->name);
-        buffer_add_string(out, ": ");
-        buffer_add(out, sorted[i]->data.bytes, sorted[i]->data.length);
+        json_add_value(out, ": ", sorted[i]->data);
     }
     buffer_add_char(out, '}');
     free(sorted);
@@ -262,14 +244,21 @@ static int read_item(struct text text, struct json_object *item, struct text *na
     return code;
 }
 
+/* A resource that was never written has data null and version 0. */
 static void answer_one(const struct resources *resources, struct text name, struct buffer *out)
 {
+    static const struct resource none = {.data = {"null", 4}};
+
     if (name.bytes != NULL) {
-        writes_put_value(out, resources_find(resources, name));
-        return;
+        const struct resource *found = resources_find(resources, name);
+        const struct resource *shown = found != NULL ? found : &none;
+        json_add_value(out, "{\"data\":", shown->data);
+        json_add_int(out, ",\"version\":", (int64_t)shown->version);
+        json_add_int(out, ",\"timestamp\":", (int64_t)shown->timestamp);
+    } else {
+        buffer_add_string(out, "{\"snapshot\":");
+        reads_snapshot(resources, out);
     }
-    buffer_add_string(out, "{\"snapshot\":");
-    reads_snapshot(resources, out);
     buffer_add_char(out, '}');
 }
 
@@ -334,9 +323,9 @@ static uint64_t put_sessions(struct buffer *out, const struct sessions *sessions
     if (first <= last && last - first >= SESSIONS_PAGE) {
         last = first + SESSIONS_PAGE - 1;
     }
-    buffer_add_format(out, ",\"noted\":%llu,\"forgotten\":%llu,\"from\":%llu,\"sessions\":[",
-                      (unsigned long long)sessions->noted, (unsigned long long)sessions->forgotten,
-                      (unsigned long long)first);
+    buffer_add_format(out,
+                      ",\"noted\":%" PRIu64 ",\"forgotten\":%" PRIu64 ",\"from\":%" PRIu64 ",\"sessions\":[",
+                      sessions->noted, sessions->forgotten, first);
     for (uint64_t i = first; i <= last; i++) {
         struct session session = sessions_get(sessions, i);
         put_hash(out, i > first ? "," : "", session.client);
@@ -358,9 +347,9 @@ int snapshot_put_page(struct buffer *out, uint32_t learner, uint64_t instance,
         return error->code;
     }
     buffer_add_format(out,
-                      "{\"learnerId\":%u,\"instanceId\":%llu,\"commands\":%llu,\"first\":1,\"last\":%llu",
-                      learner, (unsigned long long)instance, (unsigned long long)state->commands,
-                      (unsigned long long)state->writes);
+                      "{\"learnerId\":%u,\"instanceId\":%" PRIu64 ",\"commands\":%" PRIu64
+                      ",\"first\":1,\"last\":%" PRIu64,
+                      learner, instance, state->commands, state->writes);
     const struct resource *last = writes_put(out, first);
     bool part = put_sessions(out, sessions, noted) < sessions->noted || (last != NULL && last->next != NULL);
     buffer_add_format(out, ",\"part\":%s}", part ? "true" : "false");
@@ -373,17 +362,18 @@ void snapshot_free(struct snapshot *snapshot)
 {
     learner_state_free(&snapshot->state);
     sessions_free(&snapshot->sessions);
-    buffer_free(&snapshot->name);
     writes_free(&snapshot->writes);
     *snapshot = (struct snapshot){0};
 }
 
 void snapshot_put_question(struct buffer *out, const struct snapshot *snapshot)
 {
-    buffer_add_format(out, "{\"after\":%llu,\"noted\":%llu,\"resource\":",
-                      (unsigned long long)resources_version(&snapshot->state.resources),
-                      (unsigned long long)snapshot->sessions.noted);
-    json_write_string(out, buffer_text(&snapshot->name));
+    const struct resources *resources = &snapshot->state.resources;
+
+    json_add_int(out, "{\"after\":", (int64_t)resources_version(resources));
+    json_add_int(out, ",\"noted\":", (int64_t)snapshot->sessions.noted);
+    json_add_string(out,
+                    ",\"resource\":", resources->first != NULL ? resources->first->prev->name : text_of(""));
     buffer_add_char(out, '}');
 }
 
@@ -395,25 +385,25 @@ static int take_sessions(struct snapshot *snapshot, const struct json_object *pa
     uint64_t from = 0;
     uint64_t client = 0;
     uint64_t timestamp = 0;
-    int code = field_number(page, "from", 1, PAXOS_INSTANCE_MAX, &from, error);
 
-    if (code == 0) {
-        code = field_array(page, "sessions", &items, error);
+    if (field_number(page, "from", 1, PAXOS_INSTANCE_MAX, &from, error) != 0 ||
+        field_array(page, "sessions", &items, error) != 0) {
+        return error->code;
     }
-    if (code == 0 && snapshot->sessions.noted == 0) {
+    if (snapshot->sessions.noted == 0) {
         sessions_forget(&snapshot->sessions, from - 1);
     }
-    if (code == 0 && from != snapshot->sessions.noted + 1) {
-        code = error_set(error, ERROR_FIELD_VALUE, "remembered commands are missing");
+    if (from != snapshot->sessions.noted + 1) {
+        return error_set(error, ERROR_FIELD_VALUE, "remembered commands are missing");
     }
-    while (code == 0 && field_next(&items, &client_text)) {
+    while (field_next(&items, &client_text)) {
         if (!field_next(&items, &timestamp_text) || !field_item_number(client_text, &client) ||
             !field_item_number(timestamp_text, &timestamp) ||
             !sessions_note(&snapshot->sessions, client, timestamp)) {
-            code = error_set(error, ERROR_FIELD_VALUE, "a remembered command is missing, or there twice");
+            return error_set(error, ERROR_FIELD_VALUE, "a remembered command is missing, or there twice");
         }
     }
-    return code;
+    return 0;
 }
 
 static int take_resources(struct snapshot *snapshot, const struct json_object *page, struct error *error)
@@ -428,11 +418,6 @@ static int take_resources(struct snapshot *snapshot, const struct json_object *p
             return error_set(error, ERROR_FIELD_VALUE, "a version is out of order");
         }
         resources_set(resources, item);
-    }
-    if (code == 0 && writes->count > 0) {
-        struct text name = writes->items[writes->count - 1].name;
-        buffer_clear(&snapshot->name);
-        buffer_add(&snapshot->name, name.bytes, name.length);
     }
     return code;
 }

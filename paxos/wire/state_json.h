@@ -2,15 +2,10 @@
 #ifndef ORDEM_PAXOS_STATE_JSON_H
 #define ORDEM_PAXOS_STATE_JSON_H
 
-#include "common/buffer.h"
-#include "common/json.h"
-#include "paxos/rules/resources.h"
 #include "paxos/rules/sessions.h"
+#include "paxos/rules/store.h"
 #include "paxos/wire/command_json.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "paxos/wire/fields.h"
 
 /* ---- the state ---- */
 
@@ -49,6 +44,9 @@ struct writes {
     struct buffer bytes;
     struct json_object item;
 };
+
+/* The "answer" of a store to a batch. */
+extern const char *const store_answer_names[STORE_UNKNOWN + 1];
 
 /* Parses a batch, or a body that is a single write. Errors: ERROR_FIELD_MISSING, ERROR_FIELD_TYPE,
  * ERROR_FIELD_VALUE, ERROR_TOO_LONG. */
@@ -103,15 +101,14 @@ struct snapshot {
     uint64_t instance; /* as of the last page */
     struct learner_state state;
     struct sessions sessions;
-    struct buffer name; /* of the last resource that came */
     struct writes writes;
 };
 
-/* Asks for the next page. */
+/* Writes the request for the next page. */
 void snapshot_put_question(struct buffer *out, const struct snapshot *snapshot);
 
-/* Answers a question with a page of this state, as of that instance. Errors: ERROR_FIELD_TYPE, ERROR_FIELD_VALUE; then
- * nothing is written. An empty question is for the first page. */
+/* Answers such a request with a page of this state, as of that instance. Errors: ERROR_FIELD_TYPE, ERROR_FIELD_VALUE; then
+ * nothing is written. An empty request is for the first page. */
 int snapshot_put_page(struct buffer *out, uint32_t learner, uint64_t instance,
                       const struct learner_state *state, const struct sessions *sessions,
                       const struct json_object *question, struct error *error);

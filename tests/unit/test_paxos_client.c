@@ -166,7 +166,6 @@ static void a_history_tells_what_is_new(void **state)
     check_history(&history, 0, 2, "{\"next\":1537,\"items\":[1536,1537]}");
     check_history(&history, 1538, 1, "{\"next\":1537,\"items\":[1537]}"); /* of an earlier life */
     check_history(&history, 0, 0, "{\"next\":1537,\"items\":[]}");
-    client_history_free(&history);
 }
 
 /* ---- how long things took ---- */

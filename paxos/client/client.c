@@ -1,0 +1,244 @@
+#include "paxos/client/client.h"
+
+#include "common/clock.h"
+#include "common/container_of.h"
+#include "common/memory.h"
+#include "common/net/http/http_status.h"
+#include "common/words.h"
+#include "paxos/wire/command_json.h"
+
+#include <stdlib.h>
+
+/* ---- the log ---- */
+
+static void log_outcome(struct log *log, const struct cluster_answer *answer)
+{
+    struct json_object body = {0};
+    struct buffer value = {0};
+    bool ok = answer->status == HTTP_OK && json_object_read(&body, answer->body, NULL) == 0;
+    bool refused = answer->status >= HTTP_BAD_REQUEST && answer->status != HTTP_GATEWAY_TIMEOUT;
+    const char *failure = refused ? "error" : "unknown";
+
+    log_text(log, "status", text_of(ok ? "ok" : failure));
+    if (ok && json_object_get(&body, "value") != NULL) {
+        json_write_member(&value, json_object_get(&body, "value"));
+        log_json(log, "value", buffer_text(&value));
+    }
+    log_int(log, "latency_us", (int64_t)answer->latency_us);
+    if (answer->error != NULL) {
+        log_text(log, "reason", text_of(answer->error->text));
+    }
+    buffer_free(&value);
+    json_object_free(&body);
+}
+
+/* The line's node is the clientId: the judge finds a sender's log by that name. */
+static void log_event(struct log *log, const struct message *message, const struct cluster_answer *answer)
+{
+    const char *process = log->options.node;
+    char client[OPERATION_CLIENT_MAX + 1];
+
+    snprintf(client, sizeof client, "%.*s", (int)message->sender_id.length, message->sender_id.bytes);
+    log->options.node = client;
+    if (log_begin(log, LOG_INFO, answer == NULL ? "invoke" : "complete")) {
+        log_id(log, "message_uuid", message->message_uuid);
+        log_text(log, "sender_id", message->sender_id);
+        log_text(log, "command_type", text_of(command_type_name(message->command_type)));
+        log_text(log, "key", message->key);
+        if (answer != NULL) {
+            log_outcome(log, answer);
+        } else if (message->command_type == COMMAND_SET) {
+            log_json(log, "value", message->value);
+        }
+        log_end(log);
+    }
+    log->options.node = process;
+}
+
+/* Logs the start of a SET or GET (`answer` is NULL), or its end. Parses the request as a proposer does, so that the
+ * command has the same message_uuid in all logs. */
+static void log_operation(struct log *log, struct text command, const struct cluster_answer *answer)
+{
+    struct json_object request = {0};
+    struct buffer canonical = {0};
+    struct paxos_operation operation;
+    struct client_command parsed;
+    struct uuid uuid;
+
+    if (log_wants(log, LOG_INFO) && json_object_read(&request, command, NULL) == 0 &&
+        command_json_read(&request, &canonical, &operation, &parsed, NULL) == 0 &&
+        operation.type != COMMAND_PRINT) {
+        const struct message message = command_json_message(&operation, &parsed, &uuid);
+        log_event(log, &message, answer);
+    }
+    buffer_free(&canonical);
+    json_object_free(&request);
+}
+
+/* ---- sending ---- */
+
+static void on_answer(struct cluster_ask *ask, const struct cluster_answer *answer)
+{
+    struct client_call *call = container_of(ask, struct client_call, ask);
+    struct client_result result = {answer->status,   answer->body,  NULL,
+                                   answer->proposer, answer->tries, answer->latency_us};
+
+    if (answer->error != NULL) {
+        result.error = answer->error->text;
+        call->failure = answer->error->words;
+    }
+    if (!call->operation.stale) {
+        log_operation(call->client->log, buffer_text(&ask->body), answer);
+    }
+    client_lane_release(call->identity, call->operation.lane);
+    call->on_done(call, &result);
+    cluster_ask_free(ask);
+    free(call);
+}
+
+/* Copies a text to `*room`, and advances that. A missing text stays missing. */
+static void keep_text(struct text *text, char **room)
+{
+    if (text->bytes != NULL) {
+        text->bytes = memcpy(*room, text->bytes, text->length);
+        *room += text->length;
+    }
+}
+
+void client_send(const struct client_call *given)
+{
+    struct client *client = given->client;
+    size_t length =
+        given->operation.operation.length + given->operation.resource.length + given->operation.data.length;
+    struct client_call *call = memory_new(sizeof *call + length);
+    struct client_operation *operation = &call->operation;
+    char *room = (char *)(call + 1);
+
+    *call = *given;
+    call->ask = (struct cluster_ask){.anybody = operation->stale, .on_done = on_answer};
+    keep_text(&operation->operation, &room);
+    keep_text(&operation->resource, &room);
+    keep_text(&operation->data, &room);
+    operation->lane = client_lane_take(call->identity);
+    buffer_clear(&client->request);
+    client_operation_write(&client->request, call->identity, operation, clock_wall_us());
+    if (!operation->stale) { /* a stale read promises nothing */
+        log_operation(client->log, buffer_text(&client->request), NULL);
+    }
+    http_cluster_ask(&client->cluster, &call->ask, client_operation_path(operation),
+                     buffer_text(&client->request), client->timeout_ms);
+}
+
+/* ---- the prompt ---- */
+
+static const char *const help =
+    N_("SET <key> <value>   write a value\n"
+       "GET <key>           read what was written last (null: never written)\n"
+       "PRINT               read all values\n"
+       "HELP                this text\n"
+       "EXIT                leave (also QUIT)\n"
+       "A key is one word. The value is the rest of the line and needs no quotes:\n"
+       "quotes that you type are stored too. A value cannot be empty.\n");
+
+static void show_output(struct client *client)
+{
+    buffer_add_char(&client->output, '\n');
+    command_prompt_show(&client->commands, &client->output);
+}
+
+static void on_refused(struct command_prompt *commands, const char *sentence)
+{
+    struct client *client = container_of(commands, struct client, commands);
+
+    if (client->json) {
+        json_add_string(&client->output, "{\"error\":", text_of(sentence));
+        buffer_add_char(&client->output, '}');
+    } else {
+        buffer_add_format(&client->output, _("error: %s"), sentence);
+    }
+    show_output(client);
+}
+
+/* Writes `ok`, `x = "1"`, all values, or the error. Returns whether the command was carried out. */
+static bool write_readable(struct client *client, const struct client_result *result)
+{
+    struct buffer *out = &client->output;
+
+    if (result->error != NULL || json_object_read(&client->object, result->body, NULL) != 0) {
+        buffer_add_format(out, _("error: %s"),
+                          result->error != NULL ? result->error
+                                                : _("the proposer's answer is not understood"));
+        return false;
+    }
+    const struct json_member *error = json_object_get(&client->object, "error");
+    const struct json_member *value = json_object_get(&client->object, "value");
+    const struct json_member *snapshot = json_object_get(&client->object, "snapshot");
+    if (result->status >= 300) {
+        buffer_add_format(out, _("error %d: "), result->status);
+        json_write_string(out, error != NULL ? error->text : result->body);
+    } else if (value != NULL) {
+        buffer_add(out, client->key.bytes, client->key.length);
+        buffer_add_string(out, " = ");
+        json_write_member(out, value);
+    } else if (snapshot != NULL) {
+        json_write_member(out, snapshot);
+    } else {
+        buffer_add_string(out, "ok");
+    }
+    return result->status < 300;
+}
+
+static void on_command_done(const struct client_call *call, const struct client_result *result)
+{
+    struct client *client = call->client;
+    struct client_result shown = *result;
+
+    shown.error = call->failure;
+    bool done = client->json ? client_result_write(&client->output, &shown, false, &client->object)
+                             : write_readable(client, &shown);
+    client->commands.failed |= !done;
+    show_output(client);
+    if (client->on_answer != NULL) {
+        client->on_answer(client, &call->operation, result);
+    }
+    command_prompt_go_on(&client->commands);
+}
+
+static void on_command(struct command_prompt *commands, const struct command *command)
+{
+    static const char *const verbs[] = {[VERB_SET] = "SET", [VERB_GET] = "GET", [VERB_PRINT] = "PRINT"};
+    struct client *client = container_of(commands, struct client, commands);
+    struct buffer resource = {0};
+    struct buffer data = {0};
+
+    buffer_clear(&client->key);
+    if (command->verb != VERB_PRINT) {
+        buffer_add(&client->key, command->key.bytes, command->key.length);
+        json_write_string(&resource, command->key);
+    }
+    if (command->verb == VERB_SET) { /* a value that was typed is text */
+        json_write_string(&data, command->value);
+    }
+    struct client_operation operation = {text_of(verbs[command->verb]), buffer_text(&resource),
+                                         buffer_text(&data)};
+    client_send(&(struct client_call){client, &client->identity, operation, on_command_done});
+    buffer_free(&resource);
+    buffer_free(&data);
+}
+
+static void on_leave(struct command_prompt *commands)
+{
+    struct client *client = container_of(commands, struct client, commands);
+    client->on_end(client);
+}
+
+int client_prompt_open(struct client *client, uv_loop_t *loop, const char *name, struct error *error)
+{
+    client->commands.waits_for =
+        client->json ? NULL : _("the leader, a majority of the acceptors or a learner");
+    client->commands.help = _(help);
+    client->commands.on_command = on_command;
+    client->commands.on_refused = on_refused;
+    client->commands.on_leave = on_leave;
+    return command_prompt_open(&client->commands, loop, client->log, name, error);
+}
