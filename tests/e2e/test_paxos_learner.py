@@ -374,6 +374,12 @@ def test_only_a_client_that_is_configured_is_told():
             ("/notification", {"learnerId": 1, "instanceId": 1, "clientId": "c", "timestamp": number,
                                "operation": "SET", "resource": "x", "version": number}) for number in (2, 4)]
         assert not servers[1].told
+        # A CommandMessage needs no timestamp.
+        decide(learner, 2, [{"command_type": "SET", "key": "k", "message_uuid": "5f1d7a70-9f0d-4a43-bb2b-0f2f7a8b9d10",
+                             "notify": addresses[0], "sender_id": "node7", "value": 1}])
+        wait_until(lambda: len(servers[0].told) == 3, "the client is told")
+        assert servers[0].told[2][1] == {"learnerId": 1, "instanceId": 2, "clientId": "node7", "timestamp": 0,
+                                         "operation": "SET", "resource": "k", "version": 5}
     for server in servers:
         server.shutdown()
         server.server_close()
