@@ -253,12 +253,6 @@ struct message_reader {
     struct error *error;
 };
 
-static bool has_members(const struct message_reader *reader)
-{
-    enum paxos_type type = reader->message->type;
-    return type == PAXOS_MEET || type == PAXOS_MET || type == PAXOS_STRANGER;
-}
-
 static struct ballot ballot_of(const struct found_fields *found)
 {
     return (struct ballot){found->of[FIELD_ROUND], (uint32_t)found->of[FIELD_PROPOSER]};
@@ -393,7 +387,8 @@ static int read_member(struct message_reader *reader, struct text name)
         bool answers = reader->shape == &shapes[PAXOS_ACCEPTED];
         return read_list(reader, list, answers ? read_instance : read_proposal);
     }
-    if (has_members(reader) && text_equal(name, text_of("members"))) {
+    if ((type == PAXOS_MEET || type == PAXOS_MET || type == PAXOS_STRANGER) &&
+        text_equal(name, text_of("members"))) {
         return read_list(reader, "members", read_identity);
     }
     if (type == PAXOS_ACCEPT && text_equal(name, text_of("value"))) {
@@ -423,7 +418,7 @@ static void fill_message(struct message_reader *reader)
         message->number = of[FIELD_INSTANCE];
     } else if ((needs & BIT(FIELD_NUMBER)) != 0) {
         message->number = of[FIELD_NUMBER];
-    } else if (has_members(reader)) {
+    } else if ((needs & BIT(FIELD_APPLIED)) != 0) {
         message->number = of[FIELD_APPLIED];
         message->identity = (uint32_t)of[FIELD_IDENTITY];
         message->standing = (enum standing)of[FIELD_STANDING];

@@ -1,5 +1,5 @@
-/* Whatever comes as a message between members, the first byte choosing which: it is refused with a sentence, or what was
- * read is written so that it is read as the same again. */
+/* Messages between members; the first byte selects the type. A message is either refused with a sentence, or survives
+ * being written and read again. */
 #include "paxos/wire/message_json.h"
 #include "tests/unit/unit_paxos.h"
 
@@ -8,7 +8,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-#define LEARN 10 /* the type behind the last one */
+#define LEARN (PAXOS_STRANGER + 1) /* the body of /learn, after the last type */
 
 static struct paxos_message *read_one(int type, struct text text, struct error *error)
 {
@@ -20,6 +20,8 @@ static void check_same(const struct paxos_message *a, const struct paxos_message
 {
     assert(a->from == b->from && a->instance == b->instance && a->number == b->number &&
            a->count == b->count);
+    assert(a->identity == b->identity && a->standing == b->standing &&
+           membership_equal(a->members, b->members));
     for (size_t i = 0; i < a->count; i++) {
         assert(a->proposals[i].instance == b->proposals[i].instance);
         assert(ballot_compare(a->proposals[i].ballot, b->proposals[i].ballot) == 0);
