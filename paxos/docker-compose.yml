@@ -5,8 +5,8 @@
 #   docker exec -it client-1 paxos client --target proposer-1:8080
 #   docker kill --signal KILL acceptor-1 && docker start acceptor-1      (README.md shows how to kill the leader)
 #
-# The page: http://localhost:8501 (the same at 8502 to 8505). What acceptors promised and accepted, and what learners and
-# stores hold, is in volumes: `docker compose down -v` deletes the data.
+# The page: http://localhost:8501 (the same at 8502 to 8505). The data of acceptors, learners and stores
+# is in volumes: `docker compose down -v` deletes the data.
 
 x-member: &member
   build:

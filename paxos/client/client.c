@@ -107,7 +107,7 @@ static void keep_text(struct text *text, char **room)
 
 void client_send(const struct client_call *given)
 {
-    struct client *client = given->client;
+    struct paxos_client *client = given->client;
     size_t length =
         given->operation.operation.length + given->operation.resource.length + given->operation.data.length;
     struct client_call *call = memory_new(sizeof *call + length);
@@ -140,7 +140,7 @@ static const char *const help =
        "A key is one word. The value is the rest of the line and needs no quotes:\n"
        "quotes that you type are stored too. A value cannot be empty.\n");
 
-static void show_output(struct client *client)
+static void show_output(struct paxos_client *client)
 {
     buffer_add_char(&client->output, '\n');
     command_prompt_show(&client->commands, &client->output);
@@ -148,7 +148,7 @@ static void show_output(struct client *client)
 
 static void on_refused(struct command_prompt *commands, const char *sentence)
 {
-    struct client *client = container_of(commands, struct client, commands);
+    struct paxos_client *client = container_of(commands, struct paxos_client, commands);
 
     if (client->json) {
         json_add_string(&client->output, "{\"error\":", text_of(sentence));
@@ -160,7 +160,7 @@ static void on_refused(struct command_prompt *commands, const char *sentence)
 }
 
 /* Writes `ok`, `x = "1"`, all values, or the error. Returns whether the command was carried out. */
-static bool write_readable(struct client *client, const struct client_result *result)
+static bool write_readable(struct paxos_client *client, const struct client_result *result)
 {
     struct buffer *out = &client->output;
 
@@ -190,7 +190,7 @@ static bool write_readable(struct client *client, const struct client_result *re
 
 static void on_command_done(const struct client_call *call, const struct client_result *result)
 {
-    struct client *client = call->client;
+    struct paxos_client *client = call->client;
     struct client_result shown = *result;
 
     shown.error = call->failure;
@@ -207,7 +207,7 @@ static void on_command_done(const struct client_call *call, const struct client_
 static void on_command(struct command_prompt *commands, const struct command *command)
 {
     static const char *const verbs[] = {[VERB_SET] = "SET", [VERB_GET] = "GET", [VERB_PRINT] = "PRINT"};
-    struct client *client = container_of(commands, struct client, commands);
+    struct paxos_client *client = container_of(commands, struct paxos_client, commands);
     struct buffer resource = {0};
     struct buffer data = {0};
 
@@ -228,11 +228,11 @@ static void on_command(struct command_prompt *commands, const struct command *co
 
 static void on_leave(struct command_prompt *commands)
 {
-    struct client *client = container_of(commands, struct client, commands);
+    struct paxos_client *client = container_of(commands, struct paxos_client, commands);
     client->on_end(client);
 }
 
-int client_prompt_open(struct client *client, uv_loop_t *loop, const char *name, struct error *error)
+int client_prompt_open(struct paxos_client *client, uv_loop_t *loop, const char *name, struct error *error)
 {
     client->commands.waits_for =
         client->json ? NULL : _("the leader, a majority of the acceptors or a learner");

@@ -7,17 +7,17 @@
 #include "common/term/command_prompt.h"
 #include "paxos/wire/client_request.h"
 
-struct client {
+struct paxos_client {
     struct http_cluster cluster; /* opened and closed by the owner */
     struct client_identity identity;
     struct log *log;
     uint64_t timeout_ms; /* of one operation, including retries */
 
     /* The prompt. */
-    struct command_prompt commands;  /* closed by the owner */
-    bool json;                       /* answers are JSON, not text for people */
-    void (*on_end)(struct client *); /* after EXIT, or the answer to the last line */
-    void (*on_answer)(struct client *, const struct client_operation *,
+    struct command_prompt commands;        /* closed by the owner */
+    bool json;                             /* answers are JSON, not text for people */
+    void (*on_end)(struct paxos_client *); /* after EXIT, or the answer to the last line */
+    void (*on_answer)(struct paxos_client *, const struct client_operation *,
                       const struct client_result *); /* may be NULL */
 
     /* Private. */
@@ -29,7 +29,7 @@ struct client {
 
 /* An operation under way. The bytes of its texts follow this struct. */
 struct client_call {
-    struct client *client;
+    struct paxos_client *client;
     struct client_identity *identity;
     struct client_operation operation;
     void (*on_done)(const struct client_call *, const struct client_result *);
@@ -45,6 +45,6 @@ void client_send(const struct client_call *call);
 
 /* Starts reading standard input; set the public fields first. `name` is shown before "> ". Without standard input
  * the source is PROMPT_NONE. ERROR_PROCESS. */
-int client_prompt_open(struct client *client, uv_loop_t *loop, const char *name, struct error *error);
+int client_prompt_open(struct paxos_client *client, uv_loop_t *loop, const char *name, struct error *error);
 
 #endif

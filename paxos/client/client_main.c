@@ -56,7 +56,7 @@ struct client_load {
 struct client_service {
     struct process process;
     struct http_server page_server; /* the same paths at PAGE_PORT */
-    struct client client;
+    struct paxos_client client;
     struct client_members members;
     struct client_load load;
     struct client_history history;       /* of operations */
@@ -115,7 +115,6 @@ static int read_share(const struct json_object *object, double *share, struct er
     const struct json_member *member = json_object_get(object, "readShare");
     char digits[32];
 
-    *share = 0.5;
     if (member == NULL) {
         return 0;
     }
@@ -131,10 +130,10 @@ static int read_share(const struct json_object *object, double *share, struct er
 static int client_load_read(struct client_load_settings *settings, const struct json_object *object,
                             struct error *error)
 {
-    if (field_number_or(object, "rate", 1, LOAD_RATE_MAX, 50, &settings->rate, error) != 0 ||
-        field_number_or(object, "operations", 0, LOAD_OPERATIONS_MAX, 0, &settings->operations, error) != 0 ||
-        field_number_or(object, "keys", 1, LOAD_KEYS_MAX, 10, &settings->keys, error) != 0 ||
-        field_number_or(object, "size", 1, LOAD_SIZE_MAX, 16, &settings->size, error) != 0) {
+    if (field_optional(object, "rate", 1, LOAD_RATE_MAX, &settings->rate, error) != 0 ||
+        field_optional(object, "operations", 0, LOAD_OPERATIONS_MAX, &settings->operations, error) != 0 ||
+        field_optional(object, "keys", 1, LOAD_KEYS_MAX, &settings->keys, error) != 0 ||
+        field_optional(object, "size", 1, LOAD_SIZE_MAX, &settings->size, error) != 0) {
         return error->code;
     }
     return read_share(object, &settings->read_share, error);
@@ -175,7 +174,7 @@ static void on_load_done(const struct client_call *call, const struct client_res
 
 static void ask_one(struct client_load *load)
 {
-    struct client *client = &container_of(load, struct client_service, load)->client;
+    struct paxos_client *client = &container_of(load, struct client_service, load)->client;
     bool is_read = random_below(&load->random, READ_UNIT) < (uint64_t)(load->settings.read_share * READ_UNIT);
     char key[32];
     char digits[24];
@@ -300,7 +299,7 @@ static cJSON *describe_load(const struct client_service *service)
 static int post_start(struct process_request *request)
 {
     struct client_service *service = service_of(request->process);
-    struct client_load_settings settings;
+    struct client_load_settings settings = {.rate = 50, .keys = 10, .read_share = 0.5, .size = 16};
 
     if (client_load_read(&settings, request->object, &request->error) != 0) {
         return request->error.code;
@@ -331,19 +330,14 @@ static int post_notification(struct process_request *request)
     return process_reply_fixed(request->exchange, "{}\n");
 }
 
-static int read_after(struct process_request *request, const char *name, uint64_t *after)
-{
-    return process_query_number(request, name, 0, UINT64_MAX >> 1, 0, after);
-}
-
 static int get_history(struct process_request *request)
 {
     struct client_service *service = service_of(request->process);
     uint64_t after = 0;
-    uint64_t count = 0;
+    uint64_t count = HISTORY_KEPT;
 
-    if (read_after(request, "after", &after) != 0 ||
-        process_query_number(request, "count", 0, HISTORY_KEPT, HISTORY_KEPT, &count) != 0) {
+    if (process_query_number(request, "after", 0, INT64_MAX, &after) != 0 ||
+        process_query_number(request, "count", 0, HISTORY_KEPT, &count) != 0) {
         return request->error.code;
     }
     cJSON *page = cJSON_CreateObject();
@@ -359,7 +353,8 @@ static int get_cluster(struct process_request *request)
     uint64_t operations = 0;
     uint64_t lines = 0;
 
-    if (read_after(request, "operations", &operations) != 0 || read_after(request, "lines", &lines) != 0) {
+    if (process_query_number(request, "operations", 0, INT64_MAX, &operations) != 0 ||
+        process_query_number(request, "lines", 0, INT64_MAX, &lines) != 0) {
         return request->error.code;
     }
     client_members_look(&service->members);
@@ -442,14 +437,14 @@ static void write_status(struct process *process, cJSON *page)
     cJSON_AddStringToObject(page, "leader", http_cluster_leader(&service->client.cluster));
 }
 
-static void on_prompt_answer(struct client *client, const struct client_operation *operation,
+static void on_prompt_answer(struct paxos_client *client, const struct client_operation *operation,
                              const struct client_result *result)
 {
     service_remember(container_of(client, struct client_service, client), "prompt", operation, result);
 }
 
 /* EXIT stops the service; the end of piped input does not. */
-static void on_prompt_end(struct client *client)
+static void on_prompt_end(struct paxos_client *client)
 {
     if (client->commands.prompt.source == PROMPT_TERMINAL || !client->commands.ended) {
         process_leave(&container_of(client, struct client_service, client)->process);
@@ -488,7 +483,7 @@ static int open_service(struct client_service *service, const struct client_opti
                         struct error *error)
 {
     struct process *process = &service->process;
-    struct client *client = &service->client;
+    struct paxos_client *client = &service->client;
     uv_loop_t *loop = &process->runtime.loop;
     const struct uuid uuid = uuid_new();
     const struct uuid load_uuid = uuid_new();
@@ -521,11 +516,11 @@ static int run_service(const struct client_options *options)
     };
     struct error error;
 
-    service.client = (struct client){.log = &service.process.log,
-                                     .timeout_ms = options->timeout_ms,
-                                     .json = options->json,
-                                     .on_end = on_prompt_end,
-                                     .on_answer = on_prompt_answer};
+    service.client = (struct paxos_client){.log = &service.process.log,
+                                           .timeout_ms = options->timeout_ms,
+                                           .json = options->json,
+                                           .on_end = on_prompt_end,
+                                           .on_answer = on_prompt_answer};
     if (open_service(&service, options, &error) != 0) {
         return process_refuse_start(&service.process, &error);
     }
@@ -541,7 +536,7 @@ static int run_service(const struct client_options *options)
 struct console {
     struct runtime runtime;
     struct log log; /* written to a file only: the screen shows the answers */
-    struct client client;
+    struct paxos_client client;
     bool leaving;
 };
 
@@ -552,7 +547,7 @@ static int refuse(const char *sentence)
     return EXIT_ARGUMENTS;
 }
 
-static void on_console_end(struct client *client)
+static void on_console_end(struct paxos_client *client)
 {
     struct console *console = container_of(client, struct console, client);
 
@@ -566,7 +561,7 @@ static void on_console_end(struct client *client)
 
 static void on_console_signal(struct runtime *runtime, const char *name)
 {
-    struct client *client = &container_of(runtime, struct console, runtime)->client;
+    struct paxos_client *client = &container_of(runtime, struct console, runtime)->client;
 
     (void)name;
     client->commands.failed |= command_prompt_waits(&client->commands);
@@ -577,7 +572,7 @@ static void on_console_signal(struct runtime *runtime, const char *name)
 static int run_console(const struct client_options *options)
 {
     static struct console console = {.runtime.on_signal = on_console_signal};
-    struct client *client = &console.client;
+    struct paxos_client *client = &console.client;
     uv_loop_t *loop = &console.runtime.loop;
     const struct log_options log_options = {.node = client->identity.id,
                                             .level = LOG_INFO,
@@ -586,10 +581,10 @@ static int run_console(const struct client_options *options)
     const struct uuid uuid = uuid_new();
     struct error error;
 
-    *client = (struct client){.log = &console.log,
-                              .timeout_ms = options->timeout_ms,
-                              .json = options->json,
-                              .on_end = on_console_end};
+    *client = (struct paxos_client){.log = &console.log,
+                                    .timeout_ms = options->timeout_ms,
+                                    .json = options->json,
+                                    .on_end = on_console_end};
     client_identity_init(&client->identity, "client", &uuid);
     if (log_open(&console.log, &log_options, &error) != 0 ||
         runtime_open(&console.runtime, &console.log, &error) != 0 ||

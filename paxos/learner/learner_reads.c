@@ -162,8 +162,8 @@ int learner_post_read(struct process_request *request)
     struct learner_process *node = learner_of(request->process);
     uint64_t instance = 0;
 
-    if (field_number_or(request->object, "instanceId", 0, PAXOS_INSTANCE_MAX, 0, &instance,
-                        &request->error) != 0 ||
+    if (field_optional(request->object, "instanceId", 0, PAXOS_INSTANCE_MAX, &instance, &request->error) !=
+            0 ||
         reads_check(request->object, &node->item, &request->error) != 0) {
         return request->error.code;
     }
@@ -257,13 +257,12 @@ int learner_get_instances(struct process_request *request)
 {
     const struct learner_process *node = learner_of(request->process);
     uint64_t applied = node->learner.applied;
-    uint64_t standard = applied > 20 ? applied - 19 : 1;
-    uint64_t from = 0;
-    uint64_t count = 0;
+    uint64_t count = 20;
+    uint64_t from = applied > count ? applied - count + 1 : 1;
     unsigned written = 0;
 
-    if (process_query_number(request, "from", 1, PAXOS_INSTANCE_MAX, standard, &from) != 0 ||
-        process_query_number(request, "count", 1, PAXOS_FETCH_MAX, 20, &count) != 0) {
+    if (process_query_number(request, "from", 1, PAXOS_INSTANCE_MAX, &from) != 0 ||
+        process_query_number(request, "count", 1, PAXOS_FETCH_MAX, &count) != 0) {
         return request->error.code;
     }
     struct buffer *out =

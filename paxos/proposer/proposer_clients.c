@@ -174,9 +174,9 @@ static void obstacle_tick(struct proposer_process *proposer, uint64_t now_ms)
         write_stranger(role, &error);
     }
     if (error.code == ERROR_CONFIG && now_ms >= proposer->obstacle_again_ms &&
-        strcmp(error.text, proposer->obstacle_said) != 0) {
+        strcmp(error.text, proposer->obstacle_logged) != 0) {
         proposer->obstacle_again_ms = now_ms + OBSTACLE_PAUSE_MS;
-        snprintf(proposer->obstacle_said, sizeof proposer->obstacle_said, "%s", error.text);
+        snprintf(proposer->obstacle_logged, sizeof proposer->obstacle_logged, "%s", error.text);
         log_say(&proposer->process.log, LOG_WARNING, "fault", "%s", error.text);
     }
 }
@@ -370,17 +370,17 @@ static void end_batch(struct proposer_process *proposer, struct read_batch *batc
     free(batch);
 }
 
-/* Asks the next untried learner outside the set `but`. Batches start with different learners. */
-static bool ask_one(struct proposer_process *proposer, struct read_batch *batch, uint32_t but)
+/* Asks the next untried learner outside the set `skipped`. Batches start with different learners. */
+static bool ask_one(struct proposer_process *proposer, struct read_batch *batch, uint32_t skipped)
 {
     uint32_t count = proposer->learners.count;
 
     for (uint32_t i = 0; i < count; i++) {
-        uint32_t learner = members_bit(1 + (uint32_t)((batch->tag + i) % count)) & ~(batch->tried | but);
+        uint32_t learner = members_bit(1 + (uint32_t)((batch->tag + i) % count)) & ~(batch->tried | skipped);
         batch->tried |= learner;
         if (peers_post(&proposer->learners, learner, "/read", &batch->body, batch->tag) != 0) {
             batch->asked_ms = proposer_now(proposer);
-            batch->owing |= learner;
+            batch->pending |= learner;
             return true;
         }
     }
@@ -390,10 +390,10 @@ static bool ask_one(struct proposer_process *proposer, struct read_batch *batch,
 /* Slow learners come last. While the acceptors' disks are full, no other learner could answer either. */
 static void ask(struct proposer_process *proposer, struct read_batch *batch)
 {
-    bool in_vain = batch->owing != 0 && obstacle_is_full(proposer);
+    bool in_vain = batch->pending != 0 && obstacle_is_full(proposer);
 
     if (in_vain ||
-        (!ask_one(proposer, batch, proposer->slow) && !ask_one(proposer, batch, 0) && batch->owing == 0)) {
+        (!ask_one(proposer, batch, proposer->slow) && !ask_one(proposer, batch, 0) && batch->pending == 0)) {
         end_batch(proposer, batch, "no learner answers: ask again");
     }
 }
@@ -406,7 +406,7 @@ void read_batches_tick(struct proposer_process *proposer)
     HASH_ITER(hh, proposer->batches, batch, next)
     {
         if (proposer_now(proposer) - batch->asked_ms >= SLOW * (uint64_t)proposer->process.heartbeat_ms) {
-            proposer->slow |= batch->owing;
+            proposer->slow |= batch->pending;
             ask(proposer, batch);
         }
     }
@@ -504,7 +504,7 @@ void read_batches_answered(struct peer *peer, const struct peer_reply *answer)
     if (batch == NULL) {
         return; /* a heartbeat, or another learner was faster */
     }
-    batch->owing &= ~members_bit(peer->number);
+    batch->pending &= ~members_bit(peer->number);
     if (answer->status == HTTP_CANCELLED) {
         end_batch(proposer, batch, "this proposer is shutting down");
     } else if (answer->status != HTTP_OK) {

@@ -1,7 +1,7 @@
 /* May this proposal be accepted?
  *
- * Rule: promise never to accept below the highest ballot seen in a Prepare, report what was accepted so far, and accept
- * whatever is not below the promise (Lamport 2001, "Paxos Made Simple", section 2.2, P1a; van Renesse and Altinbuken
+ * Rule: promise never to accept below the highest ballot seen in a Prepare, report the accepted values, and accept
+ * every proposal that is not below the promise (Lamport 2001, "Paxos Made Simple", section 2.2, P1a; van Renesse and Altinbuken
  * 2015, "Paxos Made Moderately Complex", figure 4: one promise for all instances).
  *
  * Guarantees: its promise never goes down, also over a crash, and it accepts at most one value per ballot and instance,
@@ -49,7 +49,7 @@ void acceptor_free(struct acceptor *acceptor)
 
 /* ---- the member list ---- */
 
-static void tell_members(const struct acceptor *acceptor, enum paxos_type type,
+static void send_members(const struct acceptor *acceptor, enum paxos_type type,
                          const struct paxos_message *message, struct paxos_actions *out)
 {
     struct paxos_message *answer =
@@ -74,7 +74,7 @@ static void receive_meet(struct acceptor *acceptor, const struct paxos_message *
         acceptor->standing = STANDING_NAMED;
         paxos_record_members(out, acceptor->members);
     }
-    tell_members(acceptor, PAXOS_MET, message, out);
+    send_members(acceptor, PAXOS_MET, message, out);
 }
 
 /* A proposer names a list in its ballots only when all members keep it. */
@@ -205,7 +205,7 @@ static void receive_confirm(struct acceptor *acceptor, const struct paxos_messag
     paxos_send(out, TO_PROPOSERS, message->ballot.proposer, answer);
 }
 
-/* Section 2.3: learners find out what was chosen by asking acceptors what they have accepted. */
+/* Section 2.3: a learner asks the acceptors for their accepted values, to find the chosen ones. */
 static void receive_fetch(const struct acceptor *acceptor, const struct paxos_message *message,
                           struct paxos_actions *out)
 {
@@ -262,7 +262,7 @@ void acceptor_receive(struct acceptor *acceptor, const struct paxos_message *mes
         return;
     }
     if (!is_meant(acceptor, message)) {
-        tell_members(acceptor, PAXOS_STRANGER, message, out);
+        send_members(acceptor, PAXOS_STRANGER, message, out);
         return;
     }
     if (message->membership != 0) {

@@ -10,7 +10,7 @@
  * any learner sends the same writes with the same numbers, and stores apply each once. Two coordinators may run at
  * the same time, with different live stores.
  *
- * To break it: let coordinator_rejoin take a store without comparing what it has. */
+ * To break it: let coordinator_rejoin accept a store without comparing its last write. */
 #include "paxos/rules/coordinator.h"
 
 void coordinator_init(struct coordinator *coordinator, unsigned stores, uint64_t finished,

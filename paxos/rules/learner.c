@@ -1,10 +1,10 @@
-/* What is decided, and when is it applied?
+/* When is a value decided, and when is it applied?
  *
  * Rule: a value is chosen when a majority of acceptors has accepted it in one and the same ballot; it is applied when
  * everything before it was (Lamport 2001, sections 2.3 and 3).
  *
- * Guarantees: all learners apply the same commands in the same order, each once. Does not guarantee: that it knows at once
- * what is decided. It asks the acceptors for missed instances, and the leader if their answers make no majority.
+ * Guarantees: all learners apply the same commands in the same order, each once. Does not guarantee: that it learns of a
+ * decision at once. It asks the acceptors for missed instances, and the leader if their answers make no majority.
  * If the acceptors have forgotten them, it needs a snapshot from another learner or a store.
  *
  * To break it: in count_accepted, keep the first value, and count acceptors whatever `order` is. */

@@ -1,7 +1,7 @@
 /* Ballots, values, and the messages between the roles. A request on the wire is one message, and may cover several
  * instances.
  *
- *   PREPARE    proposer → acceptors   ballot, first instance 
+ *   PREPARE    proposer → acceptors   ballot, first instance
  *   PROMISE    acceptor → proposer    ballot, last forgotten instance, accepted proposals from the first instance on
  *   ACCEPT     proposer → acceptors   ballot, proposals
  *   ACCEPTED   acceptor → proposer and learners    the proposals, each with the ballot that it was accepted in
@@ -109,7 +109,7 @@ struct paxos_message {
     uint32_t from; /* the sender's number in its role, from 1 */
     struct ballot ballot;
     uint64_t instance; /* the first one meant, or the last one forgotten */
-    /* CONFIRM: its round; PROMISE: the first instance; ACCEPTED: the number of members, or 0; MET: the highest checkpoint */
+    /* CONFIRM: its round. PROMISE: the first instance. ACCEPTED: the number of members, or 0. MET: the highest checkpoint. */
     uint64_t number;
     uint64_t membership;        /* the name of the member list, or 0 */
     struct membership *members; /* MEET, MET, STRANGER: a counted reference, or NULL */

@@ -27,11 +27,11 @@ enum paxos_to { TO_PROPOSERS, TO_ACCEPTORS, TO_LEARNERS };
 
 enum paxos_record_type {
     RECORD_ROUND,    /* proposer: this round may be used from now on */
-    RECORD_PROMISE,  /* acceptor: nothing below this ballot any more */
-    RECORD_ACCEPTED, /* acceptor: this proposal */
+    RECORD_PROMISE,  /* acceptor: it accepts no lower ballot */
+    RECORD_ACCEPTED, /* acceptor: it has accepted this proposal */
     RECORD_FORGET,   /* acceptor: learners have stored all up to this instance */
     RECORD_MEMBERS,  /* acceptor: it decides with `members` */
-    RECORD_BEGUN,    /* acceptor: all of them keep that list */
+    RECORD_BEGUN,    /* acceptor: all members store that list */
 };
 
 /* Replaying its records in order restores a role after a restart. */

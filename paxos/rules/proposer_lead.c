@@ -5,9 +5,9 @@
  *
  * Guarantees: once a majority has accepted a value in one ballot, every later leader proposes that value. Many instances
  * may be under way, and one holds many commands. Does not guarantee: that a command is decided only once (a client may ask
- * two leaders; the learner counts it once), nor that what it proposed is decided at all.
+ * two leaders; the learner counts it once), nor that its proposals are decided at all.
  *
- * To break it: give add_slot NULL instead of what leader_begin found. */
+ * To break it: give add_slot NULL instead of the value that leader_begin found. */
 #include "paxos/rules/proposer_parts.h"
 
 #include "common/memory.h"

@@ -27,7 +27,7 @@ struct sessions {
 /* Notes the command; false if it is known already, and then nothing changes. */
 bool sessions_note(struct sessions *sessions, uint64_t client, uint64_t timestamp);
 
-/* The command of that number, from `forgotten` + 1 to `noted`. */
+/* Returns the command of that number, from `forgotten` + 1 to `noted`. */
 struct session sessions_get(const struct sessions *sessions, uint64_t number);
 
 /* Makes an empty table continue after command number `noted`. */

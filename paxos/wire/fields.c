@@ -61,10 +61,9 @@ int field_number(const struct json_object *object, const char *name, uint64_t lo
     return 0;
 }
 
-int field_number_or(const struct json_object *object, const char *name, uint64_t low, uint64_t high,
-                    uint64_t standard, uint64_t *number, struct error *error)
+int field_optional(const struct json_object *object, const char *name, uint64_t low, uint64_t high,
+                   uint64_t *number, struct error *error)
 {
-    *number = standard;
     return json_object_get(object, name) == NULL ? 0 : field_number(object, name, low, high, number, error);
 }
 

@@ -9,14 +9,14 @@
  * outlive the object. Their items are parsed one by one afterwards, so a canonical copy would be wasted. */
 int field_read_batch(struct json_object *object, struct text text, struct error *error);
 
-/* A whole number from `low` to `high`. ERROR_FIELD_MISSING, ERROR_FIELD_TYPE, ERROR_FIELD_VALUE, as for those below; the
- * sentence names the member. */
+/* Reads a whole number from `low` to `high`. This function and the following ones fail with ERROR_FIELD_MISSING,
+ * ERROR_FIELD_TYPE or ERROR_FIELD_VALUE, and name the member. */
 int field_number(const struct json_object *object, const char *name, uint64_t low, uint64_t high,
                  uint64_t *number, struct error *error);
 
-/* The same, with the default `standard`. */
-int field_number_or(const struct json_object *object, const char *name, uint64_t low, uint64_t high,
-                    uint64_t standard, uint64_t *number, struct error *error);
+/* The same, but a missing member leaves `*number` unchanged. */
+int field_optional(const struct json_object *object, const char *name, uint64_t low, uint64_t high,
+                   uint64_t *number, struct error *error);
 
 /* Fails if the member exists and is of another kind. */
 int field_check_kind(const struct json_member *member, const char *name, enum json_kind kind,
@@ -30,7 +30,7 @@ int field_array(const struct json_object *object, const char *name, struct json_
                 struct error *error);
 bool field_next(struct json_scan *items, struct text *item);
 
-/* An item that is a whole number; false if it is none. */
+/* Parses an item as a whole number. Returns false for any other item. */
 bool field_item_number(struct text item, uint64_t *number);
 
 #endif

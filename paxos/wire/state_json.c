@@ -59,7 +59,7 @@ static int read_one(struct writes *writes, const struct json_object *object, boo
 
     if (field_number(object, "number", 1, PAXOS_INSTANCE_MAX, &write.version, error) != 0 ||
         field_resource(object, &write.name, error) != 0 ||
-        field_number_or(object, "timestamp", 0, PAXOS_INSTANCE_MAX, 0, &write.timestamp, error) != 0) {
+        field_optional(object, "timestamp", 0, PAXOS_INSTANCE_MAX, &write.timestamp, error) != 0) {
         return error->code;
     }
     if (with_data && data == NULL) {
@@ -179,7 +179,7 @@ static int writes_find_page(const struct resources *resources, const struct json
     const struct json_member *name = json_object_get(question, "resource");
     uint64_t after = 0;
 
-    if (field_number_or(question, "after", 0, PAXOS_INSTANCE_MAX, 0, &after, error) != 0 ||
+    if (field_optional(question, "after", 0, PAXOS_INSTANCE_MAX, &after, error) != 0 ||
         field_check_kind(name, "resource", JSON_STRING, error) != 0) {
         return error->code;
     }
@@ -343,7 +343,7 @@ int snapshot_put_page(struct buffer *out, uint32_t learner, uint64_t instance,
     uint64_t noted = 0;
 
     if (writes_find_page(&state->resources, question, &first, error) != 0 ||
-        field_number_or(question, "noted", 0, PAXOS_INSTANCE_MAX, 0, &noted, error) != 0) {
+        field_optional(question, "noted", 0, PAXOS_INSTANCE_MAX, &noted, error) != 0) {
         return error->code;
     }
     buffer_add_format(out,
