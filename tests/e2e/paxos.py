@@ -109,7 +109,7 @@ class Member:
             return file.read()
 
     def events(self, kind=None):
-        """What its log tells, of all its lives."""
+        """The events of its log, including those from before a restart."""
         return read_log(self.log_path, kind)
 
 
@@ -224,7 +224,7 @@ def ballot_of(member):
 
 
 def leading(cluster):
-    """Who leads, and its ballot: two looks, between which it may cease to."""
+    """The leader and its ballot. It may step down between the two requests, so they are repeated."""
     def both():
         member = cluster.leader()
         ballot = ballot_of(member)

@@ -13,7 +13,7 @@ SET = {"operation": "SET", "resource": "x", "data": 1}
 
 
 def in_threads(count, work):
-    """Runs work(i) in so many threads; returns what each returned, and raises what one of them raised."""
+    """Runs work(i) in several threads. Returns their results, or raises the exception of one."""
     results, problems = [None] * count, []
 
     def run(i):

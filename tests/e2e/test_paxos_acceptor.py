@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""The acceptor's process: what it promises and accepts over HTTP, what it keeps over a kill -9, a full disk and a damaged
-file, what it forgets, and what it answers to those who mean it ill."""
+"""The acceptor's process: promises and accepted values over HTTP, kill -9, a full disk, a damaged file, forgetting, and
+invalid requests."""
 
 import http.server
 import random
@@ -37,7 +37,7 @@ def accept(member, number, instance, value, proposer=1):
 
 
 class Learner:
-    """A process that acceptors tell what they have accepted: it keeps the bodies."""
+    """A fake learner that keeps the bodies of its requests."""
 
     def __init__(self, answers=True):
         learner = self
@@ -221,7 +221,7 @@ def memory_of(pid):
 
 
 def test_ten_times_as_much_needs_no_more_room():
-    """What is decided and forgotten leaves no trace in the file, nor in memory."""
+    """Forgotten instances leave the file and the memory."""
     def write(member, first, count):
         for start in range(first, first + count, 250):
             proposals = [{"instanceId": i, "value": [command(i, "y" * 300)]} for i in range(start, start + 250)]

@@ -14,7 +14,7 @@ from paxos import Cluster, request
 
 
 def prompt(lines, target, *options, **environment):
-    """Types lines through a pipe; returns the exit status, the answers and what was said on standard error."""
+    """Types lines through a pipe; returns the exit status, the answers and standard error."""
     clean = {k: v for k, v in os.environ.items() if k not in ("NODE_ID", "PROPOSERS", "ROLE")}
     options = options or ("--timeout", str(LIMIT))
     done = subprocess.run([program("paxos"), "client", "--target", target, *options], input="".join(line + "\n" for line in lines).encode(),

@@ -9,7 +9,7 @@ from paxos import Cluster
 
 
 def type_at_prompt(cluster, lines):
-    """What the client answers to each line."""
+    """The client's answer to each line."""
     done = subprocess.run([program("paxos"), "client", "--target", ",".join(member.address for member in cluster.proposers),
                            "--timeout", "5"], input=lines, capture_output=True, text=True, timeout=LIMIT)
     return [json.loads(line) for line in done.stdout.splitlines()]

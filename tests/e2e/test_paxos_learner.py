@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Learners: what is decided, applied once and in order, answered, remembered over a crash, and passed on to one that is
-behind. Most tests speak for the acceptors themselves, as curl can."""
+"""Learners: applying decisions once and in order, reads, checkpoints, and snapshots for a learner that is behind. Most
+tests send the votes of the acceptors themselves, as curl can."""
 
 import concurrent.futures
 import http.server

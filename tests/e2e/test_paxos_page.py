@@ -39,7 +39,7 @@ def text(browser, selector):
 
 
 def tile(browser, name):
-    """The classes of a tile, and what it says."""
+    """The classes and the text of a tile."""
     return browser.run("""const tile = document.querySelector(`.tile[data-name="${arguments[0]}"]`);
         return [[...tile.classList], tile.innerText];""", name)
 
@@ -59,7 +59,7 @@ def fill(browser, **values):
 
 
 def answer(browser, *words):
-    """What the form tells, once it tells all of these."""
+    """The form's text, once it contains all of these."""
     return wait_until(lambda: (told := text(browser, "#answer") or "") and all(w in told for w in words) and told,
                       lambda: f"{words} in {text(browser, '#answer')!r}")
 

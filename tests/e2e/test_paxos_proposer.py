@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What a proposer of Paxos keeps on its disk, which settings it takes, and what it tells of itself."""
+"""The proposer's process: its files, its settings and its status pages."""
 
 import sys
 
@@ -8,7 +8,7 @@ from paxos import Cluster, leading
 
 
 def last_words(member):
-    """What it said last: the start and why not, in any order."""
+    """Its last lines: the start, and the reason for the refusal, in any order."""
     return "\n".join(member.screen().splitlines()[-2:])
 
 

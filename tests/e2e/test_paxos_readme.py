@@ -52,7 +52,7 @@ class Cluster:
             return False
 
     def type(self, line):
-        """Types a line of the page; the status of the answer, and what it prints."""
+        """Types a line of the page; returns the status of the answer and the output."""
         here = re.sub(r"localhost:(\d+)", lambda match: f"127.0.0.1:{self.ports[int(match[1])]}", line)
         here = here.replace("curl ", r"curl --silent --show-error --write-out '\n%{http_code}' ", 1)
         done = subprocess.run(["bash", "-c", here], capture_output=True, timeout=LIMIT, cwd=self.folder)
@@ -62,7 +62,7 @@ class Cluster:
 
 
 def steps():
-    """Pairs of what is typed, line by line, and what the page says is answered."""
+    """Pairs of typed lines and the answer that the page shows."""
     with open(PAGE, encoding="utf-8") as file:
         section = file.read().split("## Paxos", 1)[1].split("\n## ", 1)[0]
     return [(typed.strip().splitlines(), answered.strip().splitlines())

@@ -44,7 +44,7 @@ def status_of(member):
 
 
 def all_equal(cluster):
-    """Every store serves, waits for nothing, and has what the learners have applied, to the version."""
+    """Every store serves, has no pending write, and has the learners' resources with the same versions."""
     writes = {status_of(learner).get("writes") for learner in cluster.learners if learner.is_up()}
     if len(writes) != 1 or any(status_of(store).get("complete") not in writes for store in cluster.stores):
         return False

@@ -1,5 +1,4 @@
-/* What learners and stores send to one another: batches and pages of writes, reads, whole states. What is taken is written
- * again and read again, and is the same. */
+/* Batches and pages of writes, reads and snapshots. A valid one survives being written and read again. */
 #include "paxos/wire/state_json.h"
 
 #include <assert.h>

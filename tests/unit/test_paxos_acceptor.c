@@ -33,7 +33,7 @@ static void end(struct setting *setting)
     value_release(setting->large);
 }
 
-/* Does it say that it accepted the value in that ballot? Then it has recorded it too, now or the first time. */
+/* Returns whether the acceptor accepts the value in that ballot. It must then have recorded it, now or before. */
 static bool accepts(struct setting *setting, struct ballot ballot, uint64_t instance, struct value *value)
 {
     struct paxos_message *message = paxos_message_create(PAXOS_ACCEPT, ballot.proposer, ballot, 0);
@@ -53,7 +53,7 @@ static bool accepts(struct setting *setting, struct ballot ballot, uint64_t inst
     return told;
 }
 
-/* The last instance that it took before it had no room. */
+/* Returns the last instance that the acceptor had room for. */
 static uint64_t fill(struct setting *setting)
 {
     uint64_t instance = 1;
@@ -88,7 +88,7 @@ static void it_holds_no_more_than_one_promise_can(void **state)
     end(&setting);
 }
 
-/* Without that a leader that follows could not finish what is there, and no learner would ever make room. */
+/* Otherwise a new leader could not finish the earlier instances, and no learner would ever make room. */
 static void what_is_held_may_be_proposed_again_also_when_it_is_full(void **state)
 {
     struct setting setting;

@@ -1,4 +1,4 @@
-/* What a client of Paxos asks, keeps and counts. */
+/* paxos/wire/client_request: a client's requests, results, history and latencies. */
 #include "unit.h"
 
 #include "paxos/wire/client_request.h"
@@ -114,7 +114,7 @@ static void a_result_says_what_came_of_it(void **state)
                  false, TEXT("{\"error\":\"it was \\\"not\\\" done\",\"tries\":3,\"latencyUs\":0}"));
 }
 
-/* What is long is cut at the end of a character, and is then a string whatever it was. */
+/* A long value is cut between two characters, and becomes a string. */
 static void long_values_are_cut(void **state)
 {
     struct buffer json = {0};
@@ -137,7 +137,7 @@ static void long_values_are_cut(void **state)
     buffer_free(&out);
 }
 
-/* ---- what is kept ---- */
+/* ---- the history ---- */
 
 static void check_history(const struct client_history *history, uint64_t after, size_t most,
                           const char *wanted)
@@ -164,11 +164,11 @@ static void a_history_tells_what_is_new(void **state)
     check_history(&history, 1536, 10, "{\"next\":1537,\"items\":[1537]}");
     check_history(&history, 1537, 10, "{\"next\":1537,\"items\":[]}");
     check_history(&history, 0, 2, "{\"next\":1537,\"items\":[1536,1537]}");
-    check_history(&history, 1538, 1, "{\"next\":1537,\"items\":[1537]}"); /* of an earlier life */
+    check_history(&history, 1538, 1, "{\"next\":1537,\"items\":[1537]}"); /* a number from before a restart */
     check_history(&history, 0, 0, "{\"next\":1537,\"items\":[]}");
 }
 
-/* ---- how long things took ---- */
+/* ---- latencies ---- */
 
 static void percentiles_are_near(void **state)
 {

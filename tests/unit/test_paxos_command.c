@@ -31,7 +31,7 @@ static void free_reading(struct reading *reading)
     buffer_free(&reading->bytes);
 }
 
-/* Its canonical form is `wanted`, and that of itself. */
+/* Checks that the canonical form is `wanted`, and that reading it again does not change it. */
 static void assert_canonical(const char *json, const char *wanted)
 {
     struct reading first = {0};
@@ -164,7 +164,7 @@ static void a_plain_command_reads_as_it_does_the_long_way(void **state)
         struct buffer text = {0};
 
         buffer_add_string(&text, texts[i]);
-        buffer_add_string(&text, ",{}"); /* what follows is not its own */
+        buffer_add_string(&text, ",{}"); /* the following text is not part of the command */
         assert_int_equal(command_json_read_plain(buffer_text(&text), &operation, &command), strlen(texts[i]));
         assert_int_equal(read_text(&reading, text_of(texts[i])), 0);
         assert_same_operation(&operation, &reading.operation);
@@ -176,7 +176,7 @@ static void a_plain_command_reads_as_it_does_the_long_way(void **state)
     }
 }
 
-/* Some of these are wrong and some only have to be read the long way. */
+/* Some of these are invalid, and some need the full parser. */
 static void what_is_not_plain_is_left_to_others(void **state)
 {
     static const char *const texts[] = {
@@ -208,7 +208,7 @@ static void what_is_not_plain_is_left_to_others(void **state)
         assert_int_equal(command_json_read_plain(text_of(texts[i]), &operation, &command), 0);
     }
     for (size_t length = 0; length < strlen(whole); length++) {
-        char *cut = memory_copy_text(whole, length); /* so that a sanitizer sees who reads on */
+        char *cut = memory_copy_text(whole, length); /* so that a sanitizer detects a read past the end */
         assert_int_equal(command_json_read_plain((struct text){cut, length}, &operation, &command), 0);
         free(cut);
     }

@@ -1,4 +1,4 @@
-/* Who decides together: the proposer's question, the acceptors' lists, and other members in their place. */
+/* Member lists: how a proposer agrees on one with the acceptors, and how the members are replaced. */
 #include "paxos/rules/proposer.h"
 #include "paxos/rules/succession.h"
 #include "tests/unit/unit.h"
@@ -8,7 +8,7 @@
 
 #define TIMEOUT_MS 100
 
-/* Acceptors and one proposer, with a network that loses nothing but what goes to those that are away. */
+/* Acceptors and one proposer. The network loses only the messages to acceptors that are away. */
 struct group {
     struct acceptor acceptors[PAXOS_MEMBERS_MAX + 1];
     bool away[PAXOS_MEMBERS_MAX + 1], is_released[PAXOS_MEMBERS_MAX + 1];
@@ -52,7 +52,7 @@ static void end(struct group *group)
 
 static void answer(struct group *group, struct paxos_message *message);
 
-/* One acceptor hears it, and the proposer its answer. */
+/* Delivers a message to one acceptor, and the answer to the proposer. */
 static void ask(struct group *group, uint32_t number, struct paxos_message *message)
 {
     struct paxos_actions out = {0};
@@ -94,7 +94,7 @@ static void answer(struct group *group, struct paxos_message *message)
     deliver(group, &out);
 }
 
-/* As long as so many attempts to lead take. */
+/* Lets time pass for this many attempts to lead. */
 static void wait(struct group *group, unsigned attempts)
 {
     for (unsigned i = 0; i <= 2 * attempts; i++) {
@@ -308,7 +308,7 @@ static void make_heirs(struct heir *heirs, size_t count, const struct membership
     }
 }
 
-/* Writes as many disks as are written before it ends: their acceptors are what these say. */
+/* Writes disks until the change is interrupted, and restores their acceptors from them. */
 static void write_heirs(struct heir *heirs, size_t count, const struct acceptor *all, size_t most)
 {
     for (unsigned turn = 0; turn <= SUCCESSION_TURNS; turn++) {
@@ -340,8 +340,8 @@ struct change {
     uint32_t leave;
 };
 
-/* A majority has accepted one value, the others an older one. Where there is no list yet, as in old data, the owner
- * says who the members were. */
+/* A majority has accepted one value, the others an older one. Old data has no list, so the operator names the
+ * old members. */
 static void make_change(struct heir *heirs, const struct change *change, struct membership *members,
                         struct value *older, struct value *decided)
 {
@@ -377,7 +377,7 @@ static void expect_all(const struct heir *heirs, size_t count, const struct valu
     }
 }
 
-/* However many disks were written before the change was interrupted, and made again. */
+/* The change is interrupted after any number of disks, and then repeated. */
 static void new_members_have_all_that_was_decided(void **state)
 {
     static const struct change changes[] = {{3, 2, 0}, {5, 0, 0x3C}, {3, 2, 0xC}, {3, 3, 0xE}, {5, 1, 0x8}};
@@ -400,7 +400,7 @@ static void new_members_have_all_that_was_decided(void **state)
             write_heirs(heirs, count, &all, most);
             acceptor_free(&all);
             for (size_t j = 0; j < count; j++) {
-                heirs[j].gives = false; /* it is another process that begins anew */
+                heirs[j].gives = false; /* a new process repeats the change */
             }
             enum succession again = succession_judge(heirs, count, &all, &culprit);
             assert_int_equal(again, most == count ? SUCCESSION_DONE : SUCCESSION_READY);

@@ -165,7 +165,7 @@ static void a_message_is_written_as_its_head_says(void **state)
     buffer_free(&out);
 }
 
-/* What /learn takes at a time is bounded, and nothing is left out or told twice. */
+/* A body of /learn has a size limit. Each proposal is in exactly one body. */
 static void what_is_learnt_comes_in_pieces(void **state)
 {
     struct paxos_message *message = paxos_message_create(PAXOS_ACCEPTED, 2, ballot, 5);
@@ -300,7 +300,7 @@ static void values_are_checked_too(void **state)
             ERROR_FIELD_VALUE, "instanceId is true");
 }
 
-/* Larger than it may be: in the number of commands, in bytes, in depth. */
+/* Values that are too large: in the number of commands, in bytes, in depth. */
 static void values_are_bounded(void **state)
 {
     struct buffer out = {0};
@@ -354,7 +354,7 @@ static void a_value_stands_alone_on_a_disk(void **state)
     buffer_free(&out);
 }
 
-/* What is read in one pass stands beside what is not, and something wrong behind it is seen. */
+/* Commands of the fast path mix with others, and a syntax error after one is detected. */
 static void plain_commands_stand_among_others(void **state)
 {
     static const char *const wrong[] = {"[" PLAIN, "[" PLAIN "}", "[" PLAIN PLAIN "]", "[" PLAIN "]]"};

@@ -1,4 +1,4 @@
-/* What learners and stores send to one another: batches and pages of writes, reads, whole states. */
+/* paxos/wire/state_json: batches and pages of writes, reads and snapshots. */
 #include "paxos/wire/fields.h"
 #include "paxos/wire/state_json.h"
 #include "tests/unit/unit.h"
@@ -140,7 +140,7 @@ static int fetch_page(struct snapshot *snapshot, uint64_t instance, const struct
     return code;
 }
 
-/* The other goes on applying while its state is fetched: after each page, so many commands. */
+/* The sender applies more commands after each page. */
 static unsigned fetch_all(struct snapshot *snapshot, struct learner_state *state, struct sessions *sessions,
                           unsigned between)
 {

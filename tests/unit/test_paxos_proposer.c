@@ -1,4 +1,4 @@
-/* The proposer, one step at a time: who leads, what it proposes, and what it tells its clients. */
+/* The proposer, one step at a time: elections, proposals, and answers to clients. */
 #include "paxos/rules/proposer.h"
 #include "tests/unit/unit.h"
 #include "tests/unit/unit_paxos.h"
@@ -141,7 +141,7 @@ static void tell_confirmed(struct proposer *proposer, uint32_t from, uint64_t ro
     paxos_message_release(message);
 }
 
-/* The round that a read waits for is asked again with each heartbeat, and its answers count whichever they answer. */
+/* Each heartbeat retransmits the round that a read waits for. Answers to any of its copies count. */
 static void answers_may_take_longer_than_a_heartbeat(void **state)
 {
     struct proposer proposer;
@@ -351,7 +351,7 @@ static void an_unknown_instance_is_not_believed(void **state)
     proposer_free(&proposer);
 }
 
-/* Between two that do not hear one another the lead changes less and less often. */
+/* Two proposers that cannot reach each other take the lead less and less often. */
 static void who_is_never_heard_waits_longer(void **state)
 {
     struct proposer proposer;

@@ -66,7 +66,7 @@ static void an_acceptor_refuses_what_is_below_its_promise_also_when_restored(voi
     acceptor_free(&acceptor);
 }
 
-/* Only a person, who names no members, asks twice: a proposer that does is another one of the same name. */
+/* Only a request without a member list may repeat a Prepare. A proposer that repeats one shares its number with another. */
 static void a_ballot_is_promised_to_one_proposer(void **state)
 {
     const uint32_t identities[] = {7};
@@ -215,7 +215,7 @@ static void what_a_learner_holds_is_bounded(void **state)
     learner_free(&learner);
 }
 
-/* So many questions for what it misses go to that role, in a while in which nothing comes. */
+/* Counts the fetches that the learner sends to a role while it receives nothing. */
 static unsigned count_questions(struct learner *learner, enum paxos_to to)
 {
     unsigned count = 0;
@@ -231,7 +231,7 @@ static unsigned count_questions(struct learner *learner, enum paxos_to to)
     return count;
 }
 
-/* The leader that is asked begins anew, and its clients hear that their writes may be lost. */
+/* A fetch makes the leader start a new election, so its clients learn that their writes may be lost. */
 static void a_learner_asks_the_leader_for_nothing_that_is_forgotten(void **state)
 {
     struct paxos_message *beat = paxos_message_create(PAXOS_HEARTBEAT, 1, (struct ballot){1, 1}, 9);

@@ -41,7 +41,7 @@ static void exactly_the_last_ones_are_known(void **state)
     sessions_free(&sessions);
 }
 
-/* What a learner reads from its disk goes on as the learner would have that never stopped. */
+/* Sessions that are read from disk continue like those of a learner that never stopped. */
 static void one_that_was_put_together_again_goes_on_the_same(void **state)
 {
     struct sessions first = {0};

@@ -192,7 +192,7 @@ static void a_store_that_catches_up_is_waited_for_once(void **state)
     assert_true(coordinator_begin(&coordinator, 1, 6));
 }
 
-/* The network was cut for long: who answers first does not drive the others out. */
+/* After a long partition, the first store to answer does not cause the others to be left out. */
 static void no_store_is_left_out_while_none_answered(void **state)
 {
     struct cluster cluster;

@@ -1,4 +1,4 @@
-/* What tests of Paxos say of messages and values, and no process does. */
+/* Helpers for messages and values that only the tests of Paxos need. */
 #ifndef ORDEM_UNIT_PAXOS_H
 #define ORDEM_UNIT_PAXOS_H
 
