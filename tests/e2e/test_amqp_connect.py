@@ -126,28 +126,44 @@ class Babbler:
             connection.sendall(self.words)
 
 
-class TlsProxy(Babbler):
-    """A broker with TLS: what it decrypts goes to the shared broker."""
+class Proxy(Babbler):
+    """Passes each connection on to the shared broker. `on_request` sees the client's bytes first."""
 
-    def __init__(self, keys):
-        self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        self.context.load_cert_chain(keys.certificate, keys.key)
+    def __init__(self, on_request=lambda piece: None):
+        self.on_request = on_request
         super().__init__(b"")
+
+    def wrap(self, connection):
+        return connection
 
     def answer(self, connection):
         threading.Thread(target=self.carry, args=(connection,), daemon=True).start()
 
     def carry(self, connection):
-        with contextlib.suppress(OSError), self.context.wrap_socket(connection, server_side=True) as outer, \
+        with contextlib.suppress(OSError), self.wrap(connection) as outer, \
                 socket.create_connection(("127.0.0.1", shared_broker().port)) as inner:
             while True:
                 # What TLS has decrypted already is not in the socket any more.
-                readable = [outer] if outer.pending() else select.select([outer, inner], [], [])[0]
+                readable = [outer] if outer is not connection and outer.pending() else select.select([outer, inner], [], [])[0]
                 for source in readable:
                     piece = source.recv(65536)
                     if not piece:
                         return
+                    if source is outer:
+                        self.on_request(piece)
                     (inner if source is outer else outer).sendall(piece)
+
+
+class TlsProxy(Proxy):
+    """A broker with TLS."""
+
+    def __init__(self, keys):
+        self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.context.load_cert_chain(keys.certificate, keys.key)
+        super().__init__()
+
+    def wrap(self, connection):
+        return self.context.wrap_socket(connection, server_side=True)
 
 
 def test_tls_with_an_authority_that_is_trusted():
@@ -159,6 +175,8 @@ def test_tls_with_an_authority_that_is_trusted():
         probe.type(f"publish - {queue} 1 2000 2000")
         probe.wait_for("got", 2000)
         assert probe.bodies() == list(range(1, 2001))
+        probe.type(f"publish - {queue} 2001 2 12000000")  # more than the socket takes at once
+        assert [line.split(" ")[2] for line in probe.wait_for("got", 2002)[2000:]] == ["size=12000000"] * 2
         probe.leave()
 
 
@@ -182,6 +200,30 @@ def test_tls_with_a_certificate_for_another_host():
     with TlsProxy(certificate("elsewhere")) as proxy:
         line = refusal(f"amqps://guest:secret@localhost:{proxy.port}", AMQP_CA_FILE=certificate("elsewhere").ca)
         assert line == "TLS refused: the broker's certificate is not for the name localhost", line
+
+
+# ---- slow brokers ----
+
+def test_a_link_waits_for_a_broker_that_needs_seven_seconds_for_a_request():
+    """A cluster with an unreachable member needs that long to create a quorum queue."""
+    lock = unique("lock")
+
+    def delay(piece):
+        if lock.encode() in piece:
+            time.sleep(7)
+    with Proxy(delay) as proxy, Probe(f"amqp://127.0.0.1:{proxy.port}", f"lock:{lock}", AMQP_HEARTBEAT="60") as probe:
+        assert probe.wait_for("state")[0].startswith("state connected"), probe.told()
+        probe.leave()
+
+
+def test_a_broker_that_falls_silent_during_the_steps_is_noticed():
+    queue = unique("q")
+    over = threading.Event()
+    with Proxy(lambda piece: queue.encode() in piece and over.wait()) as proxy, \
+            Probe(f"amqp://127.0.0.1:{proxy.port}", f"queue:{queue}", AMQP_HEARTBEAT="1") as probe:
+        wait_until(lambda: any("silent for 2 s" in line for line in probe.told("state disconnected")), probe.told)
+        probe.leave()
+        over.set()
 
 
 if __name__ == "__main__":

@@ -69,6 +69,9 @@ int getaddrinfo(const char *host, const char *port, const struct addrinfo *hints
     struct addrinfo *others;
 
     *(void **)&look_up = dlsym(RTLD_NEXT, "getaddrinfo");
+    if (host[0] == '-' && (hints->ai_flags & AI_NUMERICHOST) != 0) {
+        return EAI_NONAME;
+    }
     while (strcmp(host, "-dead.invalid") == 0) { /* a name server that never answers */
         uv_sleep(1000);
     }

@@ -8,44 +8,63 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 static void add(struct amqp_window *window, const char *name)
 {
-    amqp_job_list_add(&window->waiting,
-                      amqp_job_new(NULL, 0, TEXT("x"), TEXT(""), (struct text){0}, text_of(name)));
+    struct amqp_job *job = amqp_job_new(TEXT("x"), TEXT(""), (struct text){0}, text_of(name));
+
+    DL_APPEND(window->waiting, job);
 }
 
-static struct text name_of(const struct amqp_job *job)
+static bool is_empty(const struct amqp_window *window)
 {
-    return (struct text){&job->bytes[job->exchange_length + job->routing_key_length + job->reply_to_length],
-                         job->body_length};
+    return window->waiting == NULL && window->sent == NULL;
+}
+
+static void free_done(struct amqp_window *window)
+{
+    struct amqp_job *job;
+    struct amqp_job *next;
+
+    DL_FOREACH_SAFE(window->done, job, next)
+    {
+        free(job);
+    }
+    window->done = NULL;
+}
+
+static void end(struct amqp_window *window)
+{
+    amqp_window_rewind(window, false);
+    amqp_window_fail(window);
+    free_done(window);
 }
 
 /* Sends what may be sent; their names, one letter each. */
 static void assert_sends(struct amqp_window *window, const char *names)
 {
     for (; *names != '\0'; names++) {
-        struct amqp_job *job = amqp_window_next(window);
+        struct amqp_job *job = amqp_window_send(window);
         assert_non_null(job);
-        assert_text_equal(name_of(job), ((struct text){names, 1}));
-        amqp_window_sent(window);
+        assert_text_equal(job->body, ((struct text){names, 1}));
     }
-    assert_null(amqp_window_next(window));
+    assert_null(amqp_window_send(window));
 }
 
 static void assert_done(struct amqp_window *window, const char *names, int code)
 {
-    for (struct amqp_job *job = window->done.first; job != NULL; job = job->next, names++) {
-        assert_text_equal(name_of(job), ((struct text){names, 1}));
+    for (struct amqp_job *job = window->done; job != NULL; job = job->next, names++) {
+        assert_text_equal(job->body, ((struct text){names, 1}));
         assert_int_equal(job->code, code);
     }
     assert_int_equal(*names, '\0');
-    amqp_job_list_free(&window->done);
+    free_done(window);
 }
 
 static void begin(struct amqp_window *window, unsigned size, const char *names)
 {
-    amqp_window_init(window, size);
+    *window = (struct amqp_window){.size = size};
     for (; *names != '\0'; names++) {
         add(window, (char[]){*names, '\0'});
     }
@@ -55,11 +74,14 @@ static void a_job_holds_copies(void **state)
 {
     (void)state;
     char body[] = "body";
-    struct amqp_job *job = amqp_job_new(NULL, 7, TEXT("ex"), TEXT("key"), TEXT("back"), text_of(body));
+    struct amqp_job *job = amqp_job_new(TEXT("ex"), TEXT("key"), TEXT("back"), text_of(body));
 
     memset(body, 'x', 4);
-    assert_memory_equal(job->bytes, "exkeybackbody", 13);
-    assert_int_equal(amqp_job_size(job), sizeof *job + 13);
+    assert_text_equal(job->exchange, TEXT("ex"));
+    assert_text_equal(job->routing_key, TEXT("key"));
+    assert_text_equal(job->reply_to, TEXT("back"));
+    assert_text_equal(job->body, TEXT("body"));
+    assert_int_equal(job->size, sizeof *job + 13);
     free(job);
 }
 
@@ -79,11 +101,11 @@ static void no_more_than_the_window(void **state)
     amqp_window_confirm(&window, 2, false, ERROR_BROKER);
     assert_done(&window, "b", ERROR_BROKER);
     assert_sends(&window, "e");
-    assert_false(amqp_window_is_empty(&window));
+    assert_false(is_empty(&window));
     amqp_window_confirm(&window, 0, true, 0); /* all */
     assert_done(&window, "de", 0);
-    assert_true(amqp_window_is_empty(&window));
-    amqp_window_free(&window);
+    assert_true(is_empty(&window));
+    end(&window);
 }
 
 static void only_what_is_expendable_can_be_lost(void **state)
@@ -92,14 +114,14 @@ static void only_what_is_expendable_can_be_lost(void **state)
     struct amqp_window window;
 
     begin(&window, 4, "abc");
-    window.waiting.first->expendable = window.waiting.first->next->expendable = true;
+    window.waiting->expendable = window.waiting->next->expendable = true;
     assert_sends(&window, "abc");
     assert_true(amqp_window_can_lose(&window, 1, false));
     assert_true(amqp_window_can_lose(&window, 2, true));
     assert_false(amqp_window_can_lose(&window, 3, false));
     assert_false(amqp_window_can_lose(&window, 3, true));
     assert_false(amqp_window_can_lose(&window, 0, true)); /* all */
-    amqp_window_free(&window);
+    end(&window);
 }
 
 static void confirms_that_make_no_sense_change_nothing(void **state)
@@ -123,7 +145,7 @@ static void confirms_that_make_no_sense_change_nothing(void **state)
     assert_done(&window, "ab", 0);
     amqp_window_confirm(&window, UINT64_MAX, true, 0);
     assert_done(&window, "c", 0);
-    amqp_window_free(&window);
+    end(&window);
 }
 
 static void after_a_break_they_are_sent_again_in_order(void **state)
@@ -140,7 +162,7 @@ static void after_a_break_they_are_sent_again_in_order(void **state)
     amqp_window_confirm(&window, 4, true, 0);
     assert_done(&window, "acde", 0);
     assert_sends(&window, "f");
-    amqp_window_free(&window);
+    end(&window);
 }
 
 static void the_culprit_is_found(void **state)
@@ -163,7 +185,7 @@ static void the_culprit_is_found(void **state)
     amqp_window_confirm(&window, 1, false, 0);
     assert_done(&window, "d", 0);
     assert_sends(&window, "ef"); /* those were never suspected */
-    amqp_window_free(&window);
+    end(&window);
 }
 
 static void the_first_refusal_fails_no_publish(void **state)
@@ -178,14 +200,14 @@ static void the_first_refusal_fails_no_publish(void **state)
     assert_sends(&window, "a");
     amqp_window_confirm(&window, 1, false, 0);
     assert_done(&window, "a", 0);
-    amqp_window_free(&window);
+    end(&window);
 }
 
 static unsigned number_of(const struct amqp_job *job)
 {
     char digits[8] = {0};
 
-    memcpy(digits, name_of(job).bytes, name_of(job).length);
+    memcpy(digits, job->body.bytes, job->body.length);
     return (unsigned)strtoul(digits, NULL, 10);
 }
 
@@ -200,40 +222,37 @@ static void nothing_is_lost_or_overtakes(void **state)
         unsigned last_sent = 0;
         char name[8];
 
-        amqp_window_init(&window, 1 + (unsigned)random_below(&random, 20));
-        while (added < 200 || !amqp_window_is_empty(&window)) {
+        begin(&window, 1 + (unsigned)random_below(&random, 20), "");
+        while (added < 200 || !is_empty(&window)) {
             if (added < 200 && random_below(&random, 2) == 0) {
                 snprintf(name, sizeof name, "%u", added++);
                 add(&window, name);
             }
-            struct amqp_job *job = amqp_window_next(&window);
+            struct amqp_job *job = amqp_window_send(&window);
             if (job != NULL) {
                 unsigned number = number_of(job);
                 assert_true(number >= last_sent);
                 last_sent = number;
-                amqp_window_sent(&window);
             }
-            uint64_t sent = window.next_tag - window.first_tag;
+            uint64_t sent = window.sent != NULL ? window.last_tag + 1 - window.sent->tag : 0;
             if (sent > 0 && random_below(&random, 2) == 0) {
-                amqp_window_confirm(&window, window.first_tag + random_below(&random, sent),
+                amqp_window_confirm(&window, window.sent->tag + random_below(&random, sent),
                                     random_below(&random, 2) == 0, 0);
             }
             if (random_below(&random, 30) == 0) {
                 amqp_window_rewind(&window, false);
                 last_sent = 0;
             }
-            for (; window.done.first != NULL;) {
-                struct amqp_job *ended = window.done.first;
-                window.done.first = ended->next;
-                done[number_of(ended)]++;
-                free(ended);
+            DL_FOREACH(window.done, job)
+            {
+                done[number_of(job)]++;
             }
-            window.done.last = NULL;
+            free_done(&window);
         }
         for (size_t i = 0; i < 200; i++) {
             assert_int_equal(done[i], 1);
         }
-        amqp_window_free(&window);
+        end(&window);
     }
 }
 

@@ -36,11 +36,10 @@ static inline struct text amqp_text_of(amqp_bytes_t bytes)
 #define AMQP_ENTRY(name, type, member)                                                                       \
     ((amqp_table_entry_t){amqp_cstring_bytes(name), {AMQP_FIELD_KIND_##type, {member}}})
 
-/* ---- error messages (amqp_connect.c) ---- */
+/* ---- error messages (amqp_session.c) ---- */
 
 /* These set `error` to "`what`: the reason of the broker or the library" and return ERROR_BROKER. */
 int amqp_reason_reply(struct error *error, const char *what, amqp_rpc_reply_t reply);
-int amqp_reason_method(struct error *error, const char *what, const amqp_method_t *close);
 int amqp_reason_status(struct error *error, const char *what, int status);
 
 #endif

@@ -1,18 +1,78 @@
-/* The event loop's side of a link. The other side is amqp_thread.c. */
+/* A link tries its brokers in turn. For each it looks up the name, opens a session (amqp_session.c) and runs the steps
+ * (amqp_setup.c). Then it publishes and delivers until the session fails. */
 #include "common/net/amqp/amqp_link.h"
 
 #include "common/config.h"
 #include "common/container_of.h"
-#include "common/net/amqp/amqp_thread.h"
-#include "common/net/amqp/amqp_url.h"
+#include "common/memory.h"
+#include "common/net/amqp/amqp_setup.h"
+#include "common/net/amqp/amqp_window.h"
+#include "common/net/closing.h"
+#include "common/net/target.h"
+#include "common/random.h"
+#include "common/uuid.h"
+#include "common/words.h"
 
 #include <errno.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 #include <utlist.h>
+
+/* One entry of AMQP_URL. */
+struct amqp_broker {
+    struct amqp_client *client;
+    const struct amqp_url *url;
+
+    struct target_lookup *lookup; /* NULL unless one is running */
+    uint64_t lookup_at_ms;        /* uv_now at its start */
+    unsigned waited_ms;           /* for its result */
+    struct addrinfo *addresses;   /* its result, until a session takes it; owned */
+    const char *unresolved;       /* or the reason why it has none */
+
+    char failure[320]; /* the last one that was reported */
+    uint64_t failure_at_ms;
+};
+
+/* A delivery arrives as basic.deliver, a header frame and body frames. */
+struct amqp_content {
+    enum { CONTENT_NONE, CONTENT_HEADER, CONTENT_BODY } wanted;
+    struct amqp_delivery delivery;
+    struct buffer bytes; /* reply_to, then the body */
+    uint64_t body_size, missing;
+};
+
+struct amqp_client {
+    struct amqp_link *link;
+    struct amqp_options options;
+    enum { LINK_PAUSED, LINK_RESOLVING, LINK_CONNECTING, LINK_SERVING, LINK_LEAVING } phase;
+    uv_prepare_t flush;
+    uv_timer_t tick;     /* also ends a pause */
+    uv_timer_t deadline; /* of batched acknowledgements; later of amqp_link_close */
+    struct closing handles;
+
+    struct amqp_url_list urls;
+    struct amqp_broker *brokers; /* one for each URL */
+    struct amqp_broker *broker;  /* the current one */
+    size_t failures;             /* since the last stable connection */
+    uint64_t backoff_ms;
+    struct random random;
+
+    struct amqp_window window;
+    size_t pending, pending_bytes; /* publishes */
+
+    /* The current connection. */
+    uint64_t connection; /* counts from 1 */
+    uint64_t connected_at_ms;
+    bool blocked; /* the broker has asked not to publish for now */
+    bool blamed;  /* the broker has closed the channel because of a publish */
+    struct amqp_content content;
+    struct amqp_acks acks;
+    uint64_t ack_tag;   /* the last one of the batched acknowledgements, */
+    unsigned ack_count; /* and their number */
+    struct amqp_setup setup;
+    struct amqp_session session;
+};
 
 /* ---- settings ---- */
 
@@ -55,48 +115,50 @@ int amqp_options_read(struct amqp_options *options, const char *standard_urls, s
     return 0;
 }
 
-/* ---- handing work to the thread ---- */
+/* ---- reporting ---- */
 
-#define ACK_DELAY_MS 5 /* acknowledgements are batched for this long, */
-#define ACK_SHARE    8 /* or until they cover 1/8 of the prefetch */
-
-static void submit_all(struct amqp_link *link)
+static void log_connection(struct amqp_link *link, enum log_level level, const char *event,
+                           const char *broker, const char *message)
 {
-    struct amqp_thread *thread = link->thread;
-
-    thread->ack_count = 0;
-    amqp_mailbox_submit(&thread->mailbox, &thread->submitting, &thread->acks.ready);
-}
-
-static void on_acks_due(uv_timer_t *timer)
-{
-    submit_all(container_of(timer, struct amqp_link, patience));
-}
-
-/* Publishes go out at once. Acknowledgements are batched: each costs the broker nearly as much as a delivery. */
-void amqp_link_hurry(struct amqp_link *link)
-{
-    struct amqp_thread *thread = link->thread;
-    struct amqp_ack_list none = {0};
-
-    if (link->closing) {
-        return;
-    }
-    if (thread->ack_count > thread->options.prefetch / ACK_SHARE) {
-        submit_all(link);
-    } else if (thread->submitting.first != NULL) {
-        amqp_mailbox_submit(&thread->mailbox, &thread->submitting, &none);
-    }
-    if (thread->ack_count > 0 && !uv_is_active((uv_handle_t *)&link->patience)) {
-        uv_timer_start(&link->patience, on_acks_due, ACK_DELAY_MS, 0);
+    if (log_begin(link->log, level, event)) {
+        log_text(link->log, "link", text_of(link->name));
+        if (broker != NULL) {
+            log_text(link->log, "broker", text_of(broker));
+        }
+        if (message != NULL) {
+            log_text(link->log, "message", text_of(message));
+        }
+        log_end(link->log);
     }
 }
 
-/* ---- publishing and acknowledging ---- */
+/* `reason` is NULL after a connect. */
+static void report_state(struct amqp_client *client, const char *reason)
+{
+    struct amqp_link *link = client->link;
+    struct amqp_connection_state state = {.connected = link->connected,
+                                          .queue_made = link->connected && client->setup.queue_made,
+                                          .broker = client->broker->url->broker,
+                                          .reason = reason};
+
+    if (link->on_state != NULL && !link->closing) {
+        link->on_state(link, &state);
+    }
+}
+
+static void on_note(struct amqp_setup *setup, const char *message)
+{
+    log_connection(container_of(setup, struct amqp_client, setup)->link, LOG_INFO, "connect", NULL, message);
+}
+
+/* ---- publishing ---- */
+
+#define BATCH_BYTES (64 * 1024) /* of output for one write, about */
 
 int amqp_link_publish(struct amqp_link *link, struct amqp_publish *publish, const char *exchange,
                       const char *routing_key, struct text reply_to, struct text body, struct error *error)
 {
+    struct amqp_client *client = link->client;
     struct text exchange_text = text_of(exchange);
     struct text key_text = text_of(routing_key);
     size_t size =
@@ -114,241 +176,580 @@ int amqp_link_publish(struct amqp_link *link, struct amqp_publish *publish, cons
     if (link->closing) {
         return error_set(error, ERROR_FULL, "not published: this node is shutting down");
     }
-    if (link->pending >= AMQP_PENDING_MAX || link->pending_bytes + size > AMQP_PENDING_BYTES_MAX) {
-        error_set(error, ERROR_FULL, "%zu messages wait for the broker already", link->pending);
+    if (client->pending >= AMQP_PENDING_MAX || client->pending_bytes + size > AMQP_PENDING_BYTES_MAX) {
+        error_set(error, ERROR_FULL, "%zu messages wait for the broker already", client->pending);
         if (!link->connected) {
             error_because(error, "it cannot be reached");
         }
         return ERROR_FULL;
     }
-    struct amqp_job *job = amqp_job_new(publish, link->thread->seen, exchange_text, key_text, reply_to, body);
+    struct amqp_job *job = amqp_job_new(exchange_text, key_text, reply_to, body);
+    job->publish = publish;
     job->expendable = publish->expendable;
-    amqp_job_list_add(&link->thread->submitting, job);
-    DL_APPEND(link->publishes, publish);
-    link->pending++;
-    link->pending_bytes += size;
+    DL_APPEND(client->window.waiting, job);
+    client->pending++;
+    client->pending_bytes += job->size;
     return 0;
+}
+
+static void send_job(struct amqp_client *client, const struct amqp_job *job)
+{
+    amqp_basic_properties_t properties = {
+        ._flags = AMQP_BASIC_CONTENT_TYPE_FLAG | AMQP_BASIC_DELIVERY_MODE_FLAG |
+                  (job->reply_to.length > 0 ? AMQP_BASIC_REPLY_TO_FLAG : 0),
+        .content_type = amqp_cstring_bytes("application/json"),
+        .delivery_mode = client->options.durable ? AMQP_DELIVERY_PERSISTENT : AMQP_DELIVERY_NONPERSISTENT,
+        .reply_to = amqp_bytes_of(job->reply_to),
+    };
+
+    amqp_session_publish(&client->session, AMQP_MAIN_CHANNEL, job->exchange, job->routing_key, &properties,
+                         job->body);
+}
+
+/* Writes until the window or the socket is full. */
+static void flush(struct amqp_client *client)
+{
+    const struct buffer *output = &client->session.output;
+    bool publishes = client->phase == LINK_SERVING && !client->blocked;
+    const struct amqp_job *job;
+
+    do {
+        while (publishes && output->length < BATCH_BYTES &&
+               (job = amqp_window_send(&client->window)) != NULL) {
+            send_job(client, job);
+        }
+        if (output->length == 0) {
+            return;
+        }
+        log_flush(client->link->log); /* a node that is killed has then logged all that it has sent */
+    } while (amqp_session_flush(&client->session));
+}
+
+void amqp_link_hurry(struct amqp_link *link)
+{
+    if (!link->closing) {
+        flush(link->client);
+    }
+}
+
+static void on_before_wait(uv_prepare_t *handle)
+{
+    flush(container_of(handle, struct amqp_client, flush));
+}
+
+static void on_close_due(uv_timer_t *timer);
+
+static void finish_jobs(struct amqp_client *client)
+{
+    while (client->window.done != NULL) {
+        struct amqp_job *job = client->window.done;
+        DL_DELETE(client->window.done, job);
+        client->pending--;
+        client->pending_bytes -= job->size;
+        job->publish->on_done(job->publish, job->code);
+        free(job);
+        if (client->link->closing && client->pending == 0 && client->phase != LINK_LEAVING) {
+            uv_timer_start(&client->deadline, on_close_due, 0, 0);
+        }
+    }
+}
+
+static int take_confirm(struct amqp_client *client, uint64_t tag, bool multiple, int code)
+{
+    /* The queue's broker died. RabbitMQ 3 finds the queue's new leader only for a new channel, so reconnect. */
+    if (code != 0 && !amqp_window_can_lose(&client->window, tag, multiple)) {
+        return error_set(&client->session.error, ERROR_BROKER,
+                         "the broker refused a message: a queue cannot take it now");
+    }
+    amqp_window_confirm(&client->window, tag, multiple, code);
+    finish_jobs(client);
+    return 0;
+}
+
+/* `blocked` is NULL for connection.unblocked. */
+static int take_block(struct amqp_client *client, const amqp_connection_blocked_t *blocked)
+{
+    char message[320] = "the broker takes publishes again";
+
+    client->blocked = blocked != NULL;
+    amqp_session_limit_writes(&client->session, !client->blocked);
+    if (blocked != NULL) {
+        snprintf(message, sizeof message, "the broker takes no publishes for now: %.*s",
+                 (int)blocked->reason.len, (const char *)blocked->reason.bytes);
+        text_make_printable(message);
+    }
+    log_connection(client->link, client->blocked ? LOG_WARNING : LOG_INFO, "connect", NULL, message);
+    return 0;
+}
+
+/* ---- acknowledging ---- */
+
+/* An acknowledgement costs the broker nearly as much as a delivery. */
+#define ACK_DELAY_MS 5 /* So they are batched for this long, */
+#define ACK_SHARE    8 /* or until they cover 1/8 of the prefetch. */
+
+static void send_ack(struct amqp_client *client, uint64_t tag, bool multiple)
+{
+    amqp_session_send(&client->session, AMQP_MAIN_CHANNEL, AMQP_BASIC_ACK_METHOD,
+                      &(amqp_basic_ack_t){tag, multiple});
+}
+
+static void send_batched_acks(struct amqp_client *client)
+{
+    if (client->ack_count > 0) {
+        send_ack(client, client->ack_tag, true);
+        client->ack_count = 0;
+    }
+}
+
+static void on_acks_due(uv_timer_t *timer)
+{
+    send_batched_acks(container_of(timer, struct amqp_client, deadline));
 }
 
 void amqp_link_ack(struct amqp_link *link, uint64_t connection, uint64_t tag)
 {
-    if (connection != 0 && !link->closing) { /* 0: a delivery of AMQP_LOOK */
-        amqp_acks_add(&link->thread->acks, connection, tag);
-        link->thread->ack_count++;
+    struct amqp_client *client = link->client;
+
+    if (link->closing || connection != client->connection) {
+        return;
     }
-}
-
-/* ---- completing publishes ---- */
-
-static void finish_publish(struct amqp_link *link, struct amqp_publish *publish, int code)
-{
-    DL_DELETE(link->publishes, publish);
-    link->pending--;
-    publish->on_done(publish, code);
-}
-
-static void fail_publishes(struct amqp_link *link)
-{
-    struct amqp_publish *last = link->publishes != NULL ? link->publishes->prev : NULL;
-    bool more = last != NULL;
-
-    link->pending_bytes = 0;
-    while (more) { /* on_done may append new publishes */
-        more = link->publishes != last;
-        finish_publish(link, link->publishes, ERROR_BROKER);
-    }
-}
-
-static void finish_jobs(struct amqp_link *link, struct amqp_job_list *done)
-{
-    while (done->first != NULL) {
-        struct amqp_job *job = done->first;
-        done->first = job->next;
-        if (job->publish != NULL) {
-            link->pending_bytes -= amqp_job_size(job);
-            finish_publish(link, job->publish, job->code);
+    switch (amqp_acks_settle(&client->acks, tag)) {
+    case AMQP_ACK_NONE:
+        break;
+    case AMQP_ACK_SINGLE:
+        send_ack(client, tag, false);
+        break;
+    case AMQP_ACK_MULTIPLE:
+        client->ack_tag = tag;
+        if (++client->ack_count > client->options.prefetch / ACK_SHARE) {
+            send_batched_acks(client);
+        } else if (!uv_is_active((uv_handle_t *)&client->deadline)) {
+            uv_timer_start(&client->deadline, on_acks_due, ACK_DELAY_MS, 0);
         }
-        free(job);
+        break;
     }
 }
 
-/* ---- events from the thread ---- */
+/* ---- delivering ---- */
 
-static void log_connection(struct amqp_link *link, enum log_level level, const char *event,
-                           struct text broker, struct text message)
+#define BODY_MAX  (64 * 1024 * 1024) /* a larger body is discarded */
+#define BODY_KEPT (4 * 1024 * 1024)  /* a larger buffer is freed */
+
+static int refuse_frames(struct amqp_client *client)
 {
-    if (log_begin(link->log, level, event)) {
-        log_text(link->log, "link", text_of(link->name));
-        if (broker.length > 0) {
-            log_text(link->log, "broker", broker);
-        }
-        if (message.length > 0) {
-            log_text(link->log, "message", message);
-        }
-        log_end(link->log);
-    }
+    return error_set(&client->session.error, ERROR_BROKER,
+                     "the broker sent frames that do not belong together");
 }
 
-static void report_state(struct amqp_link *link, bool queue_made, struct text broker_text,
-                         struct text reason_text)
+static int begin_delivery(struct amqp_client *client, const amqp_basic_deliver_t *deliver, bool looked_at)
 {
-    char broker[320];
-    char reason[320];
-    struct amqp_connection_state state = {.connected = link->connected,
-                                          .queue_made = queue_made,
-                                          .broker = broker};
+    int64_t step = amqp_setup_find_step(&client->setup, deliver);
 
-    snprintf(broker, sizeof broker, "%.*s", (int)broker_text.length, broker_text.bytes);
-    snprintf(reason, sizeof reason, "%.*s", (int)reason_text.length, reason_text.bytes);
-    state.reason = link->connected ? NULL : reason;
-    if (link->on_state != NULL && !link->closing) {
-        link->on_state(link, &state);
+    if (step < 0) {
+        return error_set(&client->session.error, ERROR_BROKER,
+                         "the broker delivered a message for an unknown consumer");
     }
+    if (client->content.wanted != CONTENT_NONE) {
+        return refuse_frames(client);
+    }
+    if (!looked_at && client->phase == LINK_CONNECTING) {
+        amqp_setup_finish(&client->setup);
+    }
+    client->content.wanted = CONTENT_HEADER;
+    client->content.delivery = (struct amqp_delivery){.queue = text_of(client->setup.steps[step].name),
+                                                      .tag = deliver->delivery_tag,
+                                                      .connection = looked_at ? 0 : client->connection,
+                                                      .redelivered = deliver->redelivered != 0,
+                                                      .looked_at = looked_at};
+    return 0;
 }
 
-static void handle_delivery(struct amqp_link *link, const struct amqp_event *event, struct text reply_to,
-                            struct text body)
+static void deliver(struct amqp_client *client)
 {
-    struct amqp_delivery delivery = {.body = body,
-                                     .reply_to = reply_to,
-                                     .queue = text_of(link->thread->steps[event->step].name),
-                                     .tag = event->tag,
-                                     .connection = event->connection,
-                                     .redelivered = event->redelivered,
-                                     .looked_at = event->looked_at};
+    struct amqp_link *link = client->link;
+    struct amqp_content *content = &client->content;
+    struct amqp_delivery *delivery = &content->delivery;
 
-    if (link->closing) {
-        return; /* unacknowledged, so the broker will deliver it again */
+    if (!delivery->looked_at) {
+        amqp_acks_expect(&client->acks, delivery->tag);
     }
-    if (event->too_large) {
+    if (content->body_size > BODY_MAX) {
         log_say(link->log, LOG_WARNING, "discard",
-                "a message of %zu bytes in queue %.100s: at most %d are read", (size_t)event->body_size,
-                delivery.queue.bytes, AMQP_BODY_MAX);
-        amqp_link_ack(link, delivery.connection, delivery.tag);
+                "a message of %zu bytes in queue %.100s: at most %d are read", (size_t)content->body_size,
+                delivery->queue.bytes, BODY_MAX);
+        amqp_link_ack(link, delivery->connection, delivery->tag);
     } else if (link->on_delivery != NULL) {
-        link->on_delivery(link, &delivery);
+        delivery->reply_to.bytes = content->bytes.bytes;
+        delivery->body = (struct text){content->bytes.bytes + delivery->reply_to.length, content->body_size};
+        link->on_delivery(link, delivery);
     }
 }
 
-static void handle_event(struct amqp_link *link, const struct amqp_event *event, struct text first,
-                         struct text second)
+/* Handles a header frame or a body frame. */
+static int take_content(struct amqp_client *client, const amqp_frame_t *frame)
 {
-    switch (event->type) {
-    case AMQP_EVENT_DELIVERY:
-        handle_delivery(link, event, first, second);
-        break;
-    case AMQP_EVENT_CONNECTED:
-        link->connected = true;
-        link->thread->seen = event->connection;
-        log_connection(link, LOG_INFO, "connect", first, second);
-        report_state(link, event->queue_made, first, second);
-        break;
-    case AMQP_EVENT_DISCONNECTED:
-        link->connected = false;
-        link->thread->seen = event->connection;
-        if (link->forget && event->was_connected) {
-            fail_publishes(link);
+    struct amqp_content *content = &client->content;
+
+    if (frame->frame_type == AMQP_FRAME_HEADER && content->wanted == CONTENT_HEADER &&
+        frame->payload.properties.class_id == AMQP_BASIC_CLASS) {
+        const amqp_basic_properties_t *properties = frame->payload.properties.decoded;
+        buffer_clear(&content->bytes);
+        buffer_reserve(&content->bytes, 1); /* an empty body needs an address, too */
+        if ((properties->_flags & AMQP_BASIC_REPLY_TO_FLAG) != 0) {
+            buffer_add(&content->bytes, properties->reply_to.bytes, properties->reply_to.len);
         }
-        log_connection(link, link->closing ? LOG_INFO : LOG_WARNING,
-                       event->was_connected ? "disconnect" : "connect", first, second);
-        report_state(link, false, first, second);
-        break;
-    case AMQP_EVENT_NOTE:
-        log_connection(link, event->level, "connect", first, second);
-        break;
+        content->delivery.reply_to.length = content->bytes.length;
+        content->body_size = content->missing = frame->payload.properties.body_size;
+    } else if (frame->frame_type == AMQP_FRAME_BODY && content->wanted == CONTENT_BODY &&
+               frame->payload.body_fragment.len <= content->missing) {
+        amqp_bytes_t piece = frame->payload.body_fragment;
+        buffer_add(&content->bytes, piece.bytes, content->body_size <= BODY_MAX ? piece.len : 0);
+        content->missing -= piece.len;
+    } else {
+        return refuse_frames(client);
     }
+    content->wanted = content->missing > 0 ? CONTENT_BODY : CONTENT_NONE;
+    if (content->missing > 0) {
+        return 0;
+    }
+    if (!client->link->closing) { /* otherwise the broker delivers it again */
+        deliver(client);
+    }
+    if (content->bytes.capacity > BODY_KEPT) {
+        buffer_free(&content->bytes);
+    }
+    return content->delivery.looked_at ? amqp_setup_looked(&client->setup) : 0;
+}
+
+/* ---- frames from the broker ---- */
+
+/* Handles a method of the connection or of the main channel. */
+static int take_method(struct amqp_client *client, amqp_channel_t channel, const amqp_method_t *method)
+{
+    struct amqp_session *session = &client->session;
+    const amqp_basic_ack_t *ack = method->decoded;
+    const amqp_basic_nack_t *nack = method->decoded;
+    const amqp_channel_close_t *close = method->decoded;
+
+    switch (method->id) {
+    case AMQP_BASIC_ACK_METHOD:
+        return take_confirm(client, ack->delivery_tag, ack->multiple != 0, 0);
+    case AMQP_BASIC_NACK_METHOD:
+        return take_confirm(client, nack->delivery_tag, nack->multiple != 0, ERROR_BROKER);
+    case AMQP_CONNECTION_BLOCKED_METHOD:
+        return take_block(client, method->decoded);
+    case AMQP_CONNECTION_UNBLOCKED_METHOD:
+        return take_block(client, NULL);
+    case AMQP_BASIC_CANCEL_METHOD:
+        return error_set(&session->error, ERROR_BROKER,
+                         "the broker stopped the consumer: the queue was deleted, or moved");
+    case AMQP_CHANNEL_CLOSE_METHOD:
+        client->blamed = ((uint32_t)close->class_id << 16 | close->method_id) == AMQP_BASIC_PUBLISH_METHOD;
+        return amqp_session_refused(session, "the broker closed the channel", method);
+    case AMQP_CHANNEL_CLOSE_OK_METHOD: /* see on_close_due */
+        amqp_session_send(session, 0, AMQP_CONNECTION_CLOSE_METHOD,
+                          &(amqp_connection_close_t){.reply_code = AMQP_REPLY_SUCCESS});
+        return 0;
+    case AMQP_CONNECTION_CLOSE_OK_METHOD:
+        return error_set(&session->error, ERROR_BROKER, "closed");
+    default:
+        return amqp_setup_hear(&client->setup, channel, method);
+    }
+}
+
+static int on_frame(struct amqp_session *session, const amqp_frame_t *frame)
+{
+    struct amqp_client *client = container_of(session, struct amqp_client, session);
+    const amqp_method_t *method = &frame->payload.method;
+    bool looks = amqp_setup_is_looking(&client->setup, frame->channel);
+    bool delivers = looks || frame->channel == AMQP_MAIN_CHANNEL;
+
+    if (frame->frame_type != AMQP_FRAME_METHOD) {
+        return delivers ? take_content(client, frame) : 0;
+    }
+    if (method->id == AMQP_BASIC_DELIVER_METHOD && delivers) {
+        return begin_delivery(client, method->decoded, looks);
+    }
+    if (frame->channel <= AMQP_MAIN_CHANNEL) {
+        return take_method(client, frame->channel, method);
+    }
+    return amqp_setup_hear(&client->setup, frame->channel, method);
+}
+
+/* ---- losing a connection ---- */
+
+#define BACKOFF_MIN_MS 100
+#define BACKOFF_MAX_MS 5000
+#define STABLE_MS      1000  /* a connection that lasted this long resets the backoff */
+#define REPEAT_MS      10000 /* interval for logging an unchanged failure */
+
+static void on_pause_over(uv_timer_t *timer);
+static void finish_closing(struct amqp_client *client);
+
+/* Backs off after each round in which all brokers have failed. The jitter keeps nodes from reconnecting all at once. */
+static void pause_before_next(struct amqp_client *client, bool was_stable)
+{
+    uint64_t delay_ms = 0;
+
+    if (was_stable) {
+        client->backoff_ms = BACKOFF_MIN_MS;
+        client->failures = 0;
+    } else if (++client->failures % client->urls.count == 0) {
+        delay_ms = client->backoff_ms + random_below(&client->random, client->backoff_ms / 5 + 1);
+        client->backoff_ms =
+            2 * client->backoff_ms < BACKOFF_MAX_MS ? 2 * client->backoff_ms : BACKOFF_MAX_MS;
+    }
+    client->phase = LINK_PAUSED;
+    uv_timer_start(&client->tick, on_pause_over, delay_ms, 0);
+}
+
+/* Reports a failed attempt to connect, unless it repeats the last report. */
+static void report_failure(struct amqp_client *client, const char *reason)
+{
+    struct amqp_broker *broker = client->broker;
+    uint64_t now_ms = uv_now(client->tick.loop);
+
+    if (strcmp(broker->failure, reason) != 0 || now_ms >= broker->failure_at_ms + REPEAT_MS) {
+        snprintf(broker->failure, sizeof broker->failure, "%s", reason);
+        broker->failure_at_ms = now_ms;
+        log_connection(client->link, LOG_WARNING, "connect", broker->url->broker, reason);
+        report_state(client, reason);
+    }
+}
+
+static void disconnect(struct amqp_client *client, const char *reason)
+{
+    struct amqp_link *link = client->link;
+
+    amqp_acks_clear(&client->acks);
+    client->ack_count = 0;
+    client->broker->failure[0] = '\0';
+    amqp_window_rewind(&client->window, client->blamed && !link->forget);
+    finish_jobs(
+        client); /* while `connected` is set, a failure means that the broker has refused the message */
+    link->connected = false;
+    if (link->forget) {
+        amqp_window_fail(&client->window);
+        finish_jobs(client);
+    }
+    log_connection(link, link->closing ? LOG_INFO : LOG_WARNING, "disconnect", client->broker->url->broker,
+                   reason);
+    report_state(client, reason);
+}
+
+/* Ends a connection or an attempt to connect. session->error has the reason. */
+static void on_lost(struct amqp_session *session)
+{
+    struct amqp_client *client = container_of(session, struct amqp_client, session);
+    bool was_connected = client->link->connected;
+
+    if (client->phase == LINK_LEAVING) {
+        finish_closing(client);
+        return;
+    }
+    amqp_session_close(session);
+    pause_before_next(client, was_connected && uv_now(session->loop) >= client->connected_at_ms + STABLE_MS);
+    if (was_connected) {
+        disconnect(client, session->error.text);
+    } else if (!client->link->closing) {
+        report_failure(client, session->error.text);
+    }
+}
+
+/* ---- connecting ---- */
+
+#define SETUP_TICK_MS   20
+#define SERVING_TICK_MS 250
+#define LOOKUP_WAIT_MS                                                                                       \
+    500 /* then the next broker is tried; a late result is used at this broker's next turn */
+#define LOOKUP_VALID_MS 60000
+
+static int report_unresolved(struct amqp_client *client, const char *reason)
+{
+    return error_set_because(&client->session.error, ERROR_NETWORK, reason, "no address is known for %s",
+                             client->broker->url->host);
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct amqp_client *client = container_of(timer, struct amqp_client, tick);
+    unsigned elapsed_ms = (unsigned)uv_timer_get_repeat(timer);
+    int code = 0;
+
+    if (client->phase == LINK_RESOLVING) {
+        client->broker->waited_ms += elapsed_ms;
+        if (client->urls.count > 1 && client->broker->waited_ms > LOOKUP_WAIT_MS) {
+            code = report_unresolved(client, N_("the name service does not answer"));
+        }
+    } else {
+        code = amqp_session_tick(&client->session, elapsed_ms);
+    }
+    if (code == 0 && client->phase == LINK_CONNECTING) {
+        code = amqp_setup_tick(&client->setup, elapsed_ms);
+    } else if (code == 0 && client->phase == LINK_SERVING) {
+        code = amqp_setup_keep_locks(&client->setup, elapsed_ms, client->blocked);
+    }
+    if (code != 0) {
+        on_lost(&client->session);
+    }
+}
+
+static void on_ready(struct amqp_setup *setup)
+{
+    struct amqp_client *client = container_of(setup, struct amqp_client, setup);
+
+    client->phase = LINK_SERVING;
+    client->connection++;
+    client->connected_at_ms = uv_now(client->tick.loop);
+    client->link->connected = true;
+    uv_timer_start(&client->tick, on_tick, SERVING_TICK_MS, SERVING_TICK_MS);
+    log_connection(client->link, LOG_INFO, "connect", client->broker->url->broker, NULL);
+    report_state(client, NULL);
+    setup->queue_made = false;
+}
+
+static int on_open(struct amqp_session *session)
+{
+    return amqp_setup_begin(&container_of(session, struct amqp_client, session)->setup);
+}
+
+/* Uses up the result of the current broker's look-up. */
+static void open_session(struct amqp_client *client)
+{
+    struct amqp_broker *broker = client->broker;
+    int code = broker->addresses != NULL ? amqp_session_open(&client->session, broker->url, broker->addresses)
+                                         : report_unresolved(client, broker->unresolved);
+
+    broker->addresses = NULL;
+    broker->unresolved = NULL;
+    client->phase = LINK_CONNECTING;
+    client->blocked = client->blamed = false;
+    client->content.wanted = CONTENT_NONE;
+    amqp_setup_reset(&client->setup);
+    if (code != 0) {
+        on_lost(&client->session);
+    }
+}
+
+static void on_resolved(void *owner, struct addrinfo *addresses, const char *failure)
+{
+    struct amqp_broker *broker = owner;
+
+    broker->lookup = NULL;
+    broker->addresses = addresses;
+    if (failure != NULL) {
+        bool unknown = strcmp(failure, uv_strerror(UV_EAI_NONAME)) == 0;
+        broker->unresolved = unknown ? N_("no such name") : N_("the name service does not answer");
+    }
+    if (broker->client->phase == LINK_RESOLVING && broker->client->broker == broker) {
+        open_session(broker->client);
+    }
+}
+
+static void drop_lookup(struct amqp_broker *broker)
+{
+    target_lookup_cancel(broker->lookup);
+    uv_freeaddrinfo(broker->addresses);
+    broker->lookup = NULL;
+    broker->addresses = NULL;
+    broker->unresolved = NULL;
+}
+
+static void try_broker(struct amqp_client *client, struct amqp_broker *broker)
+{
+    uv_loop_t *loop = client->tick.loop;
+    struct target target = {.port = broker->url->port};
+
+    client->broker = broker;
+    client->phase = LINK_RESOLVING;
+    uv_timer_start(&client->tick, on_tick, SETUP_TICK_MS, SETUP_TICK_MS);
+    if (uv_now(loop) > broker->lookup_at_ms + LOOKUP_VALID_MS) {
+        drop_lookup(broker);
+    }
+    if (broker->addresses != NULL || broker->unresolved != NULL) {
+        open_session(client);
+    } else if (broker->lookup == NULL) {
+        snprintf(target.host, sizeof target.host, "%s", broker->url->host);
+        broker->lookup = target_resolve(&target, loop, on_resolved, broker);
+        broker->lookup_at_ms = uv_now(loop);
+        broker->waited_ms = 0;
+    }
+}
+
+static void on_pause_over(uv_timer_t *timer)
+{
+    struct amqp_client *client = container_of(timer, struct amqp_client, tick);
+    size_t next = (size_t)(client->broker + 1 - client->brokers) % client->urls.count;
+
+    try_broker(client, &client->brokers[next]);
 }
 
 /* ---- closing ---- */
 
-/* If the thread still blocks after amqp_link_close, its socket is shut down. If that does not help (a name
- * look-up), the thread is abandoned. */
-#define CUT_MS     1500
-#define ABANDON_MS 500
+#define CLOSE_MS   1000 /* how long a closing link waits for confirms */
+#define GOODBYE_MS 500  /* and then for the end of the connection */
 
 static void on_handles_closed(struct closing *handles)
 {
-    struct amqp_link *link = container_of(handles, struct amqp_link, handles);
+    struct amqp_client *client = container_of(handles, struct amqp_client, handles);
+    struct amqp_link *link = client->link;
 
+    amqp_url_list_free(&client->urls);
+    buffer_free(&client->content.bytes);
+    free(client->brokers);
+    free(client->setup.steps);
+    free(client->setup.locks);
+    free(client);
+    link->client = NULL;
     if (link->on_closed != NULL) {
         link->on_closed(link);
     }
 }
 
-/* Called once the thread has ended or was abandoned. */
-static void end(struct amqp_link *link)
+static void finish_closing(struct amqp_client *client)
 {
-    link->thread = NULL;
-    link->connected = false;
-    fail_publishes(link);
-    link->handles = (struct closing){.on_closed = on_handles_closed};
-    closing_add(&link->handles, (uv_handle_t *)&link->wake);
-    closing_add(&link->handles, (uv_handle_t *)&link->flush);
-    closing_add(&link->handles, (uv_handle_t *)&link->patience);
+    client->phase = LINK_LEAVING;
+    amqp_session_close(&client->session);
+    if (client->link->connected) {
+        disconnect(client, "closed");
+    }
+    amqp_window_fail(&client->window);
+    finish_jobs(client);
+    for (size_t i = 0; i < client->urls.count; i++) {
+        drop_lookup(&client->brokers[i]);
+    }
+    client->handles.on_closed = on_handles_closed;
+    closing_add(&client->handles, (uv_handle_t *)&client->flush);
+    closing_add(&client->handles, (uv_handle_t *)&client->tick);
+    closing_add(&client->handles, (uv_handle_t *)&client->deadline);
 }
 
-static void on_wake(uv_async_t *handle)
+/* The broker answers channel.close only after it has processed all acknowledgements. */
+static void on_close_due(uv_timer_t *timer)
 {
-    struct amqp_link *link = container_of(handle, struct amqp_link, wake);
-    struct amqp_thread *thread = link->thread;
-    struct amqp_job_list done = {0};
-    struct amqp_event event;
-    struct text first;
-    struct text second;
+    struct amqp_client *client = container_of(timer, struct amqp_client, deadline);
 
-    if (thread == NULL) {
-        return; /* the thread was abandoned meanwhile */
+    if (client->phase != LINK_SERVING) {
+        finish_closing(client);
+        return;
     }
-    bool ended = amqp_mailbox_collect(&thread->mailbox, &thread->collected, &done);
-    finish_jobs(link, &done); /* first: a disconnect event may fail all pending publishes */
-    struct text batch = buffer_text(&thread->collected);
-    while (amqp_event_take(&batch, &event, &first, &second)) {
-        handle_event(link, &event, first, second);
-    }
-    buffer_clear(&thread->collected);
-    if (ended) {
-        pthread_join(thread->id, NULL);
-        amqp_thread_free(thread);
-        end(link);
-    }
-}
-
-static void on_abandon(uv_timer_t *timer)
-{
-    struct amqp_link *link = container_of(timer, struct amqp_link, patience);
-
-    if (amqp_mailbox_abandon(&link->thread->mailbox)) {
-        end(link); /* the thread may have freed itself already */
-    } else {       /* it has ended just now */
-        on_wake(&link->wake);
-    }
-}
-
-static void on_cut(uv_timer_t *timer)
-{
-    struct amqp_link *link = container_of(timer, struct amqp_link, patience);
-
-    amqp_mailbox_cut(&link->thread->mailbox);
-    uv_timer_start(timer, on_abandon, ABANDON_MS, 0);
+    client->phase = LINK_LEAVING;
+    amqp_session_send(&client->session, AMQP_MAIN_CHANNEL, AMQP_CHANNEL_CLOSE_METHOD,
+                      &(amqp_channel_close_t){.reply_code = AMQP_REPLY_SUCCESS});
+    uv_timer_start(timer, on_close_due, GOODBYE_MS, 0);
 }
 
 void amqp_link_close(struct amqp_link *link)
 {
-    if (link->closing) {
-        return;
+    if (!link->closing) {
+        link->closing = true;
+        send_batched_acks(link->client);
+        uv_timer_start(&link->client->deadline, on_close_due, link->client->pending > 0 ? CLOSE_MS : 0, 0);
     }
-    link->closing = true;
-    submit_all(link);
-    amqp_mailbox_ask_to_close(&link->thread->mailbox);
-    uv_timer_start(&link->patience, on_cut, CUT_MS, 0);
 }
 
 /* ---- opening ---- */
-
-static void on_before_wait(uv_prepare_t *handle)
-{
-    amqp_link_hurry(container_of(handle, struct amqp_link, flush));
-}
 
 static int check_names(const struct amqp_step *steps, size_t count, struct error *error)
 {
@@ -366,35 +767,46 @@ int amqp_link_open(struct amqp_link *link, uv_loop_t *loop, struct log *log, con
                    const struct amqp_options *options, const struct amqp_step *steps, size_t step_count,
                    struct error *error)
 {
-    char connection_name[160];
-    int code = check_names(steps, step_count, error);
+    struct amqp_url_list urls;
 
+    if (check_names(steps, step_count, error) != 0 || amqp_url_list_read(&urls, options->urls, error) != 0) {
+        return error->code;
+    }
+    struct amqp_client *client = memory_new_zeroed(1, sizeof *client);
     link->log = log;
     link->name = name;
-    link->publishes = NULL;
-    link->pending = link->pending_bytes = 0;
+    link->client = client;
     link->connected = link->closing = false;
-    snprintf(connection_name, sizeof connection_name, "%s %s", log->options.node, name);
-    if (code == 0) {
-        code = amqp_thread_start(&link->thread, connection_name, options, steps, step_count, link->forget,
-                                 error);
+
+    client->link = link;
+    client->options = *options;
+    client->urls = urls;
+    client->brokers = memory_new_zeroed(urls.count, sizeof *client->brokers);
+    for (size_t i = 0; i < urls.count; i++) {
+        client->brokers[i] = (struct amqp_broker){.client = client, .url = &urls.urls[i]};
     }
-    if (code != 0) {
-        return code;
-    }
-    int status = uv_async_init(loop, &link->wake, on_wake);
-    if (status != 0) {
-        amqp_mailbox_ask_to_close(&link->thread->mailbox);
-        if (!amqp_mailbox_abandon(&link->thread->mailbox)) {
-            pthread_join(link->thread->id, NULL);
-            amqp_thread_free(link->thread);
-        }
-        return error_set_because(error, ERROR_PROCESS, uv_strerror(status),
-                                 "the event loop cannot watch the link's thread");
-    }
-    uv_prepare_init(loop, &link->flush);
-    uv_prepare_start(&link->flush, on_before_wait);
-    uv_timer_init(loop, &link->patience);
-    amqp_mailbox_set_wake(&link->thread->mailbox, &link->wake);
+    client->backoff_ms = BACKOFF_MIN_MS;
+    client->random.state = random_hash(text_of(uuid_new().text));
+    client->window.size = options->window;
+
+    client->session = (struct amqp_session){.loop = loop,
+                                            .options = &client->options,
+                                            .on_open = on_open,
+                                            .on_frame = on_frame,
+                                            .on_lost = on_lost};
+    snprintf(client->session.name, sizeof client->session.name, "%s %s", log->options.node, name);
+    client->setup = (struct amqp_setup){.session = &client->session,
+                                        .steps = memory_new_zeroed(step_count, sizeof *steps),
+                                        .locks = memory_new_zeroed(step_count, sizeof(struct amqp_lock)),
+                                        .step_count = step_count,
+                                        .on_note = on_note,
+                                        .on_ready = on_ready};
+    memcpy(client->setup.steps, steps, step_count * sizeof *steps);
+
+    uv_prepare_init(loop, &client->flush);
+    uv_prepare_start(&client->flush, on_before_wait);
+    uv_timer_init(loop, &client->tick);
+    uv_timer_init(loop, &client->deadline);
+    try_broker(client, client->brokers);
     return 0;
 }

@@ -1,7 +1,6 @@
 /* A connection to RabbitMQ that reconnects by itself.
  *
- * rabbitmq-c blocks, so each link has its own thread. All functions and callbacks below run on the event loop's
- * thread and never block.
+ * All functions and callbacks below run on the event loop and never block.
  *
  * A list of steps declares exchanges, queues and bindings and starts the consumers. It runs at every connect.
  * Existing queues and exchanges keep their properties.
@@ -13,7 +12,6 @@
 
 #include "common/error.h"
 #include "common/log.h"
-#include "common/net/closing.h"
 #include "common/text.h"
 
 #include <stdbool.h>
@@ -32,7 +30,7 @@ enum amqp_step_type {
 
 struct amqp_step {
     enum amqp_step_type type;
-    const char *name, *exchange; /* static storage: an abandoned thread may still read them */
+    const char *name, *exchange; /* not owned; they live as long as the link */
     unsigned max_length;         /* AMQP_QUEUE: drop the oldest messages beyond this; 0: no limit */
     /* AMQP_QUEUE: temporary, and empty at each connect. Protect it with an AMQP_LOCK. */
     bool passing;
@@ -47,7 +45,7 @@ struct amqp_options {
     unsigned window;     /* AMQP_WINDOW: most unconfirmed publishes */
     unsigned prefetch;   /* AMQP_PREFETCH: most unacknowledged deliveries */
     unsigned heartbeat;  /* AMQP_HEARTBEAT: seconds */
-    const char *ca_file; /* AMQP_CA_FILE, or NULL for the system's authorities; static storage */
+    const char *ca_file; /* AMQP_CA_FILE, or NULL for the system's authorities; not owned */
 };
 
 #define AMQP_NAME_MAX          255   /* bytes; the protocol's limit */
@@ -56,8 +54,7 @@ struct amqp_options {
 
 /* A pending publish. The caller owns it and keeps it alive until on_done. */
 struct amqp_publish {
-    struct amqp_publish *prev, *next; /* private */
-    bool expendable;                  /* if a queue refuses it, fail it instead of reconnecting */
+    bool expendable; /* if a queue refuses it, fail it instead of reconnecting */
 
     /* `code` is 0 if the broker confirmed the message. It is ERROR_BROKER if the broker refused it or the result
      * is unknown. */
@@ -79,19 +76,10 @@ struct amqp_connection_state {
     const char *reason; /* NULL if connected */
 };
 
-struct amqp_thread;
-
 struct amqp_link {
     struct log *log;
-    const char *name; /* for the log: "publisher", "consumer"; not owned */
-    uv_async_t wake;  /* signalled by the thread */
-    uv_prepare_t flush;
-    uv_timer_t patience; /* batches acknowledgements; later limits amqp_link_close */
-    struct closing handles;
-    struct amqp_thread *thread;     /* owned; NULL once it has ended */
-    struct amqp_publish *publishes; /* pending, oldest first; not owned */
-    size_t pending;
-    size_t pending_bytes;
+    const char *name;           /* for the log: "publisher", "consumer"; not owned */
+    struct amqp_client *client; /* private; owned */
     bool connected;
     bool closing;
     /* Set before opening. On a disconnect, unconfirmed publishes then fail with ERROR_BROKER instead of being
@@ -107,7 +95,7 @@ struct amqp_link {
 int amqp_options_read(struct amqp_options *options, const char *standard_urls, struct error *error);
 
 /* Copies the steps and starts connecting. The caller has set the callbacks. The link logs `connect` and
- * `disconnect` events. After an error (ERROR_CONFIG, ERROR_PROCESS) nothing needs closing. */
+ * `disconnect` events. After an error (ERROR_CONFIG) nothing needs closing. */
 int amqp_link_open(struct amqp_link *link, uv_loop_t *loop, struct log *log, const char *name,
                    const struct amqp_options *options, const struct amqp_step *steps, size_t step_count,
                    struct error *error);
@@ -118,7 +106,7 @@ int amqp_link_open(struct amqp_link *link, uv_loop_t *loop, struct log *log, con
 int amqp_link_publish(struct amqp_link *link, struct amqp_publish *publish, const char *exchange,
                       const char *routing_key, struct text reply_to, struct text body, struct error *error);
 
-/* Passes publishes to the thread now, instead of at the end of this loop iteration. */
+/* Sends the publishes now, instead of at the end of this loop iteration. */
 void amqp_link_hurry(struct amqp_link *link);
 
 /* Acknowledges a delivery. Does nothing if its connection was lost: the broker redelivers it. */

@@ -1,312 +1,236 @@
-/* Runs the steps of a link at every connect, before it publishes or consumes. */
-#include "common/clock.h"
-#include "common/net/amqp/amqp_thread.h"
+/* Each function sends one request and names the function that goes on after the answer. Start at run_step, near the end. */
+#include "common/net/amqp/amqp_setup.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
-/* ---- channels and refusals ---- */
-
-#define LOOK_AGAIN_MS 20
-#define UNUSED_MS     2000 /* lifetime of an unused temporary quorum queue */
-#define LOST_MS       1000 /* how long a consumer at a dead broker keeps its messages */
+#define LOCK_CHANNEL 2
 
 /* Reply codes with which the broker closes a channel (AMQP 0-9-1, 1.2). */
 enum { NOT_FOUND = 404, RESOURCE_LOCKED = 405, PRECONDITION_FAILED = 406 };
 
-struct setup {
-    struct amqp_thread *thread;
-    amqp_connection_state_t connection;
-    amqp_channel_t channel; /* the current channel for steps */
-    bool has_lock_channel;
-    struct error *error;
-};
+static int next_step(struct amqp_setup *setup);
 
-static int open_channel(struct setup *setup, amqp_channel_t channel)
+/* ---- requests ---- */
+
+static const struct amqp_step *current(const struct amqp_setup *setup)
 {
-    if (amqp_channel_open(setup->connection, channel) == NULL) {
-        return amqp_reason_reply(setup->error, "no channel", amqp_get_rpc_reply(setup->connection));
-    }
+    return &setup->steps[setup->step];
+}
+
+static amqp_bytes_t current_name(const struct amqp_setup *setup)
+{
+    return amqp_cstring_bytes(current(setup)->name);
+}
+
+/* Waits for the answer to request `id`; AMQP gives it the next number. `what` names the request in error messages. */
+static int expect(struct amqp_setup *setup, const char *what, amqp_channel_t channel, amqp_method_number_t id,
+                  amqp_then_fn *then)
+{
+    amqp_session_expect(setup->session, what);
+    setup->wait = (struct amqp_wait){.channel = channel, .answer = id + 1, .on_answer = then};
     return 0;
 }
 
-/* Returns 0 for a normal reply. Otherwise returns ERROR_BROKER with "`kind` `name`: the reason". */
-static int check_reply(struct setup *setup, amqp_rpc_reply_t reply, const char *kind, const char *name)
+/* The same for a request of the current step. Error messages name the step after `kind`. */
+static int expect_for_step(struct amqp_setup *setup, const char *kind, amqp_channel_t channel,
+                           amqp_method_number_t id, amqp_then_fn *then)
 {
     char what[96];
 
-    snprintf(what, sizeof what, "%s %.60s", kind, name);
-    return reply.reply_type == AMQP_RESPONSE_NORMAL ? 0 : amqp_reason_reply(setup->error, what, reply);
+    snprintf(what, sizeof what, "%s %.60s", kind, current(setup)->name);
+    return expect(setup, what, channel, id, then);
 }
 
-/* Checks the last call. Returns 0, ERROR_BROKER, or the broker's reply code after opening a new channel. */
-static int result(struct setup *setup, const char *kind, const char *name)
+/* Sends a request of the current step, on the channel for steps. */
+static int call(struct amqp_setup *setup, const char *kind, amqp_method_number_t id, void *method,
+                amqp_then_fn *then)
 {
-    amqp_rpc_reply_t reply = amqp_get_rpc_reply(setup->connection);
-    amqp_channel_close_ok_t close_ok = {0};
-    int code = check_reply(setup, reply, kind, name);
-
-    if (reply.reply_type != AMQP_RESPONSE_SERVER_EXCEPTION || reply.reply.id != AMQP_CHANNEL_CLOSE_METHOD) {
-        return code;
-    }
-    int refusal = ((const amqp_channel_close_t *)reply.reply.decoded)->reply_code;
-    if (refusal == 0 || amqp_send_method(setup->connection, setup->channel, AMQP_CHANNEL_CLOSE_OK_METHOD,
-                                         &close_ok) != AMQP_STATUS_OK) {
-        return ERROR_BROKER;
-    }
-    /* Use a new number: frames for the old channel may still arrive. */
-    return open_channel(setup, ++setup->channel) == 0 ? refusal : ERROR_BROKER;
+    amqp_session_send(setup->session, setup->channel, id, method);
+    return expect_for_step(setup, kind, setup->channel, id, then);
 }
 
-/* Consumes the queue of a step. The consumer tag is the step's number, which maps deliveries to their step. */
-static int consume(struct setup *setup, amqp_channel_t channel, uint32_t step, const char *kind)
+/* Makes the last call go on with `then` if the broker refuses it with that reply code. */
+static int tolerate(struct amqp_setup *setup, int refusal, amqp_then_fn *then)
 {
-    const char *name = setup->thread->steps[step].name;
-    bool no_ack = channel == AMQP_LOCK_CHANNEL;
-    char tag[16];
-
-    snprintf(tag, sizeof tag, "%u", (unsigned)step);
-    amqp_basic_consume(setup->connection, channel, amqp_cstring_bytes(name), amqp_cstring_bytes(tag), 0,
-                       no_ack, 0, amqp_empty_table);
-    return check_reply(setup, amqp_get_rpc_reply(setup->connection), kind, name);
+    setup->wait.refusal = refusal;
+    setup->wait.on_refusal = then;
+    return 0;
 }
 
-/* ---- AMQP_LOCK ---- */
+static int set_timeout(struct amqp_setup *setup, unsigned limit_ms, amqp_then_fn *then)
+{
+    setup->wait = (struct amqp_wait){.limit_ms = limit_ms, .on_timeout = then};
+    return 0;
+}
 
-/* In a cluster, a lock is a quorum queue with a single active consumer. An exclusive queue lives on one broker,
- * and since RabbitMQ 4.3 its name stays taken while that broker is down.
+static void end_wait(struct amqp_setup *setup)
+{
+    amqp_session_expect(setup->session, "");
+    setup->wait = (struct amqp_wait){0};
+}
+
+static int open_channel(struct amqp_setup *setup, amqp_channel_t channel, amqp_then_fn *then)
+{
+    amqp_session_send(setup->session, channel, AMQP_CHANNEL_OPEN_METHOD, &(amqp_channel_open_t){0});
+    return expect(setup, "no channel", channel, AMQP_CHANNEL_OPEN_METHOD, then);
+}
+
+/* The consumer tag is the step's index, which maps deliveries to their step. */
+static void send_consume(struct amqp_setup *setup, amqp_channel_t channel, size_t step)
+{
+    char tag[24];
+
+    snprintf(tag, sizeof tag, "%zu", step);
+    amqp_session_send(setup->session, channel, AMQP_BASIC_CONSUME_METHOD,
+                      &(amqp_basic_consume_t){.queue = amqp_cstring_bytes(setup->steps[step].name),
+                                              .consumer_tag = amqp_cstring_bytes(tag),
+                                              .no_ack = channel == LOCK_CHANNEL});
+}
+
+int64_t amqp_setup_find_step(const struct amqp_setup *setup, const amqp_basic_deliver_t *deliver)
+{
+    int64_t step = -1;
+
+    (void)text_to_int(amqp_text_of(deliver->consumer_tag), 0, (int64_t)setup->step_count - 1, &step);
+    return step;
+}
+
+/* ---- locks ---- */
+
+/* With classic queues, a lock is an exclusive queue. In a cluster it is a quorum queue with a single active consumer: an
+ * exclusive queue lives on one broker, and since RabbitMQ 4.3 its name stays taken while that broker is down.
  *
  * The broker does not tell a consumer that it is active. So the link publishes a token, and holds the lock if the
  * token comes back. It repeats this check, because a partitioned cluster may activate another consumer. */
 
 #define LOCK_WAIT_MS 3000 /* the holder may have just died */
 
-static const struct timeval turn = {.tv_usec = 50000}; /* between checks for a closing link */
-
-static int send_token(struct amqp_thread *thread, amqp_connection_state_t connection, uint32_t step)
+static int report_conflict(struct amqp_setup *setup)
 {
-    struct amqp_lock *lock = &thread->locks[step];
+    const struct amqp_step *step = current(setup);
 
-    lock->asked_ms = lock->asked_ms != 0 ? lock->asked_ms : clock_monotonic_ms();
-    return amqp_basic_publish(connection, AMQP_LOCK_CHANNEL, amqp_empty_bytes,
-                              amqp_cstring_bytes(thread->steps[step].name), 0, 0, NULL, amqp_empty_bytes);
-}
-
-/* Reports that another connection holds the queue of `step`. Returns ERROR_BROKER. */
-static int report_conflict(const struct amqp_step *step, struct error *error)
-{
     if (step->conflict != NULL) {
-        return error_set(error, ERROR_BROKER, "%s", step->conflict);
+        return error_set(&setup->session->error, ERROR_BROKER, "%s", step->conflict);
     }
-    return error_set(error, ERROR_BROKER,
+    return error_set(&setup->session->error, ERROR_BROKER,
                      "queue %.100s is held by another connection, and only one may have it", step->name);
 }
 
-/* Waits for the lock of a step whose queue exists. ERROR_BROKER if another connection holds it. */
-static int take_lock(struct setup *setup, uint32_t step)
+static void send_token(struct amqp_setup *setup, size_t step)
 {
-    struct amqp_thread *thread = setup->thread;
-    uint64_t until_ms = clock_monotonic_ms() + LOCK_WAIT_MS;
-
-    if (consume(setup, AMQP_LOCK_CHANNEL, step, "lock") != 0) {
-        return ERROR_BROKER;
-    }
-    int status = send_token(thread, setup->connection, step);
-    while (status == AMQP_STATUS_OK || status == AMQP_STATUS_TIMEOUT) {
-        amqp_frame_t frame;
-        status = amqp_simple_wait_frame_noblock(setup->connection, &frame, &turn);
-        if (status == AMQP_STATUS_OK && frame.channel == AMQP_LOCK_CHANNEL) {
-            int code = amqp_lock_hear(thread, &frame, setup->error);
-            amqp_maybe_release_buffers_on_channel(setup->connection, frame.channel);
-            if (code != 0 || thread->locks[step].held) {
-                return code;
-            }
-        } else if (amqp_thread_must_stop(thread) || clock_monotonic_ms() >= until_ms) {
-            return report_conflict(&thread->steps[step], setup->error);
-        }
-    }
-    return amqp_reason_status(setup->error, "the connection broke", status);
+    setup->locks[step].asked = true;
+    amqp_session_publish(setup->session, LOCK_CHANNEL, text_of(""), text_of(setup->steps[step].name),
+                         &(amqp_basic_properties_t){0}, text_of(""));
 }
 
-int amqp_lock_renew(struct amqp_thread *thread, amqp_connection_state_t connection)
+static int try_lock(struct amqp_setup *setup)
 {
-    int status = AMQP_STATUS_OK;
-
-    for (uint32_t i = 0; i < thread->step_count && status == AMQP_STATUS_OK; i++) {
-        if (thread->locks[i].held) {
-            status = send_token(thread, connection, i);
-        }
-    }
-    return status;
+    send_token(setup, setup->step);
+    return set_timeout(setup, LOCK_WAIT_MS, report_conflict);
 }
 
-void amqp_lock_excuse(struct amqp_thread *thread)
+static int take_lock(struct amqp_setup *setup)
 {
-    for (uint32_t i = 0; i < thread->step_count; i++) {
-        thread->locks[i].asked_ms = 0;
+    if (!setup->has_lock_channel) {
+        setup->has_lock_channel = true;
+        return open_channel(setup, LOCK_CHANNEL, take_lock);
     }
+    send_consume(setup, LOCK_CHANNEL, setup->step);
+    return expect_for_step(setup, "lock", LOCK_CHANNEL, AMQP_BASIC_CONSUME_METHOD, try_lock);
 }
 
-int amqp_lock_hear(struct amqp_thread *thread, const amqp_frame_t *frame, struct error *error)
+static int take_token(struct amqp_setup *setup, const amqp_basic_deliver_t *deliver)
 {
-    const amqp_method_t *method = &frame->payload.method;
+    int64_t step = amqp_setup_find_step(setup, deliver);
 
-    if (frame->frame_type != AMQP_FRAME_METHOD) {
-        return 0; /* a token's empty content */
-    }
-    if (method->id == AMQP_BASIC_DELIVER_METHOD) {
-        const amqp_basic_deliver_t *deliver = method->decoded;
-        int64_t step;
-        if (text_to_int(amqp_text_of(deliver->consumer_tag), 0, (int64_t)thread->step_count - 1, &step)) {
-            thread->locks[step] = (struct amqp_lock){.held = true};
-        }
+    if (step < 0) {
         return 0;
     }
-    if (method->id == AMQP_CHANNEL_CLOSE_METHOD) {
-        return amqp_reason_method(error, "the broker took a lock away", method);
-    }
-    return method->id == AMQP_BASIC_CANCEL_METHOD
-               ? error_set(error, ERROR_BROKER,
-                           "the broker took a lock away: its queue was deleted, or moved")
-               : 0;
+    setup->locks[step] = (struct amqp_lock){.held = true};
+    return (size_t)step == setup->step ? next_step(setup) : 0;
 }
 
-int amqp_lock_check(const struct amqp_thread *thread, uint64_t limit_ms, struct error *error)
+int amqp_setup_keep_locks(struct amqp_setup *setup, unsigned elapsed_ms, bool blocked)
 {
-    uint64_t now_ms = clock_monotonic_ms();
+    setup->renewed_ms += elapsed_ms;
+    bool renews = setup->renewed_ms >= setup->session->heartbeat_ms / 2;
 
-    for (uint32_t i = 0; i < thread->step_count; i++) {
-        if (thread->locks[i].asked_ms != 0 && now_ms >= thread->locks[i].asked_ms + limit_ms) {
-            return error_set(error, ERROR_BROKER, "this connection has lost the lock %.100s",
-                             thread->steps[i].name);
+    for (size_t i = 0; i < setup->step_count; i++) {
+        struct amqp_lock *lock = &setup->locks[i];
+        lock->waited_ms = lock->asked && !blocked ? lock->waited_ms + elapsed_ms : 0;
+        if (lock->waited_ms > 2 * setup->session->heartbeat_ms) {
+            return error_set(&setup->session->error, ERROR_BROKER, "this connection has lost the lock %.100s",
+                             setup->steps[i].name);
+        }
+        if (lock->held && renews && !blocked) {
+            send_token(setup, i);
         }
     }
+    setup->renewed_ms = renews ? 0 : setup->renewed_ms;
     return 0;
 }
 
-/* ---- AMQP_LOOK ---- */
+/* ---- exchanges and queues ---- */
 
-#define LOOKING      "looking into queue"
-#define POSTED_SIZE  (256 * 1024) /* bytes of events per batch */
-#define PREFETCH_MAX 65535        /* the protocol's limit */
+#define UNUSED_MS 2000 /* lifetime of an unused temporary quorum queue */
+#define LOST_MS   1000 /* how long a consumer at a dead broker keeps its messages */
 
-static const struct timeval patience = {.tv_sec = 5}; /* without a delivery */
-
-/* Returns 1 if a delivery is complete, 0 if not, or ERROR_BROKER. */
-static int take_look_frame(struct setup *setup, uint32_t step, struct amqp_content *content,
-                           const amqp_frame_t *frame)
+static int join_exchange(struct amqp_setup *setup)
 {
-    const struct amqp_event event = {.type = AMQP_EVENT_DELIVERY, .step = step, .looked_at = true};
-    const amqp_method_t *method = &frame->payload.method;
-    bool is_own = frame->channel == setup->channel;
+    char message[AMQP_NAME_MAX + 80];
 
-    if (frame->frame_type != AMQP_FRAME_METHOD) {
-        return is_own ? amqp_content_add(content, frame, &setup->thread->batch, setup->error) : 0;
-    }
-    if (method->id == AMQP_CONNECTION_CLOSE_METHOD || method->id == AMQP_CHANNEL_CLOSE_METHOD) {
-        amqp_rpc_reply_t closed = {.reply_type = AMQP_RESPONSE_SERVER_EXCEPTION, .reply = *method};
-        return check_reply(setup, closed, LOOKING, setup->thread->steps[step].name);
-    }
-    if (method->id == AMQP_BASIC_DELIVER_METHOD && is_own) {
-        return amqp_content_begin(content, method, &event, setup->error);
-    }
-    return 0;
+    snprintf(message, sizeof message, "exchange %s exists with other properties, and is joined as it is",
+             current(setup)->name);
+    setup->on_note(setup, message);
+    return next_step(setup);
 }
 
-static int report_incomplete(struct setup *setup, const char *name)
+static int declare_exchange(struct amqp_setup *setup)
 {
-    return error_set(setup->error, ERROR_BROKER, "queue %.60s did not deliver all its messages", name);
+    amqp_exchange_declare_t declare = {.exchange = current_name(setup),
+                                       .type = amqp_cstring_bytes("fanout"),
+                                       .durable = setup->session->options->durable};
+
+    call(setup, "exchange", AMQP_EXCHANGE_DECLARE_METHOD, &declare, next_step);
+    return tolerate(setup, PRECONDITION_FAILED, join_exchange);
 }
 
-/* Turns `count` deliveries into events, without acknowledging them. */
-static int receive_look(struct setup *setup, uint32_t step, uint32_t count)
+/* True if a step of this type has the same queue as the current step. */
+static bool has_step(const struct amqp_setup *setup, enum amqp_step_type type)
 {
-    struct amqp_thread *thread = setup->thread;
-    const char *name = thread->steps[step].name;
-    struct amqp_content content = {0};
-
-    /* Without a prefetch, surplus deliveries are requeued with the rest. */
-    if (count <= PREFETCH_MAX &&
-        amqp_basic_qos(setup->connection, setup->channel, 0, (uint16_t)count, 0) == NULL) {
-        return check_reply(setup, amqp_get_rpc_reply(setup->connection), LOOKING, name);
-    }
-    int code = consume(setup, setup->channel, step, LOOKING);
-    while (count > 0 && code >= 0) {
-        amqp_frame_t frame;
-        int status = amqp_simple_wait_frame_noblock(setup->connection, &frame, &patience);
-        if (status == AMQP_STATUS_TIMEOUT) { /* another consumer took some; the next connect retries */
-            code = report_incomplete(setup, name);
-        } else if (status != AMQP_STATUS_OK) {
-            code = amqp_reason_status(setup->error, "the connection broke", status);
-        } else {
-            code = take_look_frame(setup, step, &content, &frame);
-            amqp_maybe_release_buffers_on_channel(setup->connection, frame.channel);
-            count -= code == 1;
-        }
-        if (thread->batch.length > POSTED_SIZE) {
-            amqp_thread_post(thread, amqp_content_unfinished(&content, &thread->batch));
-            content.start = 0;
-            amqp_mailbox_wait_for_room(&thread->mailbox);
-        }
-    }
-    thread->batch.length -= amqp_content_unfinished(&content, &thread->batch); /* drops an incomplete one */
-    return code < 0 ? code : 0;
-}
-
-/* Posts the `count` messages of a step's queue as events and requeues them. Closes the channel. ERROR_BROKER. */
-static int look(struct setup *setup, uint32_t step, uint32_t count)
-{
-    const char *name = setup->thread->steps[step].name;
-
-    if (count > 0 && receive_look(setup, step, count) != 0) {
-        return ERROR_BROKER;
-    }
-    /* Check that the queue is really empty. After its leader died, a quorum queue briefly reports a wrong count, but
-     * only the new leader answers basic.get. */
-    amqp_rpc_reply_t reply = amqp_basic_get(setup->connection, setup->channel, amqp_cstring_bytes(name), 0);
-    if (check_reply(setup, reply, LOOKING, name) != 0) {
-        return ERROR_BROKER;
-    }
-    if (reply.reply.id != AMQP_BASIC_GET_EMPTY_METHOD) {
-        return report_incomplete(setup, name);
-    }
-    /* Closing the channel requeues all messages in order. After basic.nack a quorum queue would shuffle them. */
-    reply = amqp_channel_close(setup->connection, setup->channel, AMQP_REPLY_SUCCESS);
-    return check_reply(setup, reply, LOOKING, name);
-}
-
-/* ---- steps ---- */
-
-static bool has_step(const struct amqp_thread *thread, enum amqp_step_type type, const char *name)
-{
-    for (size_t i = 0; i < thread->step_count; i++) {
-        if (thread->steps[i].type == type && strcmp(thread->steps[i].name, name) == 0) {
+    for (size_t i = 0; i < setup->step_count; i++) {
+        if (setup->steps[i].type == type && strcmp(setup->steps[i].name, current(setup)->name) == 0) {
             return true;
         }
     }
     return false;
 }
 
-static int step_exchange(struct setup *setup, const struct amqp_step *step)
+static bool is_temporary(const struct amqp_step *step)
 {
-    amqp_exchange_declare(setup->connection, setup->channel, amqp_cstring_bytes(step->name),
-                          amqp_cstring_bytes("fanout"), 0, setup->thread->options.durable, 0, 0,
-                          amqp_empty_table);
-    int code = result(setup, "exchange", step->name);
-    if (code == PRECONDITION_FAILED && strstr(setup->error->text, "'type'") == NULL) {
-        amqp_thread_note(setup->thread, LOG_INFO,
-                         "exchange %s exists with other properties, and is joined as it is", step->name);
-        return 0;
-    }
-    return code == 0 ? 0 : ERROR_BROKER;
+    return step->passing || step->type == AMQP_LOCK;
 }
 
-static int declare_queue(struct setup *setup, const struct amqp_step *step)
+static int on_queue_ready(struct amqp_setup *setup)
 {
-    const struct amqp_options *options = &setup->thread->options;
-    bool passing = step->passing || step->type == AMQP_LOCK;
-    bool exclusive = passing && !options->quorum;
+    bool needs_token = current(setup)->type == AMQP_LOCK && setup->session->options->quorum;
+
+    return needs_token ? take_lock(setup) : next_step(setup);
+}
+
+static int on_queue_declared(struct amqp_setup *setup)
+{
+    setup->queue_made |= !current(setup)->passing && has_step(setup, AMQP_CONSUME);
+    return on_queue_ready(setup);
+}
+
+static int declare_queue(struct amqp_setup *setup)
+{
+    const struct amqp_options *options = setup->session->options;
+    const struct amqp_step *step = current(setup);
+    bool exclusive = is_temporary(step) && !options->quorum;
     const char *type = options->quorum ? "quorum" : "classic"; /* overrides the virtual host's default */
     amqp_table_entry_t entries[6] = {AMQP_ENTRY("x-queue-type", UTF8, .bytes = amqp_cstring_bytes(type))};
     int count = 1;
@@ -316,167 +240,308 @@ static int declare_queue(struct setup *setup, const struct amqp_step *step)
         entries[count++] = AMQP_ENTRY("x-delivery-limit", I64, .i64 = INT_MAX);
         /* A consumer at a dead broker stays registered for seconds. It would get every second message, and these would
          * be redelivered out of order. But AMQP_LOOK needs basic.get, which a single active consumer rules out. */
-        bool single = !has_step(setup->thread, AMQP_LOOK, step->name);
+        bool single = !has_step(setup, AMQP_LOOK);
         entries[count++] = AMQP_ENTRY("x-single-active-consumer", BOOLEAN, .boolean = single);
         /* RabbitMQ 4.3 would wait a minute for that consumer. Older versions ignore this. */
         entries[count++] = AMQP_ENTRY("x-consumer-disconnected-timeout", I64, .i64 = LOST_MS);
     }
-    if (options->quorum && passing) {
+    if (options->quorum && is_temporary(step)) {
         entries[count++] = AMQP_ENTRY("x-expires", I64, .i64 = UNUSED_MS);
     }
     if (step->max_length > 0) {
         entries[count++] = AMQP_ENTRY("x-max-length", I64, .i64 = step->max_length);
     }
-    amqp_queue_declare(setup->connection, setup->channel, amqp_cstring_bytes(step->name), 0,
-                       options->durable && !exclusive, exclusive, 0, (amqp_table_t){count, entries});
-    return result(setup, "queue", step->name);
+    amqp_queue_declare_t declare = {.queue = current_name(setup),
+                                    .durable = options->durable && !exclusive,
+                                    .exclusive = exclusive,
+                                    .arguments = {count, entries}};
+    return call(setup, "queue", AMQP_QUEUE_DECLARE_METHOD, &declare, on_queue_declared);
 }
 
-/* A passive declare. `found` may be NULL. */
-static int find_queue(struct setup *setup, const char *name, amqp_queue_declare_ok_t *found)
+static int find_queue(struct amqp_setup *setup, amqp_then_fn *then)
 {
-    const amqp_queue_declare_ok_t *answer =
-        amqp_queue_declare(setup->connection, setup->channel, amqp_cstring_bytes(name), 1, 0, 0, 0,
-                           amqp_empty_table);
+    amqp_queue_declare_t declare = {.queue = current_name(setup), .passive = true};
 
-    if (answer != NULL && found != NULL) {
-        *found = *answer;
-    }
-    return result(setup, "queue", name);
+    return call(setup, "queue", AMQP_QUEUE_DECLARE_METHOD, &declare, then);
 }
 
-/* Declares the queue unless it exists. */
-static int step_queue(struct setup *setup, const struct amqp_step *step)
+static int on_queue_found(struct amqp_setup *setup)
 {
-    bool anew = (step->passing || step->type == AMQP_LOCK) && !setup->thread->options.quorum;
-    int code = anew ? NOT_FOUND : find_queue(setup, step->name, NULL);
-
-    if (code == NOT_FOUND) {
-        code = declare_queue(setup, step);
-        anew = code == 0;
-    } else if (code == 0 && step->passing) { /* its last owner may have left messages */
-        amqp_queue_purge(setup->connection, setup->channel, amqp_cstring_bytes(step->name));
-        code = result(setup, "queue", step->name);
+    if (current(setup)->passing) { /* its last owner may have left messages */
+        amqp_queue_purge_t purge = {.queue = current_name(setup)};
+        return call(setup, "queue", AMQP_QUEUE_PURGE_METHOD, &purge, on_queue_ready);
     }
-    setup->thread->queue_made |= anew && !step->passing && has_step(setup->thread, AMQP_CONSUME, step->name);
-    if (code == RESOURCE_LOCKED) {
-        return report_conflict(step, setup->error);
-    }
-    return code == 0 ? 0 : ERROR_BROKER;
+    return on_queue_ready(setup);
 }
 
-/* With classic queues, the exclusive queue itself is the lock. */
-static int step_lock(struct setup *setup, uint32_t number)
+/* Declares the queue unless it exists. An exclusive queue is always new. */
+static int provide_queue(struct amqp_setup *setup)
 {
-    int code = step_queue(setup, &setup->thread->steps[number]);
-
-    if (code == 0 && setup->thread->options.quorum && !setup->has_lock_channel) {
-        code = open_channel(setup, AMQP_LOCK_CHANNEL);
-        setup->has_lock_channel = true;
+    if (is_temporary(current(setup)) && !setup->session->options->quorum) {
+        return declare_queue(setup);
     }
-    if (code == 0 && setup->thread->options.quorum) {
-        code = take_lock(setup, number);
-    }
-    return code;
+    find_queue(setup, on_queue_found);
+    return tolerate(setup, NOT_FOUND, declare_queue);
 }
 
-static int step_bind(struct setup *setup, const struct amqp_step *step)
+static int bind_queue(struct amqp_setup *setup)
 {
-    amqp_queue_bind(setup->connection, setup->channel, amqp_cstring_bytes(step->name),
-                    amqp_cstring_bytes(step->exchange), amqp_empty_bytes, amqp_empty_table);
-    return result(setup, "binding of queue", step->name) == 0 ? 0 : ERROR_BROKER;
+    amqp_queue_bind_t bind = {.queue = current_name(setup),
+                              .exchange = amqp_cstring_bytes(current(setup)->exchange)};
+
+    return call(setup, "binding of queue", AMQP_QUEUE_BIND_METHOD, &bind, next_step);
 }
 
-/* Waits until a queue has no consumer, then sets `count`. A consumer that has just ended may still hide
- * unacknowledged messages. */
-static int wait_for_consumers(struct setup *setup, const char *name, uint32_t *count)
-{
-    uint64_t until_ms = clock_monotonic_ms() + AMQP_CONNECT_MS;
-    amqp_queue_declare_ok_t found = {0};
+/* ---- AMQP_LOOK ---- */
 
-    do {
-        if (find_queue(setup, name, &found) != 0) {
-            return ERROR_BROKER;
-        }
-        *count = found.message_count;
-        if (found.consumer_count == 0) {
-            return 0;
-        }
-        amqp_thread_wait(setup->thread, -1, 0, LOOK_AGAIN_MS);
-    } while (clock_monotonic_ms() < until_ms && !amqp_thread_must_stop(setup->thread));
-    return error_set(setup->error, ERROR_BROKER,
-                     "queue %.100s has a consumer already, and cannot be looked into", name);
+/* The step counts the messages, consumes that many without acknowledging them, and closes the channel to requeue them.
+ * Before and after that it waits until the queue has no consumer: one that has just ended may still hide messages. */
+
+#define LOOKING       "looking into queue"
+#define LOOK_MS       5000 /* the longest wait for a consumer to end, or for a delivery */
+#define LOOK_AGAIN_MS 20
+
+static int count_messages(struct amqp_setup *setup);
+
+static int report_incomplete(struct amqp_setup *setup)
+{
+    return error_set(&setup->session->error, ERROR_BROKER, "queue %.60s did not deliver all its messages",
+                     current(setup)->name);
 }
 
-static int step_look(struct setup *setup, uint32_t number)
+static int on_requeued(struct amqp_setup *setup)
 {
-    const char *name = setup->thread->steps[number].name;
-    uint32_t count;
-
-    if (wait_for_consumers(setup, name, &count) != 0 || look(setup, number, count) != 0 ||
-        open_channel(setup, ++setup->channel) != 0) {
-        return ERROR_BROKER;
-    }
-    return wait_for_consumers(setup, name, &count); /* until all are requeued */
+    setup->looked = true;
+    setup->look_ms = 0;
+    return open_channel(setup, ++setup->channel, count_messages);
 }
 
-static int take_step(struct setup *setup, uint32_t number)
+/* Closing the channel requeues all messages in order. After basic.nack a quorum queue would shuffle them. */
+static int requeue(struct amqp_setup *setup)
 {
-    const struct amqp_step *step = &setup->thread->steps[number];
+    amqp_channel_close_t close = {.reply_code = AMQP_REPLY_SUCCESS};
 
-    switch (step->type) {
-    case AMQP_EXCHANGE:
-        return step_exchange(setup, step);
-    case AMQP_LOCK:
-        return step_lock(setup, number);
-    case AMQP_QUEUE:
-        return step_queue(setup, step);
-    case AMQP_BIND:
-        return step_bind(setup, step);
-    case AMQP_LOOK:
-        return step_look(setup, number);
-    case AMQP_CONSUME:
-        break; /* runs last, so that no delivery arrives during the other steps */
-    }
+    return call(setup, LOOKING, AMQP_CHANNEL_CLOSE_METHOD, &close, on_requeued);
+}
+
+/* After its leader died, a quorum queue briefly reports a wrong count. Only the new leader answers basic.get. */
+static int check_empty(struct amqp_setup *setup)
+{
+    call(setup, LOOKING, AMQP_BASIC_GET_METHOD, &(amqp_basic_get_t){.queue = current_name(setup)}, requeue);
+    setup->wait.answer = AMQP_BASIC_GET_EMPTY_METHOD;
     return 0;
 }
 
-/* ---- running all steps ---- */
-
-static int open_main_channel(struct setup *setup)
+/* After a time-out another consumer has taken some messages, and the next connect retries. */
+static int wait_for_delivery(struct amqp_setup *setup)
 {
-    int code = open_channel(setup, AMQP_MAIN_CHANNEL);
-
-    if (code == 0 && amqp_confirm_select(setup->connection, AMQP_MAIN_CHANNEL) == NULL) {
-        code = amqp_reason_reply(setup->error, "publisher confirms", amqp_get_rpc_reply(setup->connection));
-    }
-    if (code == 0 && amqp_basic_qos(setup->connection, AMQP_MAIN_CHANNEL, 0,
-                                    (uint16_t)setup->thread->options.prefetch, 0) == NULL) {
-        code = amqp_reason_reply(setup->error, "prefetch", amqp_get_rpc_reply(setup->connection));
-    }
-    return code;
+    return setup->unread > 0 ? set_timeout(setup, LOOK_MS, report_incomplete) : check_empty(setup);
 }
 
-int amqp_setup(struct amqp_thread *thread, amqp_connection_state_t connection, struct error *error)
+bool amqp_setup_is_looking(const struct amqp_setup *setup, amqp_channel_t channel)
 {
-    struct setup setup = {.thread = thread,
-                          .connection = connection,
-                          .channel = AMQP_LOCK_CHANNEL + 1,
-                          .error = error};
-    int code;
+    return setup->unread > 0 && channel == setup->channel;
+}
 
-    memset(thread->locks, 0, thread->step_count * sizeof *thread->locks);
-    code = open_channel(&setup, setup.channel);
-    for (uint32_t i = 0; code == 0 && i < thread->step_count; i++) {
-        code = take_step(&setup, i);
+int amqp_setup_looked(struct amqp_setup *setup)
+{
+    setup->unread--;
+    return wait_for_delivery(setup);
+}
+
+static int start_looking(struct amqp_setup *setup)
+{
+    send_consume(setup, setup->channel, setup->step);
+    return expect_for_step(setup, LOOKING, setup->channel, AMQP_BASIC_CONSUME_METHOD, wait_for_delivery);
+}
+
+static int on_counted(struct amqp_setup *setup)
+{
+    const amqp_queue_declare_ok_t *found = setup->answer->decoded;
+
+    if (found->consumer_count > 0 && setup->look_ms >= LOOK_MS) {
+        return error_set(&setup->session->error, ERROR_BROKER,
+                         "queue %.100s has a consumer already, and cannot be looked into",
+                         current(setup)->name);
     }
-    if (code == 0) {
-        code = open_main_channel(&setup);
+    if (found->consumer_count > 0) {
+        return set_timeout(setup, LOOK_AGAIN_MS, count_messages);
     }
-    for (uint32_t i = 0; code == 0 && i < thread->step_count; i++) {
-        if (thread->steps[i].type == AMQP_CONSUME) {
-            code = consume(&setup, AMQP_MAIN_CHANNEL, i, "consuming queue");
+    if (setup->looked) {
+        return next_step(setup);
+    }
+    setup->unread = found->message_count;
+    if (setup->unread == 0) {
+        return check_empty(setup);
+    }
+    /* A prefetch of 0 is no limit. Surplus deliveries are then requeued with the rest. */
+    amqp_basic_qos_t qos = {.prefetch_count = setup->unread <= UINT16_MAX ? (uint16_t)setup->unread : 0};
+    return call(setup, LOOKING, AMQP_BASIC_QOS_METHOD, &qos, start_looking);
+}
+
+static int count_messages(struct amqp_setup *setup)
+{
+    return find_queue(setup, on_counted);
+}
+
+/* ---- the main channel ---- */
+
+void amqp_setup_finish(struct amqp_setup *setup)
+{
+    end_wait(setup);
+    setup->step = setup->step_count;
+    setup->on_ready(setup);
+}
+
+static int wait_for_consumer(struct amqp_setup *setup);
+
+static int on_consuming(struct amqp_setup *setup)
+{
+    setup->step++;
+    return wait_for_consumer(setup);
+}
+
+static int wait_for_consumer(struct amqp_setup *setup)
+{
+    for (; setup->step < setup->step_count; setup->step++) {
+        if (current(setup)->type == AMQP_CONSUME) {
+            return expect_for_step(setup, "consuming queue", AMQP_MAIN_CHANNEL, AMQP_BASIC_CONSUME_METHOD,
+                                   on_consuming);
         }
     }
-    return code;
+    amqp_setup_finish(setup);
+    return 0;
+}
+
+/* All requests go out together. So the broker handles them before any publish, even if a delivery ends the setup early. */
+static int start_consumers(struct amqp_setup *setup)
+{
+    for (size_t i = 0; i < setup->step_count; i++) {
+        if (setup->steps[i].type == AMQP_CONSUME) {
+            send_consume(setup, AMQP_MAIN_CHANNEL, i);
+        }
+    }
+    setup->step = 0;
+    return wait_for_consumer(setup);
+}
+
+static int set_prefetch(struct amqp_setup *setup)
+{
+    amqp_basic_qos_t qos = {.prefetch_count = (uint16_t)setup->session->options->prefetch};
+
+    amqp_session_send(setup->session, AMQP_MAIN_CHANNEL, AMQP_BASIC_QOS_METHOD, &qos);
+    return expect(setup, "prefetch", AMQP_MAIN_CHANNEL, AMQP_BASIC_QOS_METHOD, start_consumers);
+}
+
+static int select_confirms(struct amqp_setup *setup)
+{
+    amqp_session_send(setup->session, AMQP_MAIN_CHANNEL, AMQP_CONFIRM_SELECT_METHOD,
+                      &(amqp_confirm_select_t){0});
+    return expect(setup, "publisher confirms", AMQP_MAIN_CHANNEL, AMQP_CONFIRM_SELECT_METHOD, set_prefetch);
+}
+
+/* ---- running the steps ---- */
+
+static int run_step(struct amqp_setup *setup)
+{
+    for (; setup->step < setup->step_count; setup->step++) {
+        switch (current(setup)->type) {
+        case AMQP_EXCHANGE:
+            return declare_exchange(setup);
+        case AMQP_LOCK:
+        case AMQP_QUEUE:
+            return provide_queue(setup);
+        case AMQP_BIND:
+            return bind_queue(setup);
+        case AMQP_LOOK:
+            setup->looked = false;
+            setup->look_ms = 0;
+            return count_messages(setup);
+        case AMQP_CONSUME:
+            break; /* runs last, so that no delivery arrives during the other steps */
+        }
+    }
+    return open_channel(setup, AMQP_MAIN_CHANNEL, select_confirms);
+}
+
+static int next_step(struct amqp_setup *setup)
+{
+    setup->step++;
+    return run_step(setup);
+}
+
+void amqp_setup_reset(struct amqp_setup *setup)
+{
+    memset(setup->locks, 0, setup->step_count * sizeof *setup->locks);
+    end_wait(setup);
+    setup->step = 0;
+    setup->unread = 0;
+    setup->has_lock_channel = false;
+}
+
+int amqp_setup_begin(struct amqp_setup *setup)
+{
+    setup->channel = LOCK_CHANNEL + 1;
+    return open_channel(setup, setup->channel, run_step);
+}
+
+/* ---- events ---- */
+
+/* The broker has closed the channel for steps. */
+static int take_refusal(struct amqp_setup *setup, const amqp_method_t *method)
+{
+    int refusal = ((const amqp_channel_close_t *)method->decoded)->reply_code;
+    int code = amqp_session_refused(setup->session, "the broker closed the channel", method);
+    bool wrong_type = refusal == PRECONDITION_FAILED && strstr(setup->session->error.text, "'type'") != NULL;
+
+    if (refusal == RESOURCE_LOCKED && setup->step < setup->step_count) {
+        return report_conflict(setup);
+    }
+    if (setup->wait.on_refusal == NULL || refusal != setup->wait.refusal || wrong_type) {
+        return code;
+    }
+    amqp_session_send(setup->session, setup->channel, AMQP_CHANNEL_CLOSE_OK_METHOD,
+                      &(amqp_channel_close_ok_t){0});
+    /* Use a new number: frames for the old channel may still arrive. */
+    return open_channel(setup, ++setup->channel, setup->wait.on_refusal);
+}
+
+int amqp_setup_hear(struct amqp_setup *setup, amqp_channel_t channel, const amqp_method_t *method)
+{
+    amqp_then_fn *then = setup->wait.on_answer;
+
+    if (then != NULL && channel == setup->wait.channel && method->id == setup->wait.answer) {
+        end_wait(setup);
+        setup->answer = method;
+        return then(setup);
+    }
+    if (channel == LOCK_CHANNEL) {
+        switch (method->id) {
+        case AMQP_BASIC_DELIVER_METHOD:
+            return take_token(setup, method->decoded);
+        case AMQP_CHANNEL_CLOSE_METHOD:
+            return amqp_session_refused(setup->session, "the broker took a lock away", method);
+        case AMQP_BASIC_CANCEL_METHOD:
+            return error_set(&setup->session->error, ERROR_BROKER,
+                             "the broker took a lock away: its queue was deleted, or moved");
+        default:
+            return 0;
+        }
+    }
+    if (channel != setup->wait.channel || channel != setup->channel) {
+        return 0; /* left over from an earlier step */
+    }
+    if (method->id == AMQP_BASIC_GET_OK_METHOD) { /* check_empty has found another message */
+        return report_incomplete(setup);
+    }
+    return method->id == AMQP_CHANNEL_CLOSE_METHOD ? take_refusal(setup, method) : 0;
+}
+
+int amqp_setup_tick(struct amqp_setup *setup, unsigned elapsed_ms)
+{
+    struct amqp_wait *wait = &setup->wait;
+
+    setup->look_ms += elapsed_ms;
+    wait->waited_ms += elapsed_ms;
+    return wait->on_timeout != NULL && wait->waited_ms >= wait->limit_ms ? wait->on_timeout(setup) : 0;
 }

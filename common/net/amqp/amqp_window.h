@@ -16,76 +16,31 @@
  * The broker rejects a bad publish by closing the channel, without naming it. The window then resends the
  * unconfirmed ones one at a time to find it. */
 
-struct amqp_publish;
-
-/* One publish, with a copy of its bytes. */
+/* One publish, with a copy of its texts. */
 struct amqp_job {
-    struct amqp_job *next;
-    /* Only the loop's thread dereferences it. NULL if on_done was already called. */
+    struct amqp_job *prev, *next;
     struct amqp_publish *publish;
-    uint64_t connection; /* as the loop saw it; see amqp_thread.h */
-    int code;            /* the result */
-    bool expendable;     /* see amqp_link.h */
-    uint8_t exchange_length, routing_key_length, reply_to_length;
-    size_t body_length;
-    char bytes[]; /* exchange, routing key, reply_to, body */
+    bool expendable; /* see amqp_link.h */
+    uint64_t tag;    /* once it is sent */
+    int code;        /* once it is done */
+    size_t size;     /* of the job and its texts, in bytes */
+    struct text exchange, routing_key, reply_to, body;
 };
 
-struct amqp_job_list {
-    struct amqp_job *first, *last;
-};
-
-/* A job for the caller to free. The first three texts are at most 255 bytes long. */
-struct amqp_job *amqp_job_new(struct amqp_publish *publish, uint64_t connection, struct text exchange,
-                              struct text routing_key, struct text reply_to, struct text body);
-
-static inline size_t amqp_job_size(const struct amqp_job *job)
-{
-    return sizeof *job + job->exchange_length + job->routing_key_length + job->reply_to_length +
-           job->body_length;
-}
-
-static inline void amqp_job_list_add(struct amqp_job_list *list, struct amqp_job *job)
-{
-    job->next = NULL;
-    if (list->last != NULL) {
-        list->last->next = job;
-    } else {
-        list->first = job;
-    }
-    list->last = job;
-}
-
-/* Moves all of `more` to the end of `list`. */
-static inline void amqp_job_list_move(struct amqp_job_list *list, struct amqp_job_list *more)
-{
-    if (list->last != NULL) {
-        list->last->next = more->first;
-    } else {
-        list->first = more->first;
-    }
-    list->last = more->last != NULL ? more->last : list->last;
-    *more = (struct amqp_job_list){0};
-}
-
-void amqp_job_list_free(struct amqp_job_list *list);
-
+/* Starts zeroed, except for `size`. The owner appends jobs to `waiting`, and takes them from `done` (utlist). */
 struct amqp_window {
-    struct amqp_job **sent; /* a ring indexed by tag; NULL once confirmed; owned */
     unsigned size;
-    uint64_t first_tag, next_tag; /* the oldest unconfirmed tag, and the next free one */
-    struct amqp_job_list waiting, done;
+    struct amqp_job *waiting, *sent, *done;
+    uint64_t last_tag;
     size_t suspects; /* number of jobs to send one at a time */
 };
 
-void amqp_window_init(struct amqp_window *window, unsigned size);
-void amqp_window_free(struct amqp_window *window);
+/* Returns a job for the caller to free. */
+struct amqp_job *amqp_job_new(struct text exchange, struct text routing_key, struct text reply_to,
+                              struct text body);
 
-/* Returns the next job to send, or NULL if there is none or the window is full. */
-struct amqp_job *amqp_window_next(const struct amqp_window *window);
-
-/* Marks that job as sent. */
-void amqp_window_sent(struct amqp_window *window);
+/* Marks the next job as sent and returns it. NULL if there is none or the window is full. */
+struct amqp_job *amqp_window_send(struct amqp_window *window);
 
 /* Completes the job with `tag`, or with `multiple` all jobs up to it. `code` is 0 for a confirm. */
 void amqp_window_confirm(struct amqp_window *window, uint64_t tag, bool multiple, int code);
@@ -96,45 +51,26 @@ bool amqp_window_can_lose(const struct amqp_window *window, uint64_t tag, bool m
 /* Requeues the sent jobs after a disconnect. `blamed`: one of them caused it. */
 void amqp_window_rewind(struct amqp_window *window, bool blamed);
 
-/* Completes `jobs` without calling on_done. */
-void amqp_window_forget(struct amqp_window *window, struct amqp_job_list *jobs);
-
-bool amqp_window_is_empty(const struct amqp_window *window);
+/* Completes all waiting jobs with ERROR_BROKER. */
+void amqp_window_fail(struct amqp_window *window);
 
 /* ---- acknowledgements ---- */
 
-/* Combines acknowledgements into few basic.ack frames. A `multiple` ack covers all earlier deliveries, so
- * deliveries after a gap are acknowledged one by one. */
+/* One basic.ack with `multiple` covers all earlier deliveries. So it may replace the single acknowledgements only for
+ * a delivery that is the oldest unacknowledged one. */
 
-struct amqp_ack {
-    uint64_t connection, tag;
-    bool multiple;
-};
+enum amqp_ack { AMQP_ACK_NONE, AMQP_ACK_SINGLE, AMQP_ACK_MULTIPLE };
 
-struct amqp_ack_list {
-    struct amqp_ack *items; /* owned */
-    size_t count, capacity;
-};
-
-/* Tags from `first` to `last`, which were acknowledged one by one. */
-struct amqp_island {
-    uint64_t first, last;
-};
-
+/* The unacknowledged deliveries of a connection. Starts zeroed. */
 struct amqp_acks {
-    uint64_t connection;         /* the newest one seen */
-    uint64_t settled;            /* all tags up to this one are acknowledged */
-    struct amqp_island *islands; /* beyond a gap, in order; owned */
-    size_t island_count, island_capacity;
-    struct amqp_ack_list ready; /* to be sent, in order */
+    struct amqp_unacked *by_tag; /* uthash, oldest first */
 };
 
-/* Ignores duplicates and tags of earlier connections. */
-void amqp_acks_add(struct amqp_acks *acks, uint64_t connection, uint64_t tag);
+void amqp_acks_expect(struct amqp_acks *acks, uint64_t tag);
 
-void amqp_acks_free(struct amqp_acks *acks);
+/* Returns how to acknowledge a delivery: not at all if that has happened before. */
+enum amqp_ack amqp_acks_settle(struct amqp_acks *acks, uint64_t tag);
 
-/* Moves all of `more` to the end of `list`. */
-void amqp_ack_list_move(struct amqp_ack_list *list, struct amqp_ack_list *more);
+void amqp_acks_clear(struct amqp_acks *acks);
 
 #endif

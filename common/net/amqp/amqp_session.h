@@ -1,0 +1,73 @@
+/* Private to this folder: one connection to one broker, on the event loop. It opens TCP and TLS, logs in, exchanges
+ * heartbeats, and turns bytes into frames and back.
+ *
+ * rabbitmq-c only encodes and decodes here, because all its I/O blocks. A broker that is paused, cut off or short of memory
+ * stops reading. A blocked write would then stop the node's timers, including the check for a silent broker. */
+#ifndef ORDEM_AMQP_SESSION_H
+#define ORDEM_AMQP_SESSION_H
+
+#include "common/buffer.h"
+#include "common/net/amqp/amqp_library.h"
+#include "common/net/amqp/amqp_link.h"
+#include "common/net/amqp/amqp_url.h"
+
+/* After a call or a callback has returned an error, `error` has the reason and the owner closes the session. */
+struct amqp_session {
+    /* The owner sets these once. */
+    uv_loop_t *loop;
+    const struct amqp_options *options;
+    char name[160];                        /* shown in RabbitMQ's management page */
+    int (*on_open)(struct amqp_session *); /* the login has succeeded */
+    int (*on_frame)(struct amqp_session *, const amqp_frame_t *);
+    void (*on_lost)(struct amqp_session *); /* reading has failed, or a callback has returned an error */
+
+    struct error error;
+    struct buffer output;
+    unsigned heartbeat_ms; /* as agreed with the broker */
+
+    /* Private. */
+
+    enum { AMQP_DIALING, AMQP_SECURING, AMQP_GREETING, AMQP_LOGGING_IN, AMQP_LOGGED_IN } phase;
+    const struct amqp_url *url;
+    struct addrinfo *addresses, *next_address; /* owned */
+    int socket;
+    uv_poll_t *poll; /* owned; NULL without a socket */
+    int events;      /* that `poll` watches */
+    struct ssl_st *tls;
+    amqp_connection_state_t decoder;
+    size_t written;   /* bytes at the start of `output` */
+    char request[96]; /* describes the request that waits for its answer; "" if there is none */
+    /* The time since the last request, input and heartbeat. They count ticks, so a pause of this process does not count. */
+    unsigned waited_ms, silent_ms, beat_ms;
+};
+
+/* Starts connecting to the first of `addresses` that answers, and takes them over. */
+int amqp_session_open(struct amqp_session *session, const struct amqp_url *url, struct addrinfo *addresses);
+
+/* Closes the socket without an AMQP handshake. Also accepts a session that is not open. */
+void amqp_session_close(struct amqp_session *session);
+
+/* Sends heartbeats and checks the time limits. Call it periodically. */
+int amqp_session_tick(struct amqp_session *session, unsigned elapsed_ms);
+
+/* Both append frames to `output`. */
+void amqp_session_send(struct amqp_session *session, amqp_channel_t channel, amqp_method_number_t id,
+                       void *method);
+void amqp_session_publish(struct amqp_session *session, amqp_channel_t channel, struct text exchange,
+                          struct text routing_key, amqp_basic_properties_t *properties, struct text body);
+
+/* Writes as much of `output` as the socket accepts, and returns true if that was all. Otherwise the loop wakes up when the
+ * socket has room. Call it before the loop waits. */
+bool amqp_session_flush(struct amqp_session *session);
+
+/* Starts the time limit for the answer to `request`, which error messages then name. "" ends the wait. */
+void amqp_session_expect(struct amqp_session *session, const char *request);
+
+/* Reports the broker's channel.close or connection.close, under the pending request or else under `what`. */
+int amqp_session_refused(struct amqp_session *session, const char *what, const amqp_method_t *close);
+
+/* While limited, the connection fails if writing makes no progress for two heartbeats. Lift the limit during
+ * connection.blocked. */
+void amqp_session_limit_writes(struct amqp_session *session, bool limited);
+
+#endif
