@@ -4,31 +4,19 @@
 #include "common/memory.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <utlist.h>
 
 struct stalled_stream {
-    char sender[STALLS_SENDER_MAX];
-    size_t sender_length;
+    struct text sender;      /* stored behind this structure */
     struct stalled *waiting; /* a list; never empty */
     struct stalled_stream *prev, *next;
 };
-
-static struct text sender_of(const struct stalled_stream *stream)
-{
-    return (struct text){stream->sender, stream->sender_length};
-}
-
-static struct text known_part(struct text sender)
-{
-    return (struct text){sender.bytes, sender.length < STALLS_SENDER_MAX ? sender.length : STALLS_SENDER_MAX};
-}
 
 static struct stalled_stream *find_stream(const struct stalls *stalls, struct text sender)
 {
     struct stalled_stream *stream = stalls->streams;
 
-    while (stream != NULL && !text_equal(known_part(sender), sender_of(stream))) {
+    while (stream != NULL && !text_equal(sender, stream->sender)) {
         stream = stream->next;
     }
     return stream;
@@ -60,7 +48,7 @@ struct stalled *stalls_last(const struct stalls *stalls, struct text sender)
 /* The due time of a stream's first message; never during a partition. */
 static uint64_t due_of(const struct stalls *stalls, const struct stalled_stream *stream)
 {
-    return faults_cut(stalls->faults, sender_of(stream)) ? UINT64_MAX : stream->waiting->due_ms;
+    return faults_cut(stalls->faults, stream->sender) ? UINT64_MAX : stream->waiting->due_ms;
 }
 
 /* Removes a message that has timed out. The lists are short, so a linear search is enough. */
@@ -130,7 +118,7 @@ void stalls_release(struct stalls *stalls)
 
 bool stalls_meet(struct stalls *stalls, struct text sender, struct stall *stall)
 {
-    bool behind = stalls->streams != NULL && find_stream(stalls, sender) != NULL;
+    bool behind = find_stream(stalls, sender) != NULL;
 
     *stall = (struct stall){0};
     if (!fault_settings_active(&stalls->faults->settings)) {
@@ -152,9 +140,8 @@ void stalls_add(struct stalls *stalls, struct text sender, struct stalled *stall
     struct stalled_stream *stream = find_stream(stalls, sender);
 
     if (stream == NULL) {
-        stream = memory_new_zeroed(1, sizeof *stream);
-        stream->sender_length = known_part(sender).length;
-        memcpy(stream->sender, sender.bytes, stream->sender_length);
+        stream = memory_new_zeroed(1, sizeof *stream + sender.length);
+        texts_copy(&stream->sender, (char *)(stream + 1), &sender, 1);
         DL_APPEND(stalls->streams, stream);
     }
     stalled->due_ms = due_ms;

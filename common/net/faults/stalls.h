@@ -12,7 +12,6 @@
 #include <uv.h>
 
 #define STALLS_RETRANSMIT_MS 200 /* TCP's shortest retransmission time-out (Linux; RFC 6298 asks for 1 s) */
-#define STALLS_SENDER_MAX    64  /* bytes of a sender's name that identify its stream */
 
 /* A stalled message; embedded in the transport's own structure. */
 struct stalled {
