@@ -12,6 +12,6 @@
     }
 
 /* Returns the exit status. */
-int sequencer_main(void);
+int sequencer_main(int argc, char **argv);
 
 #endif

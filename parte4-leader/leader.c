@@ -17,7 +17,7 @@
 /* ---- actions that wait for the disk ---- */
 
 /* The disk has the updates up to `recorded_seq`. */
-static void do_waiting(struct node *node, int64_t recorded_seq)
+static void perform_waiting(struct node *node, int64_t recorded_seq)
 {
     while (node->waiting_from < node->waiting.count) {
         struct action *action = &node->waiting.items[node->waiting_from];
@@ -40,7 +40,7 @@ static void drop_waiting(struct node *node)
     for (; node->waiting_from < node->waiting.count; node->waiting_from++) {
         struct action *action = &node->waiting.items[node->waiting_from];
         if (action->type == ACTION_SEND) {
-            request_fail(requests_find(&node->replica.requests, action->message),
+            request_fail(replica_find_request(&node->replica, action->message),
                          "this node does not lead any more: the update may or may not be done");
         }
     }
@@ -63,14 +63,14 @@ bool leader_keep(struct node *node, struct message *command)
 /* If the log already has this command from before a restart, answers the client and returns true. */
 static bool was_recorded(struct node *node, const struct message *command)
 {
-    struct request *request = requests_find(&node->replica.requests, command);
+    struct request *request = replica_find_request(&node->replica, command);
     struct kv_reply reply = {.ok = true, .message = "applied here already"};
 
     if (!recent_find(&node->replica.applied, command->message_uuid, &reply.seq)) {
         return false;
     }
     request->confirmed = true; /* there is nothing to confirm */
-    request_reply(request, &reply);
+    request_reply(request, reply);
     return true;
 }
 
@@ -101,8 +101,8 @@ static void begin_epoch(struct node *node, int64_t epoch)
     update_log_begin_epoch(&node->log, epoch);
 }
 
-/* Postpones the new epoch after news from another node. */
-static void listen_on(struct node *node)
+/* After news from another node, this one waits for answers again. */
+static void postpone_epoch(struct node *node)
 {
     node->wanted_epoch = MESSAGE_NO_EPOCH;
     node->has_led = false;
@@ -134,11 +134,11 @@ static void on_written(struct journal *journal)
         if (node->wanted_epoch > node->order.known_epoch) {
             lead(node);
         } else {
-            listen_on(node); /* another leader has taken that epoch */
+            postpone_epoch(node); /* another leader has taken that epoch */
         }
     }
     if (node->order.leading && !node->replica.closing) {
-        do_waiting(node, recorded_seq);
+        perform_waiting(node, recorded_seq);
     }
 }
 
@@ -242,7 +242,7 @@ void leader_keep_state(struct node *node)
     }
     recent_free(&node->replica.applied);
     if (node->wanted_epoch != MESSAGE_NO_EPOCH) {
-        listen_on(node);
+        postpone_epoch(node);
     }
     leader_listen(node); /* another peer may be further ahead */
     if (update_log_replace(&node->log, node->order.epoch, node->applied_seq, &node->replica.store, &error) !=
@@ -276,15 +276,7 @@ int leader_open(struct node *node, struct error *error)
         order_install(&node->order, node->log.epoch, node->log.seq, &node->actions);
         node->applied_seq = node->log.seq;
         node->has_recovered = node->log.seq > 0;
-        if (log_begin(&node->replica.log, LOG_INFO, "recover")) {
-            log_int(&node->replica.log, "installed_seq", node->log.seq);
-            log_int(&node->replica.log, "epoch", node->log.epoch);
-            log_text(&node->replica.log, "from", text_of("disk"));
-            log_int(&node->replica.log, "keys", (int64_t)kv_store_count(&node->replica.store));
-            log_int(&node->replica.log, "ordem_local", 0);
-            log_end(&node->replica.log);
-        }
-        event_state(&node->replica.log, &node->replica.store);
+        replica_log_state(&node->replica, node->log.seq, node->log.epoch, text_of("disk"));
     }
     return code;
 }

@@ -2,7 +2,6 @@
 #ifndef ORDEM_NODE_H
 #define ORDEM_NODE_H
 
-#include "common/net/replica/recovery.h"
 #include "common/net/replica/replica.h"
 #include "order.h"
 #include "update_log.h"

@@ -52,7 +52,7 @@ struct amqp_options {
 #define AMQP_PENDING_MAX       20000 /* most pending publishes */
 #define AMQP_PENDING_BYTES_MAX (64 * 1024 * 1024)
 
-/* A pending publish. The caller owns it and keeps it alive until on_done. */
+/* The caller owns it and keeps it alive until on_done. Several publishes may share one. */
 struct amqp_publish {
     bool expendable; /* if a queue refuses it, fail it instead of reconnecting */
 

@@ -53,6 +53,13 @@ static void write_object(struct buffer *out, const struct json_object *object)
     buffer_add_char(out, '}');
 }
 
+/* Appends a local error in the form of a reply. */
+static void write_error(struct buffer *out, const char *message)
+{
+    json_add_string(out, "{\"status\":\"error\",\"message\":", text_of(message));
+    buffer_add_string(out, ",\"node\":null}\n");
+}
+
 bool kv_client_reply(struct buffer *out, struct text reply, struct json_object *object)
 {
     struct error error;
@@ -61,7 +68,7 @@ bool kv_client_reply(struct buffer *out, struct text reply, struct json_object *
     if (json_object_read(object, reply, &error) != 0) {
         error_set(&shown, error.code, "the server's reply is not understood");
         error_because_of(&shown, &error);
-        kv_client_error(out, shown.words);
+        write_error(out, shown.words);
         return false;
     }
     if (text_has_control(reply)) {
@@ -72,12 +79,6 @@ bool kv_client_reply(struct buffer *out, struct text reply, struct json_object *
     buffer_add_char(out, '\n');
     const struct json_member *status = json_object_get(object, "status");
     return status != NULL && status->kind == JSON_STRING && text_equal(status->text, text_of("ok"));
-}
-
-void kv_client_error(struct buffer *out, const char *message)
-{
-    json_add_string(out, "{\"status\":\"error\",\"message\":", text_of(message));
-    buffer_add_string(out, ",\"node\":null}\n");
 }
 
 /* ---- the client ---- */
@@ -193,7 +194,7 @@ static void show(struct kv_client *client, bool ok)
 
 static void show_error(struct kv_client *client, const char *message)
 {
-    kv_client_error(&client->output, message);
+    write_error(&client->output, message);
     show(client, false);
 }
 

@@ -29,7 +29,4 @@ void kv_client_request(struct buffer *out, const struct command *command, const 
  * `object` is scratch space. Returns true if the status is "ok". */
 bool kv_client_reply(struct buffer *out, struct text reply, struct json_object *object);
 
-/* Appends a local error: {"status":"error","message":"…","node":null}. */
-void kv_client_error(struct buffer *out, const char *message);
-
 #endif

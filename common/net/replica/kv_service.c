@@ -230,10 +230,6 @@ int kv_service_open(struct kv_service *service, uv_loop_t *loop, struct log *log
         return code;
     }
     service->node = node;
-    service->object = (struct json_object){0};
-    service->request = (struct kv_request){0};
-    service->reply = (struct buffer){0};
-    service->random_left = 0;
     service->server.on_call = on_call;
     code = grpc_server_open(&service->server, loop, log, host, (uint16_t)port, error);
     if (code != 0) {

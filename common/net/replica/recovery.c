@@ -20,7 +20,8 @@ struct transfer {
     char *queue;
     int64_t epoch, seq;
     struct buffer snapshot;
-    size_t sent; /* bytes */
+    bool in_pieces; /* each is sent once the one before it is confirmed */
+    size_t sent;    /* bytes */
     struct transfer *next;
 };
 
@@ -32,29 +33,22 @@ static bool publish_note(struct recovery *recovery, struct amqp_publish *publish
 {
     struct error error;
 
-    publish->expendable = true;
+    buffer_add_char(&recovery->out, '}');
     return recovery->link->connected &&
            amqp_link_publish(recovery->link, publish, exchange, routing_key, text_of(recovery->queue),
                              buffer_text(&recovery->out), &error) == 0;
 }
 
-static void on_done(struct amqp_publish *publish, int code)
+/* If a note is lost, the node that needs it asks again. */
+static void ignore_result(struct amqp_publish *publish, int code)
 {
+    (void)publish;
     (void)code;
-    free(publish);
 }
 
-static void send_note(struct recovery *recovery, const char *exchange, const char *routing_key)
-{
-    struct amqp_publish *publish = memory_new_zeroed(1, sizeof *publish);
+static struct amqp_publish untracked = {.expendable = true, .on_done = ignore_result};
 
-    publish->on_done = on_done;
-    if (!publish_note(recovery, publish, exchange, routing_key)) {
-        free(publish);
-    }
-}
-
-/* Writes the members that all notes share. The caller closes the object. */
+/* Writes the members that all notes share. publish_note closes the object. */
 static void begin_note(struct recovery *recovery, const char *type, int64_t epoch, const char *seq_name,
                        int64_t seq)
 {
@@ -67,8 +61,8 @@ static void begin_note(struct recovery *recovery, const char *type, int64_t epoc
 void recovery_ask(struct recovery *recovery, int64_t epoch, int64_t from_seq)
 {
     begin_note(recovery, "ask", epoch, "from_seq", from_seq);
-    buffer_add_string(&recovery->out, ",\"pieces\":true}");
-    send_note(recovery, recovery->exchange, "");
+    buffer_add_string(&recovery->out, ",\"pieces\":true");
+    (void)publish_note(recovery, &untracked, recovery->exchange, "");
 }
 
 void recovery_tell(struct recovery *recovery, const struct recovery_note *note, int64_t epoch, int64_t seq)
@@ -76,9 +70,8 @@ void recovery_tell(struct recovery *recovery, const struct recovery_note *note, 
     char *queue = memory_copy_text(note->reply_to.bytes, note->reply_to.length);
 
     begin_note(recovery, "has", epoch, "seq", seq);
-    buffer_add_char(&recovery->out, '}');
-    send_note(recovery, "", queue);
-    amqp_link_hurry(recovery->link);
+    (void)publish_note(recovery, &untracked, "", queue);
+    amqp_link_hurry(recovery->link); /* the caller may go on to build a large snapshot */
     free(queue);
 }
 
@@ -102,53 +95,55 @@ static bool has_transfer(const struct recovery *recovery, struct text reply_to)
     return false;
 }
 
-/* Sends the next piece once the previous one is confirmed. After a failure the receiver asks again. */
-static void on_piece_sent(struct amqp_publish *publish, int code)
+static void write_piece(struct transfer *transfer)
 {
-    struct transfer *transfer = container_of(publish, struct transfer, publish);
-    struct recovery *recovery = transfer->recovery;
-
-    if (code != 0 || transfer->sent == transfer->snapshot.length) {
-        end_transfer(transfer);
-        return;
-    }
+    struct buffer *out = &transfer->recovery->out;
     struct text piece = piece_cut(buffer_text(&transfer->snapshot), transfer->sent);
-    begin_note(recovery, "piece", transfer->epoch, "seq", transfer->seq);
-    buffer_add_format(&recovery->out, ",\"at\":%zu,\"size\":%zu,\"text\":", transfer->sent,
-                      transfer->snapshot.length);
-    json_write_string(&recovery->out, piece);
-    buffer_add_char(&recovery->out, '}');
+
+    begin_note(transfer->recovery, "piece", transfer->epoch, "seq", transfer->seq);
+    buffer_add_format(out, ",\"at\":%zu,\"size\":%zu,\"text\":", transfer->sent, transfer->snapshot.length);
+    json_write_string(out, piece);
     transfer->sent += piece.length;
-    if (!publish_note(recovery, publish, "", transfer->queue)) {
+}
+
+static void write_state(struct transfer *transfer)
+{
+    begin_note(transfer->recovery, "state", transfer->epoch, "seq", transfer->seq);
+    buffer_add_string(&transfer->recovery->out, ",\"snapshot\":");
+    buffer_add(&transfer->recovery->out, transfer->snapshot.bytes, transfer->snapshot.length);
+    transfer->sent = transfer->snapshot.length;
+}
+
+static void send_next(struct transfer *transfer)
+{
+    if (transfer->in_pieces) {
+        write_piece(transfer);
+    } else {
+        write_state(transfer);
+    }
+    if (!publish_note(transfer->recovery, &transfer->publish, "", transfer->queue)) {
         end_transfer(transfer);
     }
 }
 
-/* Sends the state as one message. The broker closes the channel if it is too large, so that size is not tried
- * again. */
-static void on_state_sent(struct amqp_publish *publish, int code)
+/* After a failure the receiver asks again. The broker closes the channel if a whole state is too large, so that size is
+ * not tried again. */
+static void on_sent(struct amqp_publish *publish, int code)
 {
     struct transfer *transfer = container_of(publish, struct transfer, publish);
     struct recovery *recovery = transfer->recovery;
     size_t size = transfer->snapshot.length;
 
-    if (code != 0 && size > SURE_BYTES && recovery->link->connected) {
+    if (code != 0 && !transfer->in_pieces && size > SURE_BYTES && recovery->link->connected) {
         recovery->refused_bytes = size;
         log_say(recovery->link->log, LOG_WARNING, "recover",
                 "the broker refuses a message of %zu bytes, and %s cannot receive the store in pieces: "
                 "upgrade that node",
                 size, transfer->queue);
     }
-    if (code != 0 || transfer->sent > 0) {
-        end_transfer(transfer);
-        return;
-    }
-    begin_note(recovery, "state", transfer->epoch, "seq", transfer->seq);
-    buffer_add_string(&recovery->out, ",\"snapshot\":");
-    buffer_add(&recovery->out, transfer->snapshot.bytes, size);
-    buffer_add_char(&recovery->out, '}');
-    transfer->sent = size;
-    if (!publish_note(recovery, publish, "", transfer->queue)) {
+    if (code == 0 && transfer->sent < size) {
+        send_next(transfer);
+    } else {
         end_transfer(transfer);
     }
 }
@@ -162,22 +157,22 @@ void recovery_answer(struct recovery *recovery, const struct recovery_note *ask,
     if (has_transfer(recovery, ask->reply_to) || (refused && !in_pieces)) {
         return;
     }
-    struct transfer *transfer = memory_new_zeroed(1, sizeof *transfer);
-    transfer->publish.on_done = in_pieces ? on_piece_sent : on_state_sent;
-    transfer->recovery = recovery;
-    transfer->queue = memory_copy_text(ask->reply_to.bytes, ask->reply_to.length);
-    transfer->epoch = epoch;
-    transfer->seq = seq;
+    struct transfer *transfer = memory_new(sizeof *transfer);
+    *transfer = (struct transfer){.publish = {.expendable = true, .on_done = on_sent},
+                                  .recovery = recovery,
+                                  .queue = memory_copy_text(ask->reply_to.bytes, ask->reply_to.length),
+                                  .epoch = epoch,
+                                  .seq = seq,
+                                  .in_pieces = in_pieces};
     buffer_add(&transfer->snapshot, snapshot.bytes, snapshot.length);
     LL_PREPEND(recovery->transfers, transfer);
-    transfer->publish.on_done(&transfer->publish, 0); /* sends the first message */
+    send_next(transfer);
 }
 
 void recovery_announce(struct recovery *recovery, int64_t epoch, int64_t seq)
 {
     begin_note(recovery, "leader", epoch, "seq", seq);
-    buffer_add_char(&recovery->out, '}');
-    send_note(recovery, recovery->exchange, "");
+    (void)publish_note(recovery, &untracked, recovery->exchange, "");
 }
 
 /* ---- receiving ---- */

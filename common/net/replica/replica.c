@@ -5,6 +5,8 @@
 #include "common/config.h"
 #include "common/container_of.h"
 #include "common/memory.h"
+#include "common/net/replica/kv_client.h"
+#include "common/program.h"
 #include "common/words.h"
 
 #include <stdio.h>
@@ -20,41 +22,41 @@ static void on_publish_done(struct amqp_publish *publish, int code)
     struct request *request = container_of(publish, struct request, publish);
 
     request->confirmed = code == 0;
-    request->requests->on_confirmed(request, code);
+    request->replica->on_confirmed(request, code);
 }
 
 struct request *replica_add_request(struct replica *replica, struct grpc_call *call, struct message *message,
                                     bool wait)
 {
-    struct requests *requests = &replica->requests;
     struct error error;
 
-    if (requests->count >= REQUESTS_MAX || requests->bytes >= REQUESTS_BYTES_MAX) {
+    if (replica->request_count >= REQUESTS_MAX || replica->request_bytes >= REQUESTS_BYTES_MAX) {
         error_set(&error, ERROR_FULL, "%zu commands wait for the broker already: try again later",
-                  requests->count);
+                  replica->request_count);
         kv_call_reply(call, &(struct kv_reply){.message = error.text, .seq = MESSAGE_NO_SEQ});
         return NULL;
     }
     struct request *request = memory_new_zeroed(1, sizeof *request);
     request->publish.on_done = on_publish_done;
-    request->requests = requests;
+    request->replica = replica;
     request->message = message_ref(message);
     request->call = call;
     request->seq = message->seq;
     request->wait = wait;
     request->answer_by_ms = clock_monotonic_ms() + REQUESTS_ANSWER_MS;
-    DL_APPEND(requests->oldest, request);
-    HASH_ADD_KEYPTR(hh, requests->by_uuid, request->message->message_uuid.bytes,
+    DL_APPEND(replica->requests, request);
+    HASH_ADD_KEYPTR(hh, replica->requests_by_uuid, request->message->message_uuid.bytes,
                     (unsigned)request->message->message_uuid.length, request);
-    requests->count++;
-    requests->bytes += message->value.length;
+    replica->request_count++;
+    replica->request_bytes += message->value.length;
     return request;
 }
 
-struct request *requests_find(const struct requests *requests, const struct message *message)
+struct request *replica_find_request(const struct replica *replica, const struct message *message)
 {
     struct request *request;
-    HASH_FIND(hh, requests->by_uuid, message->message_uuid.bytes, message->message_uuid.length, request);
+    HASH_FIND(hh, replica->requests_by_uuid, message->message_uuid.bytes, message->message_uuid.length,
+              request);
     return request;
 }
 
@@ -68,33 +70,45 @@ static void request_take_over(struct request *request, struct grpc_call *call, b
     request->read_by_ms = wait ? 0 : request->read_by_ms;
     request->wait |= wait; /* the confirm may be past; then only the delivery can answer */
     request->answer_by_ms = clock_monotonic_ms() + REQUESTS_ANSWER_MS;
-    DL_DELETE(request->requests->oldest, request);
-    DL_APPEND(request->requests->oldest, request);
+    DL_DELETE(request->replica->requests, request);
+    DL_APPEND(request->replica->requests, request);
 }
 
 static void end_request(struct request *request)
 {
-    struct requests *requests = request->requests;
+    struct replica *replica = request->replica;
 
-    HASH_DEL(requests->by_uuid, request);
-    DL_DELETE(requests->oldest, request);
-    requests->count--;
-    requests->bytes -= request->message->value.length;
+    HASH_DEL(replica->requests_by_uuid, request);
+    DL_DELETE(replica->requests, request);
+    replica->request_count--;
+    replica->request_bytes -= request->message->value.length;
     message_unref(request->message);
     free(request);
 }
 
-void request_settle(struct request *request)
+/* Frees the request if it is confirmed and answered. */
+static void request_settle(struct request *request)
 {
     if (request->confirmed && request->call == NULL) {
         end_request(request);
     }
 }
 
-void request_reply(struct request *request, const struct kv_reply *reply)
+void replica_reply(struct replica *replica, struct grpc_call *call, const struct message *message,
+                   struct kv_reply reply)
+{
+    if (reply.ok && message->command_type == COMMAND_GET) {
+        reply.local_value = kv_store_get(&replica->store, message->key);
+    } else if (reply.ok && message->command_type == COMMAND_PRINT) {
+        reply.snapshot = replica_snapshot(replica);
+    }
+    kv_call_reply(call, &reply);
+}
+
+void request_reply(struct request *request, struct kv_reply reply)
 {
     if (request->call != NULL) {
-        kv_call_reply(request->call, reply);
+        replica_reply(request->replica, request->call, request->message, reply);
         request->call = NULL;
     }
     request_settle(request);
@@ -114,12 +128,26 @@ void request_fail(struct request *request, const char *sentence)
     end_request(request);
 }
 
+void request_confirm(struct request *request, int code, const char *message, const char *warning)
+{
+    if (code != 0) {
+        request_fail(request, "the broker did not confirm the command: it may or may not be done");
+    } else if (request->wait) {
+        request_settle(request);
+    } else {
+        request_reply(request, (struct kv_reply){.ok = true,
+                                                 .message = message,
+                                                 .warning = warning,
+                                                 .seq = MESSAGE_NO_SEQ});
+    }
+}
+
 /* Fails calls that are past their deadline. Their commands stay pending. */
-static void requests_expire(struct requests *requests, uint64_t now_ms)
+static void requests_expire(struct replica *replica, uint64_t now_ms)
 {
     struct request *next;
 
-    for (struct request *request = requests->oldest; request != NULL && request->answer_by_ms <= now_ms;
+    for (struct request *request = replica->requests; request != NULL && request->answer_by_ms <= now_ms;
          request = next) {
         next = request->next;
         fail_call(request, GRPC_DEADLINE_EXCEEDED, "not done in time: it may or may not be done later");
@@ -128,11 +156,11 @@ static void requests_expire(struct requests *requests, uint64_t now_ms)
 }
 
 /* Fails all calls at shutdown. Requests that a link still holds stay allocated. */
-static void requests_abandon(struct requests *requests)
+static void requests_abandon(struct replica *replica)
 {
     struct request *next;
 
-    for (struct request *request = requests->oldest; request != NULL; request = next) {
+    for (struct request *request = replica->requests; request != NULL; request = next) {
         next = request->next;
         fail_call(request, GRPC_UNAVAILABLE, "the node is shutting down: the command may or may not be done");
         request_settle(request);
@@ -148,35 +176,24 @@ struct text replica_snapshot(struct replica *replica)
     return buffer_text(&replica->snapshot);
 }
 
-void replica_read(struct replica *replica, const struct message *message, struct kv_reply *reply)
-{
-    if (message->command_type == COMMAND_GET) {
-        reply->local_value = kv_store_get(&replica->store, message->key);
-    } else if (message->command_type == COMMAND_PRINT) {
-        reply->snapshot = replica_snapshot(replica);
-    }
-}
-
 void replica_deliver(struct replica *replica, const struct message *message)
 {
-    struct request *request = requests_find(&replica->requests, message);
+    struct request *request = replica_find_request(replica, message);
     struct kv_reply reply = {.ok = true,
                              .message = N_("applied here"),
                              .seq = message->seq,
                              .epoch = message->epoch};
+    bool logs_store = message->command_type == COMMAND_PRINT && log_wants(&replica->log, LOG_INFO);
 
     if (message->command_type == COMMAND_RULE) {
         return;
     }
     uint64_t ordem_local = kv_store_apply(&replica->store, message);
     recent_add(&replica->applied, message->message_uuid, message->seq);
-    if (message->command_type == COMMAND_PRINT && log_wants(&replica->log, LOG_INFO)) {
-        replica_read(replica, message, &reply);
-    }
-    event_deliver(&replica->log, message, ordem_local, reply.snapshot);
+    event_deliver(&replica->log, message, ordem_local,
+                  logs_store ? replica_snapshot(replica) : (struct text){0});
     if (request != NULL && request->wait && request->call != NULL) {
-        replica_read(replica, message, &reply);
-        request_reply(request, &reply);
+        request_reply(request, reply);
     }
 }
 
@@ -187,14 +204,13 @@ static void answer_installed(struct replica *replica, struct request *request)
 
     recent_add(&replica->applied, request->message->message_uuid, request->seq);
     if (request->wait && request->call != NULL) {
-        replica_read(replica, request->message, &reply);
-        request_reply(request, &reply);
+        request_reply(request, reply);
     }
 }
 
-void replica_note_place(struct replica *replica, const struct message *message, int64_t installed_seq)
+void replica_note_seq(struct replica *replica, const struct message *message, int64_t installed_seq)
 {
-    struct request *request = requests_find(&replica->requests, message);
+    struct request *request = replica_find_request(replica, message);
 
     if (request != NULL) {
         request->seq = message->seq;
@@ -208,7 +224,7 @@ void replica_answer_installed(struct replica *replica, int64_t seq)
 {
     struct request *next;
 
-    for (struct request *request = replica->requests.oldest; request != NULL; request = next) {
+    for (struct request *request = replica->requests; request != NULL; request = next) {
         next = request->next; /* an answer may end the request */
         if (request->seq != MESSAGE_NO_SEQ && request->seq <= seq) {
             answer_installed(replica, request);
@@ -218,7 +234,7 @@ void replica_answer_installed(struct replica *replica, int64_t seq)
 
 bool replica_knows(struct replica *replica, struct grpc_call *call, const struct message *message, bool wait)
 {
-    struct request *request = requests_find(&replica->requests, message);
+    struct request *request = replica_find_request(replica, message);
     struct kv_reply reply = {.ok = true, .seq = MESSAGE_NO_SEQ};
     bool applied = recent_find(&replica->applied, message->message_uuid, &reply.seq);
     bool is_read = message->command_type != COMMAND_SET;
@@ -233,8 +249,7 @@ bool replica_knows(struct replica *replica, struct grpc_call *call, const struct
         return false;
     }
     reply.message = applied ? N_("applied here already") : "read here already";
-    replica_read(replica, message, &reply);
-    kv_call_reply(call, &reply);
+    replica_reply(replica, call, message, reply);
     return true;
 }
 
@@ -274,7 +289,7 @@ static void close_links(struct replica *replica)
         return;
     }
     replica->closing = true;
-    requests_abandon(&replica->requests);
+    requests_abandon(replica);
     amqp_link_close(&replica->consumer);
     if (replica->links > 1) {
         amqp_link_close(&replica->publisher);
@@ -452,30 +467,20 @@ int replica_join(struct replica *replica, const struct amqp_step *target, bool l
 
 /* ---- sending to the group ---- */
 
-static void on_untracked_done(struct amqp_publish *publish, int code)
+/* A rule that needs certainty sends its own acknowledgements. */
+static void ignore_result(struct amqp_publish *publish, int code)
 {
-    (void)code; /* a rule that needs certainty sends its own acknowledgements */
-    free(publish);
-}
-
-/* Publishes a message for which no client waits: a rule's own message, or a forwarded command. */
-static void publish_untracked(struct replica *replica, const char *exchange, const char *routing_key)
-{
-    struct amqp_publish *publish = memory_new_zeroed(1, sizeof *publish);
-    struct error error;
-
-    publish->on_done = on_untracked_done;
-    if (amqp_link_publish(&replica->publisher, publish, exchange, routing_key, (struct text){0},
-                          buffer_text(&replica->encoded), &error) != 0) {
-        log_say(&replica->log, LOG_ERROR, "discard", "not sent: %s", error.text);
-        free(publish);
-    }
+    (void)publish;
+    (void)code;
 }
 
 void replica_send(struct replica *replica, struct message *message, const char *exchange,
                   const char *routing_key)
 {
-    struct request *request = requests_find(&replica->requests, message);
+    static struct amqp_publish untracked = {.on_done = ignore_result};
+    struct request *request = replica_find_request(replica, message);
+    /* No client waits for a rule's own message, or for a forwarded command. */
+    bool tracked = request != NULL && !request->published;
     struct error error;
 
     if (request == NULL && replica->group.control != NULL) {
@@ -486,16 +491,17 @@ void replica_send(struct replica *replica, struct message *message, const char *
     buffer_clear(&replica->encoded);
     message_encode(message, &replica->encoded);
     event_send(&replica->log, message); /* first, so that no delivery is logged before its send */
-    if (request == NULL || request->published) {
-        publish_untracked(replica, exchange, routing_key);
-        return;
+    if (tracked) {
+        request->published = true;
+        request->seq = message->seq;
+        request->epoch = message->epoch;
     }
-    request->published = true;
-    request->seq = message->seq;
-    request->epoch = message->epoch;
-    if (amqp_link_publish(&replica->publisher, &request->publish, exchange, routing_key, (struct text){0},
-                          buffer_text(&replica->encoded), &error) != 0) {
+    int code = amqp_link_publish(&replica->publisher, tracked ? &request->publish : &untracked, exchange,
+                                 routing_key, (struct text){0}, buffer_text(&replica->encoded), &error);
+    if (code != 0 && tracked) {
         request_fail(request, error.text);
+    } else if (code != 0) {
+        log_say(&replica->log, LOG_ERROR, "discard", "not sent: %s", error.text);
     }
 }
 
@@ -522,9 +528,9 @@ static void on_tick(struct runtime *runtime, uint64_t now_ms)
     struct replica *replica = container_of(runtime, struct replica, runtime);
 
     event_discard_summary(&replica->log, &replica->discards, now_ms, false);
-    requests_expire(&replica->requests, now_ms);
+    requests_expire(replica, now_ms);
     replica->on_tick(replica, now_ms);
-    if (replica->leaving && (replica->requests.count == 0 || now_ms >= replica->leave_by_ms)) {
+    if (replica->leaving && (replica->requests == NULL || now_ms >= replica->leave_by_ms)) {
         close_links(replica);
     }
 }
@@ -628,6 +634,21 @@ static int open_all(struct replica *replica, struct error *error)
 
 /* ---- input from peers ---- */
 
+void replica_log_state(struct replica *replica, int64_t seq, int64_t epoch, struct text from)
+{
+    if (log_begin(&replica->log, LOG_INFO, "recover")) {
+        log_int(&replica->log, "installed_seq", seq);
+        if (epoch >= 0) {
+            log_int(&replica->log, "epoch", epoch);
+        }
+        log_text(&replica->log, "from", from);
+        log_int(&replica->log, "keys", (int64_t)kv_store_count(&replica->store));
+        log_int(&replica->log, "ordem_local", (int64_t)replica->store.ordem_local);
+        log_end(&replica->log);
+    }
+    event_state(&replica->log, &replica->store);
+}
+
 void replica_install(struct replica *replica, const struct recovery_note *note)
 {
     struct error error;
@@ -635,17 +656,7 @@ void replica_install(struct replica *replica, const struct recovery_note *note)
     if (kv_store_restore(&replica->store, note->snapshot, &error) != 0) {
         replica_die(replica, &error); /* the rule has already advanced past this state */
     }
-    if (log_begin(&replica->log, LOG_INFO, "recover")) {
-        log_int(&replica->log, "installed_seq", note->seq);
-        if (note->epoch != MESSAGE_NO_EPOCH) {
-            log_int(&replica->log, "epoch", note->epoch);
-        }
-        log_text(&replica->log, "from", note->node);
-        log_int(&replica->log, "keys", (int64_t)kv_store_count(&replica->store));
-        log_int(&replica->log, "ordem_local", (int64_t)replica->store.ordem_local);
-        log_end(&replica->log);
-    }
-    event_state(&replica->log, &replica->store);
+    replica_log_state(replica, note->seq, note->epoch != MESSAGE_NO_EPOCH ? note->epoch : -1, note->node);
 }
 
 void replica_discard(struct replica *replica, const struct error *error, const char *from)
@@ -655,7 +666,8 @@ void replica_discard(struct replica *replica, const struct error *error, const c
 
 /* ---- running ---- */
 
-bool replica_wants_usage(int argc)
+/* True if a user at a terminal gave neither arguments nor settings. */
+static bool wants_usage(int argc)
 {
     static const char *const settings[] = {"NODE_ID", "ROLE", "AMQP_URL", "RPC_PORT"};
 
@@ -667,17 +679,18 @@ bool replica_wants_usage(int argc)
     return argc == 1 && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
-int replica_usage(const char *usage, const char *settings, int status)
+/* With status 0 (--help), the settings follow the usage. Returns `status`. */
+static int print_usage(const struct replica *replica, int status)
 {
     if (status != 0) {
-        fprintf(stderr, "%s%s", usage,
+        fprintf(stderr, "%s%s", _(replica->help->usage),
                 _("`lab broker` starts a RabbitMQ for it. --help lists the settings.\n"));
         return status;
     }
-    printf("%s%s%s%s%s", usage,
+    printf("%s%s%s%s%s", _(replica->help->usage),
            _("\n"
              "Settings are environment variables [default]:\n"),
-           settings,
+           _(replica->help->settings),
            _("  RPC_HOST          the address for clients [all addresses]\n"
              "  TARGET            the node that `client` calls, as HOST:PORT [none]\n"
              "  AMQP_URL          amqp:// or amqps://; several brokers, separated by commas,\n"
@@ -693,11 +706,11 @@ int replica_usage(const char *usage, const char *settings, int status)
     return 0;
 }
 
-int replica_main(struct replica *replica, int (*start)(struct replica *, struct error *))
+static int run(struct replica *replica)
 {
     struct error error;
 
-    if (open_all(replica, &error) != 0 || start(replica, &error) != 0) {
+    if (open_all(replica, &error) != 0 || replica->on_start(replica, &error) != 0) {
         fprintf(stderr, "%s: %s\n", replica->part, error.words);
         return 1;
     }
@@ -709,12 +722,42 @@ int replica_main(struct replica *replica, int (*start)(struct replica *, struct 
     buffer_free(&replica->encoded);
     buffer_free(&replica->snapshot);
     log_close(&replica->log);
+    replica->on_stop(replica);
     return 0;
+}
+
+static bool has_role(const struct replica *replica, const char *role)
+{
+    return strcmp(role, replica->role) == 0 ||
+           (replica->other_role != NULL && strcmp(role, replica->other_role) == 0);
+}
+
+/* In a part without a role "node", that argument leaves the choice to ROLE. */
+const char *replica_role(const struct replica *replica, int argc, char **argv)
+{
+    bool is_named = argc > 1 && (strcmp(argv[1], "node") != 0 || has_role(replica, "node"));
+
+    return is_named ? argv[1] : config_text("ROLE", replica->role);
+}
+
+int replica_main(struct replica *replica, int argc, char **argv)
+{
+    const char *role = replica_role(replica, argc, argv);
+
+    program_start();
+    if (strcmp(role, "client") == 0) {
+        return kv_client_main(replica->part, argc, argv);
+    }
+    if (argc > 2 || !has_role(replica, role) || wants_usage(argc)) {
+        return print_usage(replica, strcmp(role, "--help") == 0 ? 0 : 2);
+    }
+    replica->role = role;
+    return run(replica);
 }
 
 void replica_die(struct replica *replica, const struct error *error)
 {
     log_say(&replica->log, LOG_ERROR, "stop", "%s", error->text);
     log_close(&replica->log);
-    _exit(1); /* exit() is unsafe while the links' threads run */
+    _exit(1); /* exit() is unsafe while a thread looks up a broker's name */
 }

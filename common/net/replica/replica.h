@@ -33,7 +33,7 @@
 
 struct request {
     struct amqp_publish publish;
-    struct requests *requests;
+    struct replica *replica;
     struct message *message; /* holds a reference */
     struct grpc_call *call;  /* NULL once it is answered */
     int64_t seq, epoch;      /* once the command is numbered */
@@ -46,27 +46,29 @@ struct request {
     UT_hash_handle hh;
 };
 
-/* Starts zeroed. */
-struct requests {
-    struct request *by_uuid; /* uthash */
-    struct request *oldest;  /* the same requests as a list */
-    size_t count, bytes;
-
-    /* `code` is that of amqp_publish.on_done. */
-    void (*on_confirmed)(struct request *, int code);
-};
-
 /* Returns the pending request for a command, or NULL. */
-struct request *requests_find(const struct requests *requests, const struct message *message);
+struct request *replica_find_request(const struct replica *replica, const struct message *message);
 
-/* Answers the call if it is still open, and frees the request if it is confirmed. */
-void request_reply(struct request *request, const struct kv_reply *reply);
+/* Handles a retry. Returns true, and takes over the call, if the command is already applied or pending. */
+bool replica_knows(struct replica *replica, struct grpc_call *call, const struct message *message, bool wait);
+
+/* Creates the request for a new command. If too many are pending, answers with an error and returns NULL. */
+struct request *replica_add_request(struct replica *replica, struct grpc_call *call, struct message *message,
+                                    bool wait);
+
+/* Answers a call. An "ok" to a GET or PRINT gets the value or the snapshot from the store. */
+void replica_reply(struct replica *replica, struct grpc_call *call, const struct message *message,
+                   struct kv_reply reply);
+
+/* The same for a request, if its call is still open. Frees the request if it is confirmed. */
+void request_reply(struct request *request, struct kv_reply reply);
+
+/* Handles the broker's confirm where the client does not need a number: answers "ok" unless it waits for the delivery.
+ * `warning` may be NULL. */
+void request_confirm(struct request *request, int code, const char *message, const char *warning);
 
 /* Fails the call with UNAVAILABLE and frees the request. The link must not hold it. */
 void request_fail(struct request *request, const char *sentence);
-
-/* Frees the request if it is confirmed and answered. */
-void request_settle(struct request *request);
 
 /* ---- the replica ---- */
 
@@ -82,9 +84,17 @@ struct replica_group {
     const char *sender;   /* the process that sends all commands, or NULL if each node does */
 };
 
+/* A part's own lines of --help, in English. */
+struct replica_help {
+    const char *usage, *settings;
+};
+
 struct replica {
+    /* A part sets these, and the callbacks. */
     const char *part;       /* "parte2" */
-    const char *role;       /* "node"; not owned */
+    const char *role;       /* the default, until replica_main has read the arguments */
+    const char *other_role; /* may be NULL */
+    const struct replica_help *help;
     const char *default_id; /* used if NODE_ID is unset; NULL: a random name */
     uint16_t port;          /* default of RPC_PORT; 0 for a process without clients */
     struct replica_group group;
@@ -104,7 +114,9 @@ struct replica {
     struct amqp_link publisher, consumer; /* separate: a broker that blocks publishers still delivers */
     struct fault_link faults;             /* between the broker and the rule; off by default */
     struct recovery recovery;
-    struct requests requests;
+    struct request *requests;         /* a list, oldest first */
+    struct request *requests_by_uuid; /* uthash */
+    size_t request_count, request_bytes;
     struct recent applied; /* commands in the store, with their seq */
     struct discards discards;
     struct buffer encoded; /* the message being published */
@@ -115,30 +127,31 @@ struct replica {
     bool ready, leaving, closing;
     uint64_t leave_by_ms; /* clock_monotonic_ms */
 
+    /* Initialises the rule and opens the links, once the settings are read. */
+    int (*on_start)(struct replica *, struct error *);
+    /* The broker has answered a request's publish. `code` is that of amqp_publish.on_done. */
+    void (*on_confirmed)(struct request *, int code);
     /* Passes a message from the group to the rule. */
     void (*on_message)(struct replica *, struct message *);
     void (*on_tick)(struct replica *, uint64_t now_ms);
+    void (*on_stop)(struct replica *); /* frees the part's own state, after the loop has ended */
     /* The remaining callbacks may be NULL. `queue_made`: the node's queue is new and lacks earlier commands. */
     void (*on_connected)(struct replica *, bool queue_made);
     void (*on_disconnected)(struct replica *);
     void (*on_closed)(struct replica *); /* closes the part's own handles */
 };
 
+/* Returns the role that the arguments or ROLE ask for, which may be none of the part's. */
+const char *replica_role(const struct replica *replica, int argc, char **argv);
+
+/* Runs the process in that role until it is stopped, or runs the client, or prints the usage. Returns the exit status. */
+int replica_main(struct replica *replica, int argc, char **argv);
+
 /* Builds a queue or exchange name: `variable` (default: `standard`), then QUEUE_SUFFIX. ERROR_CONFIG. */
 int replica_name(char out[REPLICA_NAME_MAX], const char *variable, const char *standard, struct error *error);
 
 /* Builds the name of a node's queue: `node_id`, `ending`, then QUEUE_SUFFIX. ERROR_CONFIG. */
 int replica_queue(char out[REPLICA_NAME_MAX], const char *node_id, const char *ending, struct error *error);
-
-/* Runs the process until it is stopped, and returns the exit status. The caller has set part, role, port, group and all
- * callbacks. `start` is called once the settings are read: it initialises the rule and opens the links. */
-int replica_main(struct replica *replica, int (*start)(struct replica *, struct error *));
-
-/* True if a user at a terminal gave neither arguments nor settings. */
-bool replica_wants_usage(int argc);
-
-/* Prints a part's `usage` and returns `status`. With status 0 (--help) the part's `settings` and the shared ones follow. */
-int replica_usage(const char *usage, const char *settings, int status);
 
 /* Opens a node's links. It publishes to `target`, which may be NULL. If it `listens`, the group's commands arrive
  * at on_message. */
@@ -148,6 +161,7 @@ int replica_join(struct replica *replica, const struct amqp_step *target, bool l
 int replica_open_links(struct replica *replica, const struct amqp_step *publisher, size_t publisher_count,
                        const struct amqp_step *consumer, size_t consumer_count, struct error *error);
 
+/* Ends the delay of `not_ready_yet`. */
 void replica_make_ready(struct replica *replica);
 
 /* Publishes a message, and fails its request if the link refuses it. In a part with recovery it must be a client's
@@ -160,7 +174,7 @@ void replica_deliver(struct replica *replica, const struct message *message);
 
 /* Records the number of a held or discarded command. Answers its client if the store, complete up to
  * `installed_seq`, already contains it. */
-void replica_note_place(struct replica *replica, const struct message *message, int64_t installed_seq);
+void replica_note_seq(struct replica *replica, const struct message *message, int64_t installed_seq);
 
 /* Answers the clients whose commands are part of a state installed up to `seq`. */
 void replica_answer_installed(struct replica *replica, int64_t seq);
@@ -168,18 +182,11 @@ void replica_answer_installed(struct replica *replica, int64_t seq);
 /* Returns the store as JSON, valid until the next call. */
 struct text replica_snapshot(struct replica *replica);
 
-/* Adds the value (GET) or the snapshot (PRINT) to a reply. */
-void replica_read(struct replica *replica, const struct message *message, struct kv_reply *reply);
-
-/* Handles a retry. Returns true, and takes over the call, if the command is already applied or pending. */
-bool replica_knows(struct replica *replica, struct grpc_call *call, const struct message *message, bool wait);
-
-/* Creates the request for a new command. If too many are pending, answers with an error and returns NULL. */
-struct request *replica_add_request(struct replica *replica, struct grpc_call *call, struct message *message,
-                                    bool wait);
-
 /* Replaces the store by a peer's state. */
 void replica_install(struct replica *replica, const struct recovery_note *note);
+
+/* Logs that the store now has the state after command `seq`. A negative `epoch` is left out. */
+void replica_log_state(struct replica *replica, int64_t seq, int64_t epoch, struct text from);
 
 /* Decodes a message that must have a sequence number. Returns NULL on error. */
 struct message *replica_decode_ordered(struct text body, struct error *error);
