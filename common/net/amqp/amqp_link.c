@@ -526,8 +526,8 @@ static void disconnect(struct amqp_client *client, const char *reason)
     client->ack_count = 0;
     client->broker->failure[0] = '\0';
     amqp_window_rewind(&client->window, client->blamed && !link->forget);
-    finish_jobs(
-        client); /* while `connected` is set, a failure means that the broker has refused the message */
+    /* The caller recognises a message that the broker has refused by `connected`, which is still set. */
+    finish_jobs(client);
     link->connected = false;
     if (link->forget) {
         amqp_window_fail(&client->window);

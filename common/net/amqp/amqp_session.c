@@ -16,8 +16,8 @@
 #define CONNECT_MS 5000   /* time limit for each of TCP, TLS and the broker's greeting */
 
 /* The time limit of a request, while heartbeats show that the broker is alive. In a cluster with an unreachable member,
- * creating a quorum queue takes 7 s or more. With a shorter limit, a temporary queue would be created after the link has
- * given up and would expire before the next attempt, again and again. */
+ * creating a quorum queue takes 7 s or more. If the link gave up before that, its temporary queues would expire
+ * before its next attempt, again and again. */
 #define ANSWER_MS 60000
 
 /* ---- error messages ---- */

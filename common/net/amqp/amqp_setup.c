@@ -1,4 +1,5 @@
-/* Each function sends one request and names the function that goes on after the answer. Start at run_step, near the end. */
+/* A step is a chain of requests. Each function sends one, and names the function that goes on after the answer. Start
+ * reading at run_step, near the end. */
 #include "common/net/amqp/amqp_setup.h"
 
 #include <limits.h>
@@ -494,7 +495,7 @@ static int take_refusal(struct amqp_setup *setup, const amqp_method_t *method)
     int code = amqp_session_refused(setup->session, "the broker closed the channel", method);
     bool wrong_type = refusal == PRECONDITION_FAILED && strstr(setup->session->error.text, "'type'") != NULL;
 
-    if (refusal == RESOURCE_LOCKED && setup->step < setup->step_count) {
+    if (refusal == RESOURCE_LOCKED) {
         return report_conflict(setup);
     }
     if (setup->wait.on_refusal == NULL || refusal != setup->wait.refusal || wrong_type) {
@@ -528,7 +529,7 @@ int amqp_setup_hear(struct amqp_setup *setup, amqp_channel_t channel, const amqp
             return 0;
         }
     }
-    if (channel != setup->wait.channel || channel != setup->channel) {
+    if (channel != setup->channel || setup->step == setup->step_count) {
         return 0; /* left over from an earlier step */
     }
     if (method->id == AMQP_BASIC_GET_OK_METHOD) { /* check_empty has found another message */

@@ -70,8 +70,10 @@ int amqp_setup_looked(struct amqp_setup *setup);
 /* Returns the index of the step that a delivery belongs to, or -1. */
 int64_t amqp_setup_find_step(const struct amqp_setup *setup, const amqp_basic_deliver_t *deliver);
 
-/* Call it periodically: until on_ready, and then for the locks. `blocked`: the broker takes no publishes for now. */
+/* Checks the time-outs of the steps. Call it periodically until on_ready. */
 int amqp_setup_tick(struct amqp_setup *setup, unsigned elapsed_ms);
+
+/* Renews and checks the locks. Call it periodically after on_ready. `blocked`: the broker takes no publishes for now. */
 int amqp_setup_keep_locks(struct amqp_setup *setup, unsigned elapsed_ms, bool blocked);
 
 #endif
