@@ -276,7 +276,7 @@ static int answer_start(struct amqp_session *session, const amqp_connection_star
         AMQP_ENTRY("connection_name", UTF8, .bytes = amqp_cstring_bytes(session->name)),
         AMQP_ENTRY("capabilities", TABLE, .table = capabilities),
     };
-    char login[2 * AMQP_NAME_MAX + 3];
+    char login[2 * AMQP_URL_PART + 1];
     int length = snprintf(login, sizeof login, "%c%s%c%s", 0, session->url->user, 0, session->url->password);
     amqp_connection_start_ok_t answer = {.client_properties = {sizeof entries / sizeof *entries, entries},
                                          .mechanism = amqp_cstring_bytes("PLAIN"),
@@ -303,10 +303,10 @@ static unsigned agree(unsigned ours, unsigned brokers)
 
 static int answer_tune(struct amqp_session *session, const amqp_connection_tune_t *tune)
 {
+    unsigned heartbeat = agree(session->options->heartbeat, tune->heartbeat);
     amqp_connection_tune_ok_t answer = {.channel_max = (uint16_t)agree(UINT16_MAX, tune->channel_max),
                                         .frame_max = agree(FRAME_MAX, tune->frame_max),
-                                        .heartbeat =
-                                            (uint16_t)agree(session->options->heartbeat, tune->heartbeat)};
+                                        .heartbeat = (uint16_t)heartbeat};
     amqp_connection_open_t open = {.virtual_host = amqp_cstring_bytes(session->url->vhost)};
 
     if (answer.frame_max < AMQP_FRAME_MIN_SIZE ||
@@ -314,7 +314,7 @@ static int answer_tune(struct amqp_session *session, const amqp_connection_tune_
         return report_break(session, AMQP_STATUS_BAD_AMQP_DATA);
     }
     session->phase = AMQP_LOGGING_IN;
-    session->heartbeat_ms = 1000U * answer.heartbeat;
+    session->heartbeat_ms = 1000 * heartbeat;
     amqp_session_limit_writes(session, true);
     amqp_session_send(session, 0, AMQP_CONNECTION_TUNE_OK_METHOD, &answer);
     amqp_session_send(session, 0, AMQP_CONNECTION_OPEN_METHOD, &open);
@@ -433,7 +433,7 @@ static int shake_hands(struct amqp_session *session)
 }
 
 /* Makes the handshake fail unless the broker has a trusted certificate for `host`. */
-static bool require_certificate(SSL *tls, char *host)
+static bool require_certificate(SSL *tls, const char *host)
 {
     SSL_set_verify(tls, SSL_VERIFY_PEER, NULL);
     if (is_address(host)) {

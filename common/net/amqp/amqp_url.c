@@ -8,8 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NAME_MAX_BYTES 255 /* the limit of both AMQP and DNS */
-#define SHOWN_BYTES    120 /* of a URL in an error message */
+#define SHOWN_BYTES 120 /* of a URL in an error message */
 
 /* ---- pieces of text ---- */
 
@@ -105,34 +104,29 @@ static int refuse(struct error *error, struct text url, const char *what)
 
 /* ---- reading ---- */
 
-/* Decodes percent escapes into a new string. Returns NULL for a bad escape, a NUL or a text that is too long. */
-static char *decode(struct text text)
+/* Decodes percent escapes. Returns false for a bad escape, a NUL or a text that is too long. */
+static bool decode(struct text text, char out[AMQP_URL_PART])
 {
-    char *out = memory_new(text.length + 1);
     size_t length = 0;
-    bool right = true;
 
-    for (size_t i = 0; right && i < text.length; i++) {
+    for (size_t i = 0; i < text.length; i++) {
         char c = text.bytes[i];
         if (c == '%') {
             int high = i + 2 < text.length ? text_hex_digit(text.bytes[i + 1]) : -1;
             int low = i + 2 < text.length ? text_hex_digit(text.bytes[i + 2]) : -1;
-            right = high >= 0 && low >= 0;
-            c = (char)(high * 16 + low);
+            c = (char)(high >= 0 && low >= 0 ? high * 16 + low : 0);
             i += 2;
         }
-        right = right && c != '\0';
+        if (c == '\0' || length + 1 == AMQP_URL_PART) {
+            return false;
+        }
         out[length++] = c;
     }
-    if (!right || length > NAME_MAX_BYTES) {
-        free(out);
-        return NULL;
-    }
     out[length] = '\0';
-    return out;
+    return true;
 }
 
-/* This function and the next two return NULL or an error message. */
+/* This function and the next one return NULL or an error message. */
 static const char *read_place(struct amqp_url *url, struct text place)
 {
     struct text port = {0};
@@ -150,36 +144,23 @@ static const char *read_place(struct amqp_url *url, struct text place)
     } else {
         host = cut(place, ':', &port);
     }
-    if (!is_made_of(host, brackets ? ":.-_%" : ".-_") || host.length > NAME_MAX_BYTES) {
+    if (!is_made_of(host, brackets ? ":.-_%" : ".-_") || host.length >= AMQP_URL_PART) {
         return N_("the host is not a valid name or address");
     }
     if (port.bytes != NULL && !read_port(port, &url->port)) {
-        return /* xgettext:no-c-format */ N_(
-            "the port is not a number from 1 to 65535 (in a user name or a password, : is written %3A, / "
-            "%2F, @ %40, a comma %2C)");
+        /* xgettext:no-c-format */
+        return N_("the port is not a number from 1 to 65535 (in a user name or a password, : is written %3A, "
+                  "/ %2F, @ %40, a comma %2C)");
     }
-    url->host = decode(host);
     snprintf(url->broker, sizeof url->broker, "%s%.*s%s:%u", brackets ? "[" : "", (int)host.length,
              host.bytes, brackets ? "]" : "", (unsigned)url->port);
-    return url->host == NULL ? N_("the host has a wrong escape") : NULL;
-}
-
-static const char *read_user(struct amqp_url *url, struct text text)
-{
-    struct text password;
-    struct text user = cut(text, ':', &password);
-
-    url->user = decode(user);
-    url->password = decode(password);
-    return url->user == NULL || url->password == NULL
-               ? /* xgettext:no-c-format */ N_("the user name or the password has a wrong escape, or is too "
-                                               "long (% itself is written %25)")
-               : NULL;
+    return decode(host, url->host) ? NULL : N_("the host has a wrong escape");
 }
 
 static const char *read_url(struct amqp_url *url, struct text text)
 {
     struct text path;
+    struct text password;
     size_t scheme = strlen("amqp://");
 
     url->tls = text.length >= scheme + 1 && memcmp(text.bytes, "amqps://", scheme + 1) == 0;
@@ -194,16 +175,17 @@ static const char *read_url(struct amqp_url *url, struct text text)
     }
     struct text place = cut(rest, '/', &path);
     const char *at = find_last(place, '@');
-    const char *wrong = read_user(url, at != NULL ? before(place, at) : text_of("guest:guest"));
-    if (wrong == NULL) {
-        wrong = read_place(url, at != NULL ? from(place, at + 1) : place);
+    struct text user = cut(at != NULL ? before(place, at) : text_of("guest:guest"), ':', &password);
+    if (!decode(user, url->user) || !decode(password, url->password)) {
+        /* xgettext:no-c-format */
+        return N_("the user name or the password has a wrong escape, or is too long "
+                  "(% itself is written %25)");
     }
-    if (wrong == NULL) {
-        url->vhost = find(path, '/') != NULL ? NULL : decode(path.length > 0 ? path : text_of("/"));
-        wrong =
-            url->vhost == NULL
-                ? /* xgettext:no-c-format */ N_("the virtual host is wrong (a / in its name is written %2F)")
-                : NULL;
+    const char *wrong = read_place(url, at != NULL ? from(place, at + 1) : place);
+    if (wrong == NULL &&
+        (find(path, '/') != NULL || !decode(path.length > 0 ? path : text_of("/"), url->vhost))) {
+        /* xgettext:no-c-format */
+        return N_("the virtual host is wrong (a / in its name is written %2F)");
     }
     return wrong;
 }
@@ -216,9 +198,7 @@ int amqp_url_list_read(struct amqp_url_list *list, const char *text, struct erro
     *list = (struct amqp_url_list){0};
     do {
         struct text url = text_trim(cut(rest, ',', &rest));
-        list->urls = memory_grow(list->urls, &capacity, list->count + 1, sizeof *list->urls);
-        list->urls[list->count] = (struct amqp_url){0};
-        const char *wrong = read_url(&list->urls[list->count++], url);
+        const char *wrong = read_url(memory_add(list->urls, list->count, capacity), url);
         if (wrong != NULL) {
             amqp_url_list_free(list);
             return refuse(error, url, wrong);
@@ -229,12 +209,6 @@ int amqp_url_list_read(struct amqp_url_list *list, const char *text, struct erro
 
 void amqp_url_list_free(struct amqp_url_list *list)
 {
-    for (size_t i = 0; i < list->count; i++) {
-        free(list->urls[i].user);
-        free(list->urls[i].password);
-        free(list->urls[i].host);
-        free(list->urls[i].vhost);
-    }
     free(list->urls);
     *list = (struct amqp_url_list){0};
 }

@@ -10,9 +10,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define AMQP_URL_PART 256 /* bytes with the NUL; the limit of both AMQP and DNS */
+
 struct amqp_url {
-    char *user, *password, *host, *vhost; /* owned, without escapes */
-    char broker[300];                     /* "host:port", for messages */
+    /* Without escapes. */
+    char user[AMQP_URL_PART], password[AMQP_URL_PART], host[AMQP_URL_PART], vhost[AMQP_URL_PART];
+    char broker[300]; /* "host:port", for messages */
     uint16_t port;
     bool tls;
 };
