@@ -131,6 +131,7 @@ class Proxy(Babbler):
 
     def __init__(self, on_request=lambda piece: None):
         self.on_request = on_request
+        self.broker = shared_broker()
         super().__init__(b"")
 
     def wrap(self, connection):
@@ -141,7 +142,7 @@ class Proxy(Babbler):
 
     def carry(self, connection):
         with contextlib.suppress(OSError), self.wrap(connection) as outer, \
-                socket.create_connection(("127.0.0.1", shared_broker().port)) as inner:
+                socket.create_connection(("127.0.0.1", self.broker.port)) as inner:
             while True:
                 # What TLS has decrypted already is not in the socket any more.
                 readable = [outer] if outer is not connection and outer.pending() else select.select([outer, inner], [], [])[0]
@@ -212,7 +213,8 @@ def test_a_link_waits_for_a_broker_that_needs_seven_seconds_for_a_request():
         if lock.encode() in piece:
             time.sleep(7)
     with Proxy(delay) as proxy, Probe(f"amqp://127.0.0.1:{proxy.port}", f"lock:{lock}", AMQP_HEARTBEAT="60") as probe:
-        assert probe.wait_for("state")[0].startswith("state connected"), probe.told()
+        states = wait_until(lambda: [line for line in probe.told("state") if "login" not in line], "an answer or a time-out")
+        assert states[0].startswith("state connected"), states
         probe.leave()
 
 
