@@ -2,36 +2,39 @@
 
 #include "common/words.h"
 
+#include <malloc.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#ifdef __GLIBC__
-#include <malloc.h>
-#endif
 
-static void *or_die(void *memory)
+void memory_exhausted(void)
+{
+    fputs(_("ordem: out of memory\n"), stderr);
+    _Exit(70);
+}
+
+static void *or_exit(void *memory)
 {
     if (memory == NULL) {
-        fputs(_("ordem: out of memory\n"), stderr);
-        _Exit(70);
+        memory_exhausted();
     }
     return memory;
 }
 
 void *memory_new(size_t size)
 {
-    return or_die(malloc(size > 0 ? size : 1));
+    return or_exit(malloc(size > 0 ? size : 1));
 }
 
 void *memory_new_zeroed(size_t count, size_t size)
 {
-    return or_die(calloc(count > 0 ? count : 1, size));
+    return or_exit(calloc(count > 0 ? count : 1, size));
 }
 
 void *memory_resize(void *old, size_t size)
 {
-    return or_die(realloc(old, size > 0 ? size : 1));
+    return or_exit(realloc(old, size > 0 ? size : 1));
 }
 
 void *memory_grow(void *array, size_t *capacity, size_t count, size_t size)
@@ -77,7 +80,5 @@ char *memory_copy_text(const char *bytes, size_t length)
 
 void memory_give_back(void)
 {
-#ifdef __GLIBC__
     malloc_trim(0);
-#endif
 }

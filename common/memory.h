@@ -7,13 +7,16 @@
 
 #include <stddef.h>
 
-/* Uninitialised memory; the caller frees it with free(). Never NULL. */
+/* Prints that line and exits. Call it when a library reports that it is out of memory. */
+_Noreturn void memory_exhausted(void);
+
+/* Uninitialised memory; the caller frees it with free(). */
 void *memory_new(size_t size);
 
-/* Zeroed memory for `count` items; the caller frees it with free(). Never NULL. */
+/* Zeroed memory for `count` items; the caller frees it with free(). */
 void *memory_new_zeroed(size_t count, size_t size);
 
-/* As realloc(), never NULL. */
+/* As realloc(). */
 void *memory_resize(void *old, size_t size);
 
 /* Makes room for `count` items of `size` bytes in a growing array: doubles `*capacity` as needed. */
@@ -26,7 +29,7 @@ void *memory_grow(void *array, size_t *capacity, size_t count, size_t size);
 /* Sorts items by their first two fields, an int64_t and a uint32_t. */
 void memory_sort(void *items, size_t count, size_t size);
 
-/* A copy of `length` bytes with a NUL behind them; the caller frees it. */
+/* A copy of `length` bytes followed by a NUL; the caller frees it. */
 char *memory_copy_text(const char *bytes, size_t length);
 
 /* Returns free heap pages to the system; glibc does that by itself only at the end of the heap. Call it after

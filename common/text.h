@@ -64,6 +64,9 @@ bool text_to_int(struct text text, int64_t least, int64_t most, int64_t *number)
 /* Returns the text before the first `mark` (all of it without one), and advances `rest` past the mark. */
 struct text text_take(struct text *rest, char mark);
 
+/* Removes `prefix` from the start of `text`. Returns false if the text does not start with it. */
+bool text_skip(struct text *text, const char *prefix);
+
 /* True if the text is one of the space-separated `words`. */
 bool text_is_one_of(struct text text, const char *words);
 

@@ -5,109 +5,60 @@
 
 #include <stdlib.h>
 
-/* ---- the heap of deadlines ---- */
-
-/* A heap slot. It repeats the time, so that a comparison follows no pointer. */
-struct deadline_place {
-    uint64_t at_ms;
-    struct deadline *deadline;
-};
-
-static void put(struct deadlines *deadlines, size_t place, struct deadline_place moving)
+static void put(struct alarm *alarm, size_t place, struct alarm_slot slot)
 {
-    deadlines->heap[place] = moving;
-    moving.deadline->place = place;
+    alarm->heap[place] = slot;
+    slot.deadline->place = place;
 }
 
-/* Sifts a deadline up or down from a free slot. */
-static void settle(struct deadlines *deadlines, size_t place, struct deadline *deadline)
+/* Fills the free `place` with `slot`, and sifts that up or down. */
+static void sift(struct alarm *alarm, size_t place, struct alarm_slot slot)
 {
-    const struct deadline_place *heap = deadlines->heap;
-    uint64_t at_ms = deadline->at_ms;
+    const struct alarm_slot *heap = alarm->heap;
 
-    while (place > 1 && heap[place / 2].at_ms > at_ms) {
-        put(deadlines, place, heap[place / 2]);
+    while (place > 1 && heap[place / 2].at_ms > slot.at_ms) {
+        put(alarm, place, heap[place / 2]);
         place /= 2;
     }
-    for (;;) {
-        size_t child = place * 2;
-        if (child < deadlines->count && heap[child + 1].at_ms < heap[child].at_ms) {
+    for (size_t child = place * 2; child <= alarm->count; child = place * 2) {
+        if (child < alarm->count && heap[child + 1].at_ms < heap[child].at_ms) {
             child++;
         }
-        if (child > deadlines->count || heap[child].at_ms >= at_ms) {
+        if (heap[child].at_ms >= slot.at_ms) {
             break;
         }
-        put(deadlines, place, heap[child]);
+        put(alarm, place, heap[child]);
         place = child;
     }
-    put(deadlines, place, (struct deadline_place){at_ms, deadline});
+    put(alarm, place, slot);
 }
-
-void deadlines_add(struct deadlines *deadlines, struct deadline *deadline, uint64_t at_ms)
-{
-    size_t place = deadlines->count + 1;
-
-    deadlines->heap = memory_grow(deadlines->heap, &deadlines->capacity, place + 1, sizeof *deadlines->heap);
-    deadline->at_ms = at_ms;
-    settle(deadlines, place, deadline);
-    deadlines->count = place;
-}
-
-void deadlines_remove(struct deadlines *deadlines, struct deadline *deadline)
-{
-    size_t place = deadline->place;
-
-    if (place == 0) {
-        return;
-    }
-    struct deadline *last = deadlines->heap[deadlines->count--].deadline;
-    deadline->place = 0;
-    if (last != deadline) {
-        settle(deadlines, place, last);
-    }
-}
-
-struct deadline *deadlines_first(const struct deadlines *deadlines)
-{
-    return deadlines->count > 0 ? deadlines->heap[1].deadline : NULL;
-}
-
-void deadlines_free(struct deadlines *deadlines)
-{
-    free(deadlines->heap);
-    *deadlines = (struct deadlines){0};
-}
-
-/* ---- the timer ---- */
 
 static void on_timer(uv_timer_t *timer);
 
-/* Removing a deadline does not reset the timer: an early wake-up is cheaper. */
 static void set_timer(struct alarm *alarm)
 {
-    const struct deadline *first = deadlines_first(&alarm->deadlines);
     uint64_t now_ms = uv_now(alarm->timer.loop);
 
-    if (first != NULL && first->at_ms < alarm->at_ms) {
-        alarm->at_ms = first->at_ms;
-        uv_timer_start(&alarm->timer, on_timer, first->at_ms > now_ms ? first->at_ms - now_ms : 0, 0);
+    if (alarm->count > 0 && alarm->heap[1].at_ms < alarm->at_ms) {
+        alarm->at_ms = alarm->heap[1].at_ms;
+        uv_timer_start(&alarm->timer, on_timer, alarm->at_ms > now_ms ? alarm->at_ms - now_ms : 0, 0);
     }
 }
 
 static void on_timer(uv_timer_t *timer)
 {
     struct alarm *alarm = container_of(timer, struct alarm, timer);
-    struct deadline *first;
 
     alarm->at_ms = UINT64_MAX;
-    while ((first = deadlines_first(&alarm->deadlines)) != NULL && first->at_ms <= uv_now(timer->loop)) {
-        deadlines_remove(&alarm->deadlines, first);
-        alarm->on_due(alarm, first);
+    while (alarm->count > 0 && alarm->heap[1].at_ms <= uv_now(timer->loop)) {
+        struct deadline *first = alarm_first(alarm);
+        alarm_remove(alarm, first);
+        alarm->on_due(first);
     }
     set_timer(alarm);
 }
 
-void alarm_open(struct alarm *alarm, uv_loop_t *loop, void (*on_due)(struct alarm *, struct deadline *))
+void alarm_open(struct alarm *alarm, uv_loop_t *loop, void (*on_due)(struct deadline *))
 {
     *alarm = (struct alarm){.at_ms = UINT64_MAX, .on_due = on_due};
     uv_timer_init(loop, &alarm->timer);
@@ -115,6 +66,31 @@ void alarm_open(struct alarm *alarm, uv_loop_t *loop, void (*on_due)(struct alar
 
 void alarm_add(struct alarm *alarm, struct deadline *deadline, uint64_t at_ms)
 {
-    deadlines_add(&alarm->deadlines, deadline, at_ms);
+    alarm->count++;
+    alarm->heap = memory_grow(alarm->heap, &alarm->capacity, alarm->count + 1, sizeof *alarm->heap);
+    sift(alarm, alarm->count, (struct alarm_slot){at_ms, deadline});
     set_timer(alarm);
+}
+
+/* The timer stays as it is: an early wake-up costs less than resetting it for every deadline. */
+void alarm_remove(struct alarm *alarm, struct deadline *deadline)
+{
+    if (deadline->place != 0) {
+        struct alarm_slot last = alarm->heap[alarm->count--];
+        if (last.deadline != deadline) {
+            sift(alarm, deadline->place, last);
+        }
+        deadline->place = 0;
+    }
+}
+
+struct deadline *alarm_first(const struct alarm *alarm)
+{
+    return alarm->count > 0 ? alarm->heap[1].deadline : NULL;
+}
+
+void alarm_free(struct alarm *alarm)
+{
+    free(alarm->heap);
+    alarm->heap = NULL;
 }

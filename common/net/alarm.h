@@ -1,4 +1,5 @@
-/* Many deadlines served by one timer, which is set to the earliest. */
+/* Many deadlines served by one libuv timer. Unlike a timer, a deadline needs no closing: its owner may be freed as soon as
+ * the deadline is removed. */
 #ifndef ORDEM_ALARM_H
 #define ORDEM_ALARM_H
 
@@ -6,47 +7,36 @@
 #include <stdint.h>
 #include <uv.h>
 
-/* ---- the heap of deadlines ---- */
-
-/* A binary heap of deadlines that are embedded in their owners. */
-
-/* Initialise with zeros. */
+/* Embedded in its owner. Initialise with zeros. */
 struct deadline {
-    uint64_t at_ms; /* uv_now of its loop */
-    size_t place;   /* in the heap, from 1; 0 while it is in none */
+    size_t place; /* in the heap, from 1; 0 while it is not set */
 };
 
-struct deadline_place;
-
-struct deadlines {
-    struct deadline_place *heap; /* heap[1] is the earliest; owned, but not what it points to */
-    size_t count, capacity;
+struct alarm_slot {
+    uint64_t at_ms; /* on the clock of uv_now */
+    struct deadline *deadline;
 };
-
-/* Adds one that is in no heap. */
-void deadlines_add(struct deadlines *deadlines, struct deadline *deadline, uint64_t at_ms);
-
-/* Removes a deadline, if it is in the heap. */
-void deadlines_remove(struct deadlines *deadlines, struct deadline *deadline);
-
-/* The earliest, NULL if there is none. */
-struct deadline *deadlines_first(const struct deadlines *deadlines);
-
-void deadlines_free(struct deadlines *deadlines);
-
-/* ---- the timer ---- */
 
 struct alarm {
-    uv_timer_t timer; /* closed by the owner */
-    uint64_t at_ms;   /* uv_now for which it is set; UINT64_MAX if it is not */
-    struct deadlines deadlines;
-    /* Called for an expired deadline, after its removal. */
-    void (*on_due)(struct alarm *, struct deadline *);
+    uv_timer_t timer;        /* the owner closes it */
+    uint64_t at_ms;          /* when the timer fires; UINT64_MAX while it is stopped */
+    struct alarm_slot *heap; /* a binary heap; heap[1] is the earliest */
+    size_t count, capacity;
+    void (*on_due)(struct deadline *);
 };
 
-void alarm_open(struct alarm *alarm, uv_loop_t *loop, void (*on_due)(struct alarm *, struct deadline *));
+/* The alarm removes each expired deadline and passes it to `on_due`. */
+void alarm_open(struct alarm *alarm, uv_loop_t *loop, void (*on_due)(struct deadline *));
 
-/* Adds a deadline that is in no heap; deadlines_remove cancels it. */
+/* Sets a deadline that is not set yet. */
 void alarm_add(struct alarm *alarm, struct deadline *deadline, uint64_t at_ms);
+
+/* Cancels a deadline, if it is set. */
+void alarm_remove(struct alarm *alarm, struct deadline *deadline);
+
+/* The earliest deadline, or NULL. */
+struct deadline *alarm_first(const struct alarm *alarm);
+
+void alarm_free(struct alarm *alarm);
 
 #endif

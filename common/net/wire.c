@@ -9,8 +9,13 @@
 #include <sys/socket.h>
 #include <utlist.h>
 
-#define KEEPALIVE_S   60 /* idle time before TCP keep-alive probes */
-#define WRITES_A_TURN 16 /* of one wire; then the others have their turn */
+#define INPUT_SIZE    65536 /* bytes read in one call */
+#define KEEPALIVE_S   60    /* idle time before TCP keep-alive probes */
+#define WRITES_A_TURN 16    /* of one wire; then the other wires have their turn */
+
+/* A connection fails if sent data stays unacknowledged for this time. */
+#define CLIENT_SILENCE_MS 15000
+#define SERVER_SILENCE_MS 60000
 
 /* ---- the hub ---- */
 
@@ -22,7 +27,7 @@ static bool untouch(struct wire *wire)
     bool was_dirty = wire->dirty;
 
     if (was_dirty) {
-        DL_DELETE(wire->hub->dirty, wire);
+        DL_DELETE2(wire->hub->dirty, wire, dirty_prev, dirty_next);
         wire->dirty = false;
     }
     return was_dirty;
@@ -34,7 +39,7 @@ static void on_turn(uv_idle_t *handle)
     struct wire *wire;
     size_t count = 0;
 
-    DL_COUNT(hub->dirty, wire, count);
+    DL_COUNT2(hub->dirty, wire, count, dirty_next);
     for (; count > 0 && hub->dirty != NULL; count--) { /* wires touched meanwhile wait for the next turn */
         wire = hub->dirty;
         untouch(wire);
@@ -47,41 +52,47 @@ static void on_turn(uv_idle_t *handle)
 
 void wire_hub_open(struct wire_hub *hub, uv_loop_t *loop, const struct wire_protocol *protocol)
 {
-    hub->protocol = protocol;
-    hub->loop = loop;
-    hub->dirty = NULL;
-    hub->input = memory_new(WIRE_INPUT_SIZE);
-    hub->output = (struct buffer){0};
+    *hub = (struct wire_hub){.protocol = protocol, .loop = loop, .input = memory_new(INPUT_SIZE)};
     uv_idle_init(loop, &hub->turn);
+    uv_timer_init(loop, &hub->timer);
+    alarm_open(&hub->alarm, loop, protocol->on_due);
 }
 
-void wire_hub_close(struct wire_hub *hub, struct closing *closing)
+static void close_hub_if_empty(struct wire_hub *hub)
 {
-    closing_add(closing, (uv_handle_t *)&hub->turn);
-    free(hub->input);
-    hub->input = NULL;
+    if (hub->closing && hub->wires == NULL) {
+        closing_add(&hub->handles, (uv_handle_t *)&hub->turn);
+        closing_add(&hub->handles, (uv_handle_t *)&hub->timer);
+        closing_add(&hub->handles, (uv_handle_t *)&hub->alarm.timer);
+    }
+}
+
+void wire_hub_close(struct wire_hub *hub, void (*on_closed)(struct closing *))
+{
+    hub->closing = true;
+    hub->handles.on_closed = on_closed;
+    close_hub_if_empty(hub);
+}
+
+void wire_hub_free(struct wire_hub *hub)
+{
+    alarm_free(&hub->alarm);
     buffer_free(&hub->output);
+    free(hub->input);
 }
 
-/* ---- opening and closing ---- */
-
-int wire_init(struct wire *wire, struct wire_hub *hub)
-{
-    wire->hub = hub;
-    wire->misused = wire->dirty = wire->reading = wire->closing = wire->ended = wire->lingering =
-        wire->writing = false;
-    wire->unsent = (struct buffer){0};
-    wire->handed = 0;
-    wire->progress_ms = uv_now(hub->loop);
-    return uv_tcp_init(hub->loop, &wire->tcp);
-}
+/* ---- closing ---- */
 
 static void on_closed(uv_handle_t *handle)
 {
     struct wire *wire = container_of((uv_tcp_t *)handle, struct wire, tcp);
+    struct wire_hub *hub = wire->hub;
 
+    DL_DELETE(hub->wires, wire);
+    hub->wire_count--;
     buffer_free(&wire->unsent);
-    wire->hub->protocol->on_closed(wire);
+    hub->protocol->on_closed(wire);
+    close_hub_if_empty(hub);
 }
 
 void wire_lose(struct wire *wire, const char *why)
@@ -108,11 +119,11 @@ static void on_shut_down(uv_shutdown_t *request, int status)
     }
 }
 
-/* Ends a finished connection. Closing a socket with unread bytes would reset it, and the peer could lose the last
- * replies. */
+/* Ends a finished connection. A server shuts down writing, and reads until the client closes: closing a socket with
+ * unread bytes would reset it, and the client could lose the last replies. */
 static void finish(struct wire *wire)
 {
-    if (!wire->hub->protocol->lingers || wire->ended) {
+    if (!wire->accepted || wire->ended) {
         wire_lose(wire, "the connection is done");
         return;
     }
@@ -126,11 +137,11 @@ static void finish(struct wire *wire)
 
 /* ---- reading ---- */
 
-static void on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
 {
     struct wire *wire = container_of((uv_tcp_t *)handle, struct wire, tcp);
     (void)suggested;
-    *room = uv_buf_init(wire->hub->input, WIRE_INPUT_SIZE);
+    *room = uv_buf_init(wire->hub->input, INPUT_SIZE);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
@@ -150,13 +161,13 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
     if (length == 0 || wire->lingering) {
         return;
     }
-    const char *wrong = protocol->read(wire, bytes->base, (size_t)length);
+    const char *why = protocol->read(wire, bytes->base, (size_t)length);
     if (wire->closing) {
         return; /* a callback closed it */
     }
-    if (wrong != NULL) {
+    if (why != NULL) {
         wire->misused = true;
-        wire_lose(wire, wrong);
+        wire_lose(wire, why);
     } else {
         wire_touch(wire);
     }
@@ -168,23 +179,76 @@ void wire_pause(struct wire *wire, bool pause)
         uv_read_stop((uv_stream_t *)&wire->tcp);
         wire->reading = false;
     } else if (!pause && !wire->reading && !wire->closing && !wire->ended) {
-        wire->reading = uv_read_start((uv_stream_t *)&wire->tcp, on_room, on_read) == 0;
+        wire->reading = uv_read_start((uv_stream_t *)&wire->tcp, on_alloc, on_read) == 0;
     }
 }
 
-int wire_start(struct wire *wire, unsigned silence_ms)
+/* ---- opening ---- */
+
+static void join_hub(struct wire *wire, struct wire_hub *hub)
 {
+    wire->hub = hub;
+    DL_APPEND(hub->wires, wire);
+    hub->wire_count++;
+    uv_tcp_init(hub->loop, &wire->tcp); /* creates no socket, so it cannot fail */
+}
+
+/* Starts reading an established connection. Returns 0 or a libuv error. */
+static int start(struct wire *wire)
+{
+    unsigned silence_ms = wire->accepted ? SERVER_SILENCE_MS : CLIENT_SILENCE_MS;
     uv_os_fd_t socket_fd;
 
-    wire->progress_ms = uv_now(wire->hub->loop);
     /* These options are not essential, so errors are ignored. */
     (void)uv_tcp_nodelay(&wire->tcp, 1);
     (void)uv_tcp_keepalive(&wire->tcp, 1, KEEPALIVE_S);
     if (uv_fileno((uv_handle_t *)&wire->tcp, &socket_fd) == 0) {
         (void)setsockopt(socket_fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &silence_ms, sizeof silence_ms);
     }
-    int status = uv_read_start((uv_stream_t *)&wire->tcp, on_room, on_read);
-    wire->reading = status == 0;
+    int status = uv_read_start((uv_stream_t *)&wire->tcp, on_alloc, on_read);
+    if (status == 0) {
+        wire->connecting = false;
+        wire->reading = true;
+        wire->progress_ms = uv_now(wire->hub->loop);
+        wire->hub->protocol->on_open(wire);
+    }
+    return status;
+}
+
+static void on_connected(uv_connect_t *request, int status)
+{
+    struct wire *wire = container_of(request, struct wire, request.connect);
+
+    if (status == 0 && !wire->closing) {
+        status = start(wire);
+    }
+    if (status != 0) {
+        wire_lose(wire, uv_strerror(status));
+    }
+}
+
+void wire_connect(struct wire *wire, struct wire_hub *hub, const struct sockaddr *address)
+{
+    join_hub(wire, hub);
+    wire->connecting = true;
+    wire->connect_error = uv_tcp_connect(&wire->request.connect, &wire->tcp, address, on_connected);
+    if (wire->connect_error != 0) {
+        wire_touch(wire); /* the flush reports it */
+    }
+}
+
+int wire_accept(struct wire *wire, struct wire_hub *hub, uv_stream_t *listener, bool refuse)
+{
+    join_hub(wire, hub);
+    wire->accepted = true;
+    int status = uv_accept(listener, (uv_stream_t *)&wire->tcp);
+    if (status == 0) {
+        listener_peer_name(&wire->tcp, wire->peer);
+        status = refuse ? UV_EMFILE : start(wire);
+    }
+    if (status != 0) {
+        wire_close(wire);
+    }
     return status;
 }
 
@@ -198,15 +262,8 @@ void wire_touch(struct wire *wire)
         return;
     }
     wire->dirty = true;
-    DL_APPEND(hub->dirty, wire);
-    if (!uv_is_active((uv_handle_t *)&hub->turn)) {
-        uv_idle_start(&hub->turn, on_turn);
-    }
-}
-
-uint64_t wire_position(const struct wire *wire)
-{
-    return wire->handed + wire->hub->output.length;
+    DL_APPEND2(hub->dirty, wire, dirty_prev, dirty_next);
+    uv_idle_start(&hub->turn, on_turn); /* does nothing if it runs already */
 }
 
 static void on_written(uv_write_t *request, int status)
@@ -223,80 +280,70 @@ static void on_written(uv_write_t *request, int status)
     wire_touch(wire);
 }
 
-/* Writes what was collected; false if not all of it could be. */
-static bool write_out(struct wire *wire)
+/* Writes the output. If the kernel accepts only a part, libuv sends the rest later. */
+static void write_out(struct wire *wire, const struct buffer *output)
 {
-    struct buffer *output = &wire->hub->output;
     uv_buf_t bytes = uv_buf_init(output->bytes, (unsigned)output->length);
     int written = uv_try_write((uv_stream_t *)&wire->tcp, &bytes, 1);
 
     if (written < 0 && written != UV_EAGAIN) {
         wire_lose(wire, uv_strerror(written));
-        return false;
+        return;
     }
     size_t done = written > 0 ? (size_t)written : 0;
-    wire->handed += output->length;
+    wire->writes++;
     if (done > 0) {
         wire->progress_ms = uv_now(wire->hub->loop);
     }
-    if (done == output->length) {
-        buffer_clear(output);
-        return true;
+    if (done < output->length) {
+        buffer_add(&wire->unsent, output->bytes + done, output->length - done);
+        bytes = uv_buf_init(wire->unsent.bytes, (unsigned)wire->unsent.length);
+        int status = uv_write(&wire->request.write, (uv_stream_t *)&wire->tcp, &bytes, 1, on_written);
+        wire->writing = status == 0;
+        if (status != 0) {
+            wire_lose(wire, uv_strerror(status));
+        }
     }
-    buffer_add(&wire->unsent, output->bytes + done, output->length - done);
-    buffer_clear(output);
-    bytes = uv_buf_init(wire->unsent.bytes, (unsigned)wire->unsent.length);
-    wire->writing = true;
-    int status = uv_write(&wire->request.write, (uv_stream_t *)&wire->tcp, &bytes, 1, on_written);
-    if (status != 0) {
-        wire->writing = false;
-        wire_lose(wire, uv_strerror(status));
-    }
-    return false;
 }
 
-/* Collects enough for one write; false if the connection broke. */
-static bool collect(struct wire *wire)
+/* Collects the output for one write, and writes it. Returns true if more can be written now. */
+static bool write_once(struct wire *wire)
 {
-    buffer_clear(&wire->hub->output);
-    const char *why = wire->hub->protocol->collect(wire, &wire->hub->output);
-    if (why != NULL && !wire->closing) {
+    struct buffer *output = &wire->hub->output;
+
+    buffer_clear(output);
+    const char *why = wire->hub->protocol->collect(wire, output);
+    if (why != NULL) {
         wire_lose(wire, why);
+    } else if (output->length > 0 && !wire->closing) {
+        write_out(wire, output);
     }
-    return !wire->closing;
+    return output->length >= WIRE_OUTPUT_SIZE && !wire->writing;
 }
 
 static void flush(struct wire *wire)
 {
     const struct wire_protocol *protocol = wire->hub->protocol;
-    bool more = true;
 
-    if (wire->writing || wire->lingering) {
+    if (wire->connect_error != 0) {
+        wire_lose(wire, uv_strerror(wire->connect_error));
+    }
+    if (wire->connecting || wire->writing || wire->lingering) {
         return;
     }
     if (protocol->before_flush != NULL) {
         protocol->before_flush(wire);
     }
-    for (int writes = 0; more && !wire->writing; writes++) {
+    for (int writes = 1; !wire->closing && write_once(wire); writes++) {
         if (writes == WRITES_A_TURN) {
             wire_touch(wire);
             break;
         }
-        if (wire->closing || !collect(wire)) {
-            return;
-        }
-        more = wire->hub->output.length >= WIRE_OUTPUT_SIZE;
-        if (wire->hub->output.length > 0) {
-            (void)write_out(wire);
-        }
     }
-    if (wire->closing) {
-        return;
+    if (!wire->closing && protocol->after_flush != NULL) {
+        protocol->after_flush(wire);
     }
-    if (protocol->on_flushed != NULL) {
-        protocol->on_flushed(wire);
-    }
-    if (!wire->writing && !wire->closing && protocol->is_done != NULL && protocol->is_done(wire)) {
+    if (!wire->closing && !wire->writing && protocol->is_done != NULL && protocol->is_done(wire)) {
         finish(wire);
     }
 }

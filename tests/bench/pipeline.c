@@ -4,8 +4,6 @@
 #include "common/net/target.h"
 #include "tests/bench/bench.h"
 
-#define SILENCE_MS 60000 /* a server that does not even acknowledge for so long is gone */
-
 static llhttp_settings_t settings;
 
 static void give_up(const struct pipeline *pipeline, const char *why)
@@ -50,10 +48,8 @@ static const char *collect(struct wire *wire, struct buffer *output)
 {
     struct pipeline *pipeline = container_of(wire, struct pipeline, wire);
 
-    if (pipeline->connected) {
-        buffer_add(output, pipeline->requests.bytes, pipeline->requests.length);
-        buffer_clear(&pipeline->requests);
-    }
+    buffer_add(output, pipeline->requests.bytes, pipeline->requests.length);
+    buffer_clear(&pipeline->requests);
     return NULL;
 }
 
@@ -91,10 +87,8 @@ static void on_lost(struct wire *wire, const char *why)
     give_up(container_of(wire, struct pipeline, wire), why != NULL ? why : "closed");
 }
 
-static const struct wire_protocol protocol = {.read = read_bytes,
-                                              .collect = collect,
-                                              .on_lost = on_lost,
-                                              .on_closed = on_gone};
+static const struct wire_protocol protocol = {
+    .on_open = wire_touch, .read = read_bytes, .collect = collect, .on_lost = on_lost, .on_closed = on_gone};
 
 void pipeline_hub_open(struct wire_hub *hub, uv_loop_t *loop)
 {
@@ -102,20 +96,6 @@ void pipeline_hub_open(struct wire_hub *hub, uv_loop_t *loop)
     settings.on_body = on_body;
     settings.on_message_complete = on_message_complete;
     wire_hub_open(hub, loop, &protocol);
-}
-
-static void on_connected(uv_connect_t *request, int status)
-{
-    struct pipeline *pipeline = container_of(request, struct pipeline, connect);
-
-    if (status == 0) {
-        status = wire_start(&pipeline->wire, SILENCE_MS);
-    }
-    if (status != 0) {
-        give_up(pipeline, uv_strerror(status));
-    }
-    pipeline->connected = true;
-    wire_touch(&pipeline->wire);
 }
 
 void pipeline_open(struct pipeline *pipeline, struct wire_hub *hub, const char *target)
@@ -130,14 +110,8 @@ void pipeline_open(struct pipeline *pipeline, struct wire_hub *hub, const char *
         give_up(pipeline, error.text);
     }
     int status = uv_ip4_addr(where.host, where.port, &address);
-    if (status == 0) {
-        status = wire_init(&pipeline->wire, hub);
-    }
-    if (status == 0) {
-        status = uv_tcp_connect(&pipeline->connect, &pipeline->wire.tcp, (const struct sockaddr *)&address,
-                                on_connected);
-    }
     if (status != 0) {
         give_up(pipeline, uv_strerror(status));
     }
+    wire_connect(&pipeline->wire, hub, (const struct sockaddr *)&address);
 }

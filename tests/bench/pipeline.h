@@ -23,8 +23,6 @@ struct pipeline_ask {
 struct pipeline {
     struct wire wire;
     llhttp_t parser;
-    uv_connect_t connect;
-    bool connected;
     const char *target;                /* not owned */
     struct buffer requests, body;      /* not sent yet; of the answer that is coming */
     struct pipeline_ask *first, *last; /* a list: who is still to be answered */

@@ -93,6 +93,15 @@ def test_answers_what_was_asked():
         assert json.loads(body)["path"] == "/there" and json.loads(body)["query"] == "q", body
 
 
+def test_empty_headers_are_headers_and_the_date_is_english():
+    with Server() as server:
+        reply = server.say(b"GET / HTTP/1.1\r\nX:\r\nY: \r\nhOST:\r\n\r\n" + b"GET / HTTP/1.1\r\nX: Host:x\r\n\r\n")
+        assert statuses(reply) == ["200", "400"], reply
+        endless = server.say(b"GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n" + b":\r\n" * 17000 + b"\r\n")
+        assert statuses(endless) in (["431"], ["400"]), endless  # newer versions of llhttp refuse an empty name
+        assert re.search(rb"\r\nDate: (Mon|Tue|Wed|Thu|Fri|Sat|Sun), \d\d [A-Z][a-z]{2} \d{4} [\d:]{8} GMT\r\n", reply), reply
+
+
 def test_a_connection_persists_and_a_head_has_no_body():
     with Server() as server, server.connect() as connection:
         connection.sendall(get("/one", method="HEAD") + get("/two"))

@@ -6,32 +6,46 @@
 
 #define COUNT 500
 
+/* The loop runs only to close the timer, so no deadline expires. */
+static void open_alarm(struct alarm *alarm)
+{
+    alarm_open(alarm, uv_default_loop(), NULL);
+}
+
+static void close_alarm(struct alarm *alarm)
+{
+    uv_close((uv_handle_t *)&alarm->timer, NULL);
+    uv_run(uv_default_loop(), UV_RUN_DEFAULT);
+    alarm_free(alarm);
+}
+
 static void the_earliest_comes_first(void **state)
 {
     (void)state;
-    struct deadlines deadlines = {0};
+    struct alarm alarm;
     struct deadline items[5] = {0};
     const uint64_t times[] = {30, 10, 50, 20, 40};
-    assert_null(deadlines_first(&deadlines));
+    open_alarm(&alarm);
+    assert_null(alarm_first(&alarm));
     for (size_t i = 0; i < 5; i++) {
-        deadlines_add(&deadlines, &items[i], times[i]);
+        alarm_add(&alarm, &items[i], times[i]);
     }
     for (uint64_t at_ms = 10; at_ms <= 50; at_ms += 10) {
-        struct deadline *first = deadlines_first(&deadlines);
-        assert_int_equal(first->at_ms, at_ms);
-        deadlines_remove(&deadlines, first);
-        deadlines_remove(&deadlines, first); /* it is in none: nothing happens */
+        struct deadline *first = alarm_first(&alarm);
+        assert_int_equal(times[first - items], at_ms);
+        alarm_remove(&alarm, first);
+        alarm_remove(&alarm, first); /* it is in none: nothing happens */
     }
-    assert_null(deadlines_first(&deadlines));
-    deadlines_free(&deadlines);
+    assert_null(alarm_first(&alarm));
+    close_alarm(&alarm);
 }
 
 /* The earliest by looking at all of them. */
-static uint64_t earliest(const struct deadline *items)
+static uint64_t earliest(const struct deadline *items, const uint64_t *times)
 {
     uint64_t at_ms = UINT64_MAX;
     for (size_t i = 0; i < COUNT; i++) {
-        at_ms = items[i].place != 0 && items[i].at_ms < at_ms ? items[i].at_ms : at_ms;
+        at_ms = items[i].place != 0 && times[i] < at_ms ? times[i] : at_ms;
     }
     return at_ms;
 }
@@ -39,20 +53,23 @@ static uint64_t earliest(const struct deadline *items)
 static void a_random_history_agrees_with_a_plain_search(void **state)
 {
     (void)state;
-    struct deadlines deadlines = {0};
+    struct alarm alarm;
     static struct deadline items[COUNT];
+    static uint64_t times[COUNT];
     struct random random = {7};
+    open_alarm(&alarm);
     for (int step = 0; step < 20000; step++) {
         struct deadline *item = &items[random_below(&random, COUNT)];
         if (item->place == 0) {
-            deadlines_add(&deadlines, item, random_below(&random, 1000));
+            times[item - items] = random_below(&random, 1000);
+            alarm_add(&alarm, item, times[item - items]);
         } else {
-            deadlines_remove(&deadlines, item);
+            alarm_remove(&alarm, item);
         }
-        const struct deadline *first = deadlines_first(&deadlines);
-        assert_int_equal(first != NULL ? first->at_ms : UINT64_MAX, earliest(items));
+        const struct deadline *first = alarm_first(&alarm);
+        assert_int_equal(first != NULL ? times[first - items] : UINT64_MAX, earliest(items, times));
     }
-    deadlines_free(&deadlines);
+    close_alarm(&alarm);
 }
 
 UNIT_MAIN(cmocka_unit_test(the_earliest_comes_first),

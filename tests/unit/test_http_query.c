@@ -1,4 +1,4 @@
-/* What stands encoded in the address of a request, and which header is being read. */
+/* common/net/http: percent-encoding in the target of a request, and the look-up of headers. */
 #include "common/net/http/http_header.h"
 #include "common/net/http/http_server.h"
 
@@ -69,23 +69,18 @@ static void finds_values(void **state)
     assert_false(http_query_get((struct text){0}, "a", &(struct buffer){0}));
 }
 
-static void names_headers(void **state)
+static void finds_headers(void **state)
 {
-    struct http_header header = {0};
+    struct text headers = TEXT("Retry-After-All-This-Time:1\nHost: a:1 \nExpect:\nhost:b\n");
 
     (void)state;
-    http_header_add_name(&header, "Ho", 2);
-    http_header_add_name(&header, "st", 2);
-    assert_true(http_header_is(&header, "host"));
-    assert_false(http_header_is(&header, "hos"));
-    assert_true(http_header_begin_value(&header));
-    assert_false(http_header_begin_value(&header));
-    assert_true(http_header_is(&header, "HOST"));
-    http_header_add_name(&header, "retry-after-all-this-time", 25);
-    assert_false(http_header_is(&header, "host"));
-    assert_false(http_header_is(&header, "retry-after-all-"));
-    assert_true(http_header_begin_value(&header));
+    assert_text_equal(http_header_get(headers, "host"), TEXT("a:1"));
+    assert_text_equal(http_header_get(headers, "HOST"), TEXT("a:1"));
+    assert_null(http_header_get(headers, "hos").bytes);
+    assert_null(http_header_get(headers, "retry-after-all-").bytes);
+    assert_non_null(http_header_get(headers, "expect").bytes);
+    assert_null(http_header_get((struct text){0}, "host").bytes);
 }
 
 UNIT_MAIN(cmocka_unit_test(decodes), cmocka_unit_test(adds_nothing_of_what_is_not_encoded_rightly),
-          cmocka_unit_test(finds_values), cmocka_unit_test(names_headers))
+          cmocka_unit_test(finds_values), cmocka_unit_test(finds_headers))

@@ -90,56 +90,39 @@ void grpc_prefix_write(uint8_t out[GRPC_PREFIX_LENGTH], size_t message_length)
 
 bool grpc_timeout_read(struct text text, uint64_t *timeout_ms)
 {
+    static const struct {
+        char letter;
+        uint64_t ms, per; /* `per` units last `ms` milliseconds */
+    } units[] = {{'S', 1000, 1},  {'m', 1, 1},    {'H', 3600000, 1},
+                 {'M', 60000, 1}, {'u', 1, 1000}, {'n', 1, 1000000}};
     int64_t count;
 
     if (text.length < 2 || text.length > GRPC_TIMEOUT_LENGTH ||
         !text_to_int((struct text){text.bytes, text.length - 1}, 0, INT64_MAX, &count)) {
         return false;
     }
-    uint64_t number = (uint64_t)count;
-    switch (text.bytes[text.length - 1]) {
-    case 'H':
-        *timeout_ms = number * 3600 * 1000;
-        return true;
-    case 'M':
-        *timeout_ms = number * 60 * 1000;
-        return true;
-    case 'S':
-        *timeout_ms = number * 1000;
-        return true;
-    case 'm':
-        *timeout_ms = number;
-        return true;
-    case 'u':
-        *timeout_ms = (number + 999) / 1000;
-        return true;
-    case 'n':
-        *timeout_ms = (number + 999999) / 1000000;
-        return true;
-    default:
-        return false;
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+        if (units[i].letter == text.bytes[text.length - 1]) {
+            *timeout_ms = ((uint64_t)count * units[i].ms + units[i].per - 1) / units[i].per;
+            return true;
+        }
     }
+    return false;
 }
 
 size_t grpc_timeout_write(char out[GRPC_TIMEOUT_LENGTH + 1], uint64_t timeout_ms)
 {
-    char text[32];
     bool in_seconds = timeout_ms % 1000 == 0 || timeout_ms > 99999999;
     uint64_t number = in_seconds ? timeout_ms / 1000 : timeout_ms;
 
-    if (number > 99999999) {
-        number = 99999999;
-    }
-    int length = snprintf(text, sizeof text, "%llu%c", (unsigned long long)number, in_seconds ? 'S' : 'm');
-    memcpy(out, text, (size_t)length + 1);
-    return (size_t)length;
+    return (size_t)snprintf(out, GRPC_TIMEOUT_LENGTH + 1, "%u%c",
+                            (unsigned)(number < 99999999 ? number : 99999999), in_seconds ? 'S' : 'm');
 }
 
-/* ---- sentences ---- */
+/* ---- other headers ---- */
 
 void grpc_sentence_encode(struct buffer *out, struct text sentence)
 {
-    static const char digits[] = "0123456789ABCDEF";
     size_t length = sentence.length < GRPC_SENTENCE_MAX ? sentence.length : GRPC_SENTENCE_MAX;
 
     for (size_t i = 0; i < length; i++) {
@@ -147,7 +130,7 @@ void grpc_sentence_encode(struct buffer *out, struct text sentence)
         if (c >= 0x20 && c <= 0x7E && c != '%') {
             buffer_add_char(out, (char)c);
         } else {
-            buffer_add(out, (char[]){'%', digits[c >> 4], digits[c & 15]}, 3);
+            buffer_add_format(out, "%%%02X", c);
         }
     }
 }
@@ -169,8 +152,6 @@ void grpc_sentence_decode(struct buffer *out, struct text encoded)
     text_make_printable(out->bytes + start); /* may shorten the text */
     out->length = start + strlen(out->bytes + start);
 }
-
-/* ---- content types ---- */
 
 bool grpc_content_type_is_grpc(struct text content_type)
 {

@@ -19,21 +19,20 @@
 #define GRPC_TIMEOUT_LENGTH 9    /* characters, at most */
 #define GRPC_SENTENCE_MAX   1024 /* bytes of a sentence in grpc-message, before it is encoded */
 
-/* Reads the one message of a unary call from the pieces in which it comes. */
+/* Reads the one message of a unary call piece by piece. */
 struct grpc_reader {
-    size_t limit; /* bytes of the longest message that is taken */
+    size_t limit; /* bytes of the longest allowed message */
     uint8_t prefix[GRPC_PREFIX_LENGTH];
-    size_t prefix_length;  /* bytes of it that have come */
-    size_t message_length; /* as the prefix tells, once it is whole */
+    size_t prefix_length;  /* bytes of it that have arrived */
+    size_t message_length; /* as announced by the complete prefix */
     struct buffer message;
 };
 
-/* A reader of messages up to `limit` bytes. Keeps the memory that an earlier message left; zeroed before the first. */
+/* Starts a message of up to `limit` bytes. The reader is zeroed, or reuses the memory of its previous message. */
 void grpc_reader_start(struct grpc_reader *reader, size_t limit);
 
-/* Takes the next piece. Memory grows with the received bytes, not with the announced length. GRPC_OK, or the status with which
- * the call is to be refused and a sentence: RESOURCE_EXHAUSTED (longer than the limit), UNIMPLEMENTED (compressed, or
- * a second message), INTERNAL (no such flag). */
+/* Consumes the next piece. Memory grows with the received bytes, not with the announced length. Returns GRPC_OK,
+ * RESOURCE_EXHAUSTED (longer than the limit), UNIMPLEMENTED (compressed, or a second message) or INTERNAL (unknown flag). */
 enum grpc_status grpc_reader_feed(struct grpc_reader *reader, const uint8_t *bytes, size_t length,
                                   struct error *error);
 
@@ -42,16 +41,16 @@ enum grpc_status grpc_reader_end(const struct grpc_reader *reader, struct error 
 
 void grpc_reader_free(struct grpc_reader *reader);
 
-/* The prefix of an uncompressed message. */
+/* Writes the prefix of an uncompressed message. */
 void grpc_prefix_write(uint8_t out[GRPC_PREFIX_LENGTH], size_t message_length);
 
-/* Milliseconds, rounded up; false if it is not a timeout. */
+/* Parses a timeout into milliseconds, rounded up. Returns false if it is invalid. */
 bool grpc_timeout_read(struct text text, uint64_t *timeout_ms);
 
-/* Writes a timeout and a NUL; its length without the NUL. More than 99,999,999 seconds become that. */
+/* Writes a timeout of at most 99,999,999 seconds, and a NUL. Returns its length without the NUL. */
 size_t grpc_timeout_write(char out[GRPC_TIMEOUT_LENGTH + 1], uint64_t timeout_ms);
 
-/* Adds a sentence in its encoded form; what is longer than GRPC_SENTENCE_MAX is cut. */
+/* Appends the first GRPC_SENTENCE_MAX bytes of a sentence, encoded for grpc-message. */
 void grpc_sentence_encode(struct buffer *out, struct text sentence);
 
 /* Appends a decoded grpc-message, without control characters. */

@@ -5,9 +5,7 @@
 
 #include "common/error.h"
 #include "common/log.h"
-#include "common/net/alarm.h"
 #include "common/net/grpc/grpc_status.h"
-#include "common/net/grpc/http2_wire.h"
 #include "common/net/tcp_server.h"
 #include "common/text.h"
 
@@ -16,31 +14,18 @@
 #include <stdint.h>
 #include <uv.h>
 
-#define GRPC_MESSAGE_MAX     (1024 * 1024) /* bytes of a request */
-#define GRPC_CONNECTIONS_MAX 4096
-#define GRPC_STREAMS_MAX     1000               /* calls at once on one connection */
-#define GRPC_REQUESTS_MAX    (64 * 1024 * 1024) /* bytes of all incomplete requests */
-#define GRPC_REPLIES_MAX     (1024 * 1024)      /* bytes of a peer's unread replies; then its calls wait */
-#define GRPC_PREFACE_MS      10000              /* time-out for the connection preface */
-#define GRPC_STALL_MS        60000              /* time-out for a peer that does not read its replies */
-
 /* One call, from its request to its reply; owned by the server. */
 struct grpc_call;
 
 struct grpc_server {
-    struct tcp_server tcp; /* with its port */
+    struct tcp_server tcp; /* tcp.port is the bound port */
 
     /* Called for each complete request. `method` is the path ("/kv.KvService/Set"); both texts are valid during the
      * callback. The owner must call grpc_call_reply or grpc_call_fail exactly once, now or later, even if the client
      * has disconnected or timed out. */
     void (*on_call)(struct grpc_server *, struct grpc_call *, struct text method, struct text request);
 
-    /* Private. */
-
-    struct alarm alarm;   /* of the deadlines of calls that their owner has not answered */
-    size_t request_bytes; /* memory of requests that are not with their owner yet */
-    nghttp2_session_callbacks *callbacks;
-    nghttp2_option *option;
+    size_t request_bytes; /* private: the memory of all requests that have not reached on_call yet */
 };
 
 /* Listens as listener_open does, with the same errors. Set on_call first. */

@@ -27,7 +27,7 @@ enum grpc_status {
 #undef X
 };
 
-/* "DEADLINE_EXCEEDED"; "STATUS_99" for a number that has no name (per-thread text). */
+/* "DEADLINE_EXCEEDED". For an unknown number it returns "STATUS_99", valid until this thread's next call. */
 const char *grpc_status_name(int status);
 
 #endif

@@ -11,84 +11,66 @@
 
 #include "common/buffer.h"
 #include "common/error.h"
-#include "common/net/alarm.h"
-#include "common/net/http/http_header.h"
 #include "common/net/target.h"
 #include "common/net/wire.h"
 #include "common/text.h"
 
-#include <llhttp.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>
 
-#define HTTP_REPLY_MAX          (64 * 1024 * 1024) /* bytes of a body */
-#define HTTP_REPLY_HEADERS_MAX  (64 * 1024)
-#define HTTP_CONNECT_MS         5000 /* for each address */
-#define HTTP_CLIENT_IDLE_MS     30000
-#define HTTP_CLIENT_CONNECTIONS 16 /* the default limit */
-
-struct http_client_connection;
-
 /* Failures, reported in place of an HTTP status. */
 enum http_failure {
     HTTP_UNREACHABLE = -1, /* no connection: the server has not seen the call */
     HTTP_LOST = -2,        /* broken connection or invalid reply: the server may have seen it */
-    HTTP_TIMED_OUT = -3,   /* no answer came in time: likewise */
+    HTTP_TIMED_OUT = -3,   /* no answer in time: the server may have seen it */
     HTTP_CANCELLED = -4    /* the client was closed: see http_call_seen */
 };
 
 /* Valid during on_done. */
 struct http_response {
     int status;           /* 200, …, or one of enum http_failure */
-    struct text body;     /* of a failure: a sentence */
-    struct text location; /* the Location header, if present */
+    struct text body;     /* after a failure: a sentence */
+    struct text location; /* the Location header of a redirect */
 };
 
 struct http_client {
     uv_loop_t *loop;
     struct target target;
-    size_t connections_max;
     bool closing;
-
     void (*on_closed)(struct http_client *); /* after http_client_close; may be NULL */
 
     /* Private. */
 
-    struct wire_hub hub;
-    struct http_client_connection *connections; /* a list, owned */
-    size_t connection_count, connecting_count;
-    struct http_call *waiting; /* calls that are on no connection; a list */
+    struct wire_hub hub; /* its timer closes idle and stuck connections */
+    size_t connections_max, connection_count, connecting_count;
+    struct http_call *waiting; /* a list of the calls that are on no connection */
     size_t waiting_count;
     struct target_lookup *lookup;
-    struct addrinfo *addresses, *address; /* owned; and the one that is used */
-    struct alarm alarm;                   /* of all calls' deadlines */
-    uv_timer_t housekeeping;              /* closes idle and stuck connections */
-    struct closing handles;
+    struct addrinfo *addresses, *address; /* all addresses, and the current one */
 };
 
-/* A call under way. Owned by the caller, alive until on_done; zeroed before it is first used. */
+/* A call in progress. The caller owns it, zeroes it before its first use, and keeps it until on_done. */
 struct http_call {
-    struct http_client *client;
-
-    /* The call has ended; it may be used again, or freed, from within. */
+    /* The call has ended. The callback may reuse or free it. */
     void (*on_done)(struct http_call *, const struct http_response *);
 
     /* Private. */
 
+    struct http_client *client;
     struct http_client_connection *connection; /* NULL while it waits */
     struct http_call *prev, *next;
     struct deadline deadline;
     uint64_t timeout_ms;
-    struct buffer request, body, location;
-    size_t taken; /* bytes of the request that are on their way */
-    size_t header_bytes;
+    struct buffer request;
+    size_t taken;       /* bytes of the request that the wire has collected */
+    struct buffer body; /* of the reply */
     bool repeated;
 };
 
-/* `target` is "host:port" or "http://host:port", with an IPv6 address in brackets. A `connections_max` of 0 selects
- * the default. Set on_closed first. After ERROR_CONFIG the client need not be closed. */
+/* `target` is "host:port" or "http://host:port", with an IPv6 address in brackets. A `connections_max` of 0 means
+ * 16. Set on_closed first. After ERROR_CONFIG the client need not be closed. */
 int http_client_init(struct http_client *client, uv_loop_t *loop, const char *target, size_t connections_max,
                      struct error *error);
 

@@ -7,55 +7,37 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- close callbacks ---- */
-
-static void close_one(struct http_cluster *cluster)
-{
-    if (--cluster->open_handles == 0 && cluster->on_closed != NULL) {
-        cluster->on_closed(cluster);
-    }
-}
-
-static void on_pauses_closed(uv_handle_t *timer)
-{
-    close_one(container_of((uv_timer_t *)timer, struct http_cluster, pauses.timer));
-}
-
-static void on_target_closed(struct http_client *client)
-{
-    close_one(container_of(client, struct cluster_target, client)->cluster);
-}
+#define CONNECTIONS   64 /* to one proposer */
+#define TRY_MS        2000
+#define PAUSE_MIN_MS  20 /* after a failed attempt; doubles up to the maximum */
+#define PAUSE_MAX_MS  500
+#define LAST_MS       500 /* no attempt starts this close to the deadline (or in its last fifth) */
+#define REDIRECTS_MAX 4   /* in a row, without a pause */
 
 /* ---- choosing a proposer ---- */
 
 /* `authority` may be "http://host:port". */
 static int add_target(struct http_cluster *cluster, const char *authority, struct error *error)
 {
-    struct cluster_target *target = &cluster->targets[cluster->count];
-
-    target->cluster = cluster;
-    target->client.on_closed = on_target_closed;
-    int code = http_client_init(&target->client, cluster->loop, authority, CLUSTER_CONNECTIONS, error);
+    int code =
+        http_client_init(&cluster->targets[cluster->count], cluster->loop, authority, CONNECTIONS, error);
 
     cluster->count += code == 0;
-    cluster->open_handles += code == 0;
     return code;
 }
 
 /* The leader that a redirect names ("http://host:port/propose?…"), or SIZE_MAX. */
 static size_t target_of_location(struct http_cluster *cluster, struct text location)
 {
-    static const char scheme[] = "http://";
-    const size_t skipped = sizeof scheme - 1;
     char authority[TARGET_HOST_MAX + 10];
 
-    if (location.length <= skipped || memcmp(location.bytes, scheme, skipped) != 0) {
+    if (!text_skip(&location, "http://")) {
         return SIZE_MAX;
     }
-    snprintf(authority, sizeof authority, "%.*s", (int)(location.length - skipped), location.bytes + skipped);
+    snprintf(authority, sizeof authority, "%.*s", (int)location.length, location.bytes);
     authority[strcspn(authority, "/")] = '\0';
     for (size_t i = 0; i < cluster->count; i++) {
-        if (strcmp(cluster->targets[i].client.target.authority, authority) == 0) {
+        if (strcmp(cluster->targets[i].target.authority, authority) == 0) {
             return i;
         }
     }
@@ -74,14 +56,14 @@ static void skip_target(struct http_cluster *cluster, size_t target)
 
 const char *http_cluster_leader(const struct http_cluster *cluster)
 {
-    return cluster->targets[cluster->leader].client.target.authority;
+    return cluster->targets[cluster->leader].target.authority;
 }
 
 /* ---- one command ---- */
 
 static void finish(struct cluster_ask *ask, struct cluster_answer answer)
 {
-    deadlines_remove(&ask->cluster->pauses.deadlines, &ask->pause);
+    alarm_remove(&ask->cluster->pauses, &ask->pause);
     answer.tries = ask->tries;
     answer.latency_us = (uv_hrtime() - ask->started_ns) / 1000;
     ask->on_done(ask, &answer);
@@ -112,7 +94,7 @@ static void give_up(struct cluster_ask *ask)
 /* An attempt that starts too late for an answer would only turn "not done" into "possibly done". */
 static uint64_t last_try_ms(const struct cluster_ask *ask)
 {
-    uint64_t needed_ms = ask->timeout_ms / 5 < CLUSTER_LAST_MS ? ask->timeout_ms / 5 : CLUSTER_LAST_MS;
+    uint64_t needed_ms = ask->timeout_ms / 5 < LAST_MS ? ask->timeout_ms / 5 : LAST_MS;
     return ask->deadline_ms - needed_ms;
 }
 
@@ -148,7 +130,7 @@ static void record_failure(struct cluster_ask *ask, const struct http_response *
     sentence[strcspn(sentence, "\n")] = '\0';
     if (response->status > 0) {
         error_set(&ask->trouble, ERROR_NETWORK, "%s answered %d",
-                  ask->cluster->targets[ask->target].client.target.authority, response->status);
+                  ask->cluster->targets[ask->target].target.authority, response->status);
         if (response->body.length > 0) {
             error_because(&ask->trouble, sentence);
         }
@@ -159,11 +141,11 @@ static void record_failure(struct cluster_ask *ask, const struct http_response *
 
 static void send_ask(struct cluster_ask *ask, size_t target);
 
-static void follow(struct cluster_ask *ask, const struct http_response *response)
+static void follow_redirect(struct cluster_ask *ask, const struct http_response *response)
 {
     size_t leader = target_of_location(ask->cluster, response->location);
 
-    if (leader == SIZE_MAX || ++ask->redirects > CLUSTER_REDIRECTS_MAX ||
+    if (leader == SIZE_MAX || ++ask->redirects > REDIRECTS_MAX ||
         uv_now(ask->cluster->loop) >= last_try_ms(ask)) {
         if (ask->trouble.code == ERROR_NONE) { /* a leader's own reason is more useful */
             record_failure(ask, response);
@@ -183,13 +165,12 @@ static void on_call_done(struct http_call *call, const struct http_response *res
     int status = response->status;
 
     if (status == HTTP_TEMPORARY_REDIRECT && !cluster->closing) {
-        follow(ask, response);
+        follow_redirect(ask, response);
     } else if (status > 0 && status < 500 && status != HTTP_TEMPORARY_REDIRECT) {
         cluster->leader = status < 300 && !ask->anybody ? ask->target : cluster->leader;
-        finish(ask,
-               (struct cluster_answer){.status = status,
-                                       .body = response->body,
-                                       .proposer = cluster->targets[ask->target].client.target.authority});
+        finish(ask, (struct cluster_answer){.status = status,
+                                            .body = response->body,
+                                            .proposer = cluster->targets[ask->target].target.authority});
     } else { /* 503 means "not done"; after any other failure the outcome is unknown */
         ask->maybe_done = ask->maybe_done || (status != HTTP_UNAVAILABLE &&
                                               status != HTTP_TEMPORARY_REDIRECT && http_call_seen(call));
@@ -208,7 +189,7 @@ static void send_ask(struct cluster_ask *ask, size_t target)
     ask->target = target;
     ask->tries++;
     ask->call.on_done = on_call_done;
-    http_client_call(&cluster->targets[target].client, &ask->call, "POST", ask->path, buffer_text(&ask->body),
+    http_client_call(&cluster->targets[target], &ask->call, "POST", ask->path, buffer_text(&ask->body),
                      left_ms < cluster->try_ms ? left_ms : cluster->try_ms);
 }
 
@@ -223,7 +204,7 @@ void http_cluster_ask(struct http_cluster *cluster, struct cluster_ask *ask, con
     ask->started_ns = uv_hrtime();
     ask->timeout_ms = timeout_ms;
     ask->deadline_ms = uv_now(cluster->loop) + timeout_ms;
-    ask->pause_ms = CLUSTER_PAUSE_MIN_MS;
+    ask->pause_ms = PAUSE_MIN_MS;
     buffer_clear(&ask->body);
     buffer_add(&ask->body, body.bytes, body.length);
     send_ask(ask, cluster->leader);
@@ -235,10 +216,10 @@ void cluster_ask_free(struct cluster_ask *ask)
     buffer_free(&ask->body);
 }
 
-static void on_pause_over(struct alarm *alarm, struct deadline *deadline)
+static void on_pause_over(struct deadline *deadline)
 {
-    struct http_cluster *cluster = container_of(alarm, struct http_cluster, pauses);
     struct cluster_ask *ask = container_of(deadline, struct cluster_ask, pause);
+    struct http_cluster *cluster = ask->cluster;
 
     if (uv_now(cluster->loop) >= ask->deadline_ms) { /* this process was paused */
         give_up(ask);
@@ -277,11 +258,7 @@ static int add_targets(struct http_cluster *cluster, const char *targets, const 
 int http_cluster_open(struct http_cluster *cluster, uv_loop_t *loop, const char *targets,
                       const char *variable, struct error *error)
 {
-    *cluster = (struct http_cluster){.loop = loop,
-                                     .on_closed = cluster->on_closed,
-                                     .try_ms = CLUSTER_TRY_MS,
-                                     .pause_max_ms = CLUSTER_PAUSE_MAX_MS,
-                                     .open_handles = 1};
+    *cluster = (struct http_cluster){.loop = loop, .try_ms = TRY_MS, .pause_max_ms = PAUSE_MAX_MS};
     alarm_open(&cluster->pauses, loop, on_pause_over);
     int code = add_targets(cluster, targets, variable, error);
     cluster->given = cluster->count;
@@ -293,16 +270,16 @@ void http_cluster_close(struct http_cluster *cluster)
     struct deadline *paused;
 
     cluster->closing = true;
-    while ((paused = deadlines_first(&cluster->pauses.deadlines)) != NULL) {
+    while ((paused = alarm_first(&cluster->pauses)) != NULL) {
         give_up(container_of(paused, struct cluster_ask, pause));
     }
     for (size_t i = 0; i < cluster->count; i++) {
-        http_client_close(&cluster->targets[i].client);
+        http_client_close(&cluster->targets[i]);
     }
-    uv_close((uv_handle_t *)&cluster->pauses.timer, on_pauses_closed);
+    uv_close((uv_handle_t *)&cluster->pauses.timer, NULL);
 }
 
 void http_cluster_free(struct http_cluster *cluster)
 {
-    deadlines_free(&cluster->pauses.deadlines);
+    alarm_free(&cluster->pauses);
 }

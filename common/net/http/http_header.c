@@ -1,30 +1,51 @@
 #include "common/net/http/http_header.h"
 
-#include <string.h>
+#include "common/buffer.h"
+
 #include <strings.h>
 
-void http_header_add_name(struct http_header *header, const char *bytes, size_t length)
+int http_header_end_name(llhttp_t *parser)
 {
-    if (header->in_value) { /* the next header begins */
-        header->in_value = false;
-        header->length = 0;
-    }
-    for (size_t i = 0; i < length && header->length + i < sizeof header->name; i++) {
-        header->name[header->length + i] = bytes[i];
-    }
-    header->length += length;
+    buffer_add_char(parser->data, ':');
+    return 0;
 }
 
-bool http_header_begin_value(struct http_header *header)
+int http_header_end_value(llhttp_t *parser)
 {
-    bool is_first = !header->in_value;
-
-    header->in_value = true;
-    return is_first;
+    buffer_add_char(parser->data, '\n');
+    return 0;
 }
 
-bool http_header_is(const struct http_header *header, const char *name)
+struct text http_header_get(struct text headers, const char *name)
 {
-    return header->length == strlen(name) && header->length <= sizeof header->name &&
-           strncasecmp(header->name, name, header->length) == 0;
+    size_t length = strlen(name);
+
+    for (size_t at = 0; at + length < headers.length;) {
+        const char *line = headers.bytes + at;
+        const char *end = memchr(line, '\n', headers.length - at);
+        size_t line_length = end != NULL ? (size_t)(end - line) : headers.length - at;
+        if (line_length > length && line[length] == ':' && strncasecmp(line, name, length) == 0) {
+            return text_trim((struct text){line + length + 1, line_length - length - 1});
+        }
+        at += line_length + 1;
+    }
+    return (struct text){0};
+}
+
+bool http_is_cross_site(struct text headers, struct text method)
+{
+    struct text site = http_header_get(headers, "sec-fetch-site");
+
+    if (site.length > 0) {
+        bool follows_link = text_equal(http_header_get(headers, "sec-fetch-mode"), text_of("navigate")) &&
+                            text_is_one_of(method, "GET HEAD");
+        return !follows_link && !text_is_one_of(site, "same-origin none");
+    }
+    struct text origin = http_header_get(headers, "origin");
+    if (origin.length == 0) {
+        return false;
+    }
+    /* The host "localhost:8501" has the origin "http://localhost:8501". */
+    bool has_scheme = text_skip(&origin, "http://") || text_skip(&origin, "https://");
+    return !has_scheme || origin.length == 0 || !text_equal(origin, http_header_get(headers, "host"));
 }

@@ -1,24 +1,22 @@
-/* The header that is being read: llhttp gives names and values piece by piece. */
+/* The headers of an HTTP message, kept as text with one line "name:value\n" for each. */
 #ifndef ORDEM_HTTP_HEADER_H
 #define ORDEM_HTTP_HEADER_H
 
+#include "common/text.h"
+
+#include <llhttp.h>
 #include <stdbool.h>
-#include <stddef.h>
 
-/* Zeroed before each message. */
-struct http_header {
-    char name[16]; /* truncated; all relevant names fit */
-    size_t length; /* before truncation */
-    bool in_value;
-};
+/* Callbacks for the end of a name and the end of a value. `parser->data` is the struct buffer that collects the headers. */
+int http_header_end_name(llhttp_t *parser);
+int http_header_end_value(llhttp_t *parser);
 
-/* A piece of a name. */
-void http_header_add_name(struct http_header *header, const char *bytes, size_t length);
+/* The trimmed value of the first header of that name, in any letter case. Its bytes are NULL if there is none. */
+struct text http_header_get(struct text headers, const char *name);
 
-/* A piece of a value: true if it is the first. */
-bool http_header_begin_value(struct http_header *header);
-
-/* Compares the name, ignoring case. */
-bool http_header_is(const struct http_header *header, const char *name);
+/* True for a cross-site request, unless the user follows a link. Any web page can make a visitor's browser send requests to a
+ * private address. Browsers mark these with Sec-Fetch-Site (W3C Fetch Metadata; only to localhost and over TLS) or Origin
+ * (RFC 6454). Other clients send neither header and are trusted. */
+bool http_is_cross_site(struct text headers, struct text method);
 
 #endif

@@ -10,22 +10,12 @@
 #include "common/net/tcp_server.h"
 #include "common/text.h"
 
-#include <llhttp.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>
 
-#define HTTP_BODY_MAX        (1024 * 1024) /* bytes of a request's body */
-#define HTTP_TARGET_MAX      4096          /* bytes of a path with its query */
-#define HTTP_HEADERS_MAX     (16 * 1024)   /* bytes of a request's headers */
 #define HTTP_CONNECTIONS_MAX 4096
-#define HTTP_PIPELINE_MAX    256 /* requests of one connection that wait for answers; then it is not read */
-#define HTTP_REQUESTS_MAX    (64 * 1024 * 1024)  /* bytes of all incomplete requests */
-#define HTTP_REPLIES_MAX     (256 * 1024 * 1024) /* bytes of unsent replies; beyond it the answer is 503 */
-#define HTTP_REQUEST_MS      10000               /* a request must be whole by then */
-#define HTTP_STALL_MS        60000               /* time-out for a peer that does not read its replies */
-#define HTTP_IDLE_MS         120000              /* a connection on which nothing happens is closed */
 
 /* One request and its answer; owned by the server. */
 struct http_exchange;
@@ -34,13 +24,13 @@ struct http_exchange;
 struct http_request {
     struct text method; /* "POST" */
     struct text path;   /* "/instance/7", still percent-encoded */
-    struct text query;  /* "wait=decided", what follows the question mark; NULL bytes if there is none */
+    struct text query;  /* "wait=decided", without the question mark; NULL bytes if there is none */
     struct text body;
-    bool is_other_site; /* a browser sends it for a page that is not this server's (http_site.h) */
+    bool is_other_site; /* a browser sent it for a page of another site (http_header.h) */
 };
 
 struct http_server {
-    struct tcp_server tcp; /* with its port */
+    struct tcp_server tcp; /* tcp.port is the bound port */
 
     /* Called for each complete request. The owner must call http_reply or http_fail exactly once, now or later, even
      * if the client has disconnected. */
@@ -49,9 +39,9 @@ struct http_server {
 
     /* Private. */
 
-    size_t request_bytes; /* of requests that are not with their owner yet */
+    size_t request_bytes; /* of unanswered requests */
     size_t reply_bytes;   /* of unsent replies */
-    int64_t date_s;       /* for which `date` was written */
+    int64_t date_s;       /* the second that `date` shows */
     char date[32];
 };
 
@@ -65,7 +55,7 @@ void http_reply(struct http_exchange *exchange, enum http_status status, const c
 /* Answers {"error":"…"} with a sentence, and frees the exchange. */
 void http_fail(struct http_exchange *exchange, enum http_status status, const char *sentence);
 
-/* Adds a header to the answer that will be given. A value that holds a control character is left out. */
+/* Adds a header; call it before the answer. A header with a control character in its value is left out. */
 void http_add_header(struct http_exchange *exchange, const char *name, struct text value);
 
 /* Appends the decoded value of the first parameter `name` to `out`. False if it is absent or wrongly encoded. */

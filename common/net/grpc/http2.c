@@ -1,0 +1,139 @@
+#include "common/net/grpc/http2.h"
+
+#include "common/container_of.h"
+#include "common/memory.h"
+
+#include <stdlib.h>
+
+/* ---- nghttp2 callbacks ---- */
+
+static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name,
+                     size_t name_length, const uint8_t *value, size_t value_length, uint8_t flags,
+                     void *context)
+{
+    const struct http2 *http2 = context;
+    void *call = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
+
+    (void)flags;
+    if (http2->wire.closing) {
+        return NGHTTP2_ERR_CALLBACK_FAILURE;
+    }
+    if (call == NULL) {
+        return 0;
+    }
+    return http2->role->on_header(call, (struct text){(const char *)name, name_length},
+                                  (struct text){(const char *)value, value_length});
+}
+
+static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream_id, const uint8_t *bytes,
+                   size_t length, void *context)
+{
+    const struct http2 *http2 = context;
+    void *call = nghttp2_session_get_stream_user_data(session, stream_id);
+
+    (void)flags;
+    if (http2->wire.closing) {
+        return NGHTTP2_ERR_CALLBACK_FAILURE;
+    }
+    if (call != NULL) {
+        http2->role->on_data(call, bytes, length);
+    }
+    return 0;
+}
+
+static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *context)
+{
+    struct http2 *http2 = context;
+    void *call = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
+
+    return http2->wire.closing ? NGHTTP2_ERR_CALLBACK_FAILURE : http2->role->on_frame(http2, call, frame);
+}
+
+static int on_stream_closed(nghttp2_session *session, int32_t stream_id, uint32_t code, void *context)
+{
+    struct http2 *http2 = context;
+
+    if (!http2->wire.closing) {
+        http2->role->on_stream_closed(http2, nghttp2_session_get_stream_user_data(session, stream_id), code);
+    }
+    return 0;
+}
+
+/* ---- the session ---- */
+
+static void or_exit(int status)
+{
+    if (status != 0) { /* with our fixed arguments, nghttp2 can only run out of memory */
+        memory_exhausted();
+    }
+}
+
+void http2_open(struct http2 *http2, const struct http2_role *role)
+{
+    nghttp2_session_callbacks *callbacks;
+    nghttp2_option *option;
+
+    or_exit(nghttp2_session_callbacks_new(&callbacks));
+    or_exit(nghttp2_option_new(&option));
+    nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
+    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
+    nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
+    nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_closed);
+    role->configure(callbacks, option);
+    or_exit(role->is_server ? nghttp2_session_server_new2(&http2->session, callbacks, http2, option)
+                            : nghttp2_session_client_new2(&http2->session, callbacks, http2, option));
+    nghttp2_session_callbacks_del(callbacks);
+    nghttp2_option_del(option);
+
+    http2->role = role;
+    or_exit(nghttp2_submit_settings(http2->session, NGHTTP2_FLAG_NONE, role->settings,
+                                    sizeof role->settings / sizeof *role->settings));
+    or_exit(nghttp2_session_set_local_window_size(http2->session, NGHTTP2_FLAG_NONE, 0, role->window));
+    wire_touch(&http2->wire);
+}
+
+static nghttp2_session *session_of(struct wire *wire)
+{
+    return container_of(wire, struct http2, wire)->session;
+}
+
+const char *http2_read(struct wire *wire, const char *bytes, size_t length)
+{
+    ssize_t used = nghttp2_session_mem_recv(session_of(wire), (const uint8_t *)bytes, length);
+    return used < 0 ? nghttp2_strerror((int)used) : NULL;
+}
+
+const char *http2_collect(struct wire *wire, struct buffer *output)
+{
+    const uint8_t *bytes;
+    ssize_t length;
+
+    do {
+        length = nghttp2_session_mem_send(session_of(wire), &bytes);
+        if (length < 0) {
+            return nghttp2_strerror((int)length);
+        }
+        buffer_add(output, (const char *)bytes, (size_t)length);
+    } while (length > 0 && !wire->closing && output->length < WIRE_OUTPUT_SIZE);
+    return NULL;
+}
+
+bool http2_is_done(struct wire *wire)
+{
+    return !nghttp2_session_want_read(session_of(wire)) && !nghttp2_session_want_write(session_of(wire));
+}
+
+void http2_free(struct wire *wire)
+{
+    nghttp2_session_del(session_of(wire));
+    free(wire);
+}
+
+size_t http2_take(struct text *unsent, uint8_t *room, size_t length)
+{
+    size_t taken = unsent->length < length ? unsent->length : length;
+
+    memcpy(room, unsent->bytes, taken);
+    *unsent = (struct text){unsent->bytes + taken, unsent->length - taken};
+    return taken;
+}

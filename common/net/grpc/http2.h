@@ -1,0 +1,54 @@
+/* HTTP/2 on a wire: the nghttp2 session that the gRPC server and the gRPC client both need. */
+#ifndef ORDEM_HTTP2_H
+#define ORDEM_HTTP2_H
+
+#include "common/net/wire.h"
+#include "common/text.h"
+
+#include <nghttp2/nghttp2.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The first field of an allocated connection. nghttp2 passes that connection to its callbacks as their context. */
+struct http2 {
+    struct wire wire;
+    nghttp2_session *session;
+    const struct http2_role *role;
+};
+
+/* The differences between the server and the client. `call` is the user data of a stream. No callback runs once the
+ * wire is closing. A callback that returns an nghttp2 error ends the connection. */
+struct http2_role {
+    bool is_server;
+    nghttp2_settings_entry settings[4];
+    int32_t window; /* bytes of flow control, for all streams together */
+
+    void (*configure)(nghttp2_session_callbacks *, nghttp2_option *);
+    int (*on_header)(void *call, struct text name, struct text value);
+    void (*on_data)(void *call, const uint8_t *bytes, size_t length);
+    /* For the last two, `call` may be NULL. */
+    int (*on_frame)(void *connection, void *call, const nghttp2_frame *);
+    void (*on_stream_closed)(void *connection, void *call, uint32_t code);
+};
+
+/* Creates the session and sends the settings. */
+void http2_open(struct http2 *http2, const struct http2_role *role);
+
+/* Callbacks for a wire_protocol. */
+const char *http2_read(struct wire *wire, const char *bytes, size_t length);
+const char *http2_collect(struct wire *wire, struct buffer *output);
+bool http2_is_done(struct wire *wire);
+void http2_free(struct wire *wire);
+
+/* For a data provider: moves up to `length` bytes from `unsent` into `room`, and returns their number. */
+size_t http2_take(struct text *unsent, uint8_t *room, size_t length);
+
+/* A header with a static name, which nghttp2 does not copy. HTTP2_STATIC has a static value, too. */
+#define HTTP2_HEADER(name, value, value_length, flags)                                                       \
+    {                                                                                                        \
+        (uint8_t *)(uintptr_t)(name), (uint8_t *)(uintptr_t)(value), sizeof(name) - 1, (value_length),       \
+            NGHTTP2_NV_FLAG_NO_COPY_NAME | (flags)                                                           \
+    }
+#define HTTP2_STATIC(name, value) HTTP2_HEADER(name, value, sizeof(value) - 1, NGHTTP2_NV_FLAG_NO_COPY_VALUE)
+
+#endif
