@@ -20,22 +20,22 @@ enum action_type {
 
 struct action {
     enum action_type type;
-    struct message *message; /* a reference of its own, released by actions_clear; NULL where there is none */
+    struct message *message; /* NULL, or a reference that actions_clear releases */
 };
 
-/* Zeroed to start with; reused from event to event, so that it stops allocating. */
+/* Initialise with zeros. Reuse the list for each event, so that it stops allocating. */
 struct actions {
     struct action *items;
     size_t count, capacity;
 };
 
-/* Adds an action; takes a reference to `message` (which may be NULL), and leaves the caller's alone. */
+/* Appends an action with a new reference to `message`, which may be NULL. The caller keeps its own reference. */
 void actions_add(struct actions *actions, enum action_type type, struct message *message);
 
 /* Releases the messages and empties the list. */
 void actions_clear(struct actions *actions);
 
-/* Frees the list as well. */
+/* Releases the messages and frees the list. */
 void actions_free(struct actions *actions);
 
 #endif

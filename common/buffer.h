@@ -1,4 +1,4 @@
-/* A growing array of bytes. */
+/* A growing array of bytes. Initialise it with zeros. */
 #ifndef ORDEM_BUFFER_H
 #define ORDEM_BUFFER_H
 
@@ -17,7 +17,7 @@ struct buffer {
 /* Frees the bytes; the buffer is empty afterwards and may be used again. */
 void buffer_free(struct buffer *buffer);
 
-/* Forgets the content and keeps the memory: a buffer that is reused stops allocating. */
+/* Empties the buffer but keeps its memory, so that a reused buffer stops allocating. */
 static inline void buffer_clear(struct buffer *buffer)
 {
     buffer->length = 0;
@@ -28,7 +28,7 @@ static inline struct text buffer_text(const struct buffer *buffer)
     return (struct text){buffer->bytes, buffer->length};
 }
 
-/* Makes the memory larger, so that `more` bytes fit behind the content. */
+/* Enlarges the memory, so that `more` bytes fit after the content. */
 void buffer_grow(struct buffer *buffer, size_t more);
 
 /* Reserves `more` bytes after the content; the caller writes them and increases `length`. This function and the next

@@ -5,23 +5,21 @@
 #include <string.h>
 #include <time.h>
 
-int64_t clock_wall_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
-
-static uint64_t microseconds(clockid_t clock)
+static int64_t microseconds(clockid_t clock)
 {
     struct timespec now;
     clock_gettime(clock, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
+}
+
+int64_t clock_wall_us(void)
+{
+    return microseconds(CLOCK_REALTIME);
 }
 
 uint64_t clock_monotonic_us(void)
 {
-    return microseconds(CLOCK_MONOTONIC);
+    return (uint64_t)microseconds(CLOCK_MONOTONIC);
 }
 
 uint64_t clock_monotonic_ms(void)
@@ -31,7 +29,7 @@ uint64_t clock_monotonic_ms(void)
 
 uint64_t clock_boottime_ms(void)
 {
-    return microseconds(CLOCK_BOOTTIME) / 1000;
+    return (uint64_t)microseconds(CLOCK_BOOTTIME) / 1000;
 }
 
 static void write_digits(char *out, int64_t number, int count)
@@ -45,8 +43,8 @@ static void write_digits(char *out, int64_t number, int count)
 void clock_format(int64_t wall_us, char out[CLOCK_TEXT_LENGTH + 1])
 {
     /* gmtime_r is the expensive step, so its result is cached: most log lines fall into the same second. */
-    static _Thread_local int64_t known_second = 0;
-    static _Thread_local char known_text[] = "1970-01-01T00:00:00.000000Z";
+    static _Thread_local int64_t cached_second = 0;
+    static _Thread_local char cached_text[] = "1970-01-01T00:00:00.000000Z";
     int64_t micro = wall_us % 1000000;
     int64_t second = wall_us / 1000000;
 
@@ -54,19 +52,19 @@ void clock_format(int64_t wall_us, char out[CLOCK_TEXT_LENGTH + 1])
         micro += 1000000;
         second--;
     }
-    if (second != known_second) {
+    if (second != cached_second) {
         time_t whole = (time_t)second;
         struct tm tm;
         gmtime_r(&whole, &tm);
-        write_digits(known_text, tm.tm_year + 1900, 4);
-        write_digits(known_text + 5, tm.tm_mon + 1, 2);
-        write_digits(known_text + 8, tm.tm_mday, 2);
-        write_digits(known_text + 11, tm.tm_hour, 2);
-        write_digits(known_text + 14, tm.tm_min, 2);
-        write_digits(known_text + 17, tm.tm_sec, 2);
-        known_second = second;
+        write_digits(cached_text, tm.tm_year + 1900, 4);
+        write_digits(cached_text + 5, tm.tm_mon + 1, 2);
+        write_digits(cached_text + 8, tm.tm_mday, 2);
+        write_digits(cached_text + 11, tm.tm_hour, 2);
+        write_digits(cached_text + 14, tm.tm_min, 2);
+        write_digits(cached_text + 17, tm.tm_sec, 2);
+        cached_second = second;
     }
-    memcpy(out, known_text, sizeof known_text);
+    memcpy(out, cached_text, sizeof cached_text);
     write_digits(out + 20, micro, 6);
 }
 

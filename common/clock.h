@@ -13,19 +13,17 @@
 /* Microseconds since 1970-01-01T00:00:00Z; jumps when the clock is set. */
 int64_t clock_wall_us(void);
 
-/* Milliseconds since some moment in the past; never jumps. */
+/* The time since some moment in the past; never jumps. */
 uint64_t clock_monotonic_ms(void);
-
-/* The same, in microseconds. */
 uint64_t clock_monotonic_us(void);
 
 /* Monotonic milliseconds that include time in which the machine was suspended. Leases need this clock. */
 uint64_t clock_boottime_ms(void);
 
-/* Writes RFC 3339, UTC, with microseconds, and a NUL: CLOCK_TEXT_LENGTH + 1 bytes. */
+/* Writes the time as in RFC 3339, in UTC, with microseconds. */
 void clock_format(int64_t wall_us, char out[CLOCK_TEXT_LENGTH + 1]);
 
-/* Writes seconds since the epoch with microseconds, as messages carry it ("1763689000.123456"), and a NUL. */
+/* Writes the time as seconds since 1970, as messages carry it: "1763689000.123456". */
 void clock_format_epoch(int64_t wall_us, char out[CLOCK_EPOCH_LENGTH + 1]);
 
 /* Parses the format of clock_format; false for any other text. */

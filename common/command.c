@@ -66,10 +66,8 @@ int command_parse(struct text line, struct command *command, struct error *error
         if (command->key.length == 0) {
             return error_set(error, ERROR_COMMAND, "GET needs a key: type GET <key>");
         }
-        if (rest.length > 0) {
-            return expect_end(rest, "GET <key>", error);
-        }
-        return message_check_key(command->key, error);
+        return rest.length > 0 ? expect_end(rest, "GET <key>", error)
+                               : message_check_key(command->key, error);
     case VERB_PRINT:
         return expect_end(rest, "PRINT", error);
     case VERB_HELP:
@@ -79,8 +77,8 @@ int command_parse(struct text line, struct command *command, struct error *error
     case VERB_NOTHING:
         break;
     }
-    return error_set(error, ERROR_COMMAND, "unknown command \"%.*s\": type HELP",
-                     (int)(verb.length < 40 ? verb.length : 40), verb.bytes);
+    return error_set(error, ERROR_COMMAND, "unknown command \"%.*s\": type HELP", text_precision(verb, 40),
+                     verb.bytes);
 }
 
 const char *command_help(void)

@@ -1,5 +1,5 @@
 /* The commands of the prompt: SET <key> <value…>, GET <key>, PRINT, HELP, EXIT (also QUIT).
- * The verb in any letter case; the value is the rest of the line. */
+ * The verb may have any letter case. The value is the rest of the line. */
 #ifndef ORDEM_COMMAND_H
 #define ORDEM_COMMAND_H
 
@@ -17,7 +17,7 @@ struct command {
 /* Parses one line. Errors: ERROR_COMMAND, ERROR_NOT_UTF8 and those of message_check_key. */
 int command_parse(struct text line, struct command *command, struct error *error);
 
-/* The answer to HELP: lines of text, static. */
+/* The answer to HELP, in the user's language. */
 const char *command_help(void);
 
 /* The lines of --help for the settings that parts 1 to 4 share. */

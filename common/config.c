@@ -11,9 +11,9 @@
 #include <string.h>
 #include <strings.h>
 
-static int refuse(struct error *error, const char *name, const char *held, const char *allowed)
+static int refuse(struct error *error, const char *name, const char *value, const char *allowed)
 {
-    return error_set_because(error, ERROR_CONFIG, allowed, "%s is \"%.60s\"", name, held);
+    return error_set_because(error, ERROR_CONFIG, allowed, "%s is \"%.60s\"", name, value);
 }
 
 const char *config_text(const char *name, const char *standard)
@@ -29,13 +29,12 @@ int config_int(const char *name, int64_t low, int64_t high, int64_t standard, in
 
     if (text == NULL) {
         *value = standard;
-        return 0;
+    } else if (!text_to_int(text_of(text), low, high, value)) {
+        return error_set(error, ERROR_CONFIG,
+                         "%s is \"%.60s\": a whole number from %" PRId64 " to %" PRId64 " is allowed", name,
+                         text, low, high);
     }
-    return text_to_int(text_of(text), low, high, value)
-               ? 0
-               : error_set(error, ERROR_CONFIG,
-                           "%s is \"%.60s\": a whole number from %" PRId64 " to %" PRId64 " is allowed", name,
-                           text, low, high);
+    return 0;
 }
 
 int config_multicast_group(const char *name, const char *standard, const char **value, struct error *error)
@@ -92,13 +91,12 @@ int config_node_id(const char *name, char out[65], struct error *error)
 
     if (text == NULL) {
         snprintf(out, 65, "node-%.4s", uuid_new().text);
-        return 0;
-    }
-    if (!config_is_node_id(text_of(text))) {
+    } else if (config_is_node_id(text_of(text))) {
+        snprintf(out, 65, "%s", text);
+    } else {
         return refuse(error, name, text,
                       N_("1 to 64 letters, digits, dots, hyphens or underscores are allowed"));
     }
-    snprintf(out, 65, "%s", text);
     return 0;
 }
 
@@ -106,7 +104,7 @@ int config_members(const char *name, struct text self, struct text *members, siz
                    struct error *error)
 {
     const char *all = config_text(name, "");
-    bool named = false;
+    bool has_self = false;
 
     *count = 0;
     for (const char *at = all; *at != '\0'; at += *at == ',') {
@@ -116,8 +114,9 @@ int config_members(const char *name, struct text self, struct text *members, siz
                           N_("at most 64 names of nodes, separated by commas, are allowed"));
         }
         members[(*count)++] = member;
-        named = named || text_equal(member, self);
+        has_self = has_self || text_equal(member, self);
         at += member.length;
     }
-    return *count == 0 || named ? 0 : refuse(error, name, all, N_("this node's NODE_ID must be among them"));
+    return *count == 0 || has_self ? 0
+                                   : refuse(error, name, all, N_("this node's NODE_ID must be among them"));
 }

@@ -1,4 +1,4 @@
-/* From a member back to the struct that it is embedded in: how a callback finds its owner. */
+/* Converts a pointer to a member into a pointer to the struct that contains it. Callbacks use it to find their owner. */
 #ifndef ORDEM_CONTAINER_OF_H
 #define ORDEM_CONTAINER_OF_H
 

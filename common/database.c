@@ -24,10 +24,10 @@ static bool is_empty(const char *path)
 /* SQLite treats an empty file as a new database and discards its write-ahead log. Refuse that. */
 static int check_lost(const char *path, struct error *error)
 {
-    char waiting[4096 + 64];
+    char wal[4096 + 64];
 
-    snprintf(waiting, sizeof waiting, "%s-wal", path);
-    return !is_empty(path) || is_empty(waiting)
+    snprintf(wal, sizeof wal, "%s-wal", path);
+    return !is_empty(path) || is_empty(wal)
                ? 0
                : error_set(error, ERROR_FILE,
                            "%.140s is empty or gone, and with it what this member has promised: bring it "

@@ -1,4 +1,4 @@
-/* A member's file: SQLite, open in one process only, with each commit on the disk when it returns. */
+/* The SQLite file of a member. Only one process can open it, and a commit returns after the data is on disk. */
 #ifndef ORDEM_DATABASE_H
 #define ORDEM_DATABASE_H
 
@@ -22,10 +22,10 @@ int database_open(struct database *database, const char *folder, const char *fil
 /* Fills `error` with the failed operation (`doing`, marked with N_) and SQLite's reason; returns ERROR_FILE. */
 int database_refuse(const struct database *database, const char *doing, struct error *error);
 
-/* Runs statements that give no rows. */
+/* Runs statements that return no rows. */
 int database_run(struct database *database, const char *sql, const char *doing, struct error *error);
 
-/* The owner finalizes it. */
+/* Prepares a statement, which the caller must finalize. */
 int database_prepare(struct database *database, const char *sql, struct sqlite3_stmt **statement,
                      struct error *error);
 

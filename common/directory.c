@@ -9,30 +9,26 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static int make_one(const char *path, const char *setting, struct error *error)
-{
-    if (mkdir(path, 0777) != 0 && errno != EEXIST) {
-        return error_set_errno(error, ERROR_FILE, errno,
-                               "the folder %.200s cannot be made (choose another with %s)", path, setting);
-    }
-    return 0;
-}
-
 int directory_make(const char *path, const char *setting, struct error *error)
 {
     char part[PATH_MAX];
-    int code = 0;
 
     if (snprintf(part, sizeof part, "%s", path) >= (int)sizeof part) {
         return error_set_errno(error, ERROR_FILE, ENAMETOOLONG, "%.60s…", path);
     }
-    for (char *slash = strchr(part + (*part == '/'), '/'); code == 0 && slash != NULL;
-         slash = strchr(slash + 1, '/')) {
-        *slash = '\0';
-        code = make_one(part, setting, error);
-        *slash = '/';
+    for (size_t end = *path == '/';; end++) {
+        end += strcspn(path + end, "/");
+        part[end] = '\0';
+        if (mkdir(part, 0777) != 0 && errno != EEXIST) {
+            return error_set_errno(error, ERROR_FILE, errno,
+                                   "the folder %.200s cannot be made (choose another with %s)", part,
+                                   setting);
+        }
+        if (path[end] == '\0') {
+            return 0;
+        }
+        part[end] = '/';
     }
-    return code == 0 ? make_one(part, setting, error) : code;
 }
 
 static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *place)

@@ -11,11 +11,11 @@ int directory_make(const char *path, const char *setting, struct error *error);
 /* As rm -rf. ERROR_FILE. */
 int directory_remove(const char *path, struct error *error);
 
-/* Flushes the folder, so that the names in it outlive a power failure. Returns 0 or an errno. Some file systems cannot do
- * that (EINVAL; VirtualBox's shared folders are one): there it returns 0, for the files themselves are flushed. */
+/* Flushes the folder, so that its entries survive a power failure. Returns 0 or an errno. It also returns 0 if the file
+ * system cannot flush folders, such as VirtualBox's shared folders. */
 int directory_flush(const char *path);
 
-/* To be called once, when a process begins to use a data folder: warns its user if the folder cannot be flushed. */
+/* Logs a warning if the folder cannot be flushed. Call it once for each data folder. */
 void directory_warn(const char *path, struct log *log);
 
 #endif

@@ -8,10 +8,34 @@
 #include <stdio.h>
 #include <string.h>
 
+static const struct {
+    const char *name, *text;
+} descriptions[ERROR_COUNT] = {
+    [-ERROR_NONE] = {"none", "no error"},
+    [-ERROR_NOT_UTF8] = {"not_utf8", "not valid UTF-8"},
+    [-ERROR_NOT_JSON] = {"not_json", "not a JSON object"},
+    [-ERROR_NOT_MESSAGEPACK] = {"not_messagepack", "not a map in MessagePack"},
+    [-ERROR_TOO_LONG] = {"too_long", "longer than allowed"},
+    [-ERROR_FIELD_MISSING] = {"field_missing", "a required field is missing"},
+    [-ERROR_FIELD_TYPE] = {"field_type", "a field has the wrong type"},
+    [-ERROR_FIELD_VALUE] = {"field_value", "a field holds what is not allowed"},
+    [-ERROR_COMMAND] = {"command", "not a command"},
+    [-ERROR_CONFIG] = {"config", "a setting is invalid"},
+    [-ERROR_NETWORK] = {"network", "the network refused"},
+    [-ERROR_BROKER] = {"broker", "the broker refused"},
+    [-ERROR_FULL] = {"full", "a limit was reached"},
+    [-ERROR_FILE] = {"file", "a file could not be read or written"},
+    [-ERROR_PROCESS] = {"process", "a process could not be started or ended badly"},
+};
+
 static void set(struct error *error, enum error_code code, const char *format, va_list arguments)
 {
+    const int kept_errno = errno;
     va_list again;
 
+    if (error == NULL) {
+        return;
+    }
     va_copy(again, arguments);
     vsnprintf(error->text, sizeof error->text, format, arguments);
     vsnprintf(error->words, sizeof error->words, gettext(format), again);
@@ -19,19 +43,16 @@ static void set(struct error *error, enum error_code code, const char *format, v
     error->code = code;
     text_make_printable(error->text);
     text_make_printable(error->words);
+    errno = kept_errno;
 }
 
 int error_set(struct error *error, enum error_code code, const char *format, ...)
 {
-    const int kept_errno = errno;
     va_list arguments;
 
     va_start(arguments, format);
-    if (error != NULL) {
-        set(error, code, format, arguments);
-    }
+    set(error, code, format, arguments);
     va_end(arguments);
-    errno = kept_errno;
     return code;
 }
 
@@ -52,8 +73,8 @@ static void add_both(struct error *error, const char *text, const char *words)
 
 void error_because(struct error *error, const char *reason)
 {
-    add_both(error, reason,
-             reason[0] != '\0' ? gettext(reason) : ""); /* gettext("") is the catalogue's head */
+    /* gettext("") would return the catalogue's header. */
+    add_both(error, reason, reason[0] != '\0' ? gettext(reason) : "");
 }
 
 void error_because_errno(struct error *error, int number)
@@ -67,11 +88,9 @@ int error_set_because(struct error *error, enum error_code code, const char *rea
     va_list arguments;
 
     va_start(arguments, format);
-    if (error != NULL) {
-        set(error, code, format, arguments);
-        error_because(error, reason);
-    }
+    set(error, code, format, arguments);
     va_end(arguments);
+    error_because(error, reason);
     return code;
 }
 
@@ -80,11 +99,9 @@ int error_set_errno(struct error *error, enum error_code code, int number, const
     va_list arguments;
 
     va_start(arguments, format);
-    if (error != NULL) {
-        set(error, code, format, arguments);
-        error_because_errno(error, number);
-    }
+    set(error, code, format, arguments);
     va_end(arguments);
+    error_because_errno(error, number);
     return code;
 }
 
@@ -95,26 +112,10 @@ void error_because_of(struct error *error, const struct error *cause)
 
 const char *error_name(int code)
 {
-    switch (code) {
-#define X(code, name, text)                                                                                  \
-    case code:                                                                                               \
-        return name;
-        ERROR_CODES(X)
-#undef X
-    default:
-        return "none";
-    }
+    return descriptions[code < 0 && -code < ERROR_COUNT ? -code : 0].name;
 }
 
 const char *error_text(int code)
 {
-    switch (code) {
-#define X(code, name, text)                                                                                  \
-    case code:                                                                                               \
-        return text;
-        ERROR_CODES(X)
-#undef X
-    default:
-        return "no error";
-    }
+    return descriptions[code < 0 && -code < ERROR_COUNT ? -code : 0].text;
 }

@@ -8,32 +8,25 @@
 #ifndef ORDEM_ERROR_H
 #define ORDEM_ERROR_H
 
-#define ERROR_CODES(X)                                                                                       \
-    X(ERROR_NOT_UTF8, "not_utf8", "not valid UTF-8")                                                         \
-    X(ERROR_NOT_JSON, "not_json", "not a JSON object")                                                       \
-    X(ERROR_NOT_MESSAGEPACK, "not_messagepack", "not a map in MessagePack")                                  \
-    X(ERROR_TOO_LONG, "too_long", "longer than allowed")                                                     \
-    X(ERROR_FIELD_MISSING, "field_missing", "a required field is missing")                                   \
-    X(ERROR_FIELD_TYPE, "field_type", "a field has the wrong type")                                          \
-    X(ERROR_FIELD_VALUE, "field_value", "a field holds what is not allowed")                                 \
-    X(ERROR_COMMAND, "command", "not a command")                                                             \
-    X(ERROR_CONFIG, "config", "a setting is invalid")                                                        \
-    X(ERROR_NETWORK, "network", "the network refused")                                                       \
-    X(ERROR_BROKER, "broker", "the broker refused")                                                          \
-    X(ERROR_FULL, "full", "a limit was reached")                                                             \
-    X(ERROR_FILE, "file", "a file could not be read or written")                                             \
-    X(ERROR_PROCESS, "process", "a process could not be started or ended badly")
-
 enum error_code {
     ERROR_NONE = 0,
-#define X(code, name, text) code##_ORDINAL,
-    ERROR_CODES(X)
-#undef X
-        ERROR_COUNT,
-#define X(code, name, text) code = -code##_ORDINAL,
-    ERROR_CODES(X)
-#undef X
+    ERROR_NOT_UTF8 = -1,
+    ERROR_NOT_JSON = -2,
+    ERROR_NOT_MESSAGEPACK = -3,
+    ERROR_TOO_LONG = -4,
+    ERROR_FIELD_MISSING = -5,
+    ERROR_FIELD_TYPE = -6,
+    ERROR_FIELD_VALUE = -7,
+    ERROR_COMMAND = -8,
+    ERROR_CONFIG = -9,
+    ERROR_NETWORK = -10,
+    ERROR_BROKER = -11,
+    ERROR_FULL = -12,
+    ERROR_FILE = -13,
+    ERROR_PROCESS = -14,
 };
+
+#define ERROR_COUNT (1 - ERROR_PROCESS) /* of codes, including ERROR_NONE */
 
 struct error {
     enum error_code code;
@@ -41,8 +34,8 @@ struct error {
     char words[400]; /* the same, in the user's language */
 };
 
-/* Fills `error` (which may be NULL) and returns `code`, so that `return error_set(...)` reads as a sentence. The format
- * is one whole sentence, in English: its translation is looked up here. errno stays as it was. */
+/* Fills `error`, which may be NULL, and returns `code`. The format is a whole English sentence; this function looks up
+ * its translation. It preserves errno. */
 int error_set(struct error *error, enum error_code code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

@@ -3,24 +3,23 @@
 #include "common/random.h"
 
 #include <inttypes.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <unistd.h>
 
 /* Adds a hash of the kernel's boot id, if it is readable. */
-static void machine_field(struct log *log)
+static void add_machine(struct log *log)
 {
-    char id[64];
-    char shown[17];
     FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
+    char id[64];
 
-    if (file != NULL && fgets(id, sizeof id, file) != NULL) {
-        snprintf(shown, sizeof shown, "%016" PRIx64, random_hash(text_trim(text_of(id))));
-        log_text(log, "machine", text_of(shown));
+    if (file == NULL) {
+        return;
     }
-    if (file != NULL) {
-        fclose(file);
+    if (fgets(id, sizeof id, file) != NULL) {
+        snprintf(id, sizeof id, "%016" PRIx64, random_hash(text_trim(text_of(id))));
+        log_text(log, "machine", text_of(id));
     }
+    fclose(file);
 }
 
 void event_start(struct log *log, const char *part, const char *role)
@@ -31,7 +30,7 @@ void event_start(struct log *log, const char *part, const char *role)
             log_text(log, "role", text_of(role));
         }
         log_int(log, "pid", getpid());
-        machine_field(log);
+        add_machine(log);
         log_end(log);
     }
 }
@@ -60,36 +59,33 @@ void event_add_command(struct log *log, const struct message *message)
     }
 }
 
-void event_submit(struct log *log, const struct message *message)
+static void log_command(struct log *log, enum log_level level, const char *event,
+                        const struct message *message)
 {
-    if (log_begin(log, LOG_INFO, "submit")) {
+    if (log_begin(log, level, event)) {
         event_add_command(log, message);
         log_end(log);
     }
+}
+
+void event_submit(struct log *log, const struct message *message)
+{
+    log_command(log, LOG_INFO, "submit", message);
 }
 
 void event_send(struct log *log, const struct message *message)
 {
-    if (log_begin(log, LOG_INFO, "send")) {
-        event_add_command(log, message);
-        log_end(log);
-    }
+    log_command(log, LOG_INFO, "send", message);
 }
 
 void event_receive(struct log *log, const struct message *message)
 {
-    if (log_begin(log, LOG_DEBUG, "receive")) {
-        event_add_command(log, message);
-        log_end(log);
-    }
+    log_command(log, LOG_DEBUG, "receive", message);
 }
 
 void event_hold(struct log *log, const struct message *message)
 {
-    if (log_begin(log, LOG_INFO, "hold")) {
-        event_add_command(log, message);
-        log_end(log);
-    }
+    log_command(log, LOG_INFO, "hold", message);
 }
 
 void event_repeat(struct log *log, const struct message *message)

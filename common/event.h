@@ -21,21 +21,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* `role` is NULL for a part with only one. The field `machine` identifies the clock of the log: all processes and
+/* `role` is NULL for a part that has only one role. The field `machine` identifies the clock of the log: all processes and
  * containers of a computer share it until the next boot. */
 void event_start(struct log *log, const char *part, const char *role);
 
 /* Adds the fields of a command to an event that the caller has begun. */
 void event_add_command(struct log *log, const struct message *message);
 
+/* Log a command as the event of that name. event_repeat logs `discard` with the reason "repeated". */
 void event_submit(struct log *log, const struct message *message);
-
 void event_send(struct log *log, const struct message *message);
-
 void event_receive(struct log *log, const struct message *message);
-
 void event_hold(struct log *log, const struct message *message);
-
 void event_repeat(struct log *log, const struct message *message);
 
 #define EVENT_SNAPSHOT_MAX (1024 * 1024) /* bytes; above it, only the size is logged */
@@ -52,7 +49,7 @@ void event_state(struct log *log, struct kv_store *store);
 /* `fault` is "loss", "delay", "duplicate", "reorder" or "partition". A negative `delay_ms` is left out. */
 void event_fault(struct log *log, const struct message *message, const char *fault, int64_t delay_ms);
 
-/* Limits the rate of `discard` events for each reason. Zeroed at first. */
+/* Limits the rate of `discard` events for each reason. Initialise with zeros. */
 struct discards {
     struct log_limit limits[ERROR_COUNT];
 };

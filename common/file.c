@@ -4,9 +4,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
-#include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 int file_write(int descriptor, struct text content)
@@ -38,19 +39,6 @@ static int write_fresh(const char *path, struct text content, mode_t mode)
     return close(descriptor) == 0 || reason != 0 ? reason : errno;
 }
 
-static int flush_folder_of(const char *path)
-{
-    char folder[PATH_MAX];
-    const char *slash = strrchr(path, '/');
-
-    if (slash == NULL) {
-        return directory_flush(".");
-    }
-    int length = slash == path ? 1 : (int)(slash - path); /* "/file" is in "/" */
-    snprintf(folder, sizeof folder, "%.*s", length, path);
-    return directory_flush(folder);
-}
-
 int file_replace(const char *path, struct text content, mode_t mode)
 {
     char fresh[PATH_MAX];
@@ -66,7 +54,7 @@ int file_replace(const char *path, struct text content, mode_t mode)
         (void)unlink(fresh); /* frees its disk space */
         return reason;
     }
-    return flush_folder_of(path);
+    return directory_flush(dirname(fresh));
 }
 
 int file_read(const char *path, size_t most, struct buffer *out)
@@ -78,8 +66,28 @@ int file_read(const char *path, size_t most, struct buffer *out)
         return errno;
     }
     ssize_t length = read(descriptor, buffer_reserve(out, most + 1), most + 1);
-    int reason = length < 0 ? errno : (size_t)length > most ? EFBIG : 0;
+    int reason = length < 0 ? errno : 0;
     close(descriptor);
+    if (length > (ssize_t)most) {
+        return EFBIG;
+    }
     out->length = reason == 0 ? (size_t)length : 0;
     return reason;
+}
+
+void file_read_tail(const char *path, size_t most, struct buffer *out)
+{
+    int descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    struct stat status;
+
+    buffer_clear(out);
+    if (descriptor < 0) {
+        return;
+    }
+    if (fstat(descriptor, &status) == 0 && S_ISREG(status.st_mode)) {
+        off_t from = status.st_size > (off_t)most ? status.st_size - (off_t)most : 0;
+        ssize_t length = pread(descriptor, buffer_reserve(out, most), most, from);
+        out->length = length > 0 ? (size_t)length : 0;
+    }
+    close(descriptor);
 }

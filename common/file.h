@@ -15,8 +15,11 @@ int file_replace(const char *path, struct text content, mode_t mode);
 /* Repeats write() until all bytes are written. Returns 0 or an errno. */
 int file_write(int descriptor, struct text content);
 
-/* Reads the whole file into `out`, in place of what that held. Returns 0 or an errno, EFBIG for a file of more than `most`
- * bytes; `out` is then empty. */
+/* Replaces the content of `out` by that of the file. Returns 0, or an errno and leaves `out` empty. A file of more than
+ * `most` bytes is EFBIG. */
 int file_read(const char *path, size_t most, struct buffer *out);
+
+/* Replaces the content of `out` by the last `most` bytes of a regular file. Leaves `out` empty if it cannot read them. */
+void file_read_tail(const char *path, size_t most, struct buffer *out);
 
 #endif

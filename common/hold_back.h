@@ -13,7 +13,7 @@
 
 /* Initialise with zeros. */
 struct hold_back {
-    struct message *places[HOLD_BACK_MAX]; /* at seq modulo its size; references of its own */
+    struct message *places[HOLD_BACK_MAX]; /* indexed by seq modulo HOLD_BACK_MAX; NULL, or a reference */
 };
 
 /* Stores a reference to the message. Returns false, and stores nothing, for a duplicate number or one outside the

@@ -15,7 +15,7 @@ struct json_nested {
     size_t name_length;
 };
 
-/* ---- objects in order ---- */
+/* ---- sorting the members of a nested object ---- */
 
 static struct text nested_name(const struct buffer *names, const struct json_nested *member)
 {
@@ -32,7 +32,7 @@ static int nested_compare(const void *a, const void *b, void *names)
 }
 
 /* Ordem's own messages are already sorted. */
-static bool are_in_order(const struct buffer *names, const struct json_nested *members, size_t count)
+static bool are_sorted(const struct buffer *names, const struct json_nested *members, size_t count)
 {
     for (size_t i = 1; i < count; i++) {
         if (text_compare(nested_name(names, &members[i - 1]), nested_name(names, &members[i])) >= 0) {
@@ -43,7 +43,7 @@ static bool are_in_order(const struct buffer *names, const struct json_nested *m
 }
 
 /* Rewrites the members after `start`, sorted and without duplicate names. */
-static void put_in_order(struct json_object *object, size_t start, size_t first)
+static void sort_members(struct json_object *object, size_t start, size_t first)
 {
     if (object->nested_count == first) {
         return; /* an empty object; `nested` may be NULL */
@@ -52,7 +52,7 @@ static void put_in_order(struct json_object *object, size_t start, size_t first)
     struct buffer *names = &object->names;
     size_t count = object->nested_count - first;
 
-    if (are_in_order(names, members, count)) {
+    if (are_sorted(names, members, count)) {
         return;
     }
     qsort_r(members, count, sizeof *members, nested_compare, names);
@@ -74,10 +74,11 @@ static void put_in_order(struct json_object *object, size_t start, size_t first)
 
 static void add_value(struct json_object *object, struct json_scan *scan);
 
-static void note_depth(struct json_object *object, const struct json_scan *scan)
+static void enter(struct json_object *object, struct json_scan *scan, char bracket)
 {
+    json_scan_enter(scan, bracket);
+    buffer_add_char(&object->text, bracket);
     size_t depth = scan->depth - 1; /* the outer object does not count */
-
     object->deepest = depth > object->deepest ? depth : object->deepest;
 }
 
@@ -85,9 +86,7 @@ static void add_array(struct json_object *object, struct json_scan *scan)
 {
     const char *separator = "";
 
-    json_scan_enter(scan, '[');
-    note_depth(object, scan);
-    buffer_add_char(&object->text, '[');
+    enter(object, scan, '[');
     while (json_scan_item(scan)) {
         buffer_add_string(&object->text, separator);
         add_value(object, scan);
@@ -98,11 +97,9 @@ static void add_array(struct json_object *object, struct json_scan *scan)
 
 static void add_member(struct json_object *object, struct json_scan *scan, struct text name)
 {
-    size_t place = object->nested_count++;
+    size_t place = object->nested_count;
+    struct json_nested *member = memory_add(object->nested, object->nested_count, object->nested_capacity);
 
-    object->nested =
-        memory_grow(object->nested, &object->nested_capacity, object->nested_count, sizeof *object->nested);
-    struct json_nested *member = &object->nested[place];
     member->start = object->text.length;
     member->name_start = object->names.length;
     json_scan_decode(name, &object->names);
@@ -120,21 +117,19 @@ static void add_object(struct json_object *object, struct json_scan *scan)
     size_t names_before = object->names.length;
     struct text name;
 
-    json_scan_enter(scan, '{');
-    note_depth(object, scan);
-    buffer_add_char(&object->text, '{');
+    enter(object, scan, '{');
     size_t start = object->text.length;
     while (json_scan_member(scan, &name)) {
         buffer_add_string(&object->text, object->nested_count > first ? "," : "");
         add_member(object, scan, name);
     }
-    put_in_order(object, start, first);
+    sort_members(object, start, first);
     object->nested_count = first;
     object->names.length = names_before;
     buffer_add_char(&object->text, '}');
 }
 
-/* `written` has its quotes. */
+/* `written` includes the quotes. */
 static void add_string(struct json_object *object, struct text written)
 {
     struct text inside = {written.bytes + 1, written.length - 2};

@@ -24,7 +24,7 @@ struct json_member {
     struct text name;
     struct text text; /* a decoded string, or canonical JSON */
     enum json_kind kind;
-    size_t depth; /* how many levels of arrays and objects its value has; 0 for a plain one */
+    size_t depth;                    /* levels of arrays and objects in its value */
     size_t name_offset, text_offset; /* into the object's buffer, while it is being read */
 };
 
@@ -36,7 +36,6 @@ struct json_object {
     struct buffer text; /* storage for the members' texts */
 
     /* Private: memory for nested values, reused between reads. */
-
     struct json_nested *nested; /* members of all nested objects that are open */
     size_t nested_count, nested_capacity;
     struct buffer names; /* their decoded names; escapes would sort differently */
@@ -44,29 +43,28 @@ struct json_object {
     size_t deepest; /* levels of the member that is being read */
 };
 
-/* Reads `text` as one JSON object, in place of what `object` held; a zeroed `object` is an empty one.
- * The members are valid until the next read or json_object_free.
- * Errors: ERROR_NOT_UTF8; ERROR_NOT_JSON (also nesting deeper than JSON_DEPTH_MAX and escapes that are halves of
- * a surrogate pair); `object` is then empty. */
+/* Reads `text` as one JSON object. `object` is zeroed, or is reused from an earlier read. Its members are valid until the next
+ * read or json_object_free. After ERROR_NOT_UTF8 or ERROR_NOT_JSON it is empty. Nesting deeper than JSON_DEPTH_MAX and
+ * unpaired surrogates are ERROR_NOT_JSON, too. */
 int json_object_read(struct json_object *object, struct text text, struct error *error);
 
 /* The last member of that name, NULL if there is none. */
 const struct json_member *json_object_find(const struct json_object *object, struct text name);
 
-/* The same for a name in the program; inline, so that its length is known when it is compiled. */
+/* json_object_find for a C string. It is inline, so that the compiler computes the length of a literal. */
 static inline const struct json_member *json_object_get(const struct json_object *object, const char *name)
 {
     return json_object_find(object, text_of(name));
 }
 
-/* The same, but NULL for a member that is null, too. */
+/* As json_object_get, but treats a null member as absent. */
 static inline const struct json_member *json_object_value(const struct json_object *object, const char *name)
 {
     const struct json_member *member = json_object_get(object, name);
     return member == NULL || member->kind == JSON_NULL ? NULL : member;
 }
 
-/* ERROR_FIELD_TYPE, naming the member, if its value is of another kind. */
+/* Returns ERROR_FIELD_TYPE if the member's value is of another kind. */
 int json_expect(const struct json_member *member, const char *name, enum json_kind kind, struct error *error);
 
 /* Reads an integer from `least` to `most`. Returns false and leaves `*number` unchanged if there is none. */
@@ -75,7 +73,7 @@ bool json_object_int(const struct json_object *object, const char *name, int64_t
 
 void json_object_free(struct json_object *object);
 
-/* A member's value as JSON text again, quotes and escapes included. */
+/* Appends a member's value as JSON text, including the quotes and escapes of a string. */
 void json_write_member(struct buffer *out, const struct json_member *member);
 
 /* Writes `text` (valid UTF-8) as a JSON string. Also escapes U+007F to U+009F, which a terminal would obey. */
@@ -100,7 +98,7 @@ static inline void json_add_value(struct buffer *out, const char *before, struct
     buffer_add(out, json.bytes, json.length);
 }
 
-/* A finite number, in the first of 15, 16 and 17 digits that read back as the same double. */
+/* Writes a finite number with 15 digits, or with 16 or 17 if these are needed to read back the same double. */
 void json_write_double(struct buffer *out, double number);
 
 /* "null", "boolean", … for messages to people. */

@@ -19,7 +19,7 @@ static bool fail(struct json_scan *scan, const char *wrong)
     return false;
 }
 
-static void pass_blanks(struct json_scan *scan)
+static void skip_blanks(struct json_scan *scan)
 {
     while (scan->at < scan->end &&
            (*scan->at == ' ' || *scan->at == '\t' || *scan->at == '\n' || *scan->at == '\r')) {
@@ -27,16 +27,15 @@ static void pass_blanks(struct json_scan *scan)
     }
 }
 
-/* The next character that is no blank; '\0' at the end, which JSON never holds. */
 char json_scan_peek(struct json_scan *scan)
 {
-    pass_blanks(scan);
+    skip_blanks(scan);
     return scan->wrong == NULL && scan->at < scan->end ? *scan->at : '\0';
 }
 
 /* ---- strings, numbers and words ---- */
 
-static bool pass_hex(struct json_scan *scan, unsigned *unit)
+static bool read_hex(struct json_scan *scan, unsigned *unit)
 {
     *unit = 0;
     for (int i = 0; i < 4; i++) {
@@ -51,36 +50,31 @@ static bool pass_hex(struct json_scan *scan, unsigned *unit)
 }
 
 /* Skips the digits after \u. Surrogates must come in pairs. */
-static bool pass_unit(struct json_scan *scan)
+static bool skip_unit(struct json_scan *scan)
 {
     unsigned unit;
+    bool valid = read_hex(scan, &unit) && (unit < 0xDC00 || unit > 0xDFFF);
 
-    if (!pass_hex(scan, &unit) || (unit >= 0xDC00 && unit <= 0xDFFF)) {
-        return fail(scan, N_("half of a surrogate pair in a \\u escape"));
+    if (valid && unit >= 0xD800 && unit <= 0xDBFF) {
+        valid = scan->end - scan->at >= 2 && memcmp(scan->at, "\\u", 2) == 0;
+        scan->at += valid ? 2 : 0;
+        valid = valid && read_hex(scan, &unit) && unit >= 0xDC00 && unit <= 0xDFFF;
     }
-    if (unit < 0xD800 || unit > 0xDBFF) {
-        return true;
-    }
-    if (scan->end - scan->at < 2 || memcmp(scan->at, "\\u", 2) != 0) {
-        return fail(scan, N_("half of a surrogate pair in a \\u escape"));
-    }
-    scan->at += 2;
-    return (pass_hex(scan, &unit) && unit >= 0xDC00 && unit <= 0xDFFF) ||
-           fail(scan, N_("half of a surrogate pair in a \\u escape"));
+    return valid || fail(scan, N_("half of a surrogate pair in a \\u escape"));
 }
 
-static bool pass_escape(struct json_scan *scan)
+static bool skip_escape(struct json_scan *scan)
 {
     char c = scan->at < scan->end ? *scan->at++ : '\0';
 
     if (c == 'u') {
-        return pass_unit(scan);
+        return skip_unit(scan);
     }
     return (c != '\0' && strchr("\"\\/bfnrt", c) != NULL) || fail(scan, N_("no such escape in a string"));
 }
 
 /* Skips a string and its quotes. */
-static bool pass_string(struct json_scan *scan)
+static bool skip_string(struct json_scan *scan)
 {
     scan->at++;
     while (scan->wrong == NULL) {
@@ -93,7 +87,7 @@ static bool pass_string(struct json_scan *scan)
             return true;
         }
         if (c == '\\') {
-            pass_escape(scan);
+            skip_escape(scan);
         } else if ((unsigned char)c < 0x20) {
             fail(scan, N_("a control character in a string"));
         }
@@ -101,7 +95,7 @@ static bool pass_string(struct json_scan *scan)
     return false;
 }
 
-static size_t pass_digits(struct json_scan *scan)
+static size_t skip_digits(struct json_scan *scan)
 {
     const char *start = scan->at;
 
@@ -111,26 +105,26 @@ static size_t pass_digits(struct json_scan *scan)
     return (size_t)(scan->at - start);
 }
 
-static bool pass_number(struct json_scan *scan)
+static bool skip_number(struct json_scan *scan)
 {
     scan->at += *scan->at == '-';
     const char *whole = scan->at;
-    size_t digits = pass_digits(scan);
-    bool good = digits == 1 || (digits > 1 && *whole != '0');
+    size_t digits = skip_digits(scan);
+    bool valid = digits == 1 || (digits > 1 && *whole != '0');
 
-    if (good && scan->at < scan->end && *scan->at == '.') {
+    if (valid && scan->at < scan->end && *scan->at == '.') {
         scan->at++;
-        good = pass_digits(scan) > 0;
+        valid = skip_digits(scan) > 0;
     }
-    if (good && scan->at < scan->end && (*scan->at | 0x20) == 'e') {
+    if (valid && scan->at < scan->end && (*scan->at | 0x20) == 'e') {
         scan->at++;
         scan->at += scan->at < scan->end && (*scan->at == '+' || *scan->at == '-');
-        good = pass_digits(scan) > 0;
+        valid = skip_digits(scan) > 0;
     }
-    return good || fail(scan, N_("not a valid number"));
+    return valid || fail(scan, N_("not a valid number"));
 }
 
-static bool pass_word(struct json_scan *scan, const char *word)
+static bool skip_word(struct json_scan *scan, const char *word)
 {
     size_t length = strlen(word);
 
@@ -145,7 +139,7 @@ bool json_scan_number(struct json_scan *scan, uint64_t *number)
 {
     char c = json_scan_peek(scan);
     const char *start = scan->at;
-    size_t digits = pass_digits(scan);
+    size_t digits = skip_digits(scan);
     bool fraction = scan->at < scan->end && (*scan->at == '.' || (*scan->at | 0x20) == 'e');
 
     if (c == '\0' || digits == 0 || digits > 19 || (digits > 1 && c == '0') || fraction) {
@@ -177,7 +171,7 @@ bool json_scan_enter(struct json_scan *scan, char bracket)
 }
 
 /* Skips a comma (true) or the closing bracket (false). */
-static bool goes_on(struct json_scan *scan, char closing)
+static bool has_next(struct json_scan *scan, char closing)
 {
     char c = json_scan_peek(scan);
     bool first = scan->first;
@@ -200,14 +194,14 @@ static bool goes_on(struct json_scan *scan, char closing)
 
 bool json_scan_member(struct json_scan *scan, struct text *name)
 {
-    if (scan->wrong != NULL || !goes_on(scan, '}')) {
+    if (scan->wrong != NULL || !has_next(scan, '}')) {
         return false;
     }
     if (json_scan_peek(scan) != '"') {
         return fail(scan, N_("a member's name is expected"));
     }
     const char *start = scan->at + 1;
-    if (!pass_string(scan)) {
+    if (!skip_string(scan)) {
         return false;
     }
     *name = (struct text){start, (size_t)(scan->at - start) - 1};
@@ -220,82 +214,65 @@ bool json_scan_member(struct json_scan *scan, struct text *name)
 
 bool json_scan_item(struct json_scan *scan)
 {
-    return scan->wrong == NULL && goes_on(scan, ']');
+    return scan->wrong == NULL && has_next(scan, ']');
 }
 
-static bool skip_object(struct json_scan *scan)
+static bool skip_nested(struct json_scan *scan, char bracket)
 {
     struct text name;
 
-    json_scan_enter(scan, '{');
-    while (json_scan_member(scan, &name)) {
+    json_scan_enter(scan, bracket);
+    while (bracket == '{' ? json_scan_member(scan, &name) : json_scan_item(scan)) {
         json_scan_skip(scan, NULL);
     }
     return scan->wrong == NULL;
 }
 
-static bool skip_array(struct json_scan *scan)
-{
-    json_scan_enter(scan, '[');
-    while (json_scan_item(scan)) {
-        json_scan_skip(scan, NULL);
-    }
-    return scan->wrong == NULL;
-}
-
-static bool pass_value(struct json_scan *scan, char c)
+static bool skip_value(struct json_scan *scan, char c)
 {
     switch (c) {
     case '{':
-        return skip_object(scan);
     case '[':
-        return skip_array(scan);
+        return skip_nested(scan, c);
     case '"':
-        return pass_string(scan);
+        return skip_string(scan);
     case 't':
-        return pass_word(scan, "true");
+        return skip_word(scan, "true");
     case 'f':
-        return pass_word(scan, "false");
+        return skip_word(scan, "false");
     case 'n':
-        return pass_word(scan, "null");
+        return skip_word(scan, "null");
     default:
-        return (c == '-' || (c >= '0' && c <= '9')) ? pass_number(scan)
+        return (c == '-' || (c >= '0' && c <= '9')) ? skip_number(scan)
                                                     : fail(scan, N_("a value is expected"));
     }
 }
 
-/* It calls itself, to a bounded depth, through skip_object and skip_array. */
+/* Recursive; json_scan_enter limits the depth. */
 bool json_scan_skip(struct json_scan *scan, struct text *value)
 {
     char c = json_scan_peek(scan);
     const char *start = scan->at;
-    bool good = pass_value(scan, c);
+    bool valid = skip_value(scan, c);
 
     scan->first = false;
-    if (good && value != NULL) {
+    if (valid && value != NULL) {
         *value = (struct text){start, (size_t)(scan->at - start)};
     }
-    return good;
+    return valid;
 }
 
 /* ---- decoding strings ---- */
 
+/* Appends a code point as UTF-8. */
 static void add_character(struct buffer *out, unsigned point)
 {
-    if (point < 0x80) {
-        buffer_add_char(out, (char)point);
-    } else if (point < 0x800) {
-        buffer_add(out, (char[]){(char)(0xC0 | point >> 6), (char)(0x80 | (point & 0x3F))}, 2);
-    } else if (point < 0x10000) {
-        buffer_add(out,
-                   (char[]){(char)(0xE0 | point >> 12), (char)(0x80 | (point >> 6 & 0x3F)),
-                            (char)(0x80 | (point & 0x3F))},
-                   3);
-    } else {
-        buffer_add(out,
-                   (char[]){(char)(0xF0 | point >> 18), (char)(0x80 | (point >> 12 & 0x3F)),
-                            (char)(0x80 | (point >> 6 & 0x3F)), (char)(0x80 | (point & 0x3F))},
-                   4);
+    static const unsigned first_bits[] = {0x00, 0xC0, 0xE0, 0xF0};
+    int following = (point >= 0x80) + (point >= 0x800) + (point >= 0x10000); /* bytes of 6 bits each */
+
+    buffer_add_char(out, (char)(first_bits[following] | point >> 6 * following));
+    while (following-- > 0) {
+        buffer_add_char(out, (char)(0x80 | (point >> 6 * following & 0x3F)));
     }
 }
 
@@ -305,10 +282,10 @@ static void decode_unit(struct json_scan *scan, struct buffer *out)
     unsigned point;
     unsigned low;
 
-    pass_hex(scan, &point);
+    read_hex(scan, &point);
     if (point >= 0xD800 && point <= 0xDBFF) {
         scan->at += 2;
-        pass_hex(scan, &low);
+        read_hex(scan, &low);
         point = 0x10000 + ((point - 0xD800) << 10) + (low - 0xDC00);
     }
     add_character(out, point);
@@ -317,7 +294,7 @@ static void decode_unit(struct json_scan *scan, struct buffer *out)
 void json_scan_decode(struct text written, struct buffer *out)
 {
     static const char letters[] = "bfnrt";
-    static const char meant[] = "\b\f\n\r\t";
+    static const char characters[] = "\b\f\n\r\t";
     struct json_scan scan = json_scan_of(written);
 
     while (scan.at < scan.end) {
@@ -331,7 +308,7 @@ void json_scan_decode(struct text written, struct buffer *out)
         if (escape[1] == 'u') {
             decode_unit(&scan, out);
         } else {
-            buffer_add_char(out, letter != NULL ? meant[letter - letters] : escape[1]);
+            buffer_add_char(out, letter != NULL ? characters[letter - letters] : escape[1]);
         }
     }
 }
@@ -349,7 +326,7 @@ bool json_scan_end(struct json_scan *scan)
     if (scan->wrong == NULL && (scan->depth > 0 || scan->at == scan->start)) {
         fail(scan, N_("it ends too early"));
     }
-    pass_blanks(scan);
+    skip_blanks(scan);
     if (scan->at < scan->end) {
         fail(scan, N_("there is extra text after the value"));
     }

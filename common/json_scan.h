@@ -19,7 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define JSON_SCAN_DEPTH_MAX 1001 /* levels in one text: as many as json.h takes */
+#define JSON_SCAN_DEPTH_MAX 1001 /* levels in one text: as many as json.h accepts */
 
 struct json_scan {
     const char *start, *at, *end;
@@ -31,7 +31,7 @@ struct json_scan {
 /* The text must be UTF-8 and must outlive the scan. */
 struct json_scan json_scan_of(struct text text);
 
-/* The first character of the value that comes: '{', '[', '"', a digit or '-', 't', 'f' or 'n'; '\0' if there is none. */
+/* The first character of the next value: '{', '[', '"', a digit or '-', 't', 'f' or 'n'; '\0' if there is none. */
 char json_scan_peek(struct json_scan *scan);
 
 /* Enters an object ('{') or an array ('['); false if the next value is of another kind. */
@@ -57,7 +57,7 @@ void json_scan_pass(struct json_scan *scan, size_t length);
 /* True if the text was exactly one valid value. */
 bool json_scan_end(struct json_scan *scan);
 
-/* ERROR_NOT_JSON, with what was wrong, and where. */
+/* Fills `error` with the first error and its position. Returns ERROR_NOT_JSON. */
 int json_scan_refuse(const struct json_scan *scan, struct error *error);
 
 #endif

@@ -6,10 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define uthash_fatal(message)                                                                                \
-    do {                                                                                                     \
-        memory_new(SIZE_MAX); /* uthash calls this only when memory has run out */                           \
-    } while (0)
+#define uthash_fatal(message) memory_exhausted()
 #include <uthash.h>
 
 struct kv_entry {
@@ -17,7 +14,7 @@ struct kv_entry {
     char *value; /* JSON text, owned */
     uint32_t value_length;
     uint16_t key_length;
-    char key[]; /* behind the entry: one allocation for both */
+    char key[]; /* allocated together with the entry */
 };
 
 void kv_store_init(struct kv_store *store)
@@ -29,7 +26,7 @@ void kv_store_free(struct kv_store *store)
 {
     struct kv_entry *entry = store->entries;
 
-    HASH_CLEAR(hh, store->entries); /* the table; the entries stay linked to each other */
+    HASH_CLEAR(hh, store->entries); /* frees only the table; the entries stay linked to each other */
     while (entry != NULL) {
         struct kv_entry *next = entry->hh.next;
         free(entry->value);
@@ -53,7 +50,6 @@ static void set(struct kv_store *store, struct text key, struct text value)
     if (entry == NULL) {
         entry = memory_new(sizeof *entry + key.length);
         entry->value = NULL;
-        entry->value_length = 0;
         entry->key_length = (uint16_t)key.length;
         memcpy(entry->key, key.bytes, key.length);
         HASH_ADD_KEYPTR(hh, store->entries, entry->key, entry->key_length, entry);

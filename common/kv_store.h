@@ -17,25 +17,25 @@ struct kv_entry;
 
 struct kv_store {
     struct kv_entry *entries; /* a uthash table, owned */
-    uint64_t ordem_local;     /* how many commands this node has processed: the last one's place, from 1 */
+    uint64_t ordem_local;     /* the number of commands that this node has applied */
 };
 
-/* An empty store. */
+/* Makes the store empty, as initialising with zeros does. */
 void kv_store_init(struct kv_store *store);
 
 void kv_store_free(struct kv_store *store);
 
-/* Processes one delivered command, whatever its type, and returns its place in the local order (ordem_local). */
+/* Applies a delivered command of any type. Returns its position in the local order (ordem_local), from 1. */
 uint64_t kv_store_apply(struct kv_store *store, const struct message *message);
 
-/* Replaces all keys by those of a snapshot (ordem_local stays). ERROR_NOT_JSON, ERROR_FIELD_VALUE (a key that no
- * command could have set); the store is unchanged then. */
+/* Replaces all keys by those of a snapshot, and keeps ordem_local. After ERROR_NOT_JSON or ERROR_FIELD_VALUE (an invalid
+ * key), the store is unchanged. */
 int kv_store_restore(struct kv_store *store, struct text snapshot, struct error *error);
 
-/* The value as JSON text, "null" where the key has none; valid until the next apply. */
+/* The value as JSON text, or "null" if the key is not set. Valid until the store changes. */
 struct text kv_store_get(const struct kv_store *store, struct text key);
 
-/* How many keys it holds. */
+/* The number of keys. */
 size_t kv_store_count(const struct kv_store *store);
 
 /* Iterates in no particular order. Pass NULL for the first entry; returns NULL after the last. */

@@ -20,10 +20,10 @@ static const char *const level_names[] = {"debug", "info", "warning", "error", N
 
 static const struct {
     const char *tag, *colour;
-} level_looks[] = {[LOG_DEBUG] = {"[DEBUG]  ", "\x1b[2m"},
-                   [LOG_INFO] = {"[INFO]   ", ""},
-                   [LOG_WARNING] = {"[WARNING]", "\x1b[33m"},
-                   [LOG_ERROR] = {"[ERROR]  ", "\x1b[31m"}};
+} level_styles[] = {[LOG_DEBUG] = {"[DEBUG]  ", "\x1b[2m"},
+                    [LOG_INFO] = {"[INFO]   ", ""},
+                    [LOG_WARNING] = {"[WARNING]", "\x1b[33m"},
+                    [LOG_ERROR] = {"[ERROR]  ", "\x1b[31m"}};
 
 /* ---- opening and closing ---- */
 
@@ -41,12 +41,12 @@ int log_options_read(struct log_options *options, const char *node, struct error
     int level;
     int format;
     int64_t file_mb;
+    int standard_format = is_interactive() ? FORMAT_SHORT : FORMAT_TEXT;
 
     *options =
         (struct log_options){.node = node, .screen = STDERR_FILENO, .file = config_text("LOG_FILE", NULL)};
     if (config_choice("LOG_LEVEL", level_names, LOG_INFO, &level, error) != 0 ||
-        config_choice("LOG_FORMAT", formats, is_interactive() ? FORMAT_SHORT : FORMAT_TEXT, &format, error) !=
-            0 ||
+        config_choice("LOG_FORMAT", formats, standard_format, &format, error) != 0 ||
         config_int("LOG_FILE_MB", 0, 1 << 30, FILE_MB, &file_mb, error) != 0) {
         return error->code;
     }
@@ -63,20 +63,14 @@ int log_open(struct log *log, const struct log_options *options, struct error *e
     *log = (struct log){.options = *options,
                         .screen = {.descriptor = options->screen},
                         .file = {.descriptor = -1}};
-    if (options->file == NULL) {
-        return 0;
-    }
-    return log_sink_open(&log->file, options->file, options->file_max, error);
+    return options->file != NULL ? log_sink_open(&log->file, options->file, options->file_max, error) : 0;
 }
 
 void log_close(struct log *log)
 {
     log_flush(log);
-    if (log->file.descriptor >= 0) {
-        close(log->file.descriptor);
-    }
-    log_sink_free(&log->screen);
-    log_sink_free(&log->file);
+    log_sink_close(&log->screen);
+    log_sink_close(&log->file);
     buffer_free(&log->json);
     buffer_free(&log->line);
     buffer_free(&log->line_end);
@@ -85,17 +79,6 @@ void log_close(struct log *log)
 }
 
 /* ---- writing an event ---- */
-
-static bool screen_is_text(const struct log *log)
-{
-    return log->told && log->screen.descriptor >= 0 && !log->options.screen_json &&
-           !log->options.screen_short;
-}
-
-static bool needs_json(const struct log *log)
-{
-    return log->watched || (log->told && (log->file.descriptor >= 0 || !screen_is_text(log)));
-}
 
 bool log_wants(const struct log *log, enum log_level level)
 {
@@ -106,15 +89,18 @@ bool log_begin(struct log *log, enum log_level level, const char *event)
 {
     char now[CLOCK_TEXT_LENGTH + 1];
 
-    log->told = log_wants(log, level);
-    log->watched = log->watcher != NULL && log->watcher->wants(log->watcher, level, event);
-    if (!log->told && !log->watched) {
+    log->to_sinks = log_wants(log, level);
+    log->to_watcher = log->watcher != NULL && log->watcher->wants(log->watcher, level, event);
+    if (!log->to_sinks && !log->to_watcher) {
         return false;
     }
     log->level = level;
     log->event = event;
+    log->as_text = log->to_sinks && log->screen.descriptor >= 0 && !log->options.screen_json &&
+                   !log->options.screen_short;
+    log->as_json = log->to_watcher || log->file.descriptor >= 0 || !log->as_text;
     clock_format(clock_wall_us(), now);
-    if (needs_json(log)) {
+    if (log->as_json) {
         buffer_clear(&log->json);
         buffer_add_string(&log->json, "{\"ts\":\"");
         buffer_add(&log->json, now, CLOCK_TEXT_LENGTH);
@@ -126,12 +112,12 @@ bool log_begin(struct log *log, enum log_level level, const char *event)
         buffer_add_string(&log->json, event);
         buffer_add_char(&log->json, '"');
     }
-    if (screen_is_text(log)) {
+    if (log->as_text) {
         buffer_clear(&log->line);
-        buffer_add_string(&log->line, log->options.colour ? level_looks[level].colour : "");
+        buffer_add_string(&log->line, log->options.colour ? level_styles[level].colour : "");
         buffer_add(&log->line, now, CLOCK_TEXT_LENGTH);
         buffer_add_char(&log->line, ' ');
-        buffer_add_string(&log->line, level_looks[level].tag);
+        buffer_add_string(&log->line, level_styles[level].tag);
         buffer_add_string(&log->line, " [node=");
         buffer_add_string(&log->line, log->options.node);
         buffer_add_string(&log->line, "] ");
@@ -144,7 +130,7 @@ bool log_begin(struct log *log, enum log_level level, const char *event)
 }
 
 /* The screen shows a string without quotes if that is unambiguous. */
-static bool may_stand_bare(struct text text)
+static bool needs_no_quotes(struct text text)
 {
     if (text.length == 0 || text.bytes[0] == '{' || text.bytes[0] == '[') {
         return false;
@@ -174,13 +160,13 @@ static void begin_screen_field(struct buffer *line, const char *name)
 
 static void add_text(struct log *log, const char *name, struct text text, struct buffer *line)
 {
-    if (needs_json(log)) {
+    if (log->as_json) {
         begin_json_field(log, name);
         json_write_string(&log->json, text);
     }
-    if (screen_is_text(log)) {
+    if (log->as_text) {
         begin_screen_field(line, name);
-        if (may_stand_bare(text)) {
+        if (needs_no_quotes(text)) {
             buffer_add(line, text.bytes, text.length);
         } else {
             json_write_string(line, text);
@@ -200,11 +186,11 @@ void log_id(struct log *log, const char *name, struct text text)
 
 void log_json(struct log *log, const char *name, struct text json)
 {
-    if (needs_json(log)) {
+    if (log->as_json) {
         begin_json_field(log, name);
         buffer_add(&log->json, json.bytes, json.length);
     }
-    if (screen_is_text(log)) {
+    if (log->as_text) {
         begin_screen_field(&log->line, name);
         buffer_add(&log->line, json.bytes, json.length);
     }
@@ -233,30 +219,32 @@ static size_t screen_columns(const struct log *log)
 
 static void write_event(struct log *log)
 {
-    log_sink_add(&log->file, &log->json, "\n");
-    if (screen_is_text(log)) {
+    const char *line_break = log->options.colour ? "\x1b[0m\n" : "\n";
+
+    log_sink_add(&log->file, buffer_text(&log->json), "\n");
+    if (log->as_text) {
         buffer_add(&log->line, log->line_end.bytes, log->line_end.length);
         buffer_clear(&log->line_end);
-        log_sink_add(&log->screen, &log->line, log->options.colour ? "\x1b[0m\n" : "\n");
+        log_sink_add(&log->screen, buffer_text(&log->line), line_break);
     } else if (log->options.screen_short) {
         buffer_clear(&log->line);
-        buffer_add_string(&log->line, log->options.colour ? level_looks[log->level].colour : "");
+        buffer_add_string(&log->line, log->options.colour ? level_styles[log->level].colour : "");
         log_shorten(&log->line, buffer_text(&log->json), screen_columns(log));
-        log_sink_add(&log->screen, &log->line, log->options.colour ? "\x1b[0m\n" : "\n");
+        log_sink_add(&log->screen, buffer_text(&log->line), line_break);
     } else {
-        log_sink_add(&log->screen, &log->json, "\n");
+        log_sink_add(&log->screen, buffer_text(&log->json), "\n");
     }
 }
 
 void log_end(struct log *log)
 {
-    if (needs_json(log)) {
+    if (log->as_json) {
         buffer_add_char(&log->json, '}');
     }
-    if (log->told) {
+    if (log->to_sinks) {
         write_event(log);
     }
-    if (log->watched) {
+    if (log->to_watcher) {
         log->watcher->take(log->watcher, log->level, log->event, buffer_text(&log->json));
     }
     if (log->level == LOG_ERROR || log->screen.pending.length + log->file.pending.length > PENDING_MAX) {
@@ -279,13 +267,9 @@ void log_say(struct log *log, enum log_level level, const char *event, const cha
     log_end(log);
 }
 
-/* ---- reaching the disk and the screen ---- */
-
 void log_flush(struct log *log)
 {
-    bool file_works = log->file.descriptor < 0 || log_sink_flush(&log->file, log->options.node);
-
-    if (!file_works) {
+    if (log->file.descriptor >= 0 && !log_sink_flush(&log->file, log->options.node)) {
         log_say(log, LOG_ERROR, "fault", "LOG_FILE %s cannot be written: %s; lines are lost until it can",
                 log->options.file, strerrordesc_np(errno));
     }
@@ -370,7 +354,7 @@ static void add_short_field(struct buffer *line, const struct json_member *field
     size_t before = line->length;
 
     buffer_add_format(line, " %.*s=", (int)field->name.length, field->name.bytes);
-    if (may_stand_bare(field->text)) {
+    if (needs_no_quotes(field->text)) {
         buffer_add(line, field->text.bytes, field->text.length);
     } else {
         json_write_member(line, field);
@@ -386,18 +370,17 @@ bool log_shorten(struct buffer *out, struct text json, size_t columns)
     static const char hidden[] = "level machine message_uuid request_id";
     struct json_object event = {0};
     struct buffer line = {0};
-    struct error error;
 
-    bool valid = json_object_read(&event, json, &error) == 0 && add_short_head(&line, &event);
+    bool valid = json_object_read(&event, json, NULL) == 0 && add_short_head(&line, &event);
     if (valid) {
-        bool is_trouble = text_is_one_of(field_text(&event, "level"), "warning error");
+        bool shows_all = text_is_one_of(field_text(&event, "level"), "warning error");
         add_short_command(&line, &event, columns);
         add_word(&line, field_text(&event, "message"), SIZE_MAX);
         add_word(&line, field_text(&event, "snapshot"), SIZE_MAX);
         for (size_t i = 0; i < event.count; i++) {
             const struct json_member *field = &event.members[i];
             if (!text_is_one_of(field->name, shown_first) && !text_is_one_of(field->name, hidden)) {
-                add_short_field(&line, field, is_trouble ? SIZE_MAX : columns);
+                add_short_field(&line, field, shows_all ? SIZE_MAX : columns);
             }
         }
         buffer_add_char(&line, '\0');

@@ -1,4 +1,4 @@
-/* One log for every part: what happened, as events with named fields.
+/* The log of every part: events with named fields.
  *
  * A file (LOG_FILE) receives JSON Lines. The screen (standard error) shows the same facts on one aligned line, or
  * JSON Lines too (LOG_FORMAT=json):
@@ -15,7 +15,7 @@
  *         log_end(log);
  *     }
  *
- * Lines are gathered in memory and written by log_flush, once per turn of the event loop: one system call for many
+ * Lines are buffered. log_flush writes them once in each turn of the event loop, with one system call for many
  * lines. Errors and the end of the program flush at once. */
 #ifndef ORDEM_LOG_H
 #define ORDEM_LOG_H
@@ -31,7 +31,7 @@
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARNING, LOG_ERROR };
 
 struct log_options {
-    const char *node;     /* not owned, lives as long as the log */
+    const char *node;     /* not owned; must outlive the log */
     enum log_level level; /* events of lower levels are not written */
     bool screen_json;     /* LOG_FORMAT=json */
     bool screen_short;    /* LOG_FORMAT=short */
@@ -52,23 +52,27 @@ struct log {
     struct log_options options;
     struct log_sink screen, file;
     struct log_watcher *watcher; /* NULL for none; not owned */
-    struct buffer json, line;    /* the event being written, in both forms */
-    struct buffer line_end;      /* fields that come last on the screen */
-    struct buffer number;        /* a field's value, which both forms get */
-    enum log_level level;        /* of the current event */
-    const char *event;           /* its name */
-    bool told, watched;          /* it goes to the screen and the file; to the watcher */
     void (*hide_prompt)(void);   /* called around writes to the screen; NULL without a prompt */
     void (*show_prompt)(void);
+
+    /* Private: the current event. */
+
+    enum log_level level;
+    const char *event;
+    bool to_sinks, to_watcher; /* its destinations */
+    bool as_json, as_text;     /* the forms that these need */
+    struct buffer json, line;  /* the event in these forms */
+    struct buffer line_end;    /* fields that come last on the screen */
+    struct buffer number;      /* the digits of a field */
 };
 
 /* Reads LOG_LEVEL (debug, info, warning, error), LOG_FORMAT (text, json, short), LOG_FILE and LOG_FILE_MB. */
 int log_options_read(struct log_options *options, const char *node, struct error *error);
 
-/* Opens the file. Errors: ERROR_FILE; the log can then still be used for the screen. */
+/* Opens the file. After ERROR_FILE the log still writes to the screen. */
 int log_open(struct log *log, const struct log_options *options, struct error *error);
 
-/* Writes what is left and closes the file. */
+/* Flushes the log and closes the file. */
 void log_close(struct log *log);
 
 /* True if the screen or the file shows that level. Lets a caller skip expensive fields. */
@@ -87,15 +91,15 @@ void log_json(struct log *log, const char *name, struct text json); /* a value t
 /* Ends the event. */
 void log_end(struct log *log);
 
-/* Writes everything gathered so far. A full disk is reported on the screen once, lines are dropped (and counted)
- * until writing works again, and the node goes on. */
+/* Writes the buffered lines. If the disk is full, the log reports that once on the screen. It then drops and counts lines
+ * until writing works again; the process keeps running. */
 void log_flush(struct log *log);
 
-/* Appends the short form of a JSON log line, without a newline; false if it is no log line.
+/* Appends the short form of a JSON log line, without a newline; false if it is not a log line.
  * Fields that exceed `columns` are left out, except in warnings and errors. `message` and `snapshot` are never cut. */
 bool log_shorten(struct buffer *out, struct text json, size_t columns);
 
-/* An event that has a sentence and nothing else: `message`. */
+/* Logs an event whose only field is a sentence, `message`. */
 void log_say(struct log *log, enum log_level level, const char *event, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 

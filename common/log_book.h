@@ -19,7 +19,7 @@ struct log_book {
     char path[4096];
     struct log_sink sink;
     struct buffer lines[LOG_BOOK_KEPT]; /* a ring */
-    size_t next, count;
+    size_t kept;                        /* lines that were ever put into it */
 };
 
 /* Opens or creates the file and loads its last lines. ERROR_FILE. */
@@ -31,8 +31,8 @@ void log_book_add(struct log_book *book, struct text line);
 /* Writes the new lines. On a full disk they stay in memory only, and `book->sink` shows the failure. */
 void log_book_flush(struct log_book *book, const char *node);
 
-/* Writes the lines in memory as a JSON array, each on a line of its own, the oldest first: only those that are later than
- * `after`, a time as in "ts", unless it is empty. */
+/* Appends the lines in memory as a JSON array, the oldest first, one on each line. If `after` is a time in the form of
+ * "ts", it selects only later lines. */
 void log_book_write(const struct log_book *book, struct text after, struct buffer *out);
 
 void log_book_close(struct log_book *book);

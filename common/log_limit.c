@@ -2,7 +2,7 @@
 
 bool log_limit_admit(struct log_limit *limit, uint64_t now_ms)
 {
-    /* A window whose suppressed lines are not summed up yet stays closed, so that the sum comes first. */
+    /* No new window starts before the suppressed warnings are reported, so that their count comes first in the log. */
     if (now_ms >= limit->window_end_ms && limit->suppressed == 0) {
         *limit = (struct log_limit){.window_end_ms = now_ms + LOG_LIMIT_WINDOW_MS};
     }
@@ -20,7 +20,7 @@ uint64_t log_limit_take_suppressed(struct log_limit *limit, uint64_t now_ms, boo
         return 0;
     }
     uint64_t suppressed = limit->suppressed;
-    /* While the flood goes on, the next window brings one more sum and no further examples. */
+    /* The next window starts full: a continuing flood logs only one count in each window. */
     *limit = (struct log_limit){.window_end_ms = now_ms + LOG_LIMIT_WINDOW_MS, .written = LOG_LIMIT_BURST};
     return suppressed;
 }

@@ -1,6 +1,7 @@
 #include "common/log_sink.h"
 
 #include "common/clock.h"
+#include "common/file.h"
 #include "common/json.h"
 
 #include <errno.h>
@@ -21,18 +22,12 @@ static int open_file(const char *path)
 /* A crash may have cut the last line of an earlier run. */
 static bool ends_inside_line(const char *path)
 {
-    struct stat status;
-    char last = '\n';
-    int descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    struct buffer last = {0};
 
-    if (descriptor >= 0 && fstat(descriptor, &status) == 0 && S_ISREG(status.st_mode) && status.st_size > 0 &&
-        pread(descriptor, &last, 1, status.st_size - 1) != 1) {
-        last = '\n'; /* not readable: leave it as it is */
-    }
-    if (descriptor >= 0) {
-        close(descriptor);
-    }
-    return last != '\n';
+    file_read_tail(path, 1, &last);
+    bool is_cut = last.length > 0 && last.bytes[0] != '\n';
+    buffer_free(&last);
+    return is_cut;
 }
 
 int log_sink_open(struct log_sink *sink, const char *path, uint64_t max, struct error *error)
@@ -47,7 +42,7 @@ int log_sink_open(struct log_sink *sink, const char *path, uint64_t max, struct 
     return 0;
 }
 
-void log_sink_add(struct log_sink *sink, const struct buffer *line, const char *end)
+void log_sink_add(struct log_sink *sink, struct text line, const char *end)
 {
     if (sink->descriptor < 0) {
         return;
@@ -56,7 +51,7 @@ void log_sink_add(struct log_sink *sink, const struct buffer *line, const char *
         sink->lost_lines++;
         return;
     }
-    buffer_add(&sink->pending, line->bytes, line->length);
+    buffer_add(&sink->pending, line.bytes, line.length);
     buffer_add_string(&sink->pending, end);
 }
 
@@ -86,7 +81,7 @@ static bool write_pending(struct log_sink *sink)
     return complete;
 }
 
-/* The start of a line of the sink's own. */
+/* Begins a line that the sink itself logs. */
 static void begin_line(struct log_sink *sink, const char *level, const char *node)
 {
     char now[CLOCK_TEXT_LENGTH + 1];
@@ -95,6 +90,7 @@ static void begin_line(struct log_sink *sink, const char *level, const char *nod
     buffer_add_format(&sink->pending, "{\"ts\":\"%s\",\"level\":\"%s\",\"node\":\"%s\",", now, level, node);
 }
 
+/* Tries to log the gap that a failure has left. */
 static void retry(struct log_sink *sink, const char *node)
 {
     uint64_t lost = sink->lost_lines;
@@ -111,7 +107,7 @@ static void retry(struct log_sink *sink, const char *node)
     }
 }
 
-/* ---- files that are full ---- */
+/* ---- rotation ---- */
 
 static bool names_our_file(const struct log_sink *sink, const struct stat *ours)
 {
@@ -124,7 +120,6 @@ static bool names_our_file(const struct log_sink *sink, const struct stat *ours)
 static void rotate(struct log_sink *sink, const struct stat *ours, const char *node)
 {
     char old[PATH_MAX];
-    const char *slash = strrchr(sink->path, '/');
 
     bool fits = snprintf(old, sizeof old, "%s.1", sink->path) < (int)sizeof old;
     (void)flock(sink->descriptor, LOCK_EX);
@@ -143,20 +138,9 @@ static void rotate(struct log_sink *sink, const struct stat *ours, const char *n
     sink->descriptor = fresh;
     if (renames) {
         begin_line(sink, "info", node);
-        json_add_string(&sink->pending, "\"event\":\"rotate\",\"before\":",
-                        text_of(old + (slash != NULL ? slash + 1 - sink->path : 0)));
+        json_add_string(&sink->pending, "\"event\":\"rotate\",\"before\":", text_of(basename(old)));
         buffer_add_string(&sink->pending, "}\n");
         sink->failed = !write_pending(sink);
-    }
-}
-
-static void rotate_if_full(struct log_sink *sink, const char *node)
-{
-    struct stat status;
-
-    if (sink->max > 0 && fstat(sink->descriptor, &status) == 0 && S_ISREG(status.st_mode) &&
-        (uint64_t)status.st_size >= sink->max) {
-        rotate(sink, &status, node);
     }
 }
 
@@ -168,15 +152,22 @@ bool log_sink_flush(struct log_sink *sink, const char *node)
         }
         return true;
     }
-    bool wrote = sink->pending.length > 0;
+    if (sink->pending.length == 0) {
+        return true;
+    }
+    struct stat status;
     sink->failed = !write_pending(sink);
-    if (wrote && !sink->failed) {
-        rotate_if_full(sink, node);
+    if (!sink->failed && sink->max > 0 && fstat(sink->descriptor, &status) == 0 && S_ISREG(status.st_mode) &&
+        (uint64_t)status.st_size >= sink->max) {
+        rotate(sink, &status, node);
     }
     return !sink->failed;
 }
 
-void log_sink_free(struct log_sink *sink)
+void log_sink_close(struct log_sink *sink)
 {
+    if (sink->path != NULL && sink->descriptor >= 0) {
+        close(sink->descriptor);
+    }
     buffer_free(&sink->pending);
 }

@@ -13,26 +13,25 @@
 
 struct log_sink {
     struct buffer pending; /* whole lines that are not written yet */
-    int descriptor;        /* -1 where there is none */
-    const char *path;      /* of a file; not owned, lives as long as the sink */
-    uint64_t max;          /* bytes of the file; 0 for no bound */
+    int descriptor;        /* -1 if there is none */
+    const char *path;      /* NULL for the screen; not owned */
+    uint64_t max;          /* the file's size limit in bytes; 0 for none */
     bool failed;           /* the last write failed */
     bool torn;             /* the last write stopped in the middle of a line */
     uint64_t lost_lines;   /* since it failed */
 };
 
-/* Opens a file for appending; a last line that a crash cut is closed first. `max` bytes are its bound, 0 is none. Errors:
- * ERROR_FILE. */
+/* Opens a file for appending. If a crash has cut its last line, the sink ends that line first. ERROR_FILE. */
 int log_sink_open(struct log_sink *sink, const char *path, uint64_t max, struct error *error);
 
 /* Buffers a line followed by `end`, which contains the newline. */
-void log_sink_add(struct log_sink *sink, const struct buffer *line, const char *end);
+void log_sink_add(struct log_sink *sink, struct text line, const char *end);
 
 /* Writes the pending lines and rotates a full file. Returns false, with errno, at the first failure. Later calls
  * count the lost lines and try to log the gap under the name `node`. */
 bool log_sink_flush(struct log_sink *sink, const char *node);
 
-/* Frees the memory; the descriptor stays as it is. */
-void log_sink_free(struct log_sink *sink);
+/* Frees the memory, and closes the descriptor if log_sink_open has opened it. */
+void log_sink_close(struct log_sink *sink);
 
 #endif

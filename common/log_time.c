@@ -6,7 +6,7 @@
 
 #define SECOND INT64_C(1000000)
 
-/* Takes up to `most` digits; false if there are fewer than `least`. */
+/* Consumes up to `most` digits. Returns false if there are fewer than `least`. */
 static bool take_digits(struct text *text, size_t least, size_t most, int64_t *number)
 {
     size_t count = 0;
@@ -30,7 +30,7 @@ static bool take_one_of(struct text *text, const char *characters)
     return true;
 }
 
-/* Microseconds, from any number of decimals. */
+/* Consumes any number of decimals, and returns them as microseconds. */
 static int64_t take_fraction(struct text *text)
 {
     int64_t fraction = 0;
@@ -65,7 +65,7 @@ static bool take_zone(struct text *text, int64_t *east_us)
     return hours < 24 && minutes < 60;
 }
 
-/* "2026-11-21T", "2026/11/21 "; days since 1970. */
+/* Converts "2026-11-21T" or "2026/11/21 " to days since 1970. */
 static bool take_date(struct text *text, int64_t *days)
 {
     int64_t year;
@@ -78,7 +78,7 @@ static bool take_date(struct text *text, int64_t *days)
     }
     struct tm tm = {.tm_year = (int)year - 1900, .tm_mon = (int)month - 1, .tm_mday = (int)day};
     *days = timegm(&tm) / 86400;
-    return tm.tm_mon == month - 1 && tm.tm_mday == day; /* else there is no such day */
+    return tm.tm_mon == month - 1 && tm.tm_mday == day; /* timegm changes an invalid date */
 }
 
 static bool read_calendar(struct text text, int64_t *wall_us)
@@ -118,17 +118,21 @@ static bool read_number(struct text text, int64_t *wall_us)
     if (!take_digits(&text, 9, 18, &number)) {
         return false;
     }
-    int64_t nanoseconds;
-    bool long_form = take_digits(&text, 1, 1, &nanoseconds); /* a 19th digit could overflow `number` */
+    take_one_of(&text, "0123456789"); /* drop a 19th digit: it could overflow `number` */
     size_t digits = length - text.length;
     int64_t fraction = take_one_of(&text, ".,") ? take_fraction(&text) : 0;
     if (text.length > 0) {
         return false;
     }
-    *wall_us = digits <= 11   ? number * SECOND + fraction
-               : digits <= 14 ? number * 1000 + fraction / 1000
-               : digits <= 17 ? number
-                              : number / (long_form ? 100 : 1000);
+    if (digits <= 11) {
+        *wall_us = number * SECOND + fraction;
+    } else if (digits <= 14) {
+        *wall_us = number * 1000 + fraction / 1000;
+    } else if (digits <= 17) {
+        *wall_us = number;
+    } else {
+        *wall_us = number / (digits == 19 ? 100 : 1000);
+    }
     return true;
 }
 

@@ -7,9 +7,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* RFC 3339 with any number of decimals, also with a space or nothing in the place of the T, a comma before the decimals,
- * slashes in the date, or without a zone (then it counts as UTC); a time of day alone; or a number since 1970 in seconds,
- * milli-, micro- or nanoseconds. False if it is none of these. */
+/* Accepts these forms, and returns false for any other:
+ *   - RFC 3339 with any number of decimals; also with a space or an underscore for the T, a decimal comma, slashes in the
+ *     date, or no zone (which means UTC)
+ *   - a time of day without a date
+ *   - seconds, milliseconds, microseconds or nanoseconds since 1970 */
 bool log_time_read(struct text text, int64_t *wall_us);
 
 #endif

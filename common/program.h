@@ -8,7 +8,7 @@
 void program_start(void);
 
 /* False for a signal that the parent has set to be ignored, as nohup does with SIGHUP.
- * Always true for SIGINT: a shell script starts every background job with it ignored, and may still stop a node with it. */
+ * Always true for SIGINT: a shell script starts its background jobs with SIGINT ignored, but may use it to stop them. */
 bool program_may_handle(int signal);
 
 #endif

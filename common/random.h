@@ -1,4 +1,4 @@
-/* Random numbers that a seed repeats: for faults, workloads and simulations, never for names or secrets.
+/* Repeatable random numbers for faults, workloads and simulations. Never use them for identifiers or secrets.
  * SplitMix64 (Steele, Lea and Flood 2014). */
 #ifndef ORDEM_RANDOM_H
 #define ORDEM_RANDOM_H
@@ -22,7 +22,7 @@ uint64_t random_below(struct random *random, uint64_t bound);
 /* Combines two numbers into the seed of an independent stream. */
 uint64_t random_mix(uint64_t a, uint64_t b);
 
-/* A number for a name (FNV-1a). */
+/* Hashes a name (FNV-1a). */
 uint64_t random_hash(struct text name);
 
 #endif

@@ -27,7 +27,7 @@ static size_t bucket_of(const struct recent *recent, const uint8_t uuid[16])
     return (size_t)(mixed >> 40) % (2 * recent->size);
 }
 
-/* The link to the entry of that UUID; if there is none, the end of its bucket. */
+/* Returns the link to the entry of that UUID, or the link that ends its bucket. */
 static uint32_t *find_link(const struct recent *recent, const uint8_t uuid[16])
 {
     uint32_t *link = &recent->buckets[bucket_of(recent, uuid)];
@@ -50,17 +50,10 @@ static void link_entry(struct recent *recent, uint32_t place)
 /* Doubles the ring. Valid only before the ring has wrapped around. */
 static void grow(struct recent *recent)
 {
-    uint32_t size = recent->size == 0 ? FIRST_SIZE : 2 * recent->size;
-    struct recent_entry *ring = memory_new_zeroed(size, sizeof *ring);
-
-    if (recent->size > 0) {
-        memcpy(ring, recent->ring, recent->size * sizeof *ring);
-    }
-    free(recent->ring);
+    recent->size = recent->size == 0 ? FIRST_SIZE : 2 * recent->size;
+    recent->ring = memory_resize(recent->ring, recent->size * sizeof *recent->ring);
     free(recent->buckets);
-    recent->ring = ring;
-    recent->buckets = memory_new_zeroed(2 * (size_t)size, sizeof *recent->buckets);
-    recent->size = size;
+    recent->buckets = memory_new_zeroed(2 * (size_t)recent->size, sizeof *recent->buckets);
     for (uint32_t place = 1; place <= recent->added; place++) {
         link_entry(recent, place);
     }

@@ -20,13 +20,13 @@ struct recent {
     uint64_t added;
 };
 
-/* Remembers a UUID (text, UUID_LENGTH bytes); of one that is known already only the number changes. */
+/* Stores a valid UUID with a number. If the UUID is known, only its number changes. */
 void recent_add(struct recent *recent, struct text uuid, int64_t number);
 
 /* True if the UUID is known; stores its number unless `number` is NULL. */
 bool recent_find(const struct recent *recent, struct text uuid, int64_t *number);
 
-/* Forgets everything. */
+/* Frees the memory and leaves the table empty. */
 void recent_free(struct recent *recent);
 
 #endif

@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "common/config.h"
 #include "common/file.h"
+#include "common/json.h"
 #include "common/json_scan.h"
 #include "common/memory.h"
 #include "common/words.h"
@@ -49,7 +50,7 @@ static _Noreturn void watch(int life, pid_t program)
     _exit(EXIT_SUCCESS);
 }
 
-static _Noreturn void become_program(const char *command, int in, int out)
+static _Noreturn void exec_program(const char *command, int in, int out)
 {
     setpgid(0, 0);
     signal(SIGPIPE, SIG_DFL);
@@ -67,16 +68,13 @@ static struct rule_program *start(const char *command)
     int life[2];
 
     signal(SIGPIPE, SIG_IGN);
-    if (pipe2(in, O_CLOEXEC) != 0 || pipe2(out, O_CLOEXEC) != 0 || pipe2(life, O_CLOEXEC) != 0) {
-        perror(command);
-        exit(EXIT_FAILURE);
-    }
-    pid_t watcher = fork();
+    bool has_pipes = pipe2(in, O_CLOEXEC) == 0 && pipe2(out, O_CLOEXEC) == 0 && pipe2(life, O_CLOEXEC) == 0;
+    pid_t watcher = has_pipes ? fork() : -1;
     if (watcher == 0) {
         setsid(); /* the watcher must survive Ctrl-C */
         pid_t child = fork();
         if (child == 0) {
-            become_program(command, in[0], out[1]);
+            exec_program(command, in[0], out[1]);
         }
         setpgid(child, child);
         watch(life[0], child);
@@ -116,17 +114,21 @@ static struct rule_program *find_or_start(struct text node)
 
 /* ---- asking ---- */
 
+/* Copies the printable start of a text's first line into `line`, and returns that. */
+static const char *quote(char line[QUOTED + 1], struct text text)
+{
+    snprintf(line, QUOTED + 1, "%.*s", (int)text.length, text.length > 0 ? text.bytes : "");
+    line[strcspn(line, "\n")] = '\0';
+    text_make_printable(line);
+    return line;
+}
+
 static _Noreturn void give_up(struct text event, struct text answer, const char *problem, int status)
 {
     char line[QUOTED + 1];
 
-    snprintf(line, sizeof line, "%.*s", (int)event.length - 1, event.bytes);
-    text_make_printable(line);
-    fprintf(stderr, _("Event:    %s\n"), line);
-    snprintf(line, sizeof line, "%.*s", (int)answer.length, answer.length > 0 ? answer.bytes : "");
-    line[strcspn(line, "\n")] = '\0';
-    text_make_printable(line);
-    fprintf(stderr, _("Answer:   %s\n"), line);
+    fprintf(stderr, _("Event:    %s\n"), quote(line, event));
+    fprintf(stderr, _("Answer:   %s\n"), quote(line, answer));
     fprintf(stderr, _("Problem:  %s\n"), problem);
     fprintf(stderr, _("Expected: one line, such as [{\"action\":\"deliver\",\"message\":{…}}] or []\n"));
     exit(status);
@@ -153,7 +155,7 @@ static const char *read_line(struct rule_program *program)
                                            "flushed after each line")
                                        : _("the line did not end in time");
         }
-        if (count < 0) { /* by a signal */
+        if (count < 0) { /* interrupted by a signal */
             continue;
         }
         ssize_t length = read(program->from, buffer_reserve(answer, 65536), 65536);
@@ -193,16 +195,9 @@ static const char *const names[] = {
 
 #define ACTION_COUNT (sizeof names / sizeof *names)
 
-static bool has_message(enum action_type type)
-{
-    return type != ACTION_RECOVER && type != ACTION_STEP_DOWN;
-}
-
 void rule_answer_add(struct buffer *out, const struct action *action)
 {
-    buffer_add_string(out, "{\"action\":\"");
-    buffer_add_string(out, names[action->type]);
-    buffer_add_char(out, '"');
+    json_add_string(out, "{\"action\":", text_of(names[action->type]));
     if (action->message != NULL) {
         buffer_add_string(out, ",\"message\":");
         message_encode(action->message, out);
@@ -221,9 +216,9 @@ static int add_action(struct text name, struct text message, struct actions *out
         return error_set(error, ERROR_FIELD_VALUE,
                          "\"%.*s\" is not an action: use send, deliver, hold, discard, record, refuse, "
                          "recover, step_down or state",
-                         (int)(name.length < 40 ? name.length : 40), name.bytes);
+                         text_precision(name, 40), name.bytes);
     }
-    if (!has_message((enum action_type)type)) {
+    if (type == ACTION_RECOVER || type == ACTION_STEP_DOWN) {
         actions_add(out, (enum action_type)type, NULL);
         return 0;
     }

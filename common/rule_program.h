@@ -13,16 +13,10 @@
 
 #include "common/actions.h"
 #include "common/buffer.h"
-#include "common/error.h"
 
-/* The shell command that starts the program. */
-#define RULE_PROGRAM_VARIABLE "ORDEM_RULE"
-
-/* The time to wait for each answer, if not the default. */
-#define RULE_PATIENCE_VARIABLE "RULE_PATIENCE_MS"
-
-/* The exit status after that time, as of timeout(1). */
-#define RULE_PROGRAM_LATE 124
+#define RULE_PROGRAM_VARIABLE  "ORDEM_RULE"       /* the shell command that starts the program */
+#define RULE_PATIENCE_VARIABLE "RULE_PATIENCE_MS" /* overrides the time-out for each answer */
+#define RULE_PROGRAM_LATE      124                /* the exit status after a time-out, as in timeout(1) */
 
 /* Sends an event to the node's program, which starts at the first call and ends with this process. Returns the answer, valid until
  * the next call. Without an answer it prints the reason and exits, because a node cannot continue without its rule. */

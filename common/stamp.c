@@ -1,6 +1,6 @@
 #include "common/stamp.h"
 
-#include "common/buffer.h"
+#include "common/json.h"
 
 struct message *stamp_put(const struct message *message, const int64_t *numbers, size_t count)
 {
@@ -9,8 +9,7 @@ struct message *stamp_put(const struct message *message, const int64_t *numbers,
 
     buffer_add_char(&stamp, '[');
     for (size_t i = 0; i < count; i++) {
-        buffer_add_string(&stamp, i > 0 ? "," : "");
-        buffer_add_int(&stamp, numbers[i]);
+        json_add_int(&stamp, i > 0 ? "," : "", numbers[i]);
     }
     buffer_add_char(&stamp, ']');
     fields.stamp = buffer_text(&stamp);
@@ -24,16 +23,13 @@ size_t stamp_read(const struct message *message, int64_t *numbers, size_t max)
     struct text rest = message->stamp;
     size_t count = 0;
 
-    while (count < max && rest.length > 2 && (rest.bytes[0] == '[' || rest.bytes[0] == ',')) {
-        size_t length = 1;
-        while (length < rest.length && rest.bytes[length] != ',' && rest.bytes[length] != ']') {
-            length++;
-        }
-        if (!text_to_int((struct text){rest.bytes + 1, length - 1}, INT64_MIN, INT64_MAX, &numbers[count])) {
+    if (!text_skip(&rest, "[")) {
+        return 0;
+    }
+    for (struct text list = text_take(&rest, ']'); list.length > 0 && count < max; count++) {
+        if (!text_to_int(text_take(&list, ','), INT64_MIN, INT64_MAX, &numbers[count])) {
             return 0;
         }
-        count++;
-        rest = (struct text){rest.bytes + length, rest.length - length};
     }
     return count;
 }

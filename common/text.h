@@ -10,7 +10,7 @@
 #include <string.h>
 
 struct text {
-    const char *bytes; /* not NUL-terminated; NULL where there is no text at all (unlike an empty one) */
+    const char *bytes; /* not NUL-terminated; NULL for an absent text, as opposed to an empty one */
     size_t length;     /* in bytes */
 };
 
@@ -25,7 +25,7 @@ static inline bool text_equal(struct text a, struct text b)
     return a.length == b.length && (a.length == 0 || memcmp(a.bytes, b.bytes, a.length) == 0);
 }
 
-/* The value of a hexadecimal digit, in whatever letter case; -1 if it is none. Unlike isxdigit() it does not ask the locale. */
+/* The value of a hexadecimal digit, in any letter case; -1 for other characters. It does not depend on the locale. */
 static inline int text_hex_digit(char c)
 {
     char lower = (char)(c | 0x20);
@@ -36,13 +36,19 @@ static inline int text_hex_digit(char c)
     return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
-/* Bytewise order, which for UTF-8 is the order of code points; a prefix comes first. As memcmp(). */
+/* The precision with which "%.*s" prints at most `most` bytes of the text. */
+static inline int text_precision(struct text text, size_t most)
+{
+    return (int)(text.length < most ? text.length : most);
+}
+
+/* Compares bytewise, as memcmp() does; a prefix comes first. For UTF-8 this is the order of code points. */
 int text_compare(struct text a, struct text b);
 
 /* Strict UTF-8 (RFC 3629): no overlong forms, no surrogates, nothing above U+10FFFF. */
 bool text_is_utf8(struct text text);
 
-/* How many bytes at its start are ASCII that needs no escape in JSON: neither a control character nor " nor \. */
+/* The length of the longest prefix of printable ASCII without " and \. JSON needs no escapes in it. */
 size_t text_plain_length(struct text text);
 
 /* True if it contains U+0000 to U+001F or U+007F to U+009F. Expects valid UTF-8. */
@@ -74,7 +80,7 @@ bool text_is_one_of(struct text text, const char *words);
 size_t texts_length(const struct text *texts, size_t count);
 void texts_copy(struct text *copies, char *room, const struct text *texts, size_t count);
 
-/* Without white space (space, tab, CR, LF) at both ends. */
+/* Removes spaces, tabs, CR and LF from both ends. */
 struct text text_trim(struct text text);
 
 #endif

@@ -35,7 +35,7 @@ struct uuid uuid_new(void)
 {
     uint8_t bytes[16];
 
-    /* Up to 256 bytes getrandom() neither fails nor falls short once the kernel's pool is ready. */
+    /* Once the kernel's pool is ready, a request of up to 256 bytes always succeeds in full. */
     if (getrandom(bytes, sizeof bytes, 0) != (ssize_t)sizeof bytes) {
         perror("ordem: getrandom");
         exit(71); /* EX_OSERR */

@@ -1,8 +1,9 @@
 #include "common/words.h"
 
+#include "common/config.h"
+
 #include <limits.h>
 #include <locale.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,23 +21,10 @@ static bool is_language(const char *name, const char *language)
     return strncmp(name, language, length) == 0 && strchr("_.@:", name[length]) != NULL;
 }
 
-static const char *find_locale(void)
-{
-    static const char *const variables[] = {"LC_ALL", "LC_MESSAGES", "LANG"};
-
-    for (size_t i = 0; i < sizeof variables / sizeof *variables; i++) {
-        const char *locale = getenv(variables[i]);
-        if (locale != NULL && locale[0] != '\0') {
-            return locale;
-        }
-    }
-    return "C";
-}
-
-/* LANGUAGE is a list, best first; in the locale C, gettext does not ask it. */
+/* LANGUAGE is a list in order of preference. As in gettext, the locale C overrides it. */
 static bool wants_portuguese(void)
 {
-    const char *locale = find_locale();
+    const char *locale = config_text("LC_ALL", config_text("LC_MESSAGES", config_text("LANG", "C")));
     const char *languages = getenv("LANGUAGE");
 
     if (is_language(locale, "C") || is_language(locale, "POSIX")) {
@@ -82,7 +70,7 @@ static void bind_catalogue(void)
 
 /* Containers and many machines have no Portuguese locale, only C.UTF-8. With LANGUAGE, gettext translates in any
  * locale but C, and since glibc 2.40 in none whose name starts with "C." either. C_BR.UTF-8 is C.UTF-8 under another
- * name: where there is no locale for a territory, glibc takes that of the language, here of "C". */
+ * name: if a territory has no locale, glibc falls back to that of the language, here "C". */
 bool words_use_portuguese(bool wanted)
 {
     bool was_portuguese = is_portuguese;

@@ -9,7 +9,7 @@
 #include <libintl.h>
 #include <stdbool.h>
 
-/* A text to print, translated; N_ marks one in a table, to be translated by _() where it is printed. */
+/* _() translates a text. N_() only marks a text, for example in a table, that _() translates later. */
 #define _(text)  gettext(text)
 #define N_(text) (text)
 
@@ -17,15 +17,15 @@
  * numbers have C's format in every locale. program_start calls this function. */
 void words_open(void);
 
-/* Switches the language, for a server with readers of both. Returns the previous choice. */
+/* Switches the language, for a server whose users read different ones. Returns the previous choice. */
 bool words_use_portuguese(bool wanted);
 
-/* Names another program whose catalogue is to be used. */
+/* This variable names another program, whose catalogue is then used. */
 #define WORDS_PROGRAM_VARIABLE "ORDEM_WORDS"
 
 #define WORDS_NUMBER_MAX 32
 
-/* A number for people, as their language writes it: 2.5 in English, 2,5 in Portuguese. Returns `room`. */
+/* Formats a number in the user's language: 2.5 in English, 2,5 in Portuguese. Returns `room`. */
 const char *words_number(char room[WORDS_NUMBER_MAX], double value, int decimals);
 
 #endif

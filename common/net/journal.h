@@ -11,7 +11,7 @@
 #include <uv.h>
 
 struct journal {
-    struct database database; /* its owner opens it, and closes it */
+    struct database database; /* the owner opens and closes it */
 
     /* One of these is called at the end of a turn with writes: all are on disk, or all were rolled back. After a
      * `fatal` failure the content of the disk is unknown. */
@@ -24,10 +24,10 @@ struct journal {
 
     uv_check_t turn;
     uv_idle_t hurry;    /* keeps the loop from blocking before the commit */
-    struct error error; /* the first one of this turn */
+    struct error error; /* the first error of this turn */
 };
 
-/* The callbacks are set already. */
+/* Set the callbacks first. */
 void journal_open(struct journal *journal, uv_loop_t *loop);
 
 /* Call before each write. Returns the error to fill if the write fails; NULL if this turn has failed already. */
@@ -39,7 +39,7 @@ void journal_commit(struct journal *journal);
 /* Rolls back the writes of this turn, without a callback. */
 void journal_drop(struct journal *journal);
 
-/* Takes its handles off the loop. */
+/* Closes its libuv handles. */
 void journal_leave(struct journal *journal);
 
 #endif

@@ -2,28 +2,27 @@
 
 #include "common/config.h"
 #include "common/container_of.h"
-#include "common/memory.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <linux/sock_diag.h>
 #include <net/if.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #define DATAGRAM_MAX   65536 /* no UDP datagram is longer */
-#define ROW_SHIFT      320
-#define BATCHES_A_TURN 8 /* then timers and the prompt have their turn */
+#define BATCH_SIZE     32    /* datagrams received in one system call */
+#define BATCHES_A_TURN 8     /* then timers and the prompt have their turn */
 
-struct multicast_batch {
-    struct mmsghdr headers[MULTICAST_BATCH];
-    struct iovec pieces[MULTICAST_BATCH];
-    struct sockaddr_in from[MULTICAST_BATCH];
-    /* The kernel maps a page when something is written to it. Rows a power of two apart would share cache lines' sets. */
-    char bytes[MULTICAST_BATCH][DATAGRAM_MAX + ROW_SHIFT];
-};
+/* The memory for recvmmsg. Pages that no datagram reaches are never mapped. */
+static struct {
+    struct mmsghdr headers[BATCH_SIZE];
+    struct iovec pieces[BATCH_SIZE];
+    struct sockaddr_in from[BATCH_SIZE];
+    /* The padding keeps the rows from falling into the same cache sets. */
+    char bytes[BATCH_SIZE][DATAGRAM_MAX + 320];
+} batch;
 
 /* ---- settings ---- */
 
@@ -46,7 +45,7 @@ int multicast_options_read(struct multicast_options *options, struct error *erro
     return 0;
 }
 
-/* The kernel's way to name an interface: by index or by address; all zero leaves the choice to the route. */
+/* Selects the interface by address or by index. Without either, the kernel chooses by route. */
 static int find_interface(const char *interface, struct ip_mreqn *request, struct error *error)
 {
     if (interface == NULL || inet_pton(AF_INET, interface, &request->imr_address) == 1) {
@@ -79,13 +78,16 @@ static int refuse_route(const struct multicast_options *options, struct error *e
         options->group);
 }
 
-static int open_socket(struct error *error)
+static int open_socket(int *socket_fd, struct error *error)
 {
-    int socket_fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (socket_fd < 0) {
-        return error_set_errno(error, ERROR_NETWORK, errno, "a UDP socket cannot be created");
-    }
-    return socket_fd;
+    *socket_fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    return *socket_fd >= 0 ? 0
+                           : error_set_errno(error, ERROR_NETWORK, errno, "a UDP socket cannot be created");
+}
+
+static int set_option(int socket_fd, int level, int option, int value)
+{
+    return setsockopt(socket_fd, level, option, &value, sizeof value);
 }
 
 /* A large buffer absorbs bursts while the node is busy. Returns the size that the kernel granted. */
@@ -94,29 +96,18 @@ static int ask_for_buffer(int receiver, int wanted)
     int granted = 0;
     socklen_t length = sizeof granted;
 
-    if (setsockopt(receiver, SOL_SOCKET, SO_RCVBUFFORCE, &wanted, sizeof wanted) != 0) {
-        (void)setsockopt(receiver, SOL_SOCKET, SO_RCVBUF, &wanted,
-                         sizeof wanted); /* up to net.core.rmem_max */
+    if (set_option(receiver, SOL_SOCKET, SO_RCVBUFFORCE, wanted) != 0) {
+        (void)set_option(receiver, SOL_SOCKET, SO_RCVBUF, wanted); /* up to net.core.rmem_max */
     }
-    if (getsockopt(receiver, SOL_SOCKET, SO_RCVBUF, &granted, &length) != 0) {
-        return 0;
-    }
+    (void)getsockopt(receiver, SOL_SOCKET, SO_RCVBUF, &granted, &length);
     return granted / 2; /* the kernel doubles it for its own bookkeeping */
 }
 
-static int set_option(int socket_fd, int level, int option, int value)
+static int set_up_receiver(struct multicast *multicast, const struct multicast_options *options,
+                           const struct ip_mreqn *membership, struct error *error)
 {
-    return setsockopt(socket_fd, level, option, &value, sizeof value);
-}
+    int receiver = multicast->receiver;
 
-static int open_receiver(struct multicast *multicast, const struct multicast_options *options,
-                         const struct ip_mreqn *membership, struct error *error)
-{
-    int receiver = open_socket(error);
-    if (receiver < 0) {
-        return receiver;
-    }
-    multicast->receiver = receiver;
     /* Several nodes of one machine share the port; each receives every datagram. */
     if (set_option(receiver, SOL_SOCKET, SO_REUSEADDR, 1) != 0) {
         return refuse_option("SO_REUSEADDR", error);
@@ -134,19 +125,16 @@ static int open_receiver(struct multicast *multicast, const struct multicast_opt
     return 0;
 }
 
-static int open_sender(struct multicast *multicast, const struct multicast_options *options,
-                       const struct ip_mreqn *membership, struct error *error)
+static int set_up_sender(struct multicast *multicast, const struct multicast_options *options,
+                         const struct ip_mreqn *membership, struct error *error)
 {
-    int sender = open_socket(error);
-    if (sender < 0) {
-        return sender;
-    }
-    multicast->sender = sender;
+    int sender = multicast->sender;
+
     if (set_option(sender, IPPROTO_IP, IP_MULTICAST_TTL, options->ttl) != 0) {
         return refuse_option("IP_MULTICAST_TTL", error);
     }
-    if (set_option(sender, IPPROTO_IP, IP_MULTICAST_LOOP, 1) !=
-        0) { /* to this machine, and so to ourselves */
+    /* The nodes of this machine, including this one, must receive the datagrams, too. */
+    if (set_option(sender, IPPROTO_IP, IP_MULTICAST_LOOP, 1) != 0) {
         return refuse_option("IP_MULTICAST_LOOP", error);
     }
     if (options->interface != NULL &&
@@ -168,12 +156,10 @@ static int start_reading(struct multicast *multicast, uv_loop_t *loop, struct er
         return error_set_because(error, ERROR_NETWORK, uv_strerror(status),
                                  "the event loop refuses the socket");
     }
-    multicast->batch = memory_new(sizeof *multicast->batch);
-    for (int i = 0; i < MULTICAST_BATCH; i++) {
-        struct multicast_batch *batch = multicast->batch;
-        batch->pieces[i] = (struct iovec){batch->bytes[i], DATAGRAM_MAX};
-        batch->headers[i].msg_hdr =
-            (struct msghdr){.msg_name = &batch->from[i], .msg_iov = &batch->pieces[i], .msg_iovlen = 1};
+    for (int i = 0; i < BATCH_SIZE; i++) {
+        batch.pieces[i] = (struct iovec){batch.bytes[i], DATAGRAM_MAX};
+        batch.headers[i].msg_hdr =
+            (struct msghdr){.msg_name = &batch.from[i], .msg_iov = &batch.pieces[i], .msg_iovlen = 1};
     }
     return 0;
 }
@@ -195,15 +181,16 @@ int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct mu
     struct ip_mreqn membership = {0};
 
     multicast->receiver = multicast->sender = -1;
-    multicast->batch = NULL;
     multicast->known_drops = 0;
     multicast->group = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(options->port)};
     inet_pton(AF_INET, options->group, &multicast->group.sin_addr);
     membership.imr_multiaddr = multicast->group.sin_addr;
 
     if (find_interface(options->interface, &membership, error) != 0 ||
-        open_receiver(multicast, options, &membership, error) != 0 ||
-        open_sender(multicast, options, &membership, error) != 0 ||
+        open_socket(&multicast->receiver, error) != 0 ||
+        set_up_receiver(multicast, options, &membership, error) != 0 ||
+        open_socket(&multicast->sender, error) != 0 ||
+        set_up_sender(multicast, options, &membership, error) != 0 ||
         start_reading(multicast, loop, error) != 0) {
         close_sockets(multicast);
         return error->code;
@@ -216,16 +203,13 @@ int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct mu
 /* Receives one batch and returns its number of datagrams. */
 static int receive_batch(struct multicast *multicast)
 {
-    struct multicast_batch *batch = multicast->batch;
-
-    for (int i = 0; i < MULTICAST_BATCH; i++) {
-        batch->headers[i].msg_hdr.msg_namelen =
-            sizeof batch->from[i]; /* the kernel overwrites it each time */
+    for (int i = 0; i < BATCH_SIZE; i++) {
+        batch.headers[i].msg_hdr.msg_namelen = sizeof batch.from[i]; /* recvmmsg overwrites it */
     }
-    int count = recvmmsg(multicast->receiver, batch->headers, MULTICAST_BATCH, MSG_DONTWAIT, NULL);
+    int count = recvmmsg(multicast->receiver, batch.headers, BATCH_SIZE, MSG_DONTWAIT, NULL);
     for (int i = 0; i < count; i++) {
-        multicast->on_datagram(multicast, (struct text){batch->bytes[i], batch->headers[i].msg_len},
-                               &batch->from[i]);
+        multicast->on_datagram(multicast, (struct text){batch.bytes[i], batch.headers[i].msg_len},
+                               &batch.from[i]);
     }
     return count;
 }
@@ -234,10 +218,10 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 {
     struct multicast *multicast = container_of(handle, struct multicast, readable);
 
-    (void)status; /* an error of the socket is taken off it by recvmmsg, and the next datagram is read */
+    (void)status; /* recvmmsg consumes an error of the socket */
     (void)events;
     for (int turn = 0; turn < BATCHES_A_TURN && !uv_is_closing((uv_handle_t *)handle); turn++) {
-        if (receive_batch(multicast) < MULTICAST_BATCH) {
+        if (receive_batch(multicast) < BATCH_SIZE) {
             return;
         }
     }
@@ -271,17 +255,9 @@ uint32_t multicast_take_drops(struct multicast *multicast)
     return drops;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    struct multicast *multicast = container_of((uv_poll_t *)handle, struct multicast, readable);
-    free(multicast->batch);
-    multicast->batch = NULL;
-}
-
 void multicast_close(struct multicast *multicast)
 {
-    uv_poll_stop(&multicast->readable);
-    uv_close((uv_handle_t *)&multicast->readable, on_closed);
+    uv_close((uv_handle_t *)&multicast->readable, NULL);
     close_sockets(multicast);
 }
 

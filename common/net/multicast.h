@@ -11,44 +11,37 @@
 #include <stdint.h>
 #include <uv.h>
 
-#define MULTICAST_BATCH 32 /* datagrams taken from the kernel in one call */
-
 struct multicast_options {
-    const char *group; /* MULTICAST_GROUP: 224.0.0.0 to 239.255.255.255; not owned */
-    uint16_t port;     /* MULTICAST_PORT */
-    int ttl;           /* MULTICAST_TTL: how many routers it may cross, 1 stays on the local network */
-    const char
-        *interface; /* MULTICAST_INTERFACE: a name (eth0, lo) or an address of this machine; NULL: by route */
-    int receive_buffer; /* MULTICAST_RECEIVE_BUFFER: bytes to ask the kernel for */
+    const char *group;     /* MULTICAST_GROUP: 224.0.0.0 to 239.255.255.255; not owned */
+    uint16_t port;         /* MULTICAST_PORT */
+    int ttl;               /* MULTICAST_TTL: 1 stays on the local network; each router subtracts 1 */
+    const char *interface; /* MULTICAST_INTERFACE: a name (eth0) or a local address; NULL: by route */
+    int receive_buffer;    /* MULTICAST_RECEIVE_BUFFER: bytes to request from the kernel */
 };
-
-struct multicast_batch;
 
 struct multicast {
     uv_poll_t readable;
-    int receiver,
-        sender; /* sockets; the sender has a port of its own, which tells nodes of one machine apart */
+    /* Two sockets. The sender has a port of its own, which distinguishes the nodes of one machine. */
+    int receiver, sender;
     struct sockaddr_in group;
-    struct multicast_batch *batch;
     int granted_buffer;   /* bytes of receive buffer that the kernel granted */
     uint32_t known_drops; /* as of the last multicast_take_drops */
 
-    /* A datagram of the group; `from` and `bytes` are valid during the call. */
+    /* Receives each datagram of the group. `bytes` and `from` are valid during the callback. */
     void (*on_datagram)(struct multicast *, struct text bytes, const struct sockaddr_in *from);
 };
 
 /* Reads the MULTICAST_* variables. */
 int multicast_options_read(struct multicast_options *options, struct error *error);
 
-/* Joins the group and calls on_datagram from the loop from then on.
- * Errors: ERROR_NETWORK, with what the user can do about it; nothing is left open then. */
+/* Joins the group and starts calling on_datagram. After ERROR_NETWORK or ERROR_CONFIG, nothing is left open. */
 int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct multicast_options *options,
                    struct error *error);
 
-/* Sends one datagram to the group. Errors: ERROR_NETWORK (no route, no buffer space); it was not sent then. */
+/* Sends one datagram to the group. ERROR_NETWORK (no route, no buffer space) means that it was not sent. */
 int multicast_send(struct multicast *multicast, struct text bytes, struct error *error);
 
-/* How many datagrams the kernel dropped since the last call because this node did not take them in time. */
+/* The number of datagrams that the kernel has dropped since the last call, because the receive buffer was full. */
 uint32_t multicast_take_drops(struct multicast *multicast);
 
 /* Leaves the group. The handle may be freed once the loop has run its close callback. */

@@ -17,11 +17,8 @@ static void on_signal(uv_signal_t *handle, int number)
 {
     struct runtime *runtime = handle->loop->data;
 
-    for (size_t i = 0; i < SIGNAL_COUNT; i++) {
-        if (stop_signals[i].number == number) {
-            runtime->on_signal(runtime, stop_signals[i].name);
-        }
-    }
+    (void)number;
+    runtime->on_signal(runtime, stop_signals[handle - runtime->signals].name);
 }
 
 static void on_before_wait(uv_prepare_t *handle)
@@ -40,7 +37,7 @@ static void on_tick(uv_timer_t *handle)
 int runtime_open(struct runtime *runtime, struct log *log, struct error *error)
 {
     runtime->log = log;
-    signal(SIGPIPE, SIG_IGN); /* a reader that went away is an error of write(), not the end of the node */
+    signal(SIGPIPE, SIG_IGN); /* writing to a closed pipe must fail, not kill the process */
     int status = uv_loop_init(&runtime->loop);
     if (status != 0) {
         return error_set_because(error, ERROR_PROCESS, uv_strerror(status),

@@ -18,18 +18,19 @@ struct runtime {
     uv_timer_t tick;
     struct log *log;
 
-    void (*on_signal)(struct runtime *, const char *name); /* SIGINT, SIGTERM or SIGHUP: time to leave */
-    void (*on_tick)(struct runtime *,
-                    uint64_t now_ms); /* every RUNTIME_TICK_MS; milliseconds, never going back; may be NULL */
+    /* SIGINT, SIGTERM or SIGHUP has asked the process to stop. */
+    void (*on_signal)(struct runtime *, const char *name);
+    /* Called every RUNTIME_TICK_MS with the monotonic time; may be NULL. */
+    void (*on_tick)(struct runtime *, uint64_t now_ms);
 };
 
-/* Sets the loop up; the two callbacks are set already. Ignores SIGPIPE. Errors: ERROR_PROCESS. */
+/* Creates the loop, and ignores SIGPIPE. Set the callbacks first. ERROR_PROCESS. */
 int runtime_open(struct runtime *runtime, struct log *log, struct error *error);
 
-/* Runs until nothing is open any more: after runtime_close, and after the caller closed its own handles. */
+/* Runs the loop until the caller has called runtime_close and has closed its own handles. Then frees the loop. */
 void runtime_run(struct runtime *runtime);
 
-/* Closes the runtime's handles. The loop itself is freed when runtime_run has returned. */
+/* Closes the runtime's handles. */
 void runtime_close(struct runtime *runtime);
 
 #endif

@@ -10,36 +10,26 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int refuse(const char *text, struct error *error)
-{
-    return error_set(error, ERROR_CONFIG,
-                     "the target is \"%.100s\": host:port is allowed, and an IPv6 address in brackets", text);
-}
-
 int target_read(struct target *target, const char *text, struct error *error)
 {
     const char *colon = strrchr(text, ':');
-    const char *host = text;
+    struct text host = {text, colon != NULL ? (size_t)(colon - text) : 0};
+    bool has_brackets = host.length > 2 && text[0] == '[' && text[host.length - 1] == ']';
     int64_t port;
 
-    if (colon == NULL || !text_to_int(text_of(colon + 1), 1, UINT16_MAX, &port)) {
-        return refuse(text, error);
+    if (has_brackets) {
+        host = (struct text){text + 1, host.length - 2};
     }
-    size_t length = (size_t)(colon - text);
-    if (length > 2 && host[0] == '[' && host[length - 1] == ']') {
-        host++;
-        length -= 2;
-    } else if (memchr(host, ':', length) != NULL) {
-        return refuse(text, error); /* an IPv6 address without brackets */
+    bool is_host = host.length > 0 && host.length < sizeof target->host && text_is_utf8(host) &&
+                   !text_has_control(host) && (has_brackets || memchr(host.bytes, ':', host.length) == NULL);
+    if (!is_host || !text_to_int(text_of(colon + 1), 1, UINT16_MAX, &port)) {
+        return error_set(error, ERROR_CONFIG,
+                         "the target is \"%.100s\": host:port is allowed, and an IPv6 address in brackets",
+                         text);
     }
-    bool plain = text_is_utf8((struct text){host, length}) && !text_has_control((struct text){host, length});
-    if (length == 0 || length >= sizeof target->host || !plain) {
-        return refuse(text, error);
-    }
-    memcpy(target->host, host, length);
-    target->host[length] = '\0';
-    target->port = (uint16_t)port;
+    snprintf(target->host, sizeof target->host, "%.*s", (int)host.length, host.bytes);
     snprintf(target->authority, sizeof target->authority, "%s", text);
+    target->port = (uint16_t)port;
     return 0;
 }
 

@@ -10,12 +10,12 @@
 #define TARGET_HOST_MAX 256
 
 struct target {
-    char host[TARGET_HOST_MAX]; /* a name or an address, this one without brackets */
+    char host[TARGET_HOST_MAX]; /* a name, or an address without brackets */
     uint16_t port;
-    char authority[TARGET_HOST_MAX + 10]; /* "host:port", as the peer and people are told */
+    char authority[TARGET_HOST_MAX + 10]; /* "host:port", for HTTP headers and messages */
 };
 
-/* An IPv6 address needs brackets. ERROR_CONFIG. */
+/* Parses "host:port". An IPv6 address needs brackets. ERROR_CONFIG. */
 int target_read(struct target *target, const char *text, struct error *error);
 
 /* Receives the addresses, and frees them with uv_freeaddrinfo. If there are none, `failure` is the reason. */

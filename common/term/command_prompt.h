@@ -9,13 +9,13 @@
 
 #define COMMAND_TIMEOUT_MS 10000 /* default of --timeout */
 
-/* Starts zeroed. */
+/* Initialise with zeros. */
 struct command_prompt {
     struct prompt prompt;
     const char *help;      /* in the user's language */
-    const char *waits_for; /* named at a terminal once a command has taken a second; may be NULL */
+    const char *waits_for; /* shown at a terminal once a command has taken a second; may be NULL */
 
-    void (*on_command)(struct command_prompt *, const struct command *); /* then `busy` is set */
+    void (*on_command)(struct command_prompt *, const struct command *); /* `busy` is set before */
     void (*on_refused)(struct command_prompt *, const char *sentence);   /* an invalid line */
     void (*on_leave)(struct command_prompt *); /* EXIT, end of input, or closed output */
 
@@ -43,10 +43,8 @@ void command_prompt_go_on(struct command_prompt *commands);
 /* True if a line is still unanswered. */
 bool command_prompt_waits(const struct command_prompt *commands);
 
-/* As prompt_close. */
+/* As prompt_close and prompt_free. */
 void command_prompt_close(struct command_prompt *commands);
-
-/* As prompt_free. */
 void command_prompt_free(struct command_prompt *commands);
 
 /* Parses the seconds of --timeout, from 0.001 to 86400. Returns false if they are invalid. */

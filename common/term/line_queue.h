@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Starts zeroed. */
+/* Initialise with zeros. */
 struct line_queue {
     struct buffer lines; /* for each line: a kind byte, the text, a line break */
     size_t done;         /* bytes already taken */

@@ -1,10 +1,10 @@
 #include "common/term/prompt.h"
 
-#include "common/container_of.h"
 #include "common/memory.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <histedit.h>
 #include <langinfo.h>
 #include <locale.h>
 #include <poll.h>
@@ -18,33 +18,56 @@
 #include <unistd.h>
 #include <wchar.h>
 
-#define KEY_PAUSE_MS  50 /* longest pause between the bytes of one key */
-#define HISTORY_LINES 1000
-#define CTRL_D        '\x04' /* on an empty line, libedit returns it as the line */
-#define CTRL_U        '\x15'
-#define BACKSPACE     '\x08'
-#define DELETE        '\x7f'
+#define LINE_BYTES_MAX (1024 * 1024) /* a longer line is refused and skipped */
+#define SECRET_MAX     4095          /* bytes; the rest of a secret is ignored */
+#define LINES_A_TURN   32            /* of a pipe or a file, so that a script cannot starve the network */
+#define KEY_PAUSE_MS   50            /* longest pause between the bytes of one key */
+#define HISTORY_LINES  1000
+#define CTRL_D         '\x04' /* on an empty line, libedit returns it as the line */
+#define CTRL_U         '\x15'
+#define BACKSPACE      '\x08'
+#define DELETE         '\x7f'
 
-/* Global, because the log's callbacks have no argument. */
-static struct prompt *the_prompt;
+/* A process has only one standard input, so the state of reading it is static. */
 
-static void end_input(struct prompt *prompt)
+static struct prompt *owner;
+
+static struct {
+    uv_poll_t readable;
+    uv_signal_t redraw[2]; /* SIGWINCH, SIGCONT */
+    EditLine *editor;
+    History *history;
+    char prompt[80];
+    bool hung_up;      /* nothing more can be read */
+    bool reads_secret; /* a secret bypasses libedit's echo and history */
+    char question[80], secret[SECRET_MAX + 1];
+    size_t secret_length;
+} terminal;
+
+/* A pipe or a file. */
+static struct {
+    uv_pipe_t pipe;
+    uv_idle_t turn;     /* active while input is left */
+    bool drained;       /* the end was read */
+    bool ended;         /* all lines were handled */
+    bool skipping;      /* inside a line that is too long */
+    struct buffer line; /* the incomplete line */
+    char block[65536];
+    struct text rest; /* the unhandled part of the block */
+} script;
+
+static void end_input(void)
 {
-    if (!prompt->closed) {
-        prompt->on_end(prompt);
+    if (!owner->closed) {
+        owner->on_end(owner);
     }
 }
 
-static void refuse_long_line(struct prompt *prompt)
+static void refuse_long_line(void)
 {
     struct error error;
-    error_set(&error, ERROR_TOO_LONG, "the line is longer than %d bytes", PROMPT_LINE_MAX);
-    prompt->on_refused(prompt, &error);
-}
-
-static struct prompt *prompt_of(struct terminal *terminal)
-{
-    return container_of(terminal, struct prompt, handle.terminal);
+    error_set(&error, ERROR_TOO_LONG, "the line is longer than %d bytes", LINE_BYTES_MAX);
+    owner->on_refused(owner, &error);
 }
 
 /* ---- reading keys ---- */
@@ -53,10 +76,9 @@ static struct prompt *prompt_of(struct terminal *terminal)
  * characters, 0 or 1. */
 static int read_character(EditLine *editor, wchar_t *character)
 {
-    struct terminal *terminal;
     mbstate_t state = {0};
 
-    el_get(editor, EL_CLIENTDATA, (void **)&terminal);
+    (void)editor;
     for (;;) {
         struct pollfd wait = {.fd = STDIN_FILENO, .events = POLLIN};
         char byte;
@@ -68,7 +90,7 @@ static int read_character(EditLine *editor, wchar_t *character)
             continue;
         }
         if (length <= 0) {
-            terminal->hung_up = true;
+            terminal.hung_up = true;
             return 0;
         }
         size_t used = mbrtowc(character, &byte, 1, &state);
@@ -83,30 +105,19 @@ static int read_character(EditLine *editor, wchar_t *character)
 /* ---- hiding and redrawing the line ---- */
 
 /* The rows between the start of the prompt and the cursor, on a screen that wraps lines. */
-static size_t rows_above_cursor(const struct terminal *terminal)
+static size_t rows_above_cursor(void)
 {
+    const LineInfo *line = el_line(terminal.editor);
+    struct text typed = {line->buffer, (size_t)(line->cursor - line->buffer)};
     struct winsize size;
-    const LineInfo *line = el_line(terminal->editor);
-    size_t columns = 80;
-    size_t width = strlen(terminal->prompt);
+    size_t columns = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
 
-    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0) {
-        columns = size.ws_col;
-    }
-    for (const char *c = line->buffer; c < line->cursor; c++) {
-        width += ((unsigned char)*c & 0xC0) != 0x80;
-    }
-    return width / columns;
+    return (strlen(terminal.prompt) + text_width(typed)) / columns;
 }
 
 static void hide_prompt(void)
 {
-    const struct terminal *terminal = &the_prompt->handle.terminal;
-
-    if (!terminal->editing) {
-        return;
-    }
-    size_t rows = terminal->secretive ? 0 : rows_above_cursor(terminal);
+    size_t rows = terminal.reads_secret ? 0 : rows_above_cursor();
     if (rows > 0) {
         printf("\x1b[%zuA", rows);
     }
@@ -116,26 +127,23 @@ static void hide_prompt(void)
 
 static void show_prompt(void)
 {
-    const struct terminal *terminal = &the_prompt->handle.terminal;
-
-    if (terminal->secretive) {
-        fputs(terminal->question, stdout);
+    if (terminal.reads_secret) {
+        fputs(terminal.question, stdout);
         fflush(stdout);
-    } else if (terminal->editing) {
-        el_set(terminal->editor, EL_REFRESH);
+    } else {
+        el_set(terminal.editor, EL_REFRESH);
     }
 }
 
 /* Handles SIGWINCH (docker attach also sends it) and SIGCONT. */
 static void on_redraw(uv_signal_t *handle, int number)
 {
-    struct terminal *terminal = handle->data;
-
-    el_resize(terminal->editor);
+    (void)handle;
+    el_resize(terminal.editor);
     hide_prompt();
-    if (number == SIGCONT && terminal->editing) { /* the shell has changed the settings meanwhile */
-        el_set(terminal->editor, EL_PREP_TERM, 0);
-        el_set(terminal->editor, EL_PREP_TERM, 1);
+    if (number == SIGCONT) { /* the shell has changed the settings meanwhile */
+        el_set(terminal.editor, EL_PREP_TERM, 0);
+        el_set(terminal.editor, EL_PREP_TERM, 1);
     }
     show_prompt();
 }
@@ -144,54 +152,53 @@ static void on_redraw(uv_signal_t *handle, int number)
 
 /* Starts the next line before this one is handled. Otherwise the terminal would leave raw mode while the user
  * types ahead. */
-static void finish_line(struct terminal *terminal, const char *typed, int length)
+static void finish_line(const char *typed, int length)
 {
-    struct prompt *prompt = prompt_of(terminal);
     HistEvent event;
     char *line = memory_copy_text(typed, (size_t)length);
 
     line[strcspn(line, "\r\n")] = '\0';
     if (*line != '\0') {
-        history(terminal->history, &event, H_ENTER, line);
+        history(terminal.history, &event, H_ENTER, line);
     }
-    el_set(terminal->editor, EL_UNBUFFERED, 0);
-    el_set(terminal->editor, EL_UNBUFFERED, 1);
-    if (strlen(line) > PROMPT_LINE_MAX) {
-        refuse_long_line(prompt);
+    el_set(terminal.editor, EL_UNBUFFERED, 0);
+    el_set(terminal.editor, EL_UNBUFFERED, 1);
+    if (strlen(line) > LINE_BYTES_MAX) {
+        refuse_long_line();
     } else {
-        prompt->on_line(prompt, text_of(line));
+        owner->on_line(owner, text_of(line));
     }
     free(line);
 }
 
 /* ---- secrets ---- */
 
-static void forget_secret(struct terminal *terminal)
+static void forget_secret(void)
 {
-    explicit_bzero(terminal->secret, sizeof terminal->secret);
-    terminal->secret_length = 0;
+    explicit_bzero(terminal.secret, sizeof terminal.secret);
+    terminal.secret_length = 0;
 }
 
-static void finish_secret(struct terminal *terminal)
+static void finish_secret(void)
 {
     fputs("\n", stdout);
-    terminal->secretive = false;
+    terminal.reads_secret = false;
     show_prompt();
-    prompt_of(terminal)->on_secret(prompt_of(terminal), text_of(terminal->secret));
-    forget_secret(terminal);
+    owner->on_secret(owner, text_of(terminal.secret));
+    forget_secret();
 }
 
 /* A character may have several bytes. */
-static void erase_character(struct terminal *terminal)
+static void erase_character(void)
 {
-    while (terminal->secret_length > 0 &&
-           ((unsigned char)terminal->secret[--terminal->secret_length] & 0xC0) == 0x80) {
+    while (terminal.secret_length > 0 &&
+           ((unsigned char)terminal.secret[--terminal.secret_length] & 0xC0) == 0x80) {
     }
-    terminal->secret[terminal->secret_length] = '\0';
+    terminal.secret[terminal.secret_length] = '\0';
 }
 
 /* Reads one byte, because input after the line break belongs to libedit. Returns false at the end of input. */
-static bool read_secret(struct terminal *terminal)
+static bool read_secret(void)
 {
     char byte;
     ssize_t length = read(STDIN_FILENO, &byte, 1);
@@ -199,51 +206,51 @@ static bool read_secret(struct terminal *terminal)
     if (length < 0 && (errno == EINTR || errno == EAGAIN)) {
         return true;
     }
-    if (length <= 0 || (byte == CTRL_D && terminal->secret_length == 0)) {
+    if (length <= 0 || (byte == CTRL_D && terminal.secret_length == 0)) {
         return false;
     }
     if (byte == '\n' || byte == '\r') {
-        finish_secret(terminal);
+        finish_secret();
     } else if (byte == BACKSPACE || byte == DELETE) {
-        erase_character(terminal);
+        erase_character();
     } else if (byte == CTRL_U) {
-        forget_secret(terminal);
-    } else if ((unsigned char)byte >= ' ' && terminal->secret_length < SECRET_MAX) {
-        terminal->secret[terminal->secret_length++] = byte;
+        forget_secret();
+    } else if ((unsigned char)byte >= ' ' && terminal.secret_length < SECRET_MAX) {
+        terminal.secret[terminal.secret_length++] = byte;
     }
     return true;
 }
 
 /* ---- keys ---- */
 
+/* Lets libedit handle one key. Returns false at the end of input. */
+static bool read_key(void)
+{
+    int length = -1;
+    const char *line = el_gets(terminal.editor, &length);
+
+    if (line != NULL && length > 0 && (line[length - 1] == '\n' || line[length - 1] == '\r')) {
+        finish_line(line, length);
+        return true;
+    }
+    return !terminal.hung_up && !(line != NULL && length == 1 && line[0] == CTRL_D);
+}
+
 static void on_readable(uv_poll_t *handle, int status, int events)
 {
-    struct terminal *terminal = container_of(handle, struct terminal, readable);
-    int length = -1;
-
     (void)events;
-    if (terminal->secretive && status == 0) {
-        if (!read_secret(terminal)) {
-            uv_poll_stop(handle);
-            end_input(prompt_of(terminal));
-        }
-        return;
-    }
-    const char *line = status < 0 ? NULL : el_gets(terminal->editor, &length);
-    if (line != NULL && length > 0 && (line[length - 1] == '\n' || line[length - 1] == '\r')) {
-        finish_line(terminal, line, length);
-    } else if (status < 0 || terminal->hung_up || (line != NULL && length == 1 && line[0] == CTRL_D)) {
+    if (status < 0 || !(terminal.reads_secret ? read_secret() : read_key())) {
         uv_poll_stop(handle);
-        end_input(prompt_of(terminal));
+        end_input();
     }
 }
 
-static void terminal_hold(struct terminal *terminal, bool held)
+static void hold_terminal(bool held)
 {
     if (held) {
-        uv_poll_stop(&terminal->readable);
-    } else if (!uv_is_active((uv_handle_t *)&terminal->readable)) {
-        uv_poll_start(&terminal->readable, UV_READABLE, on_readable);
+        uv_poll_stop(&terminal.readable);
+    } else if (!uv_is_active((uv_handle_t *)&terminal.readable)) {
+        uv_poll_start(&terminal.readable, UV_READABLE, on_readable);
     }
 }
 
@@ -251,9 +258,8 @@ static void terminal_hold(struct terminal *terminal, bool held)
 
 static char *get_prompt(EditLine *editor)
 {
-    struct terminal *terminal;
-    el_get(editor, EL_CLIENTDATA, (void **)&terminal);
-    return terminal->prompt;
+    (void)editor;
+    return terminal.prompt;
 }
 
 /* Assumes UTF-8 if no locale is set, as in most containers. */
@@ -265,12 +271,11 @@ static void use_utf8(void)
     }
 }
 
-static int open_terminal(struct prompt *prompt, uv_loop_t *loop, const char *name, struct error *error)
+static int open_terminal(uv_loop_t *loop, const char *name, struct error *error)
 {
-    struct terminal *terminal = &prompt->handle.terminal;
     HistEvent event;
+    int status = uv_poll_init(loop, &terminal.readable, STDIN_FILENO);
 
-    int status = uv_poll_init(loop, &terminal->readable, STDIN_FILENO);
     if (status != 0) {
         return error_set_because(error, ERROR_PROCESS, uv_strerror(status), "the terminal cannot be read");
     }
@@ -278,143 +283,129 @@ static int open_terminal(struct prompt *prompt, uv_loop_t *loop, const char *nam
      * lines. */
     (void)fcntl(STDIN_FILENO, F_SETFL, fcntl(STDIN_FILENO, F_GETFL) & ~O_NONBLOCK);
     use_utf8();
-    snprintf(terminal->prompt, sizeof terminal->prompt, "%s> ", name);
-    terminal->hung_up = terminal->secretive = false;
-    terminal->editor = el_init("ordem", stdin, stdout, stderr);
-    terminal->history = history_init();
-    if (terminal->editor == NULL || terminal->history == NULL) {
+    snprintf(terminal.prompt, sizeof terminal.prompt, "%s> ", name);
+    terminal.editor = el_init("ordem", stdin, stdout, stderr);
+    terminal.history = history_init();
+    if (terminal.editor == NULL || terminal.history == NULL) {
         return error_set(error, ERROR_PROCESS, "line editing cannot be set up");
     }
-    history(terminal->history, &event, H_SETSIZE, HISTORY_LINES);
-    history(terminal->history, &event, H_SETUNIQUE, 1);
-    el_set(terminal->editor, EL_CLIENTDATA, terminal);
-    el_set(terminal->editor, EL_PROMPT, get_prompt);
-    el_set(terminal->editor, EL_EDITOR, "emacs");
-    el_set(terminal->editor, EL_HIST, history, terminal->history);
-    el_set(terminal->editor, EL_GETCFN, read_character);
-    el_set(terminal->editor, EL_UNBUFFERED, 1);
-    terminal->editing = true;
-    uv_poll_start(&terminal->readable, UV_READABLE, on_readable);
+    history(terminal.history, &event, H_SETSIZE, HISTORY_LINES);
+    history(terminal.history, &event, H_SETUNIQUE, 1);
+    el_set(terminal.editor, EL_PROMPT, get_prompt);
+    el_set(terminal.editor, EL_EDITOR, "emacs");
+    el_set(terminal.editor, EL_HIST, history, terminal.history);
+    el_set(terminal.editor, EL_GETCFN, read_character);
+    el_set(terminal.editor, EL_UNBUFFERED, 1);
+    uv_poll_start(&terminal.readable, UV_READABLE, on_readable);
     for (int i = 0; i < 2; i++) {
-        uv_signal_init(loop, &terminal->redraw[i]);
-        terminal->redraw[i].data = terminal;
-        uv_signal_start(&terminal->redraw[i], on_redraw, i == 0 ? SIGWINCH : SIGCONT);
+        uv_signal_init(loop, &terminal.redraw[i]);
+        uv_signal_start(&terminal.redraw[i], on_redraw, i == 0 ? SIGWINCH : SIGCONT);
     }
-    the_prompt = prompt;
-    prompt->log->hide_prompt = hide_prompt;
-    prompt->log->show_prompt = show_prompt;
+    owner->log->hide_prompt = hide_prompt;
+    owner->log->show_prompt = show_prompt;
     return 0;
 }
 
-static void terminal_close(struct terminal *terminal)
+static void close_terminal(void)
 {
     hide_prompt();
-    terminal->editing = terminal->secretive = false;
-    forget_secret(terminal);
-    el_set(terminal->editor, EL_UNBUFFERED, 0);
-    el_end(terminal->editor);
-    history_end(terminal->history);
-    terminal->editor = NULL;
-    uv_close((uv_handle_t *)&terminal->readable, NULL);
-    uv_close((uv_handle_t *)&terminal->redraw[0], NULL);
-    uv_close((uv_handle_t *)&terminal->redraw[1], NULL);
+    forget_secret();
+    el_set(terminal.editor, EL_UNBUFFERED, 0);
+    el_end(terminal.editor);
+    history_end(terminal.history);
+    uv_close((uv_handle_t *)&terminal.readable, NULL);
+    uv_close((uv_handle_t *)&terminal.redraw[0], NULL);
+    uv_close((uv_handle_t *)&terminal.redraw[1], NULL);
 }
 
 /* ---- a pipe or a file ---- */
 
 /* Consumes the block up to the next line break. */
-static void take_piece(struct prompt *prompt)
+static void take_piece(void)
 {
-    struct text rest = prompt->rest;
-    const char *end = memchr(rest.bytes, '\n', rest.length);
-    size_t piece = end != NULL ? (size_t)(end - rest.bytes) : rest.length;
-    size_t used = end != NULL ? piece + 1 : piece;
+    size_t length = script.rest.length;
+    struct text piece = text_take(&script.rest, '\n');
 
-    prompt->rest = (struct text){rest.bytes + used, rest.length - used};
-    if (!prompt->skipping && prompt->line.length + piece > PROMPT_LINE_MAX) {
-        prompt->skipping = true;
-        refuse_long_line(prompt);
+    if (!script.skipping && script.line.length + piece.length > LINE_BYTES_MAX) {
+        script.skipping = true;
+        refuse_long_line();
     }
-    if (!prompt->skipping) {
-        buffer_add(&prompt->line, rest.bytes, piece);
+    if (!script.skipping) {
+        buffer_add(&script.line, piece.bytes, piece.length);
     }
-    if (end == NULL) {
-        return;
+    if (piece.length == length) {
+        return; /* the line continues in the next block */
     }
-    if (!prompt->skipping) {
-        prompt->on_line(prompt, buffer_text(&prompt->line));
+    if (!script.skipping) {
+        owner->on_line(owner, buffer_text(&script.line));
     }
-    buffer_clear(&prompt->line);
-    prompt->skipping = false;
+    buffer_clear(&script.line);
+    script.skipping = false;
 }
 
 /* The last line may lack its line break. */
-static void take_end(struct prompt *prompt)
+static void take_end(void)
 {
-    prompt->ended = true;
-    if (prompt->line.length > 0 && !prompt->skipping && !prompt->closed) {
-        prompt->on_line(prompt, buffer_text(&prompt->line));
+    script.ended = true;
+    if (script.line.length > 0 && !script.skipping && !owner->closed) {
+        owner->on_line(owner, buffer_text(&script.line));
     }
-    end_input(prompt);
+    end_input();
 }
 
-static void go_on(struct prompt *prompt);
+static void read_on(void);
 
 static void on_turn(uv_idle_t *handle)
 {
-    struct prompt *prompt = container_of(handle, struct prompt, turn);
-
-    if (prompt->rest.length == 0) { /* only for a file */
-        ssize_t length = read(STDIN_FILENO, prompt->block, sizeof prompt->block);
-        prompt->drained = length <= 0;
-        prompt->rest = (struct text){prompt->block, length > 0 ? (size_t)length : 0};
+    if (script.rest.length == 0) { /* only for a file */
+        ssize_t length = read(STDIN_FILENO, script.block, sizeof script.block);
+        script.drained = length <= 0;
+        script.rest = (struct text){script.block, length > 0 ? (size_t)length : 0};
     }
-    for (int i = 0; i < PROMPT_TURN && prompt->rest.length > 0 && !prompt->held && !prompt->closed; i++) {
-        take_piece(prompt);
+    for (int i = 0; i < LINES_A_TURN && script.rest.length > 0 && !owner->held && !owner->closed; i++) {
+        take_piece();
     }
-    if (prompt->rest.length == 0 || prompt->held) {
+    if (script.rest.length == 0 || owner->held) {
         uv_idle_stop(handle);
-        go_on(prompt);
+        read_on();
     }
 }
 
-static void on_pipe_room(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
+static void on_pipe_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
 {
-    struct prompt *prompt = container_of((uv_pipe_t *)handle, struct prompt, handle.pipe);
+    (void)handle;
     (void)suggested;
-    *room = uv_buf_init(prompt->block, sizeof prompt->block);
+    *room = uv_buf_init(script.block, sizeof script.block);
 }
 
 static void on_pipe_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
 {
-    struct prompt *prompt = container_of((uv_pipe_t *)stream, struct prompt, handle.pipe);
-
     uv_read_stop(stream);
-    prompt->drained = length < 0;
-    prompt->rest = (struct text){bytes->base, length > 0 ? (size_t)length : 0};
-    go_on(prompt);
+    script.drained = length < 0;
+    script.rest = (struct text){bytes->base, length > 0 ? (size_t)length : 0};
+    read_on();
 }
 
 /* Continues with the rest of the block, the next block, or the end of input. */
-static void go_on(struct prompt *prompt)
+static void read_on(void)
 {
-    if (prompt->held || prompt->ended || prompt->closed) {
+    if (owner->held || script.ended || owner->closed) {
         return;
     }
-    if (prompt->rest.length == 0 && prompt->drained) {
-        take_end(prompt);
-    } else if (prompt->rest.length > 0 || prompt->source == PROMPT_FILE) {
-        uv_idle_start(&prompt->turn, on_turn);
+    if (script.rest.length == 0 && script.drained) {
+        take_end();
+    } else if (script.rest.length > 0 || owner->source == PROMPT_FILE) {
+        uv_idle_start(&script.turn, on_turn);
     } else {
-        (void)uv_read_start((uv_stream_t *)&prompt->handle.pipe, on_pipe_room, on_pipe_read);
+        (void)uv_read_start((uv_stream_t *)&script.pipe, on_pipe_alloc, on_pipe_read);
     }
 }
 
-static int open_pipe(struct prompt *prompt, uv_loop_t *loop, struct error *error)
+static int open_pipe(uv_loop_t *loop, struct error *error)
 {
-    int status = uv_pipe_init(loop, &prompt->handle.pipe, 0);
+    int status = uv_pipe_init(loop, &script.pipe, 0);
     if (status == 0) {
-        status = uv_pipe_open(&prompt->handle.pipe, STDIN_FILENO);
+        status = uv_pipe_open(&script.pipe, STDIN_FILENO);
     }
     if (status != 0) {
         return error_set_because(error, ERROR_PROCESS, uv_strerror(status), "standard input cannot be read");
@@ -444,20 +435,19 @@ int prompt_open(struct prompt *prompt, uv_loop_t *loop, struct log *log, const c
                 struct error *error)
 {
     prompt->log = log;
-    prompt->closed = prompt->skipping = prompt->held = prompt->drained = prompt->ended = false;
-    prompt->line = (struct buffer){0};
-    prompt->rest = (struct text){0};
+    prompt->closed = prompt->held = false;
+    owner = prompt;
     prompt->source = find_source();
     if (prompt->source == PROMPT_NONE) {
         return 0;
     }
     if (prompt->source == PROMPT_TERMINAL) {
-        return open_terminal(prompt, loop, name, error);
+        return open_terminal(loop, name, error);
     }
-    int code = prompt->source == PROMPT_PIPE ? open_pipe(prompt, loop, error) : 0;
+    int code = prompt->source == PROMPT_PIPE ? open_pipe(loop, error) : 0;
     if (code == 0) {
-        uv_idle_init(loop, &prompt->turn);
-        go_on(prompt);
+        uv_idle_init(loop, &script.turn);
+        read_on();
     }
     return code;
 }
@@ -488,7 +478,7 @@ void prompt_set_name(struct prompt *prompt, const char *name)
 {
     if (is_on_terminal(prompt)) {
         hide_prompt();
-        snprintf(prompt->handle.terminal.prompt, sizeof prompt->handle.terminal.prompt, "%s> ", name);
+        snprintf(terminal.prompt, sizeof terminal.prompt, "%s> ", name);
         show_prompt();
     }
 }
@@ -496,13 +486,12 @@ void prompt_set_name(struct prompt *prompt, const char *name)
 void prompt_ask_secret(struct prompt *prompt, const char *question)
 {
     if (is_on_terminal(prompt)) {
-        struct terminal *terminal = &prompt->handle.terminal;
         hide_prompt();
-        snprintf(terminal->question, sizeof terminal->question, "%s", question);
-        forget_secret(terminal);
-        terminal->secretive = true;
+        snprintf(terminal.question, sizeof terminal.question, "%s", question);
+        forget_secret();
+        terminal.reads_secret = true;
         show_prompt();
-        terminal_hold(terminal, false);
+        hold_terminal(false);
     }
 }
 
@@ -510,9 +499,9 @@ void prompt_hold(struct prompt *prompt, bool held)
 {
     prompt->held = held;
     if (is_on_terminal(prompt)) {
-        terminal_hold(&prompt->handle.terminal, held);
+        hold_terminal(held);
     } else if (prompt->source == PROMPT_PIPE || prompt->source == PROMPT_FILE) {
-        go_on(prompt); /* a block that arrives while held waits in `rest` */
+        read_on(); /* a block that arrives while held waits in `rest` */
     }
 }
 
@@ -525,18 +514,19 @@ void prompt_close(struct prompt *prompt)
     if (prompt->source == PROMPT_TERMINAL) {
         log_flush(prompt->log);
         prompt->log->hide_prompt = prompt->log->show_prompt = NULL;
-        terminal_close(&prompt->handle.terminal);
+        close_terminal();
         return;
     }
     if (prompt->source == PROMPT_PIPE) {
-        uv_close((uv_handle_t *)&prompt->handle.pipe, NULL);
+        uv_close((uv_handle_t *)&script.pipe, NULL);
     }
     if (prompt->source != PROMPT_NONE) {
-        uv_close((uv_handle_t *)&prompt->turn, NULL);
+        uv_close((uv_handle_t *)&script.turn, NULL);
     }
 }
 
 void prompt_free(struct prompt *prompt)
 {
-    buffer_free(&prompt->line);
+    (void)prompt;
+    buffer_free(&script.line);
 }

@@ -10,55 +10,28 @@
 #include "common/log.h"
 #include "common/text.h"
 
-#include <histedit.h>
 #include <stdbool.h>
 #include <uv.h>
-
-/* Private state of a prompt at a terminal. */
-
-#define SECRET_MAX 4095 /* bytes; the rest of a secret is ignored */
-
-struct terminal {
-    uv_poll_t readable;
-    uv_signal_t redraw[2]; /* SIGWINCH, SIGCONT */
-    EditLine *editor;
-    History *history;
-    char prompt[80];
-    bool editing; /* a line is on the screen */
-    bool hung_up; /* nothing more can be read */
-
-    bool secretive; /* reading a secret, which bypasses libedit's echo and history */
-    char question[80], secret[SECRET_MAX + 1];
-    size_t secret_length;
-};
-
-#define PROMPT_LINE_MAX (1024 * 1024) /* bytes; a longer line is refused and skipped */
-#define PROMPT_BLOCK    65536         /* bytes that are read at once */
-#define PROMPT_TURN     32 /* lines per loop iteration, so that a script cannot starve the network */
 
 enum prompt_source { PROMPT_NONE, PROMPT_TERMINAL, PROMPT_PIPE, PROMPT_FILE };
 
 struct prompt {
     enum prompt_source source;
-    union {
-        struct terminal terminal;
-        uv_pipe_t pipe;
-    } handle;
-    uv_idle_t turn; /* pipe or file: active while input is left */
-    bool closed;
-    bool held;
-    bool drained;       /* pipe or file: the end was read */
-    bool ended;         /* and all lines were handled */
-    bool skipping;      /* inside a line that is too long */
-    struct buffer line; /* pipe or file: the incomplete line */
-    char block[PROMPT_BLOCK];
-    struct text rest; /* the unhandled part of the block */
-    struct log *log;
+    bool held; /* by prompt_hold */
 
-    void (*on_line)(struct prompt *, struct text line); /* without its line break; valid during the call */
-    void (*on_secret)(struct prompt *, struct text secret);    /* wiped after the call; may be NULL */
-    void (*on_refused)(struct prompt *, const struct error *); /* a line longer than PROMPT_LINE_MAX */
-    void (*on_end)(struct prompt *); /* no more lines will come; called at most once, never for PROMPT_NONE */
+    /* Receives a line without its line break. The text is valid during the callback. */
+    void (*on_line)(struct prompt *, struct text line);
+    /* Receives a secret, which is wiped after the callback. Only prompt_ask_secret needs it. */
+    void (*on_secret)(struct prompt *, struct text secret);
+    /* A line was longer than 1 MiB, and is skipped. */
+    void (*on_refused)(struct prompt *, const struct error *);
+    /* The input has ended. Called at most once, and never for PROMPT_NONE. */
+    void (*on_end)(struct prompt *);
+
+    /* Private. */
+
+    bool closed;
+    struct log *log;
 };
 
 /* Starts reading standard input, with the prompt "name> ". The caller has set the callbacks. ERROR_PROCESS. */

@@ -9,7 +9,6 @@
 #include "common/net/tcp_server.h"
 #include "common/text.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>
