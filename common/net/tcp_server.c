@@ -40,14 +40,19 @@ static void on_connection(uv_stream_t *listener, int status)
     const struct tcp_service *service = server->service;
 
     if (status == 0) {
-        bool is_full = server->hub.wire_count >= service->connections_max;
+        bool is_full = ++server->peer_count > service->connections_max;
         status = wire_accept(memory_new_zeroed(1, service->connection_size), &server->hub, listener, is_full);
     }
     if (status != 0 && log_limit_admit(&server->refused, uv_now(server->hub.loop))) {
         log_say(server->log, LOG_WARNING, "discard",
                 "a connection was refused: %s (%zu are open, at most %zu are taken)", uv_strerror(status),
-                server->hub.wire_count, service->connections_max);
+                server->peer_count, service->connections_max);
     }
+}
+
+void tcp_server_release(struct wire *wire)
+{
+    container_of(wire->hub, struct tcp_server, hub)->peer_count--;
 }
 
 static void on_housekeeping(uv_timer_t *timer)

@@ -15,8 +15,8 @@
 struct tcp_server;
 
 struct tcp_service {
-    struct wire_protocol protocol;
-    size_t connection_size; /* of the struct, zeroed, that begins with an accepted wire */
+    struct wire_protocol protocol; /* its on_closed must call tcp_server_release */
+    size_t connection_size;        /* of the struct, zeroed, that begins with an accepted wire */
     size_t connections_max;
 
     /* Called every second, to close a connection that has timed out. */
@@ -29,7 +29,8 @@ struct tcp_service {
 
 struct tcp_server {
     const struct tcp_service *service;
-    uint16_t port; /* the bound port */
+    uint16_t port;     /* the bound port */
+    size_t peer_count; /* open connections */
     uv_tcp_t listener;
     struct wire_hub hub;
     uv_timer_t grace; /* ends the drain */
@@ -43,6 +44,9 @@ int tcp_server_open(struct tcp_server *server, const struct tcp_service *service
 
 /* Logs a protocol error of a client. */
 void tcp_server_report(struct wire *wire, const char *why);
+
+/* Stops counting a closed connection. */
+void tcp_server_release(struct wire *wire);
 
 /* Stops accepting connections, drains the open ones, and closes the remaining ones after `grace_ms`. */
 void tcp_server_close(struct tcp_server *server, uint64_t grace_ms);

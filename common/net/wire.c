@@ -89,7 +89,6 @@ static void on_closed(uv_handle_t *handle)
     struct wire_hub *hub = wire->hub;
 
     DL_DELETE(hub->wires, wire);
-    hub->wire_count--;
     buffer_free(&wire->unsent);
     hub->protocol->on_closed(wire);
     close_hub_if_empty(hub);
@@ -189,7 +188,6 @@ static void join_hub(struct wire *wire, struct wire_hub *hub)
 {
     wire->hub = hub;
     DL_APPEND(hub->wires, wire);
-    hub->wire_count++;
     uv_tcp_init(hub->loop, &wire->tcp); /* creates no socket, so it cannot fail */
 }
 

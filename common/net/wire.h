@@ -49,7 +49,6 @@ struct wire_hub {
     const struct wire_protocol *protocol;
     uv_loop_t *loop;
     struct wire *wires; /* a list; a wire stays in it until its on_closed */
-    size_t wire_count;
     struct alarm alarm; /* for the deadlines of the owner's calls */
     uv_timer_t timer;   /* for any use by the owner */
     bool closing;

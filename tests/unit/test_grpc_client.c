@@ -64,7 +64,7 @@ static void connect_client(struct fixture *fixture)
     while (!grpc_client_connect(&fixture->client)) {
         uv_run(&fixture->loop, UV_RUN_ONCE);
     }
-    assert_int_equal(fixture->server.tcp.hub.wire_count, 1);
+    assert_int_equal(fixture->server.tcp.peer_count, 1);
 }
 
 static void close_all(struct fixture *fixture)
@@ -93,7 +93,7 @@ static void test_connected_before_the_first_call(void **state)
     }
     assert_int_equal(fixture.status, GRPC_OK);
     assert_true(grpc_client_connect(&fixture.client));
-    assert_int_equal(fixture.server.tcp.hub.wire_count, 1); /* the call used the one that there was */
+    assert_int_equal(fixture.server.tcp.peer_count, 1); /* the call used the one that there was */
     close_all(&fixture);
 }
 

@@ -480,6 +480,12 @@ static void on_lost(struct wire *wire, const char *why)
     }
 }
 
+static void on_closed(struct wire *wire)
+{
+    tcp_server_release(wire);
+    http2_free(wire);
+}
+
 static void check_timeouts(struct wire *wire, uint64_t now_ms)
 {
     const struct grpc_connection *connection = connection_of(wire);
@@ -504,7 +510,7 @@ int grpc_server_open(struct grpc_server *server, uv_loop_t *loop, struct log *lo
                                                             .read = http2_read,
                                                             .collect = http2_collect,
                                                             .on_lost = on_lost,
-                                                            .on_closed = http2_free,
+                                                            .on_closed = on_closed,
                                                             .after_flush = after_flush,
                                                             .is_done = http2_is_done,
                                                             .on_due = on_due},

@@ -443,6 +443,7 @@ static void on_lost(struct wire *wire, const char *why)
 
 static void on_closed(struct wire *wire)
 {
+    tcp_server_release(wire);
     free(connection_of(wire));
 }
 
