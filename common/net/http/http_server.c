@@ -12,7 +12,6 @@
 
 #define TARGET_MAX   4096                /* bytes of a path with its query */
 #define HEADERS_MAX  (16 * 1024)         /* bytes of a request's headers */
-#define BODY_MAX     (1024 * 1024)       /* bytes of a request's body */
 #define PIPELINE_MAX 256                 /* unanswered requests of one connection; then it is not read */
 #define REQUESTS_MAX (64 * 1024 * 1024)  /* bytes of all unanswered requests */
 #define REPLIES_MAX  (256 * 1024 * 1024) /* bytes of all unsent replies; beyond it the answer is 503 */
@@ -304,7 +303,7 @@ static int on_headers_complete(llhttp_t *parser)
     if (parser->http_minor != 0 && http_header_get(headers, "host").bytes == NULL) {
         return refuse(connection, HTTP_BAD_REQUEST, "the header Host is missing");
     }
-    if (!is_chunked && parser->content_length > BODY_MAX) {
+    if (!is_chunked && parser->content_length > HTTP_BODY_MAX) {
         return refuse(connection, HTTP_CONTENT_TOO_LARGE, "the body is longer than 1 MiB");
     }
     if (http_header_get(headers, "expect").bytes != NULL) {
@@ -318,7 +317,7 @@ static int on_body(llhttp_t *parser, const char *bytes, size_t length)
 {
     struct http_connection *connection = parser_connection(parser);
 
-    if (connection->parsing->body.length + length > BODY_MAX) {
+    if (connection->parsing->body.length + length > HTTP_BODY_MAX) {
         return refuse(connection, HTTP_CONTENT_TOO_LARGE, "the body is longer than 1 MiB");
     }
     return keep(connection, &connection->parsing->body, bytes, length);

@@ -15,6 +15,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+#define HTTP_BODY_MAX        (1024 * 1024) /* bytes of a request's body */
 #define HTTP_CONNECTIONS_MAX 4096
 
 /* One request and its answer; owned by the server. */
