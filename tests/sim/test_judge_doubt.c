@@ -5,7 +5,6 @@
 #include "tests/sim/simulation.h"
 
 #include "common/clock.h"
-#include "common/lab/history/history_runs.h"
 #include "common/lab/judge/judge.h"
 #include "common/memory.h"
 #include "common/random.h"

@@ -3,7 +3,6 @@
 #include "tests/sim/log_edit.h"
 #include "tests/sim/made_expect.h"
 
-#include "common/lab/history/history_runs.h"
 #include "tests/unit/unit.h"
 
 #include <string.h>

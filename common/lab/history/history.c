@@ -4,6 +4,7 @@
 #include "common/memory.h"
 #include "common/words.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,15 +44,18 @@ void history_distrust_source(struct history *history, uint32_t source)
     }
 }
 
-void history_add_tear(struct history *history, const char *file, struct line_place place)
+void history_distrust_client(struct history *history, const struct event *line, const char *flaw)
 {
-    *memory_add(history->tears, history->tear_count, history->tear_capacity) =
-        (struct tear){names_number(&history->texts, text_of(file)), place};
+    struct text name = history_process_name(history, line->process);
+
+    history->operations_unclear = true;
+    history_add_problem(history, line->process, false, "%.*s's line %" PRIu32 " %s", (int)name.length,
+                        name.bytes, line->place.number, _(flaw));
 }
 
-/* ---- the part that wrote the logs ---- */
+/* ---- processes ---- */
 
-static bool is_of_part(const struct history *history, const char *name)
+bool history_is_of(const struct history *history, const char *name)
 {
     uint32_t part = names_find(&history->texts, text_of(name));
 
@@ -63,27 +67,28 @@ static bool is_of_part(const struct history *history, const char *name)
     return false;
 }
 
-bool history_is_multicast(const struct history *history)
+int64_t history_installed(const struct history *history, uint32_t process)
 {
-    return is_of_part(history, "parte1");
+    int64_t highest = -1;
+
+    for (size_t i = 0; i < history->store_count; i++) {
+        const struct event *event = &history->events[history->stores[i].event];
+        if (event->kind == EVENT_RECOVER && event->process == process) {
+            highest = MAX(highest, event->seq);
+        }
+    }
+    return highest;
 }
 
-bool history_is_chat(const struct history *history)
-{
-    return is_of_part(history, "parte5");
-}
+/* ---- events ---- */
 
-bool history_is_exclusion(const struct history *history)
+bool history_is_before(const struct history *history, uint32_t earlier, uint32_t later)
 {
-    return is_of_part(history, "mutual-exclusion");
-}
+    const struct event *first = &history->events[earlier];
+    const struct event *second = &history->events[later];
 
-bool history_is_election(const struct history *history)
-{
-    return is_of_part(history, "election");
+    return first->wall_us + history_slack(history, first->process, second->process) < second->wall_us;
 }
-
-/* ---- lives ---- */
 
 bool history_is_copy(const struct history *history, uint32_t one, uint32_t other)
 {
@@ -96,42 +101,119 @@ bool history_is_copy(const struct history *history, uint32_t one, uint32_t other
            (first->kind != EVENT_DELIVER || first->ordem_local != LOG_RECORD_NO_NUMBER);
 }
 
-const struct incarnation *history_last_incarnation(const struct history *history, uint32_t process)
-{
-    const struct process *log = &history->processes[process];
-
-    return log->incarnation_count > 0
-               ? &history->incarnations[log->first_incarnation + log->incarnation_count - 1]
-               : NULL;
-}
-
-const struct incarnation *history_incarnation_of(const struct history *history, uint32_t event)
+const struct life *history_life_of(const struct history *history, uint32_t event)
 {
     const struct process *log = &history->processes[history->events[event].process];
-    const struct incarnation *first = &history->incarnations[log->first_incarnation];
     uint32_t low = 0;
-    uint32_t high = log->incarnation_count;
+    uint32_t high = log->life_count;
 
     while (high - low > 1) { /* find the last life that begins at or before the event */
         uint32_t middle = low + (high - low) / 2;
-        if (log->events[first[middle].first] <= event) {
+        if (log->lives[middle].events[0] <= event) {
             low = middle;
         } else {
             high = middle;
         }
     }
-    return first + low;
+    return log->life_count > 0 ? &log->lives[low] : NULL;
 }
 
-/* ---- commands and events ---- */
-
-bool history_is_restart(const struct history *history, const struct log_record *record)
+uint32_t history_cause(const struct history *history, uint32_t number)
 {
-    uint32_t process = names_find(&history->process_names, record->node);
+    const struct event *event = &history->events[number];
 
-    return process != NAMES_NONE && history->processes[process].starts > 0 &&
-           text_equal(record->event, text_of(event_kind_name(EVENT_START)));
+    if (event->command == HISTORY_NONE) {
+        return event->kind == EVENT_START ? history_last_restart(history, number) : HISTORY_NONE;
+    }
+    const struct command_record *command = &history->commands[event->command];
+    switch (event->kind) {
+    case EVENT_SEND: /* a repeated send follows from the first, and the first from the client's invoke */
+        if (command->send_event != number) {
+            return command->send_event;
+        }
+        return command->operation != HISTORY_NONE ? history->operations[command->operation].invoke
+                                                  : HISTORY_NONE;
+    case EVENT_RECEIVE:
+    case EVENT_FAULT:
+    case EVENT_HOLD:
+    case EVENT_DISCARD:
+    case EVENT_DELIVER: /* a line with a seq follows from the numbered send */
+        return event->seq != LOG_RECORD_NO_NUMBER && command->number_event != HISTORY_NONE
+                   ? command->number_event
+                   : command->send_event;
+    case EVENT_COMPLETE:
+        return command->send_event;
+    default:
+        return HISTORY_NONE;
+    }
 }
+
+uint32_t history_last_restart(const struct history *history, uint32_t start)
+{
+    uint32_t found = HISTORY_NONE;
+
+    for (size_t i = 0; i < history->intervention_count; i++) {
+        const struct intervention *intervention = &history->interventions[i];
+        const struct event *event = &history->events[intervention->event];
+        if (intervention->process == history->events[start].process && event->kind == EVENT_RESTART &&
+            event->wall_us <= history_time(history, start)) {
+            found = intervention->event;
+        }
+    }
+    return found;
+}
+
+int history_compare_events(const void *one, const void *other)
+{
+    uint32_t a = *(const uint32_t *)one;
+    uint32_t b = *(const uint32_t *)other;
+
+    return (a > b) - (a < b);
+}
+
+static int compare_times(const void *one, const void *other, void *history)
+{
+    int64_t a = history_time(history, *(const uint32_t *)one);
+    int64_t b = history_time(history, *(const uint32_t *)other);
+
+    return a != b ? (a > b) - (a < b) : history_compare_events(one, other);
+}
+
+uint32_t *history_sort_events(const struct history *history)
+{
+    uint32_t *order = memory_new(history->event_count * sizeof *order);
+
+    for (uint32_t i = 0; i < history->event_count; i++) {
+        order[i] = i;
+    }
+    qsort_r(order, history->event_count, sizeof *order, compare_times, (void *)history);
+    return order;
+}
+
+/* Each record begins with its event's number, and the lists are sorted by it. */
+static const void *find_record(uint32_t event, const void *records, size_t count, size_t size)
+{
+    return count == 0 ? NULL /* bsearch() does not accept NULL */
+                      : bsearch(&event, records, count, size, history_compare_events);
+}
+
+const struct fault_record *history_fault_of(const struct history *history, uint32_t event)
+{
+    return find_record(event, history->faults, history->fault_count, sizeof *history->faults);
+}
+
+const struct store_record *history_store_of(const struct history *history, uint32_t event)
+{
+    return find_record(event, history->stores, history->store_count, sizeof *history->stores);
+}
+
+const struct intervention *history_intervention_of(const struct history *history, uint32_t event)
+{
+    return find_record(event, history->interventions, history->intervention_count,
+                       sizeof *history->interventions);
+}
+
+/* ---- commands ---- */
 
 const struct operation *history_operation_of(const struct history *history, uint32_t command)
 {
@@ -140,13 +222,18 @@ const struct operation *history_operation_of(const struct history *history, uint
     return operation != HISTORY_NONE ? &history->operations[operation] : NULL;
 }
 
-uint32_t history_send_behind(const struct history *history, uint32_t event)
+const struct fault_record *history_find_fault(const struct history *history, uint32_t process,
+                                              uint32_t command, const char *kinds)
 {
-    const struct command_record *command = &history->commands[history->events[event].command];
-    bool numbered =
-        history->events[event].seq != LOG_RECORD_NO_NUMBER && command->number_event != HISTORY_NONE;
-
-    return numbered ? command->number_event : command->send_event;
+    for (size_t i = 0; i < history->fault_count; i++) {
+        const struct fault_record *fault = &history->faults[i];
+        const struct event *event = &history->events[fault->event];
+        if (event->process == process && event->command == command &&
+            text_is_one_of(history_text(history, fault->name), kinds)) {
+            return fault;
+        }
+    }
+    return NULL;
 }
 
 uint32_t *history_own_deliveries(const struct history *history)
@@ -163,107 +250,15 @@ uint32_t *history_own_deliveries(const struct history *history)
     return deliveries;
 }
 
-struct numbered *history_list_numbered(const struct history *history, size_t *count)
+uint32_t history_delivery(const struct history *history, uint32_t process, uint32_t command)
 {
-    struct numbered *numbered = memory_new(history->command_count * sizeof *numbered);
+    const struct process *log = &history->processes[process];
+    uint32_t delivery = HISTORY_NONE;
 
-    *count = 0;
-    for (uint32_t c = 0; c < history->command_count; c++) {
-        if (history->commands[c].seq_event != HISTORY_NONE) {
-            numbered[(*count)++] = (struct numbered){history->commands[c].seq, c};
-        }
+    for (uint32_t i = 0; i < log->life_count && delivery == HISTORY_NONE; i++) {
+        delivery = life_delivery(&log->lives[i], command);
     }
-    memory_sort(numbered, *count, sizeof *numbered);
-    return numbered;
-}
-
-uint32_t history_cause_of_send(const struct history *history, uint32_t send)
-{
-    uint32_t command = history->events[send].command;
-    const struct operation *operation = history_operation_of(history, command);
-
-    if (history->commands[command].send_event != send) {
-        return history->commands[command].send_event;
-    }
-    return operation != NULL ? operation->invoke : HISTORY_NONE;
-}
-
-uint32_t history_cause_of_start(const struct history *history, uint32_t start)
-{
-    uint32_t found = HISTORY_NONE;
-
-    for (size_t i = 0; i < history->intervention_count; i++) {
-        const struct intervention *intervention = &history->interventions[i];
-        const struct event *event = &history->events[intervention->event];
-        if (intervention->process == history->events[start].process && event->kind == EVENT_RESTART &&
-            event->wall_us <= history->events[start].wall_us) {
-            found = intervention->event;
-        }
-    }
-    return found;
-}
-
-int64_t history_installed(const struct history *history, uint32_t process)
-{
-    int64_t highest = -1;
-
-    for (size_t i = 0; i < history->store_count; i++) {
-        const struct event *event = &history->events[history->stores[i].event];
-        if (event->kind == EVENT_RECOVER && event->process == process) {
-            highest = MAX(highest, event->seq);
-        }
-    }
-    return highest;
-}
-
-const struct fault_record *history_find_fault(const struct history *history, uint32_t process,
-                                              uint32_t command, const char *kinds)
-{
-    for (size_t i = 0; i < history->fault_count; i++) {
-        const struct fault_record *fault = &history->faults[i];
-        const struct event *event = &history->events[fault->event];
-        if (event->process == process && event->command == command &&
-            text_is_one_of(names_text(&history->texts, fault->name), kinds)) {
-            return fault;
-        }
-    }
-    return NULL;
-}
-
-/* Each record begins with its event's number, and the lists are sorted by it. */
-static int compare_event(const void *wanted, const void *record)
-{
-    uint32_t a = *(const uint32_t *)wanted;
-    uint32_t b = *(const uint32_t *)record;
-
-    return (a > b) - (a < b);
-}
-
-static const void *find_record(uint32_t event, const void *records, size_t count, size_t size)
-{
-    return count == 0 ? NULL /* bsearch() does not accept NULL */
-                      : bsearch(&event, records, count, size, compare_event);
-}
-
-const struct fault_record *history_fault_of(const struct history *history, uint32_t event)
-{
-    return find_record(event, history->faults, history->fault_count, sizeof *history->faults);
-}
-
-const struct store_record *history_find_store(const struct history *history, uint32_t event)
-{
-    return find_record(event, history->stores, history->store_count, sizeof *history->stores);
-}
-
-const struct intervention *history_find_intervention(const struct history *history, uint32_t event)
-{
-    return find_record(event, history->interventions, history->intervention_count,
-                       sizeof *history->interventions);
-}
-
-struct text history_process_name(const struct history *history, uint32_t process)
-{
-    return names_text(&history->texts, history->processes[process].name);
+    return delivery;
 }
 
 void history_free(struct history *history)
@@ -271,21 +266,25 @@ void history_free(struct history *history)
     for (size_t i = 0; i < history->process_count; i++) {
         free(history->processes[i].events);
     }
+    for (size_t i = 0; i < history->life_count; i++) {
+        free(history->lives[i].deliveries);
+        free(history->lives[i].positions);
+    }
     free(history->processes);
     free(history->events);
     free(history->commands);
     free(history->variants);
     free(history->faults);
-    free(history->incarnations);
+    free(history->lives);
     free(history->operations);
     free(history->interventions);
     free(history->stores);
-    free(history->contradictions);
+    free(history->numbered);
     free(history->renumberings);
     free(history->tears);
     free(history->talk);
     free(history->clocks);
-    free(history->reigns);
+    free(history->elections);
     names_free(&history->messages);
     free(history->problems);
     names_free(&history->texts);

@@ -12,10 +12,6 @@
 #include "common/lab/history/names.h"
 #include "common/message.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #define HISTORY_NONE         NAMES_NONE
 #define HISTORY_PROBLEMS_MAX 16
 
@@ -73,6 +69,7 @@ struct event {
 struct command_record {
     uint32_t sender, key, value; /* in `texts` */
     uint32_t first_event;
+    uint32_t delivery;       /* its first in any life, in the order of `lives` */
     uint32_t sender_process; /* absent if the sender has no log */
     uint32_t send_event;     /* a node's send, or a client's invoke */
     uint32_t send_index;     /* position among its sender's commands, from 1; 0 if not sent */
@@ -90,11 +87,6 @@ struct command_record {
 struct numbered {
     int64_t seq;
     uint32_t command;
-};
-
-/* Two lines that disagree about one command. */
-struct contradiction {
-    uint32_t command, first_event, second_event;
 };
 
 enum operation_status { OPERATION_OK, OPERATION_ERROR, OPERATION_UNKNOWN };
@@ -123,7 +115,7 @@ struct store_record {
     uint32_t from; /* the source of the installed state, in `texts` */
     int64_t keys;
     int64_t messages; /* exchanged with other processes, if they are not logged one by one */
-    bool says_why;    /* the stop has a reason, so the process failed */
+    bool failed;      /* a stop with a reason and without counts */
 };
 
 /* A fault that was injected on purpose. */
@@ -155,8 +147,8 @@ struct talk_record {
 
 /* A finished round of Berkeley's algorithm (with a bound), or one server's correction (without). */
 struct clock_record {
-    uint32_t event;   /* has the epoch */
-    int64_t round;    /* within that epoch */
+    uint32_t event;
+    int64_t epoch, round;
     int64_t skew_ms;  /* the spread of the clocks before the round */
     int64_t bound_ms; /* the largest spread allowed after it */
     int64_t after_ms; /* the server's new offset from its machine's clock */
@@ -170,10 +162,11 @@ enum process_role {
 };
 
 /* One life of a process, from one start to the next. Its memory ends with it. */
-struct incarnation {
+struct life {
     uint32_t process;
-    uint32_t number;           /* among those of its process, from 1 */
-    size_t first, end;         /* of the process's events */
+    uint32_t number;        /* among those of its process, from 1 */
+    const uint32_t *events; /* a part of the process's events */
+    size_t event_count;
     int64_t start_us, last_us; /* its first and its last line */
     int64_t ready_us;          /* its ready line, else its first send or delivery; INT64_MAX if never ready */
     int64_t earliest_us;       /* the earliest time at which it may have been ready */
@@ -181,6 +174,12 @@ struct incarnation {
     bool crashed;              /* it was killed, failed, or started again without a stop */
     int64_t crashed_us;        /* events up to this time may be missing in its log */
     uint32_t kill_event;
+
+    /* The first delivery of each command. */
+    uint32_t *deliveries; /* events, in their order; owned */
+    uint32_t delivery_count;
+    uint32_t *positions; /* by command - first_command: the position in `deliveries`, from 1; owned */
+    uint32_t first_command, span; /* the range of commands that `positions` covers */
 };
 
 /* One node's log, or one client's. */
@@ -204,13 +203,14 @@ struct process {
     unsigned starts;
     bool stopped;
     int64_t stopped_us, last_us;
-    int64_t latest_us;        /* the highest time in its log */
-    int64_t set_back_us;      /* the largest backward step of its clock */
-    int64_t last_ordem_local; /* in its current life */
-    int64_t counted_us;       /* the time of that line */
-    uint64_t dropped;         /* datagrams that its kernel dropped because the buffer was full */
-    bool cut;                 /* its log may lack deliveries */
-    uint32_t first_incarnation, incarnation_count;
+    int64_t latest_us;              /* the highest time in its log */
+    int64_t set_back_us;            /* the largest backward step of its clock */
+    int64_t last_ordem_local;       /* in its current life */
+    int64_t counted_us;             /* the time of that line */
+    uint64_t dropped;               /* datagrams that its kernel dropped because the buffer was full */
+    bool cut;                       /* its log may lack deliveries */
+    struct life *lives, *last_life; /* of a replica or a coordinator, else NULL */
+    uint32_t life_count;
 };
 
 /* Initialize with zeros. */
@@ -222,12 +222,14 @@ struct history {
     size_t event_count, event_capacity;
     struct command_record *commands;
     size_t command_count, command_capacity;
-    struct command_record *variants; /* commands as contradicting lines logged them */
+    struct command_record *variants; /* commands as contradicting lines (`first_event`) logged them */
     size_t variant_count, variant_capacity;
+    struct numbered *numbered; /* the commands that have a seq, in that order; made by history_complete */
+    size_t numbered_count;
     struct process *processes;
     size_t process_count, process_capacity;
-    struct incarnation *incarnations; /* of replicas and coordinators, by process; made by history_complete */
-    size_t incarnation_count, incarnation_capacity;
+    struct life *lives; /* of replicas and coordinators, by process; made by history_complete */
+    size_t life_count, life_capacity;
     struct operation *operations; /* in the order of their invocations */
     size_t operation_count, operation_capacity;
     bool operations_unclear; /* the clients' lines are incomplete, or in several files */
@@ -238,17 +240,15 @@ struct history {
     size_t store_count, store_capacity;
     struct fault_record *faults;
     size_t fault_count, fault_capacity;
-    struct contradiction *contradictions;
-    size_t contradiction_count, contradiction_capacity;
-    struct contradiction *renumberings; /* two lines that give one command different seqs */
+    uint32_t *renumberings; /* events that give their command another seq than its `seq_event` */
     size_t renumbering_count, renumbering_capacity;
     struct names messages; /* ids of the chat's messages */
     struct talk_record *talk;
     size_t talk_count, talk_capacity;
     struct clock_record *clocks;
     size_t clock_count, clock_capacity;
-    uint32_t *reigns; /* events in which a chat server becomes the primary */
-    size_t reign_count, reign_capacity;
+    uint32_t *elections; /* events in which a chat server becomes the primary */
+    size_t election_count, election_capacity;
     struct tear *tears;
     size_t tear_count, tear_capacity;
     struct problem *problems;
@@ -263,14 +263,17 @@ struct history {
     uint64_t lines;            /* records added */
 };
 
+/* The runs in files that contain several, because LOG_FILE appends. */
+struct history_runs {
+    size_t count, sources;
+    struct line_place
+        *starts; /* first lines, at [run * sources + source]; offset UINT64_MAX if none; owned */
+};
+
+/* ---- building a history ---- */
+
 /* Adds a record. The records of one process must be added in their order. */
 void history_add(struct history *history, const struct log_record *record, struct line_place place);
-
-/* Records that the last line of a file is cut. This is a problem unless its node was killed or still runs. */
-void history_add_tear(struct history *history, const char *file, struct line_place place);
-
-/* Returns true if the record is a second or later start of its process. */
-bool history_is_restart(const struct history *history, const struct log_record *record);
 
 /* Call after the last line. Links commands to their senders, splits logs into lives and looks for gaps. */
 void history_complete(struct history *history);
@@ -282,22 +285,97 @@ void history_set_clocks(struct history *history);
 void history_add_problem(struct history *history, uint32_t process, bool missing_deliveries,
                          const char *format, ...) __attribute__((format(printf, 4, 5)));
 
+/* Records that the clients' log is unclear at this line. `flaw` is translated here. */
+void history_distrust_client(struct history *history, const struct event *line, const char *flaw);
+
 /* Marks the logs of all processes in that file as cut. */
 void history_distrust_source(struct history *history, uint32_t source);
+
+/* A new run begins where all processes were down and the numbers restart. Lives that continue the numbers, or share
+ * a command, belong to one run. */
+void history_find_runs(const struct history *history, size_t sources, struct history_runs *runs);
+
+void history_runs_free(struct history_runs *runs);
+void history_free(struct history *history);
+
+/* ---- processes ---- */
+
+#define PART_MULTICAST                                                                                       \
+    "parte1" /* its network neither repeats a lost message nor keeps one for a node that is down */
+#define PART_CHAT "parte5"
+#define PART_EXCLUSION                                                                                       \
+    "mutual-exclusion"           /* a command requests the critical section; its delivery is the entry */
+#define PART_ELECTION "election" /* a node follows the sender of the last command that it delivered */
+
+/* Returns true if some process of that part has started. */
+bool history_is_of(const struct history *history, const char *part);
+
+static inline struct text history_text(const struct history *history, uint32_t text)
+{
+    return names_text(&history->texts, text);
+}
+
+static inline struct text history_process_name(const struct history *history, uint32_t process)
+{
+    return history_text(history, history->processes[process].name);
+}
+
+static inline const struct life *history_last_incarnation(const struct history *history, uint32_t process)
+{
+    return history->processes[process].last_life;
+}
+
+/* Returns true for a replica that is up in the end and has a whole log. */
+static inline bool process_is_up(const struct process *process)
+{
+    return process->role == ROLE_REPLICA && !process->cut && !process->last_life->crashed;
+}
 
 /* The uncertainty between two clocks: a line of `earlier` surely precedes a line of `later` only if its time is
  * smaller by more than this. 0 for processes that share a steady clock. */
 int64_t history_slack(const struct history *history, uint32_t earlier, uint32_t later);
 
+/* The highest seq up to which the process has installed a state, in any life; -1 if it never has. */
+int64_t history_installed(const struct history *history, uint32_t process);
+
+/* ---- events ---- */
+
+/* "start", "ready", …: as the log names it. */
+const char *event_kind_name(enum event_kind kind);
+
+static inline int64_t history_time(const struct history *history, uint32_t event)
+{
+    return history->events[event].wall_us;
+}
+
+/* Returns all events in the order of their times. The caller frees the array. */
+uint32_t *history_sort_events(const struct history *history);
+
+/* Compares the numbers of two events, for qsort(). */
+int history_compare_events(const void *one, const void *other);
+
+/* Returns true if the clocks prove that one event came before the other. */
+bool history_is_before(const struct history *history, uint32_t earlier, uint32_t later);
+
 /* Returns true if two events of one process are copies of one line. Deliveries without `ordem_local` never are: a
  * process may deliver a command twice at the same time. */
 bool history_is_copy(const struct history *history, uint32_t one, uint32_t other);
 
-/* The last life of a replica or a coordinator, NULL for another process. */
-const struct incarnation *history_last_incarnation(const struct history *history, uint32_t process);
+/* The life that an event belongs to; NULL for an event of a client or of the lab. */
+const struct life *history_life_of(const struct history *history, uint32_t event);
 
-/* The life that an event of a replica or a coordinator belongs to. */
-const struct incarnation *history_incarnation_of(const struct history *history, uint32_t event);
+/* The send, invoke or restart that caused an event, or HISTORY_NONE. */
+uint32_t history_cause(const struct history *history, uint32_t event);
+
+/* The lab's last restart of the event's process before that event, or HISTORY_NONE. */
+uint32_t history_last_restart(const struct history *history, uint32_t event);
+
+/* The details of a fault, of a stop or recover, and of an event of the lab; NULL for other events. */
+const struct fault_record *history_fault_of(const struct history *history, uint32_t event);
+const struct store_record *history_store_of(const struct history *history, uint32_t event);
+const struct intervention *history_intervention_of(const struct history *history, uint32_t event);
+
+/* ---- commands ---- */
 
 /* The command of an event, with the type, key and value that this very line logged. */
 static inline const struct command_record *history_command_at(const struct history *history, uint32_t event)
@@ -313,57 +391,46 @@ static inline uint32_t history_value_at(const struct history *history, uint32_t 
     return event != HISTORY_NONE ? history_command_at(history, event)->value : NAMES_NONE;
 }
 
+static inline bool command_is_set(const struct command_record *command)
+{
+    return command->type == COMMAND_SET && command->key != NAMES_NONE;
+}
+
 /* The client's request for the command, or NULL. Accepts HISTORY_NONE. */
 const struct operation *history_operation_of(const struct history *history, uint32_t command);
-
-/* The send that brought the command to this event: the numbered send if the event has a seq. May be HISTORY_NONE. */
-uint32_t history_send_behind(const struct history *history, uint32_t event);
-
-/* By command: its first delivery at the node that sent it, HISTORY_NONE if there is none. Owned by the caller. */
-uint32_t *history_own_deliveries(const struct history *history);
-
-/* The commands that have a seq, in that order. The caller frees the array. */
-struct numbered *history_list_numbered(const struct history *history, size_t *count);
-
-/* The cause of a send: the original send if this one repeats it, else the client's invoke. May be HISTORY_NONE. */
-uint32_t history_cause_of_send(const struct history *history, uint32_t send);
-
-/* The lab's restart line that caused this start, or HISTORY_NONE. */
-uint32_t history_cause_of_start(const struct history *history, uint32_t start);
-
-/* The highest seq up to which the process has installed a state, in any life; -1 if it never has. */
-int64_t history_installed(const struct history *history, uint32_t process);
-
-/* The details of a fault event, or NULL. */
-const struct fault_record *history_fault_of(const struct history *history, uint32_t event);
-
-/* The details of a stop or recover event, or NULL. */
-const struct store_record *history_find_store(const struct history *history, uint32_t event);
-
-/* The details of an event of the lab, or NULL. */
-const struct intervention *history_find_intervention(const struct history *history, uint32_t event);
 
 /* The first fault of a command at a process that is one of the space-separated `kinds`, or NULL. */
 const struct fault_record *history_find_fault(const struct history *history, uint32_t process,
                                               uint32_t command, const char *kinds);
 
-/* True for Parte 1, whose network neither repeats a lost message nor keeps one for a node that is down. */
-bool history_is_multicast(const struct history *history);
+/* ---- deliveries ---- */
 
-/* May be called before the history is complete. */
-bool history_is_chat(const struct history *history);
+#define NOT_DELIVERED 0
 
-/* In this exercise a command requests the critical section, and its delivery is the entry. */
-bool history_is_exclusion(const struct history *history);
+/* The command's position among the life's deliveries, from 1, or NOT_DELIVERED. Accepts HISTORY_NONE. */
+static inline uint32_t life_position(const struct life *life, uint32_t command)
+{
+    uint32_t at = command - life->first_command; /* wraps around below the range */
+    return at < life->span ? life->positions[at] : NOT_DELIVERED;
+}
 
-/* In this exercise a node follows the sender of the last command that it delivered. */
-bool history_is_election(const struct history *history);
+/* The command at such a position. */
+static inline uint32_t life_command(const struct history *history, const struct life *life, uint32_t position)
+{
+    return history->events[life->deliveries[position - 1]].command;
+}
 
-/* "start", "ready", …: as the log names it. */
-const char *event_kind_name(enum event_kind kind);
+/* The life's first delivery of a command, or HISTORY_NONE. */
+static inline uint32_t life_delivery(const struct life *life, uint32_t command)
+{
+    uint32_t position = life_position(life, command);
+    return position != NOT_DELIVERED ? life->deliveries[position - 1] : HISTORY_NONE;
+}
 
-struct text history_process_name(const struct history *history, uint32_t process);
+/* The process's first delivery of a command, in any life, or HISTORY_NONE. */
+uint32_t history_delivery(const struct history *history, uint32_t process, uint32_t command);
 
-void history_free(struct history *history);
+/* By command: its first delivery at the node that sent it, or HISTORY_NONE. The caller frees the array. */
+uint32_t *history_own_deliveries(const struct history *history);
 
 #endif

@@ -57,9 +57,10 @@ static enum event_kind kind_of(const struct log_record *record)
         return EVENT_NETWORK;
     }
     if (record->message_uuid.bytes == NULL && record->message_id.bytes != NULL) {
-        return text_equal(record->event, text_of("send"))      ? EVENT_SAY
-               : text_equal(record->event, text_of("receive")) ? EVENT_HEAR
-                                                               : EVENT_KIND_COUNT;
+        if (text_equal(record->event, text_of("send"))) {
+            return EVENT_SAY;
+        }
+        return text_equal(record->event, text_of("receive")) ? EVENT_HEAR : EVENT_KIND_COUNT;
     }
     if (record->round != LOG_RECORD_NO_NUMBER && text_equal(record->event, text_of("clock"))) {
         return EVENT_CLOCK;
@@ -91,20 +92,11 @@ static bool fits_role(struct process *process, enum event_kind kind)
 
 /* ---- clients' operations ---- */
 
-static void client_problem(struct history *history, uint32_t event, const char *what)
-{
-    const struct event *line = &history->events[event];
-    struct text name = history_process_name(history, line->process);
-
-    history->operations_unclear = true;
-    history_add_problem(history, line->process, false, "%.*s's line %" PRIu32 " %s", (int)name.length,
-                        name.bytes, line->place.number, _(what));
-}
-
 static void add_invocation(struct history *history, uint32_t command, uint32_t event)
 {
     if (history->commands[command].operation != HISTORY_NONE) {
-        client_problem(history, event, N_("invokes a command for the second time"));
+        history_distrust_client(history, &history->events[event],
+                                N_("invokes a command for the second time"));
         return;
     }
     history->commands[command].operation = (uint32_t)history->operation_count;
@@ -118,14 +110,6 @@ static void add_invocation(struct history *history, uint32_t command, uint32_t e
                            .latency_us = LOG_RECORD_NO_NUMBER};
 }
 
-static enum operation_status status_of(struct text name)
-{
-    if (text_equal(name, text_of("ok"))) {
-        return OPERATION_OK;
-    }
-    return text_equal(name, text_of("error")) ? OPERATION_ERROR : OPERATION_UNKNOWN;
-}
-
 static void add_completion(struct history *history, const struct log_record *record, uint32_t command,
                            uint32_t event)
 {
@@ -134,11 +118,15 @@ static void add_completion(struct history *history, const struct log_record *rec
 
     if (operation == NULL || operation->client != history->events[event].process ||
         operation->complete != HISTORY_NONE) {
-        client_problem(history, event, N_("completes a request that is not open"));
+        history_distrust_client(history, &history->events[event], N_("completes a request that is not open"));
         return;
     }
     operation->complete = event;
-    operation->status = status_of(record->status);
+    if (text_equal(record->status, text_of("ok"))) {
+        operation->status = OPERATION_OK;
+    } else if (text_equal(record->status, text_of("error"))) {
+        operation->status = OPERATION_ERROR;
+    }
     operation->latency_us = record->latency_us;
     operation->value = names_number(&history->texts, record->value);
 }
@@ -157,6 +145,7 @@ static void add_clock(struct history *history, const struct log_record *record, 
     }
     *memory_add(history->clocks, history->clock_count, history->clock_capacity) =
         (struct clock_record){.event = event,
+                              .epoch = record->epoch,
                               .round = record->round,
                               .skew_ms = record->skew_ms,
                               .bound_ms = is_round ? record->bound_ms : LOG_RECORD_NO_NUMBER,
@@ -165,91 +154,41 @@ static void add_clock(struct history *history, const struct log_record *record, 
 
 /* ---- the numbers of deliveries ---- */
 
-static void process_problem(struct history *history, const struct process *process, bool missing_deliveries,
-                            const char *what, int64_t from, int64_t to, struct line_place place)
+static void report_count(struct history *history, const struct event *line, bool missing_deliveries,
+                         const char *flaw)
 {
-    struct text name = names_text(&history->texts, process->name);
-    history_add_problem(history, (uint32_t)(process - history->processes), missing_deliveries,
+    struct text name = history_process_name(history, line->process);
+    int64_t ordem_local = line->ordem_local != LOG_RECORD_NO_NUMBER ? line->ordem_local : 0;
+
+    history_add_problem(history, line->process, missing_deliveries,
                         "%.*s's log %s: ordem_local goes from %" PRId64 " to %" PRId64 " at line %" PRIu32,
-                        (int)name.length, name.bytes, _(what), from, to, place.number);
+                        (int)name.length, name.bytes, _(flaw),
+                        history->processes[line->process].last_ordem_local, ordem_local, line->place.number);
 }
 
 /* A node numbers its deliveries 1, 2, 3, …, so lost lines leave a gap. */
-static void check_ordem_local(struct history *history, struct process *process,
-                              const struct log_record *record, struct line_place place)
+static void count_delivery(struct history *history, struct process *process, const struct event *line)
 {
-    int64_t last = process->last_ordem_local;
-    int64_t ordem_local = record->ordem_local;
-
-    if (ordem_local == LOG_RECORD_NO_NUMBER) {
-        if (last > 0) { /* other programs need not count at all */
-            process_problem(history, process, false, N_("has a delivery without its number"), last, 0, place);
+    process->delivery_count++;
+    if (line->ordem_local == LOG_RECORD_NO_NUMBER) {
+        if (process->last_ordem_local > 0) { /* other programs need not count at all */
+            report_count(history, line, false, N_("has a delivery without its number"));
         }
         return;
     }
-    if (ordem_local > last + 1) {
-        process_problem(history, process, true, N_("is cut"), last, ordem_local, place);
-    } else if (ordem_local <= last) {
-        process_problem(history, process, false, N_("was altered or holds a line twice"), last, ordem_local,
-                        place);
-        if (record->wall_us <= process->counted_us) {
+    if (line->ordem_local > process->last_ordem_local + 1) {
+        report_count(history, line, true, N_("is cut"));
+    } else if (line->ordem_local <= process->last_ordem_local) {
+        report_count(history, line, false, N_("was altered or holds a line twice"));
+        if (line->wall_us <= process->counted_us) {
             return; /* a copy of an older line does not move the counter */
         }
     }
-    process->last_ordem_local = ordem_local;
-    process->counted_us = record->wall_us;
+    process->last_ordem_local = line->ordem_local;
+    process->counted_us = line->wall_us;
 }
 
-/* Compares the count in a stop line with the deliveries in the log. */
-static void check_end(struct history *history, const struct process *process, int64_t ordem_local,
-                      struct line_place place)
-{
-    if (ordem_local != LOG_RECORD_NO_NUMBER && ordem_local > process->last_ordem_local) {
-        process_problem(history, process, true, N_("is cut before its end"), process->last_ordem_local,
-                        ordem_local, place);
-    } else if (ordem_local != LOG_RECORD_NO_NUMBER && ordem_local < process->last_ordem_local) {
-        process_problem(history, process, true, N_("lacks a start event"), process->last_ordem_local,
-                        ordem_local, place);
-    }
-}
-
-/* ---- processes, commands, events ---- */
-
-static struct process *find_process(struct history *history, struct text name, struct line_place place)
-{
-    uint32_t number = names_number(&history->process_names, name);
-
-    if (number == history->process_count) {
-        *memory_add(history->processes, history->process_count, history->process_capacity) =
-            (struct process){.name = names_number(&history->texts, name),
-                             .part = NAMES_NONE,
-                             .role_name = NAMES_NONE,
-                             .machine = NAMES_NONE,
-                             .source = place.source};
-    }
-    return &history->processes[number];
-}
-
-static uint32_t add_event(struct history *history, struct process *process, enum event_kind kind,
-                          uint32_t command, const struct log_record *record, struct line_place place)
-{
-    uint32_t number = (uint32_t)history->event_count;
-    size_t variants = history->variant_count;
-    bool altered = variants > 0 && history->variants[variants - 1].first_event == number;
-
-    *memory_add(history->events, history->event_count, history->event_capacity) =
-        (struct event){.kind = kind,
-                       .process = (uint32_t)(process - history->processes),
-                       .command = command,
-                       .variant = altered ? (uint32_t)variants - 1 : HISTORY_NONE,
-                       .wall_us = record->wall_us,
-                       .ordem_local = record->ordem_local,
-                       .seq = record->seq,
-                       .epoch = record->epoch,
-                       .place = place};
-    *memory_add(process->events, process->event_count, process->event_capacity) = number;
-    return number;
-}
+/* ---- commands ---- */
 
 static int8_t type_of(struct text name)
 {
@@ -261,66 +200,73 @@ static int8_t type_of(struct text name)
     return -1;
 }
 
-/* Returns true if both lines have the field, with different values. A line that lacks it takes the other's. */
-static bool contradicts(uint32_t *known, uint32_t *logged)
+/* Returns the number of a field's text in this line. The first line that has the field sets `*known`, and a line without the
+ * field takes that value. */
+static uint32_t merge_field(struct history *history, uint32_t *known, struct text logged)
 {
-    *known = *known == NAMES_NONE ? *logged : *known;
-    *logged = *logged == NAMES_NONE ? *known : *logged;
-    return *known != *logged;
+    if (*known == NAMES_NONE) {
+        *known = names_number(&history->texts, logged);
+    } else if (logged.bytes != NULL && !text_equal(logged, history_text(history, *known))) {
+        return names_number(&history->texts, logged);
+    }
+    return *known;
 }
 
-/* Finds or creates the record's command, and notes a contradiction. The caller adds the event next. */
-static uint32_t find_command(struct history *history, const struct log_record *record)
+/* Sets the event's command, which may be new. Adds a variant if the line contradicts an earlier one. */
+static void add_command(struct history *history, const struct log_record *record, uint32_t number)
 {
-    uint32_t command = names_number(&history->uuids, record->message_uuid);
-    struct command_record logged = {.sender = names_number(&history->texts, record->sender_id),
-                                    .key = names_number(&history->texts, record->key),
-                                    .value = names_number(&history->texts, record->value),
-                                    .first_event = (uint32_t)history->event_count,
+    struct event *event = &history->events[number];
+
+    event->command = names_number(&history->uuids, record->message_uuid);
+    if (event->command == history->command_count) {
+        *memory_add(history->commands, history->command_count, history->command_capacity) =
+            (struct command_record){.sender = NAMES_NONE,
+                                    .key = NAMES_NONE,
+                                    .value = NAMES_NONE,
+                                    .first_event = number,
+                                    .delivery = HISTORY_NONE,
                                     .sender_process = HISTORY_NONE,
                                     .send_event = HISTORY_NONE,
                                     .number_event = HISTORY_NONE,
                                     .seq_event = HISTORY_NONE,
                                     .seq = LOG_RECORD_NO_NUMBER,
                                     .operation = HISTORY_NONE,
-                                    .type = type_of(record->command_type),
-                                    .type_name = names_number(&history->texts, record->command_type),
+                                    .type_name = NAMES_NONE,
                                     .unnamed = record->unnamed};
-
-    if (command == history->command_count) {
-        *memory_add(history->commands, history->command_count, history->command_capacity) = logged;
-        return command;
     }
-    struct command_record *known = &history->commands[command];
-    known->type = known->type_name == NAMES_NONE ? logged.type : known->type;
-    logged.type = logged.type_name == NAMES_NONE ? known->type : logged.type;
-    bool altered = contradicts(&known->sender, &logged.sender);
-    altered |= contradicts(&known->key, &logged.key);
-    altered |= contradicts(&known->value, &logged.value);
-    altered |= contradicts(&known->type_name, &logged.type_name);
-    if (altered) {
+    struct command_record *known = &history->commands[event->command];
+    if (known->type_name == NAMES_NONE) {
+        known->type = type_of(record->command_type);
+    }
+    struct command_record logged = {.first_event = number};
+    logged.sender = merge_field(history, &known->sender, record->sender_id);
+    logged.key = merge_field(history, &known->key, record->key);
+    logged.value = merge_field(history, &known->value, record->value);
+    logged.type_name = merge_field(history, &known->type_name, record->command_type);
+    if (logged.sender != known->sender || logged.key != known->key || logged.value != known->value ||
+        logged.type_name != known->type_name) {
+        logged.type = type_of(history_text(history, logged.type_name));
+        event->variant = (uint32_t)history->variant_count;
         *memory_add(history->variants, history->variant_count, history->variant_capacity) = logged;
-        *memory_add(history->contradictions, history->contradiction_count, history->contradiction_capacity) =
-            (struct contradiction){command, known->first_event, logged.first_event};
     }
-    return command;
 }
 
-/* The first line with a seq defines the command's seq. */
-static void note_seq(struct history *history, uint32_t command, uint32_t event)
+/* The first line with a seq defines the command's seq. A send does not count, because a crash may lose its message. */
+static void note_seq(struct history *history, uint32_t number)
 {
-    struct command_record *record = &history->commands[command];
-    const struct event *line = &history->events[event];
+    const struct event *event = &history->events[number];
 
-    if (line->seq == LOG_RECORD_NO_NUMBER) {
+    if (event->command == HISTORY_NONE || event->seq == LOG_RECORD_NO_NUMBER || event->kind == EVENT_SEND ||
+        event->kind == EVENT_REPLY) {
         return;
     }
-    if (record->seq_event == HISTORY_NONE) {
-        record->seq_event = event;
-        record->seq = line->seq;
-    } else if (record->seq != line->seq) {
+    struct command_record *command = &history->commands[event->command];
+    if (command->seq_event == HISTORY_NONE) {
+        command->seq_event = number;
+        command->seq = event->seq;
+    } else if (command->seq != event->seq) {
         *memory_add(history->renumberings, history->renumbering_count, history->renumbering_capacity) =
-            (struct contradiction){command, record->seq_event, event};
+            number;
     }
 }
 
@@ -347,19 +293,24 @@ static void add_start(struct history *history, struct process *process, const st
 
 static void add_store(struct history *history, const struct log_record *record, uint32_t event)
 {
+    bool has_reason = record->reason.bytes != NULL || record->message.bytes != NULL;
+    bool has_counts = record->ordem_local != LOG_RECORD_NO_NUMBER || record->messages != LOG_RECORD_NO_NUMBER;
+
     *memory_add(history->stores, history->store_count, history->store_capacity) =
         (struct store_record){event, names_number(&history->texts, record->from), record->keys,
-                              record->messages,
-                              record->reason.bytes != NULL || record->message.bytes != NULL};
+                              record->messages, has_reason && !has_counts};
 }
 
-static void add_stop(struct history *history, struct process *process, const struct log_record *record,
-                     uint32_t event)
+/* Compares the count in a stop line with the deliveries in the log. */
+static void add_stop(struct history *history, struct process *process, const struct event *line)
 {
     process->stopped = true;
-    process->stopped_us = record->wall_us;
-    add_store(history, record, event);
-    check_end(history, process, record->ordem_local, history->events[event].place);
+    process->stopped_us = line->wall_us;
+    if (line->ordem_local != LOG_RECORD_NO_NUMBER && line->ordem_local != process->last_ordem_local) {
+        report_count(history, line, true,
+                     line->ordem_local > process->last_ordem_local ? N_("is cut before its end")
+                                                                   : N_("lacks a start event"));
+    }
 }
 
 /* A chat server logs its position as `seq`, not as `installed_seq`. */
@@ -368,83 +319,40 @@ static void add_recover(struct history *history, struct process *process, const 
 {
     process->shares |= text_equal(record->from, text_of("volume"));
     bool installed = record->installed_seq != LOG_RECORD_NO_NUMBER;
-    history->events[event].seq = installed || !history_is_chat(history) ? record->installed_seq : record->seq;
+    history->events[event].seq =
+        installed || !history_is_of(history, PART_CHAT) ? record->installed_seq : record->seq;
     history->events[event].ordem_local = LOG_RECORD_NO_NUMBER;
     if (installed) {
         add_store(history, record, event);
     }
 }
 
-static uint32_t command_of(struct history *history, const struct log_record *record, enum event_kind kind)
-{
-    if (kind == EVENT_COMPLETE || /* its value is the result, not part of the command */
-        (kind == EVENT_REPLY && history_is_chat(history))) {
-        return names_find(&history->uuids, record->message_uuid);
-    }
-    return kinds[kind].about_command ? find_command(history, record) : HISTORY_NONE;
-}
-
-/* ---- one name, two logs ---- */
-
-#define SET_BACK_US 1000000 /* a clock may be set back by this much between two starts */
-
-/* Returns a message if the line shows that two processes use one name, else NULL. Restarts and logs that continue
- * in another file are fine. */
-static const char *find_name_clash(const struct history *history, const struct process *process,
-                                   const struct log_record *record, struct line_place place)
-{
-    bool starts = text_equal(record->event, text_of(event_kind_name(EVENT_START)));
-    bool other_file = process->source != place.source;
-    if (!starts && !other_file) {
-        return NULL;
-    }
-    int64_t first_us = process->event_count > 0 ? history->events[process->events[0]].wall_us : INT64_MAX;
-
-    if (other_file && record->wall_us == first_us) {
-        return N_("its lines are in two files: pass only one of them");
-    }
-    if (starts && process->starts > 0 && record->machine.bytes != NULL && process->machine != NAMES_NONE &&
-        !text_equal(record->machine, names_text(&history->texts, process->machine))) {
-        return N_("two nodes, on two machines, have this name: give each a NODE_ID of its own");
-    }
-    if (other_file && record->wall_us < process->last_us) {
-        return N_("two nodes, in two files, have this name: give each a NODE_ID of its own");
-    }
-    if (starts && record->wall_us + SET_BACK_US < process->last_us) {
-        return N_("a start is older than the lines above it: two nodes have this name, or files were joined "
-                  "in the wrong order");
-    }
-    return NULL;
-}
-
-/* Returns false if the line must be ignored. */
-static bool check_source(struct history *history, struct process *process, const struct log_record *record,
-                         struct line_place place)
-{
-    if (process->source == HISTORY_NONE) {
-        return false;
-    }
-    const char *why = process->event_count > 0 ? find_name_clash(history, process, record, place) : NULL;
-    if (why != NULL) {
-        history_add_problem(history, (uint32_t)(process - history->processes), true, "%.*s: %s",
-                            (int)record->node.length, record->node.bytes, _(why));
-        history->operations_unclear |= process->role == ROLE_CLIENT;
-        process->source = HISTORY_NONE; /* ignore its further lines */
-        return false;
-    }
-    process->source = place.source;
-    return true;
-}
-
-static void add_line(struct history *history, struct process *process, const struct log_record *record,
+static void add_line(struct history *history, uint32_t writer, const struct log_record *record,
                      enum event_kind kind, struct line_place place)
 {
-    uint32_t command = command_of(history, record, kind);
-    uint32_t event = add_event(history, process, kind, command, record, place);
+    struct process *process = &history->processes[writer];
+    uint32_t event = (uint32_t)history->event_count;
+    struct event *line = memory_add(history->events, history->event_count, history->event_capacity);
 
-    if (command != HISTORY_NONE && kind != EVENT_SEND &&
-        kind != EVENT_REPLY) { /* a send may be lost in a crash, so only receivers count */
-        note_seq(history, command, event);
+    *line = (struct event){.kind = kind,
+                           .process = writer,
+                           .command = HISTORY_NONE,
+                           .variant = HISTORY_NONE,
+                           .wall_us = record->wall_us,
+                           .ordem_local = record->ordem_local,
+                           .seq = record->seq,
+                           .epoch = record->epoch,
+                           .place = place};
+    *memory_add(process->events, process->event_count, process->event_capacity) = event;
+    if (kind == EVENT_COMPLETE || (kind == EVENT_REPLY && history_is_of(history, PART_CHAT))) {
+        line->command = names_find(&history->uuids, record->message_uuid); /* its value is only the result */
+    } else if (kinds[kind].about_command) {
+        add_command(history, record, event);
+    }
+    note_seq(history, event);
+    if (kinds[kind].role == ROLE_LAB) {
+        *memory_add(history->interventions, history->intervention_count, history->intervention_capacity) =
+            (struct intervention){event, names_number(&history->texts, record->target), HISTORY_NONE};
     }
     switch (kind) {
     case EVENT_START:
@@ -454,25 +362,25 @@ static void add_line(struct history *history, struct process *process, const str
         process->tells_ready = history->tells_ready = true;
         break;
     case EVENT_SEND:
-        history->commands[command].sends++;
+        history->commands[line->command].sends++;
         break;
     case EVENT_DELIVER:
-        process->delivery_count++;
-        check_ordem_local(history, process, record, place);
+        count_delivery(history, process, line);
         break;
     case EVENT_FAULT:
         *memory_add(history->faults, history->fault_count, history->fault_capacity) =
             (struct fault_record){event, names_number(&history->texts, record->fault), record->delay_ms};
         break;
     case EVENT_STOP:
-        add_stop(history, process, record, event);
+        add_store(history, record, event);
+        add_stop(history, process, line);
         break;
     case EVENT_RECOVER:
         add_recover(history, process, record, event);
         break;
     case EVENT_ELECT:
         if (text_equal(record->state, text_of("leads"))) { /* not while it takes over */
-            *memory_add(history->reigns, history->reign_count, history->reign_capacity) = event;
+            *memory_add(history->elections, history->election_count, history->election_capacity) = event;
         }
         break;
     case EVENT_CLOCK:
@@ -487,23 +395,45 @@ static void add_line(struct history *history, struct process *process, const str
                                  .clock = record->clock};
         break;
     case EVENT_INVOKE:
-        add_invocation(history, command, event);
+        add_invocation(history, line->command, event);
         break;
     case EVENT_COMPLETE:
-        add_completion(history, record, command, event);
-        break;
-    case EVENT_KILL:
-    case EVENT_RESTART:
-    case EVENT_PAUSE:
-    case EVENT_RESUME:
-    case EVENT_PARTITION:
-    case EVENT_HEAL:
-        *memory_add(history->interventions, history->intervention_count, history->intervention_capacity) =
-            (struct intervention){event, names_number(&history->texts, record->target), HISTORY_NONE};
+        add_completion(history, record, line->command, event);
         break;
     default:
         break;
     }
+}
+
+/* ---- signs of a damaged log ---- */
+
+#define SET_BACK_US 1000000 /* a clock may be set back by this much between two starts */
+
+/* Returns a message if the line shows that two processes use one name, else NULL. Restarts and logs that continue
+ * in another file are fine. */
+static const char *find_name_clash(const struct history *history, const struct process *process,
+                                   const struct log_record *record, uint32_t source)
+{
+    bool starts = text_equal(record->event, text_of("start"));
+    bool other_file = process->source != source;
+    if (process->event_count == 0 || (!starts && !other_file)) {
+        return NULL;
+    }
+    if (other_file && record->wall_us == history_time(history, process->events[0])) {
+        return N_("its lines are in two files: pass only one of them");
+    }
+    if (starts && process->starts > 0 && record->machine.bytes != NULL && process->machine != NAMES_NONE &&
+        !text_equal(record->machine, history_text(history, process->machine))) {
+        return N_("two nodes, on two machines, have this name: give each a NODE_ID of its own");
+    }
+    if (other_file && record->wall_us < process->last_us) {
+        return N_("two nodes, in two files, have this name: give each a NODE_ID of its own");
+    }
+    if (starts && record->wall_us + SET_BACK_US < process->last_us) {
+        return N_("a start is older than the lines above it: two nodes have this name, or files were joined "
+                  "in the wrong order");
+    }
+    return NULL;
 }
 
 /* Returns true for a send or delivery that lacks its message_uuid. Messages between rules need none, and neither
@@ -515,46 +445,70 @@ static bool names_no_command(const struct log_record *record)
 
     return record->message_uuid.bytes == NULL && has_command &&
            !text_equal(record->command_type, text_of("RULE")) &&
-           (text_equal(record->event, text_of(event_kind_name(EVENT_SEND))) ||
-            text_equal(record->event, text_of(event_kind_name(EVENT_DELIVER))));
+           text_is_one_of(record->event, "send deliver");
+}
+
+/* Reports the lines which show that others are missing. */
+static void check_for_gaps(struct history *history, uint32_t writer, const struct log_record *record,
+                           uint32_t line)
+{
+    const struct process *process = &history->processes[writer];
+    struct text name = record->node;
+
+    if (text_equal(record->event, text_of("rotate")) && process->event_count == 0) {
+        history_add_problem(history, writer, true,
+                            "%.*s's log lacks its beginning, which was in a file before this one",
+                            (int)name.length, name.bytes);
+    }
+    if (text_equal(record->fault, text_of("log_gap"))) {
+        history_add_problem(history, writer, true,
+                            "%.*s's log has a gap at line %" PRIu32 ": its disk was full", (int)name.length,
+                            name.bytes, line);
+        history->operations_unclear |= process->role == ROLE_CLIENT;
+    }
+    if (names_no_command(record) && !process->cut) {
+        history_add_problem(history, writer, true,
+                            "%.*s's log has a command without its message_uuid at line %" PRIu32,
+                            (int)name.length, name.bytes, line);
+    }
 }
 
 void history_add(struct history *history, const struct log_record *record, struct line_place place)
 {
-    struct process *process = find_process(history, record->node, place);
+    uint32_t writer = names_number(&history->process_names, record->node);
     enum event_kind kind = kind_of(record);
 
     history->lines++;
     history->by_pattern |= record->by_pattern;
-    if (!check_source(history, process, record, place)) {
+    if (writer == history->process_count) {
+        *memory_add(history->processes, history->process_count, history->process_capacity) =
+            (struct process){.name = names_number(&history->texts, record->node),
+                             .part = NAMES_NONE,
+                             .role_name = NAMES_NONE,
+                             .machine = NAMES_NONE};
+    }
+    struct process *process = &history->processes[writer];
+    if (process->source == HISTORY_NONE) {
         return;
     }
+    const char *clash = find_name_clash(history, process, record, place.source);
+    if (clash != NULL) {
+        history_add_problem(history, writer, true, "%.*s: %s", (int)record->node.length, record->node.bytes,
+                            _(clash));
+        history->operations_unclear |= process->role == ROLE_CLIENT;
+        process->source = HISTORY_NONE; /* ignore its further lines */
+        return;
+    }
+    process->source = place.source;
     process->last_us = record->wall_us;
     process->latest_us = MAX(process->latest_us, record->wall_us);
-    if (process->latest_us - record->wall_us > process->set_back_us) {
-        process->set_back_us = process->latest_us - record->wall_us;
-    }
-    if (text_equal(record->event, text_of("rotate")) && process->event_count == 0) {
-        history_add_problem(history, (uint32_t)(process - history->processes), true,
-                            "%.*s's log lacks its beginning, which was in a file before this one",
-                            (int)record->node.length, record->node.bytes);
-    }
+    process->set_back_us = MAX(process->set_back_us, process->latest_us - record->wall_us);
     if (text_equal(record->event, text_of("discard")) &&
         text_equal(record->reason, text_of("receive_buffer_full")) && record->count > 0) {
         process->dropped += (uint64_t)record->count;
     }
-    if (text_equal(record->fault, text_of("log_gap"))) {
-        history_add_problem(history, (uint32_t)(process - history->processes), true,
-                            "%.*s's log has a gap at line %" PRIu32 ": its disk was full",
-                            (int)record->node.length, record->node.bytes, place.number);
-        history->operations_unclear |= process->role == ROLE_CLIENT;
-    }
-    if (names_no_command(record) && !process->cut) {
-        history_add_problem(history, (uint32_t)(process - history->processes), true,
-                            "%.*s's log has a command without its message_uuid at line %" PRIu32,
-                            (int)record->node.length, record->node.bytes, place.number);
-    }
+    check_for_gaps(history, writer, record, place.number);
     if (kind != EVENT_KIND_COUNT && fits_role(process, kind)) {
-        add_line(history, process, record, kind, place);
+        add_line(history, writer, record, kind, place);
     }
 }

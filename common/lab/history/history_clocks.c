@@ -12,7 +12,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #define TOLERATED_US 5000               /* smaller backward steps of a clock are ignored */
@@ -26,6 +25,7 @@ struct clock {
     bool linked;         /* its offset is known */
     int64_t ahead;       /* of the reference clock, in microseconds */
     int64_t early, late; /* the uncertainty that remains after the correction */
+    int64_t set_back;    /* its largest backward step */
 };
 
 struct machine_clocks {
@@ -37,43 +37,29 @@ struct machine_clocks {
 
 /* ---- which process has which clock ---- */
 
-/* Returns the process's clock, which is new unless `same` finds an earlier process that shares it. */
-static uint32_t find_clock(struct machine_clocks *clocks, uint32_t process,
-                           bool (*same)(const struct process *, const struct process *))
+/* Processes without `machine` share one clock, unless `apart` is set. Then only the clients in one file do, because one
+ * process logs for all of them. */
+static bool share_clock(const struct process *a, const struct process *b, bool apart)
 {
-    const struct process *processes = clocks->history->processes;
+    bool logged_together = a->role == ROLE_CLIENT && b->role == ROLE_CLIENT && a->source == b->source;
 
-    for (uint32_t i = 0; i < clocks->count; i++) {
-        if (same(&processes[clocks->items[i].first], &processes[process])) {
-            return i;
-        }
-    }
-    if (clocks->count < CLOCKS_MAX) {
-        clocks->items[clocks->count++] = (struct clock){.first = process};
-    }
-    return clocks->count - 1;
+    return a->machine == b->machine && (a->machine != NAMES_NONE || !apart || logged_together);
 }
 
-static bool has_same_machine(const struct process *a, const struct process *b)
+static void assign(struct machine_clocks *clocks, bool apart)
 {
-    return a->machine == b->machine;
-}
+    struct process *processes = clocks->history->processes;
 
-/* Gives each process without `machine` its own clock. Clients in one file share one, because one process logs for
- * all. */
-static bool writes_same_file(const struct process *a, const struct process *b)
-{
-    return a->machine != NAMES_NONE ? a->machine == b->machine
-                                    : b->machine == NAMES_NONE && a->role == ROLE_CLIENT &&
-                                          b->role == ROLE_CLIENT && a->source == b->source;
-}
-
-static void assign(struct machine_clocks *clocks,
-                   bool (*same)(const struct process *, const struct process *))
-{
     clocks->count = 0;
     for (uint32_t p = 0; p < clocks->history->process_count; p++) {
-        clocks->history->processes[p].clock = find_clock(clocks, p, same);
+        uint32_t i = 0;
+        while (i < clocks->count && !share_clock(&processes[clocks->items[i].first], &processes[p], apart)) {
+            i++;
+        }
+        if (i == clocks->count && i < CLOCKS_MAX) {
+            clocks->items[clocks->count++] = (struct clock){.first = p};
+        }
+        processes[p].clock = MIN(i, CLOCKS_MAX - 1);
     }
 }
 
@@ -147,23 +133,21 @@ static void measure(struct machine_clocks *clocks)
 /* Estimates how far clock j is ahead of clock i. Returns false if no message links them. */
 static bool compare(const struct machine_clocks *clocks, uint32_t i, uint32_t j, struct clock *offset)
 {
-    int64_t high = clocks->ahead_max[(size_t)i * clocks->count + j];
+    int64_t forth = clocks->ahead_max[(size_t)i * clocks->count + j];
     int64_t back = clocks->ahead_max[(size_t)j * clocks->count + i];
 
-    if (high == UNKNOWN && back == UNKNOWN) {
+    if (forth == UNKNOWN && back == UNKNOWN) {
         return false;
     }
-    int64_t low = back != UNKNOWN ? -back : high - UNBOUNDED_US;
-    bool only_back = high == UNKNOWN;
-    high = only_back ? low + UNBOUNDED_US : high;
-    if (low > high) { /* a clock drifted, or was set */
-        int64_t held = low;
-        low = high;
-        high = held;
-    }
-    int64_t ahead = 0;
-    if (low > 0 || high < 0) { /* a message arrived before it was sent */
-        ahead = back == UNKNOWN ? high : only_back ? low : low + (high - low) / 2;
+    int64_t least = back != UNKNOWN ? -back : forth - UNBOUNDED_US;
+    int64_t most = forth != UNKNOWN ? forth : least + UNBOUNDED_US;
+    int64_t low = MIN(least, most); /* the bounds cross if a clock drifted, or was set */
+    int64_t high = MAX(least, most);
+    int64_t ahead = low + (high - low) / 2;
+    if (low <= 0 && high >= 0) { /* no message arrived before it was sent */
+        ahead = 0;
+    } else if (back == UNKNOWN || forth == UNKNOWN) {
+        ahead = back == UNKNOWN ? high : low;
     }
     *offset = (struct clock){.linked = true, .ahead = ahead, .early = high - ahead, .late = ahead - low};
     return true;
@@ -192,22 +176,14 @@ static uint32_t find_reference(const struct machine_clocks *clocks)
     return best;
 }
 
-static struct clock add_offsets(const struct clock *known, struct clock offset, uint32_t first)
-{
-    return (struct clock){.first = first,
-                          .linked = true,
-                          .ahead = known->ahead + offset.ahead,
-                          .early = known->early + offset.early,
-                          .late = known->late + offset.late};
-}
-
 /* Links all clocks to the reference, each by the path with the least uncertainty. */
 static void link_clocks(struct machine_clocks *clocks, uint32_t reference)
 {
     uint32_t next = reference;
-    struct clock best = {.first = clocks->items[reference].first, .linked = true};
+    struct clock best = {.linked = true};
 
     while (next != HISTORY_NONE) {
+        best.first = clocks->items[next].first;
         clocks->items[next] = best;
         next = HISTORY_NONE;
         for (uint32_t i = 0; i < clocks->count; i++) {
@@ -216,7 +192,9 @@ static void link_clocks(struct machine_clocks *clocks, uint32_t reference)
                 if (clocks->items[j].linked || !compare(clocks, i, j, &offset)) {
                     continue;
                 }
-                offset = add_offsets(&clocks->items[i], offset, clocks->items[j].first);
+                offset.ahead += clocks->items[i].ahead;
+                offset.early += clocks->items[i].early;
+                offset.late += clocks->items[i].late;
                 if (next == HISTORY_NONE || offset.early + offset.late < best.early + best.late) {
                     best = offset;
                     next = j;
@@ -228,25 +206,20 @@ static void link_clocks(struct machine_clocks *clocks, uint32_t reference)
 
 /* ---- corrections ---- */
 
-static void write_duration(char out[WORDS_NUMBER_MAX + 8], int64_t us)
-{
-    double seconds = (double)(us < 0 ? -us : us) / 1e6;
-    int unit = seconds >= 1.5 * 3600 ? 3600 : seconds >= 1.5 * 60 ? 60 : 1;
-    char room[WORDS_NUMBER_MAX];
-
-    snprintf(out, WORDS_NUMBER_MAX + 8, "%s %s", words_number(room, seconds / unit, 1),
-             unit == 3600 ? "h"
-             : unit == 60 ? "min"
-                          : "s");
-}
-
 static void tell_clock(const struct machine_clocks *clocks, const struct clock *clock, uint32_t reference)
 {
     struct text name = history_process_name(clocks->history, clock->first);
     struct text other = history_process_name(clocks->history, clocks->items[reference].first);
+    static const char *const units[] = {"s", "min", "h"};
+    double length = (double)llabs(clock->ahead) / 1e6;
+    size_t unit = 0;
+    char room[WORDS_NUMBER_MAX];
     char duration[WORDS_NUMBER_MAX + 8];
 
-    write_duration(duration, clock->ahead);
+    for (; unit < 2 && length >= 1.5 * 60; unit++) {
+        length /= 60;
+    }
+    snprintf(duration, sizeof duration, "%s %s", words_number(room, length, 1), units[unit]);
     history_add_problem(clocks->history, clock->first, false,
                         clock->ahead < 0
                             ? N_("%.*s's clock is %s behind %.*s's: its times are corrected here")
@@ -274,21 +247,19 @@ static void correct_times(struct machine_clocks *clocks)
 /* A clock that was set back makes all times of its machine uncertain by that step. */
 static void note_set_back(struct machine_clocks *clocks)
 {
-    int64_t *back_us = memory_new_zeroed(clocks->count + 1, sizeof *back_us);
-
     for (uint32_t p = 0; p < clocks->history->process_count; p++) {
         const struct process *process = &clocks->history->processes[p];
-        int64_t *most = &back_us[process->clock];
-        *most = process->set_back_us > *most && process->set_back_us > TOLERATED_US ? process->set_back_us
-                                                                                    : *most;
+        if (process->set_back_us > TOLERATED_US) {
+            clocks->items[process->clock].set_back =
+                MAX(clocks->items[process->clock].set_back, process->set_back_us);
+        }
     }
     for (uint32_t p = 0; p < clocks->history->process_count; p++) {
         struct process *process = &clocks->history->processes[p];
-        process->set_back_us = back_us[process->clock];
+        process->set_back_us = clocks->items[process->clock].set_back;
         process->early_us += process->set_back_us;
         process->late_us += process->set_back_us;
     }
-    free(back_us);
 }
 
 /* Returns true if a message arrived before it was sent, although both lines seem to be from one clock. */
@@ -307,11 +278,11 @@ void history_set_clocks(struct history *history)
     struct machine_clocks *clocks = memory_new_zeroed(1, sizeof *clocks);
 
     clocks->history = history;
-    assign(clocks, has_same_machine);
+    assign(clocks, false);
     join_unnamed(clocks);
     measure(clocks);
     if (contradicts_itself(clocks)) {
-        assign(clocks, writes_same_file);
+        assign(clocks, true);
         measure(clocks);
     }
     if (clocks->count > 1) {

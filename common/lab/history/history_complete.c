@@ -12,42 +12,61 @@
 
 /* ---- lives ---- */
 
-static void add_incarnation(struct history *history, uint32_t process, size_t first, size_t end)
+/* Lists the first delivery of each command. The life's range of commands must be set. */
+static void index_deliveries(struct history *history, struct life *life)
+{
+    life->deliveries = memory_new(MIN(life->span, life->event_count) * sizeof *life->deliveries);
+    life->positions = memory_new_zeroed(life->span, sizeof *life->positions);
+    for (size_t i = 0; i < life->event_count; i++) {
+        const struct event *event = &history->events[life->events[i]];
+        if (event->kind == EVENT_DELIVER && life_position(life, event->command) == NOT_DELIVERED) {
+            life->deliveries[life->delivery_count++] = life->events[i];
+            life->positions[event->command - life->first_command] = life->delivery_count;
+            if (history->commands[event->command].delivery == HISTORY_NONE) {
+                history->commands[event->command].delivery = life->events[i];
+            }
+        }
+    }
+}
+
+/* Adds the life that consists of the process's events from `first` to before `end`. */
+static void add_life(struct history *history, uint32_t process, size_t first, size_t end)
 {
     struct process *log = &history->processes[process];
-    struct incarnation incarnation = {.process = process,
-                                      .number = log->incarnation_count++ + 1,
-                                      .first = first,
-                                      .end = end,
-                                      .start_us = history->events[log->events[first]].wall_us,
-                                      .last_us = history->events[log->events[end - 1]].wall_us,
-                                      .ready_us = INT64_MAX,
-                                      .earliest_us = INT64_MAX,
-                                      .kill_event = HISTORY_NONE};
+    struct life life = {.process = process,
+                        .number = ++log->life_count,
+                        .events = log->events + first,
+                        .event_count = end - first,
+                        .start_us = history_time(history, log->events[first]),
+                        .last_us = history_time(history, log->events[end - 1]),
+                        .ready_us = INT64_MAX,
+                        .kill_event = HISTORY_NONE,
+                        .first_command = UINT32_MAX};
+    uint32_t last_command = 0;
 
-    for (size_t i = first; i < end; i++) {
-        const struct event *event = &history->events[log->events[i]];
+    for (size_t i = 0; i < life.event_count; i++) {
+        const struct event *event = &history->events[life.events[i]];
         bool ready = log->tells_ready ? event->kind == EVENT_READY
                                       : event->kind == EVENT_DELIVER || event->kind == EVENT_SEND;
-        if (ready && incarnation.ready_us == INT64_MAX) {
-            incarnation.ready_us = event->wall_us;
-            incarnation.earliest_us = log->tells_ready  ? event->wall_us
-                                      : log->starts > 0 ? incarnation.start_us
-                                                        : INT64_MIN / 2;
+        if (ready && life.ready_us == INT64_MAX) {
+            life.ready_us = event->wall_us;
         }
-        if (event->kind == EVENT_STOP) { /* a failing process logs a stop with a reason and without counts */
-            const struct store_record *stop = history_find_store(history, log->events[i]);
-            incarnation.left = event->ordem_local != LOG_RECORD_NO_NUMBER ||
-                               stop->messages != LOG_RECORD_NO_NUMBER || !stop->says_why;
-            incarnation.crashed = !incarnation.left;
+        if (event->kind == EVENT_DELIVER) {
+            life.first_command = MIN(life.first_command, event->command);
+            last_command = MAX(last_command, event->command);
+            life.span = last_command - life.first_command + 1;
+        } else if (event->kind == EVENT_STOP) {
+            life.crashed = history_store_of(history, life.events[i])->failed;
+            life.left = !life.crashed;
         }
     }
-    bool may_lack_ready = !history->tells_ready || incarnation.left;
-    if (may_lack_ready && incarnation.earliest_us == INT64_MAX) {
-        incarnation.earliest_us = log->starts > 0 ? incarnation.start_us : INT64_MIN / 2;
+    /* Without a ready line, the process may have been ready from its start on. */
+    life.earliest_us = life.ready_us;
+    if (life.ready_us != INT64_MAX ? !log->tells_ready : !history->tells_ready || life.left) {
+        life.earliest_us = log->starts > 0 ? life.start_us : INT64_MIN / 2;
     }
-    *memory_add(history->incarnations, history->incarnation_count, history->incarnation_capacity) =
-        incarnation;
+    index_deliveries(history, &life);
+    *memory_add(history->lives, history->life_count, history->life_capacity) = life;
 }
 
 /* Covers the fields that history_is_copy compares. */
@@ -124,26 +143,25 @@ static size_t find_beginning(const struct history *history, const struct process
     return beginning;
 }
 
-static void split(struct history *history, uint32_t process)
+static void split_into_lives(struct history *history, uint32_t process)
 {
     struct process *log = &history->processes[process];
     size_t room = log->delivery_count + 1;
     uint32_t *counted = names_new_none(room);
     size_t first = 0;
 
-    log->first_incarnation = (uint32_t)history->incarnation_count;
     for (size_t i = 0; i < log->event_count; i++) {
         uint32_t number = log->events[i];
         bool unlogged = restarts_unlogged(history, log, counted, room, log->events[first], number);
         if (i > 0 && (unlogged || history->events[number].kind == EVENT_START)) {
             size_t end = unlogged ? find_beginning(history, log, i) : i;
-            add_incarnation(history, process, first, end);
+            add_life(history, process, first, end);
             first = end;
         }
     }
-    add_incarnation(history, process, first, log->event_count);
+    add_life(history, process, first, log->event_count);
     free(counted);
-    struct incarnation *last = &history->incarnations[history->incarnation_count - 1];
+    struct life *last = &history->lives[history->life_count - 1];
     last->last_us = MAX(last->last_us, log->last_us);
 }
 
@@ -157,15 +175,14 @@ static bool shares_clock(const struct history *history, uint32_t event, uint32_t
 static void note_kill(struct history *history, uint32_t process, uint32_t event)
 {
     const struct process *log = &history->processes[process];
-    int64_t killed_us = history->events[event].wall_us;
-    struct incarnation *killed = NULL;
+    struct life *killed = NULL;
 
-    for (uint32_t i = 0; i < log->incarnation_count; i++) {
-        struct incarnation *incarnation = &history->incarnations[log->first_incarnation + i];
-        bool next_in_turn = killed == NULL && !incarnation->left && incarnation->kill_event == HISTORY_NONE;
-        killed = (shares_clock(history, event, process) ? incarnation->start_us <= killed_us : next_in_turn)
-                     ? incarnation
-                     : killed;
+    for (struct life *life = log->lives; life <= log->last_life; life++) {
+        bool next_in_turn = killed == NULL && !life->left && life->kill_event == HISTORY_NONE;
+        if (shares_clock(history, event, process) ? life->start_us <= history_time(history, event)
+                                                  : next_in_turn) {
+            killed = life;
+        }
     }
     if (killed != NULL && !killed->left) {
         killed->crashed = true;
@@ -177,9 +194,8 @@ static void note_interventions(struct history *history)
 {
     for (size_t i = 0; i < history->intervention_count; i++) {
         struct intervention *intervention = &history->interventions[i];
-        uint32_t process =
-            names_find(&history->process_names, names_text(&history->texts, intervention->target));
-        bool known = process != NAMES_NONE && history->processes[process].incarnation_count > 0;
+        uint32_t process = names_find(&history->process_names, history_text(history, intervention->target));
+        bool known = process != NAMES_NONE && history->processes[process].life_count > 0;
         intervention->process = known ? process : HISTORY_NONE;
         if (known && history->events[intervention->event].kind == EVENT_KILL) {
             note_kill(history, process, intervention->event);
@@ -188,19 +204,14 @@ static void note_interventions(struct history *history)
 }
 
 /* A process that starts again without a stop has crashed. */
-static void note_crash(struct history *history, struct incarnation *incarnation)
+static void note_crash(struct history *history, struct life *life)
 {
-    const struct process *log = &history->processes[incarnation->process];
-    bool last = incarnation->number == log->incarnation_count;
-    const struct incarnation *next = last ? NULL : incarnation + 1;
+    bool timed = life->kill_event != HISTORY_NONE && shares_clock(history, life->kill_event, life->process);
 
-    incarnation->crashed |= next != NULL && !incarnation->left;
-    incarnation->crashed_us = incarnation->kill_event != HISTORY_NONE &&
-                                      shares_clock(history, incarnation->kill_event, incarnation->process)
-                                  ? history->events[incarnation->kill_event].wall_us
-                                  : incarnation->last_us + UNFLUSHED_US;
-    if (next != NULL && next->start_us < incarnation->crashed_us) {
-        incarnation->crashed_us = next->start_us;
+    life->crashed_us = timed ? history_time(history, life->kill_event) : life->last_us + UNFLUSHED_US;
+    if (life != history->processes[life->process].last_life) {
+        life->crashed |= !life->left;
+        life->crashed_us = MIN(life->crashed_us, life[1].start_us);
     }
 }
 
@@ -213,12 +224,17 @@ static void find_lives(struct history *history)
         }
         if (process->role == ROLE_REPLICA || process->role == ROLE_COORDINATOR) {
             drop_copies(history, process);
-            split(history, p);
+            split_into_lives(history, p);
         }
     }
+    for (size_t i = 0; i < history->life_count; i++) { /* the array no longer moves */
+        struct process *process = &history->processes[history->lives[i].process];
+        process->last_life = &history->lives[i];
+        process->lives = process->last_life - (process->last_life->number - 1);
+    }
     note_interventions(history);
-    for (size_t i = 0; i < history->incarnation_count; i++) {
-        note_crash(history, &history->incarnations[i]);
+    for (size_t i = 0; i < history->life_count; i++) {
+        note_crash(history, &history->lives[i]);
     }
 }
 
@@ -231,7 +247,7 @@ static bool ends_in_crash(const struct history *history, uint32_t source)
 
     for (uint32_t p = 0; p < history->process_count; p++) {
         if (history->processes[p].source == source) {
-            const struct incarnation *last = history_last_incarnation(history, p);
+            const struct life *last = history->processes[p].last_life;
             if (last == NULL || !last->crashed) {
                 return false;
             }
@@ -246,7 +262,7 @@ static void check_tears(struct history *history)
     for (size_t i = 0; i < history->tear_count; i++) {
         const struct tear *tear = &history->tears[i];
         if (!history->running && !ends_in_crash(history, tear->place.source)) {
-            struct text file = names_text(&history->texts, tear->file);
+            struct text file = history_text(history, tear->file);
             history_distrust_source(history, tear->place.source);
             history_add_problem(history, HISTORY_NONE, true,
                                 "%.*s: its last line, line %" PRIu32
@@ -264,7 +280,7 @@ static const struct event *find_merged_line(const struct history *history, uint3
     bool with_nodes = false;
 
     for (size_t p = 0; p < history->process_count; p++) {
-        with_nodes |= history->processes[p].source == source && history->processes[p].incarnation_count > 0;
+        with_nodes |= history->processes[p].source == source && history->processes[p].life_count > 0;
     }
     for (uint32_t number = 0; number < history->event_count; number++) {
         const struct event *line = &history->events[number];
@@ -295,7 +311,7 @@ static bool has_one_clock(const struct history *history)
     for (size_t i = 0; i < history->operation_count; i++) { /* a step too small for `set_back_us` */
         const struct operation *operation = &history->operations[i];
         if (operation->complete != HISTORY_NONE &&
-            history->events[operation->complete].wall_us < history->events[operation->invoke].wall_us) {
+            history_time(history, operation->complete) < history_time(history, operation->invoke)) {
             return false;
         }
     }
@@ -316,11 +332,8 @@ static void check_clients(struct history *history)
     const struct event *line = history->operations_unclear ? NULL : find_merged_line(history, source);
     history->operations_merged = line != NULL;
     if (line != NULL && !has_one_clock(history)) {
-        struct text name = history_process_name(history, line->process);
-        history->operations_unclear = true;
-        history_add_problem(history, line->process, false, "%.*s's line %" PRIu32 " %s", (int)name.length,
-                            name.bytes, line->place.number,
-                            _("is older than the one above it: logs of several clients were joined"));
+        history_distrust_client(history, line,
+                                N_("is older than the one above it: logs of several clients were joined"));
     }
 }
 
@@ -365,7 +378,7 @@ static void check_end(struct history *history, uint32_t number, const struct end
             (int)name.length, name.bytes);
     }
     if (history->running || process->role != ROLE_REPLICA || process->stopped || is_torn(history, process) ||
-        history_last_incarnation(history, number)->crashed) {
+        process->last_life->crashed) {
         return;
     }
     if (ends->any_stopped) {
@@ -384,13 +397,13 @@ static void check_ends(struct history *history)
 
     for (size_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
-        ends.any_starts |= process->incarnation_count > 0 && process->starts > 0;
+        ends.any_starts |= process->life_count > 0 && process->starts > 0;
         ends.any_stopped |= process->role == ROLE_REPLICA && process->stopped;
         ends.volume |= process->shares;
         ends.deliveries += process->delivery_count;
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
-        if (history->processes[p].incarnation_count > 0) {
+        if (history->processes[p].life_count > 0) {
             check_end(history, p, &ends);
         }
     }
@@ -414,17 +427,6 @@ static bool is_better_sender(const struct history *history, uint32_t event, uint
            history->processes[history->events[than].process].name != command->sender;
 }
 
-/* A client that puts its own name into `sender_id` is the sender, as in Paxos. */
-static void note_client(struct history *history, const struct operation *operation)
-{
-    struct command_record *command = &history->commands[operation->command];
-
-    if (command->send_event == HISTORY_NONE &&
-        history->processes[operation->client].name == command->sender) {
-        command->send_event = operation->invoke;
-    }
-}
-
 /* Chooses one send for each command, and ignores repeats. */
 static void find_sends(struct history *history)
 {
@@ -444,7 +446,13 @@ static void find_sends(struct history *history)
         }
     }
     for (size_t i = 0; i < history->operation_count; i++) {
-        note_client(history, &history->operations[i]);
+        const struct operation *operation = &history->operations[i];
+        struct command_record *command = &history->commands[operation->command];
+        /* A client that puts its own name into `sender_id` is the sender, as in Paxos. */
+        if (command->send_event == HISTORY_NONE &&
+            history->processes[operation->client].name == command->sender) {
+            command->send_event = operation->invoke;
+        }
     }
 }
 
@@ -459,14 +467,14 @@ static uint32_t *find_retries(const struct history *history)
         uint32_t send =
             event->kind == EVENT_SEND ? history->commands[event->command].send_event : HISTORY_NONE;
         if (send >= number || history->events[send].process != event->process ||
-            history->processes[event->process].incarnation_count < 2) {
+            history->processes[event->process].life_count < 2) {
             continue;
         }
         retries = retries != NULL ? retries : names_new_none(history->event_count);
         while (retries[send] != HISTORY_NONE) {
             send = retries[send];
         }
-        if (history_incarnation_of(history, send) != history_incarnation_of(history, number)) {
+        if (history_life_of(history, send) != history_life_of(history, number)) {
             retries[send] = number;
         }
     }
@@ -481,8 +489,7 @@ static void drop_late_retries(const struct history *history, uint32_t *retries)
         uint32_t send =
             event->kind == EVENT_DELIVER ? history->commands[event->command].send_event : HISTORY_NONE;
         for (; send != HISTORY_NONE && retries[send] != HISTORY_NONE; send = retries[send]) {
-            const struct event *retry = &history->events[retries[send]];
-            if (event->wall_us + history_slack(history, event->process, retry->process) < retry->wall_us) {
+            if (history_is_before(history, number, retries[send])) {
                 retries[send] = HISTORY_NONE;
             }
         }
@@ -508,39 +515,6 @@ static bool move_to_retry(struct history *history, uint32_t command, uint32_t *l
     return *send != attempt;
 }
 
-static bool fit_attempts_to_life(struct history *history, const struct incarnation *life,
-                                 const uint32_t *retries)
-{
-    uint32_t *latest = memory_new_zeroed(history->process_count, sizeof *latest);
-    bool *seen = memory_new_zeroed(history->command_count, sizeof *seen);
-    bool moved = false;
-
-    for (size_t i = life->first; i < life->end; i++) {
-        const struct event *event = &history->events[history->processes[life->process].events[i]];
-        if (event->kind == EVENT_DELIVER && !seen[event->command]) {
-            moved |= move_to_retry(history, event->command, latest, retries);
-            seen[event->command] = true;
-        }
-    }
-    free(latest);
-    free(seen);
-    return moved;
-}
-
-/* The seqs also order two commands that no single life delivered. */
-static void fit_attempts_to_seqs(struct history *history, const uint32_t *retries)
-{
-    uint32_t *latest = memory_new_zeroed(history->process_count, sizeof *latest);
-    size_t count;
-    struct numbered *numbered = history_list_numbered(history, &count);
-
-    for (size_t i = 0; i < count; i++) {
-        move_to_retry(history, numbered[i].command, latest, retries);
-    }
-    free(numbered);
-    free(latest);
-}
-
 /* A send may be lost in its sender's crash, and clients repeat their commands in any order. No line shows which attempt
  * succeeded, so the earliest one that fits the deliveries counts. */
 static void choose_attempts(struct history *history)
@@ -551,13 +525,22 @@ static void choose_attempts(struct history *history)
         return;
     }
     drop_late_retries(history, retries);
-    fit_attempts_to_seqs(history, retries);
+    uint32_t *latest = memory_new_zeroed(history->process_count, sizeof *latest);
+    for (size_t i = 0; i < history->numbered_count;
+         i++) { /* seqs also order commands that no single life delivered */
+        move_to_retry(history, history->numbered[i].command, latest, retries);
+    }
     for (bool moved = true; moved;) {
         moved = false;
-        for (size_t i = 0; i < history->incarnation_count; i++) {
-            moved |= fit_attempts_to_life(history, &history->incarnations[i], retries);
+        for (size_t i = 0; i < history->life_count; i++) {
+            const struct life *life = &history->lives[i];
+            memset(latest, 0, history->process_count * sizeof *latest);
+            for (uint32_t position = 1; position <= life->delivery_count; position++) {
+                moved |= move_to_retry(history, life_command(history, life, position), latest, retries);
+            }
         }
     }
+    free(latest);
     free(retries);
 }
 
@@ -579,25 +562,26 @@ static void find_senders(struct history *history)
             command->sender_process = history->events[command->send_event].process;
         } else if (command->sender != NAMES_NONE) {
             command->sender_process =
-                names_find(&history->process_names, names_text(&history->texts, command->sender));
+                names_find(&history->process_names, history_text(history, command->sender));
         }
     }
 }
 
 /* ---- the whole run ---- */
 
+/* Links each receipt of the chat to the first send of its message. */
 static void match_talk(struct history *history)
 {
     uint32_t *first = names_new_none(history->messages.count);
 
     for (uint32_t i = 0; i < history->talk_count; i++) {
-        uint32_t *said = &first[history->talk[i].message];
-        *said =
-            *said == HISTORY_NONE && history->events[history->talk[i].event].kind == EVENT_SAY ? i : *said;
+        if (history->events[history->talk[i].event].kind == EVENT_SAY) {
+            first[history->talk[i].message] = MIN(first[history->talk[i].message], i);
+        }
     }
     for (size_t i = 0; i < history->talk_count; i++) {
-        bool heard = history->events[history->talk[i].event].kind == EVENT_HEAR;
-        history->talk[i].said = heard ? first[history->talk[i].message] : HISTORY_NONE;
+        bool received = history->events[history->talk[i].event].kind == EVENT_HEAR;
+        history->talk[i].said = received ? first[history->talk[i].message] : HISTORY_NONE;
     }
     free(first);
 }
@@ -616,13 +600,13 @@ static bool is_running(const struct history *history)
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
         const struct process *node = &history->processes[p];
-        bool up = node->role == ROLE_REPLICA && node->starts > 0 && !node->stopped &&
-                  !history_last_incarnation(history, p)->crashed;
+        bool up =
+            node->role == ROLE_REPLICA && node->starts > 0 && !node->stopped && !node->last_life->crashed;
         for (size_t i = 0; up && i < node->event_count; i++) {
             const struct event *event = &history->events[node->events[i]];
             if (stopped_us == INT64_MIN ||
                 (event->command != HISTORY_NONE && event->wall_us - node->early_us > stopped_us)) {
-                return !history_is_exclusion(history) && !history_is_election(history);
+                return !history_is_of(history, PART_EXCLUSION) && !history_is_of(history, PART_ELECTION);
             }
         }
     }
@@ -674,6 +658,17 @@ static void forget_seqs(struct history *history)
     }
 }
 
+static void list_numbered(struct history *history)
+{
+    history->numbered = memory_new(history->command_count * sizeof *history->numbered);
+    for (uint32_t c = 0; c < history->command_count; c++) {
+        if (history->commands[c].seq_event != HISTORY_NONE) {
+            history->numbered[history->numbered_count++] = (struct numbered){history->commands[c].seq, c};
+        }
+    }
+    memory_sort(history->numbered, history->numbered_count, sizeof *history->numbered);
+}
+
 void history_complete(struct history *history)
 {
     find_sends(history);
@@ -681,6 +676,7 @@ void history_complete(struct history *history)
     if (history->by_pattern && senders_count_alone(history)) {
         forget_seqs(history);
     }
+    list_numbered(history);
     match_talk(history);
     history_set_clocks(history);
     find_lives(history);

@@ -1,9 +1,8 @@
-#include "common/lab/history/history_runs.h"
-
+/* Finds the runs in files that contain several. */
+#include "common/lab/history/history.h"
 #include "common/memory.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 /* Lives that belong together, because they know the same commands or overlap in time. */
@@ -19,14 +18,16 @@ struct life_group {
 
 struct grouping {
     const struct history *history;
-    size_t *joined_to; /* union-find over lives; owned */
-    struct life_group *groups;
+    struct life_group *groups; /* sorted by their starts */
     size_t count;
-    size_t *run_of;    /* by life; owned */
-    int64_t *start_us; /* by run; owned */
+    uint32_t *joined_to; /* by life: a union-find forest, in which a root is the first life of its group */
+    size_t *run_of;      /* by such a root */
+    int64_t *start_us;   /* by run */
 };
 
-static size_t find(struct grouping *grouping, size_t life)
+/* ---- groups ---- */
+
+static uint32_t find_root(const struct grouping *grouping, uint32_t life)
 {
     while (grouping->joined_to[life] != life) {
         grouping->joined_to[life] = grouping->joined_to[grouping->joined_to[life]];
@@ -35,50 +36,35 @@ static size_t find(struct grouping *grouping, size_t life)
     return life;
 }
 
-static void join(struct grouping *grouping, size_t one, size_t other)
-{
-    size_t a = find(grouping, one);
-    size_t b = find(grouping, other);
-
-    grouping->joined_to[a > b ? a : b] = a > b ? b : a;
-}
-
-/* Processes that know the same command belong together. */
+/* Lives that know the same command belong together. */
 static void join_by_commands(struct grouping *grouping)
 {
     const struct history *history = grouping->history;
     uint32_t *known_by = names_new_none(history->command_count);
 
-    for (size_t life = 0; life < history->incarnation_count; life++) {
-        const struct incarnation *incarnation = &history->incarnations[life];
-        const struct process *process = &history->processes[incarnation->process];
-        for (size_t i = incarnation->first; i < incarnation->end; i++) {
-            uint32_t command = history->events[process->events[i]].command;
-            if (command != HISTORY_NONE && known_by[command] != HISTORY_NONE) {
-                join(grouping, life, known_by[command]);
-            } else if (command != HISTORY_NONE) {
-                known_by[command] = (uint32_t)life;
+    for (uint32_t life = 0; life < history->life_count; life++) {
+        grouping->joined_to[life] = life;
+        for (size_t i = 0; i < history->lives[life].event_count; i++) {
+            uint32_t command = history->events[history->lives[life].events[i]].command;
+            if (command != HISTORY_NONE) {
+                known_by[command] = MIN(known_by[command], life);
+                uint32_t one = find_root(grouping, life);
+                uint32_t other = find_root(grouping, known_by[command]);
+                grouping->joined_to[MAX(one, other)] = MIN(one, other);
             }
         }
     }
     free(known_by);
 }
 
-/* ---- groups and runs ---- */
-
-static void describe(const struct grouping *grouping, size_t life, struct life_group *group)
+static void add_life(const struct history *history, const struct life *life, struct life_group *group)
 {
-    const struct history *history = grouping->history;
-    const struct incarnation *incarnation = &history->incarnations[life];
-    const struct process *process = &history->processes[incarnation->process];
-
-    group->start_us = MIN(group->start_us, incarnation->start_us);
-    group->last_us = MAX(group->last_us, incarnation->last_us);
-    group->open |= !incarnation->left && !incarnation->crashed;
-    for (size_t i = incarnation->first; i < incarnation->end; i++) {
-        const struct event *event = &history->events[process->events[i]];
-        group->recovers |=
-            event->kind == EVENT_RECOVER && event->seq != LOG_RECORD_NO_NUMBER && event->seq > 0;
+    group->start_us = MIN(group->start_us, life->start_us);
+    group->last_us = MAX(group->last_us, life->last_us);
+    group->open |= !life->left && !life->crashed;
+    for (size_t i = 0; i < life->event_count; i++) {
+        const struct event *event = &history->events[life->events[i]];
+        group->recovers |= event->kind == EVENT_RECOVER && event->seq > 0;
         group->acted |= event->command != HISTORY_NONE;
         if (event->command != HISTORY_NONE && event->seq != LOG_RECORD_NO_NUMBER) {
             group->first_seq = MIN(group->first_seq, event->seq);
@@ -89,24 +75,25 @@ static void describe(const struct grouping *grouping, size_t life, struct life_g
 
 static void make_groups(struct grouping *grouping)
 {
-    size_t lives = grouping->history->incarnation_count;
+    const struct history *history = grouping->history;
 
-    for (size_t life = 0; life < lives; life++) {
+    join_by_commands(grouping);
+    for (uint32_t life = 0; life < history->life_count; life++) {
         grouping->groups[life] = (struct life_group){.number = life,
                                                      .start_us = INT64_MAX,
                                                      .last_us = INT64_MIN,
                                                      .first_seq = INT64_MAX};
+        add_life(history, &history->lives[life], &grouping->groups[find_root(grouping, life)]);
     }
-    for (size_t life = 0; life < lives; life++) {
-        describe(grouping, life, &grouping->groups[find(grouping, life)]);
-    }
-    for (size_t life = 0; life < lives; life++) {
-        if (find(grouping, life) == life) {
+    for (uint32_t life = 0; life < history->life_count; life++) {
+        if (find_root(grouping, life) == life) {
             grouping->groups[grouping->count++] = grouping->groups[life];
         }
     }
     memory_sort(grouping->groups, grouping->count, sizeof *grouping->groups);
 }
+
+/* ---- runs ---- */
 
 #define ANSWERED_US 300000 /* an answer may reach a client this long after a node's last line */
 
@@ -116,8 +103,8 @@ static bool is_awaited(const struct history *history, int64_t down_us, int64_t u
     for (size_t i = 0; i < history->operation_count; i++) {
         const struct operation *operation = &history->operations[i];
         uint32_t last = operation->complete != HISTORY_NONE ? operation->complete : operation->invoke;
-        if (history->events[operation->invoke].wall_us < up_us &&
-            history->events[last].wall_us > down_us + ANSWERED_US) {
+        if (history_time(history, operation->invoke) < up_us &&
+            history_time(history, last) > down_us + ANSWERED_US) {
             return true;
         }
     }
@@ -143,7 +130,7 @@ static void add_to(struct life_group *group, const struct life_group *next)
     group->acted |= next->acted;
 }
 
-/* Assigns a run to each life and returns the number of runs. An idle group that continues no run (a broker that
+/* Assigns a run to each group and returns the number of runs. An idle group that continues no run (a broker that
  * starts before its servers) gets the run of the next active group. */
 static size_t number_runs(struct grouping *grouping)
 {
@@ -167,9 +154,6 @@ static size_t number_runs(struct grouping *grouping)
             grouping->run_of[grouping->groups[first].number] = runs - 1;
         }
     }
-    for (size_t life = 0; life < grouping->history->incarnation_count; life++) {
-        grouping->run_of[life] = grouping->run_of[find(grouping, life)];
-    }
     return runs;
 }
 
@@ -185,7 +169,7 @@ static bool may_hold_several(const struct history *history)
         if (process->role == ROLE_LAB) {
             return false;
         }
-        again |= process->incarnation_count > 1;
+        again |= process->life_count > 1;
     }
     return again;
 }
@@ -203,10 +187,9 @@ static void find_starts(const struct grouping *grouping, struct history_runs *ru
 {
     const struct history *history = grouping->history;
 
-    for (size_t life = 0; life < history->incarnation_count; life++) {
-        const struct incarnation *incarnation = &history->incarnations[life];
-        uint32_t event = history->processes[incarnation->process].events[incarnation->first];
-        note_line(runs, grouping->run_of[life], history->events[event].place);
+    for (uint32_t life = 0; life < history->life_count; life++) {
+        const struct event *first = &history->events[history->lives[life].events[0]];
+        note_line(runs, grouping->run_of[find_root(grouping, life)], first->place);
     }
     for (size_t i = 0; i < history->operation_count; i++) { /* a request belongs to the run of its time */
         const struct event *asked = &history->events[history->operations[i].invoke];
@@ -240,7 +223,7 @@ static void drop_empty(struct history_runs *runs)
 
 void history_find_runs(const struct history *history, size_t sources, struct history_runs *runs)
 {
-    size_t lives = history->incarnation_count;
+    size_t lives = history->life_count;
     struct grouping grouping = {.history = history};
 
     *runs = (struct history_runs){.count = 1, .sources = sources};
@@ -251,10 +234,6 @@ void history_find_runs(const struct history *history, size_t sources, struct his
     grouping.run_of = memory_new(lives * sizeof *grouping.run_of);
     grouping.groups = memory_new(lives * sizeof *grouping.groups);
     grouping.start_us = memory_new(lives * sizeof *grouping.start_us);
-    for (size_t life = 0; life < lives; life++) {
-        grouping.joined_to[life] = life;
-    }
-    join_by_commands(&grouping);
     make_groups(&grouping);
     runs->count = number_runs(&grouping);
     runs->starts = memory_new((runs->count + 1) * sources * sizeof *runs->starts);

@@ -285,13 +285,22 @@ static void count_damaged(struct scan *scan, uint32_t line)
     }
 }
 
+/* Returns true if the record is a second or later start of its process. */
+static bool is_restart(const struct history *history, const struct log_record *record)
+{
+    uint32_t process = names_find(&history->process_names, record->node);
+
+    return process != NAMES_NONE && history->processes[process].starts > 0 &&
+           text_equal(record->event, text_of("start"));
+}
+
 static void scan_line(struct scan *scan, struct text line)
 {
     struct log_record record;
 
     enum log_line_kind kind = log_line_read(&scan->reader, line, &record);
 
-    if (scan->torn && !(kind == LOG_LINE_RECORD && history_is_restart(scan->history, &record))) {
+    if (scan->torn && !(kind == LOG_LINE_RECORD && is_restart(scan->history, &record))) {
         count_damaged(scan, scan->place.number);
     }
     scan->torn = kind == LOG_LINE_DAMAGED;
@@ -316,7 +325,9 @@ static void scan_last_line(struct scan *scan, struct text line)
     scan_line(scan, line);
     if (scan->torn && scan->reader.flaw == NULL) {
         scan->torn = false;
-        history_add_tear(scan->history, scan->name, scan->place);
+        struct history *history = scan->history;
+        *memory_add(history->tears, history->tear_count, history->tear_capacity) =
+            (struct tear){names_number(&history->texts, text_of(scan->name)), scan->place};
     }
 }
 
@@ -435,8 +446,9 @@ static int check_direction(const struct scan *scan, struct error *error)
 /* Returns true if different commands were sent as the first seq: each sender then counts for itself. */
 static bool has_ambiguous_seq(const struct history *history)
 {
-    for (size_t i = 0; history->by_pattern && i < history->contradiction_count; i++) {
-        const struct command_record *command = &history->commands[history->contradictions[i].command];
+    for (size_t i = 0; history->by_pattern && i < history->variant_count; i++) {
+        const struct event *line = &history->events[history->variants[i].first_event];
+        const struct command_record *command = &history->commands[line->command];
         if (command->sends > 1 && command->sender == NAMES_NONE && (command->seq == 0 || command->seq == 1)) {
             return true;
         }

@@ -3,14 +3,8 @@
 #ifndef ORDEM_LOG_SOURCE_H
 #define ORDEM_LOG_SOURCE_H
 
-#include "common/buffer.h"
-#include "common/error.h"
 #include "common/lab/history/history.h"
-#include "common/lab/history/history_runs.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/types.h>
 
 #define LOG_LINE_MAX (16 * 1024 * 1024) /* bytes */

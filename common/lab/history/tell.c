@@ -2,32 +2,66 @@
 
 #include "common/words.h"
 
-#include <inttypes.h>
-
 #define VALUE_MAX 60 /* bytes; longer values are shortened */
 
-static void add_text(struct buffer *story, struct text text)
+void tell_things(struct buffer *story, const struct history *history, const char *clause,
+                 const struct thing *things)
 {
-    buffer_add(story, text.bytes, text.length);
+    for (const char *c = clause; *c != '\0'; c++) {
+        if (*c != '{') {
+            buffer_add_char(story, *c);
+            continue;
+        }
+        const struct thing *thing = &things[c[1] - '1'];
+        if (thing->tell != NULL) {
+            thing->tell(story, history, thing->number);
+        } else {
+            buffer_add(story, thing->text.bytes, thing->text.length);
+        }
+        c += 2;
+    }
 }
 
-void tell_value(struct buffer *story, const struct history *history, uint32_t value)
+void tell_count(struct buffer *story, const struct history *history, int64_t count)
 {
-    struct text text = names_text(&history->texts, value);
+    (void)history;
+    buffer_add_int(story, count);
+}
+
+void tell_name(struct buffer *story, const struct history *history, int64_t text)
+{
+    struct text name = history_text(history, text);
+
+    buffer_add(story, name.bytes, name.length);
+}
+
+void tell_value(struct buffer *story, const struct history *history, int64_t value)
+{
+    struct text text = history_text(history, value);
     bool cut = text.length > VALUE_MAX;
 
     buffer_add(story, text.bytes, cut ? text_cut(text, VALUE_MAX - 3).length : text.length);
     buffer_add_string(story, cut ? "..." : "");
 }
 
+void tell_process(struct buffer *story, const struct history *history, int64_t process)
+{
+    tell_name(story, history, history->processes[process].name);
+}
+
+void tell_writer(struct buffer *story, const struct history *history, int64_t event)
+{
+    tell_process(story, history, history->events[event].process);
+}
+
 static void tell_record(struct buffer *story, const struct history *history,
                         const struct command_record *record)
 {
-    add_text(story, record->type_name != NAMES_NONE ? names_text(&history->texts, record->type_name)
-                                                    : text_of(_("command")));
+    buffer_add_string(story, record->type_name == NAMES_NONE ? _("command") : "");
+    tell_name(story, history, record->type_name);
     if (record->key != NAMES_NONE) {
         buffer_add_char(story, ' ');
-        add_text(story, names_text(&history->texts, record->key));
+        tell_name(story, history, record->key);
     }
     if (record->value != NAMES_NONE) {
         buffer_add_char(story, '=');
@@ -35,75 +69,32 @@ static void tell_record(struct buffer *story, const struct history *history,
     }
 }
 
-void tell_command(struct buffer *story, const struct history *history, uint32_t command)
+void tell_command(struct buffer *story, const struct history *history, int64_t command)
 {
     tell_record(story, history, &history->commands[command]);
 }
 
-void tell_logged(struct buffer *story, const struct history *history, uint32_t event)
+void tell_logged(struct buffer *story, const struct history *history, int64_t event)
 {
     tell_record(story, history, history_command_at(history, event));
 }
 
-void tell_intervention(struct buffer *story, const struct history *history, uint32_t event)
-{
-    const struct intervention *intervention = history_find_intervention(history, event);
-    const struct store_record *store = history_find_store(history, event);
-
-    if (intervention != NULL) {
-        add_text(story, names_text(&history->texts, intervention->target));
-    } else if (store != NULL && history->events[event].kind == EVENT_RECOVER) {
-        tell_that(story, history, "from {1}", the_text(names_text(&history->texts, store->from)));
-    }
-}
-
-static void tell_place(struct buffer *story, const struct history *history, uint32_t event)
+void tell_place(struct buffer *story, const struct history *history, int64_t event)
 {
     const struct event *line = &history->events[event];
 
-    if (line->command != HISTORY_NONE) {
-        tell_that(story, history, "number {1} ({2})", the_count(line->seq), the_command(line->command));
-    } else {
-        tell_that(story, history, "number {1}", the_count(line->seq));
-    }
+    tell_that(story, history, line->command != HISTORY_NONE ? _("number {1} ({2})") : _("number {1}"),
+              the_count(line->seq), the_command(line->command));
 }
 
-static void tell_thing(struct buffer *story, const struct history *history, const struct thing *thing)
+void tell_intervention(struct buffer *story, const struct history *history, uint32_t event)
 {
-    switch (thing->kind) {
-    case THING_PROCESS:
-        add_text(story, history_process_name(history, thing->number));
-        break;
-    case THING_COMMAND:
-        tell_command(story, history, thing->number);
-        break;
-    case THING_LOGGED:
-        tell_logged(story, history, thing->number);
-        break;
-    case THING_VALUE:
-        tell_value(story, history, thing->number);
-        break;
-    case THING_PLACE:
-        tell_place(story, history, thing->number);
-        break;
-    case THING_COUNT:
-        buffer_add_format(story, "%" PRId64, thing->count);
-        break;
-    case THING_TEXT:
-        add_text(story, thing->text);
-        break;
-    }
-}
+    const struct intervention *intervention = history_intervention_of(history, event);
+    const struct store_record *store = history_store_of(history, event);
 
-void tell_things(struct buffer *story, const struct history *history, const char *clause,
-                 const struct thing *things)
-{
-    for (const char *c = gettext(clause); *c != '\0'; c++) {
-        if (*c == '{') {
-            tell_thing(story, history, &things[c[1] - '1']);
-            c += 2;
-        } else {
-            buffer_add_char(story, *c);
-        }
+    if (intervention != NULL) {
+        tell_name(story, history, intervention->target);
+    } else if (store != NULL && history->events[event].kind == EVENT_RECOVER) {
+        tell_that(story, history, _("from {1}"), the_name(store->from));
     }
 }

@@ -35,7 +35,7 @@ static void trace_receive(const struct tracing *tracing, uint32_t number, struct
 {
     struct seen *seen = seen_of(tracing, &tracing->history->events[number]);
 
-    drawn->cause = history_send_behind(tracing->history, number);
+    drawn->cause = history_cause(tracing->history, number);
     drawn->repeated = seen->received != HISTORY_NONE;
     seen->received = number;
     if (seen->loss != HISTORY_NONE) { /* it was only late */
@@ -47,9 +47,9 @@ static void trace_receive(const struct tracing *tracing, uint32_t number, struct
 static void trace_fault(const struct tracing *tracing, uint32_t number, struct drawn_event *drawn)
 {
     const struct history *history = tracing->history;
-    struct text name = names_text(&history->texts, history_fault_of(history, number)->name);
+    struct text name = history_text(history, history_fault_of(history, number)->name);
 
-    drawn->cause = history_send_behind(history, number);
+    drawn->cause = history_cause(history, number);
     if (text_equal(name, text_of("loss")) || text_equal(name, text_of("partition"))) {
         drawn->lost = true;
         seen_of(tracing, &history->events[number])->loss = number;
@@ -73,14 +73,13 @@ static void trace_event(const struct tracing *tracing, uint32_t number)
         drawn->cause = seen_of(tracing, event)->received;
         break;
     case EVENT_START:
-        drawn->cause = history_cause_of_start(tracing->history, number);
+        drawn->cause = history_cause(tracing->history, number);
         break;
     case EVENT_DELIVER:
     case EVENT_SEND:
         drawn->cause = seen_of(tracing, event)->received;
         if (drawn->cause == HISTORY_NONE) {
-            drawn->cause = event->kind == EVENT_SEND ? history_cause_of_send(tracing->history, number)
-                                                     : history_send_behind(tracing->history, number);
+            drawn->cause = history_cause(tracing->history, number);
         }
         break;
     default:
@@ -101,7 +100,7 @@ static void trace_operations(struct html_run *run)
         }
         uint32_t delivery = delivered[operation->command];
         bool in_time = delivery != HISTORY_NONE &&
-                       history->events[delivery].wall_us <= history->events[operation->complete].wall_us;
+                       history_time(history, delivery) <= history_time(history, operation->complete);
         run->drawn[operation->complete].cause =
             in_time ? delivery : history->commands[operation->command].send_event;
     }
@@ -110,24 +109,23 @@ static void trace_operations(struct html_run *run)
 
 /* ---- delivery orders ---- */
 
-static void line_up(struct html_run *run, uint32_t life)
+static void line_up(struct html_run *run, uint32_t number)
 {
     const struct history *history = run->history;
-    const struct incarnation *incarnation = &history->incarnations[life];
-    const struct process *process = &history->processes[incarnation->process];
-    struct order_column *column = &run->columns[life];
+    const struct life *life = &history->lives[number];
+    struct order_column *column = &run->columns[number];
 
     column->numbered = true;
-    for (size_t i = incarnation->first; i < incarnation->end; i++) {
-        const struct event *event = &history->events[process->events[i]];
+    for (size_t i = 0; i < life->event_count; i++) {
+        const struct event *event = &history->events[life->events[i]];
         if (event->kind != EVENT_DELIVER) {
             continue;
         }
         bool follows = event->seq > column->last && event->seq <= (int64_t)history->command_count;
         column->last = follows ? (uint32_t)event->seq : column->last + 1;
         column->numbered &= event->seq != LOG_RECORD_NO_NUMBER;
-        run->drawn[process->events[i]].place = column->last;
-        run->drawn[process->events[i]].life = life;
+        run->drawn[life->events[i]].place = column->last;
+        run->drawn[life->events[i]].life = number;
     }
 }
 
@@ -149,7 +147,7 @@ static void html_run_find_causes(struct html_run *run)
         }
     }
     trace_operations(run);
-    for (uint32_t i = 0; i < history->incarnation_count; i++) {
+    for (uint32_t i = 0; i < history->life_count; i++) {
         line_up(run, i);
     }
     free(tracing.seen);
@@ -175,7 +173,7 @@ void html_run_init(struct html_run *run, const struct report *report)
     *run = (struct html_run){.report = report, .history = history};
     run->drawn = memory_new_zeroed(count, sizeof *run->drawn);
     run->order = memory_new(count * sizeof *run->order);
-    run->columns = memory_new_zeroed(history->incarnation_count, sizeof *run->columns);
+    run->columns = memory_new_zeroed(history->life_count, sizeof *run->columns);
     run->short_commands = memory_new_zeroed(history->command_count, sizeof *run->short_commands);
     run->short_texts = memory_new_zeroed(history->texts.count, sizeof *run->short_texts);
     for (uint32_t i = 0; i < count; i++) {
@@ -317,9 +315,8 @@ static uint32_t text_number(struct block *block, uint32_t text)
     }
     struct short_number *known = &block->run->short_texts[text];
     if (known->block != block->number) {
-        *known =
-            (struct short_number){block->number,
-                                  add_text(block, names_text(&block->run->history->texts, text), TEXT_SHOWN)};
+        *known = (struct short_number){block->number,
+                                       add_text(block, history_text(block->run->history, text), TEXT_SHOWN)};
     }
     return known->number + 1;
 }
@@ -405,7 +402,7 @@ static struct extra extra_of(struct block *block, uint32_t number)
         uint32_t value = history_value_at(history, number);
         extra.c = value != history->commands[event->command].value ? text_number(block, value) : 0;
     } else if (event->command == HISTORY_NONE) {
-        intervention = history_find_intervention(history, number);
+        intervention = history_intervention_of(history, number);
         extra.a = intervention != NULL ? text_number(block, intervention->target) : 0;
         if (block->run->lines_shown < LINES_SHOWN) {
             block->run->lines_shown++;

@@ -20,12 +20,12 @@ struct drawn_event {
     uint32_t rank;  /* its place in the order of time */
     uint32_t cause; /* an event, or HISTORY_NONE */
     uint32_t place; /* of a delivery, in its life, from 1 */
-    uint32_t life;  /* of a delivery, among the history's incarnations */
+    uint32_t life;  /* of a delivery, among the history's lives */
     bool repeated;  /* a duplicate */
     bool lost;      /* the message never arrived */
 };
 
-/* The deliveries of one incarnation, a column in the table of orders. A command's place is its seq, if it has
+/* The deliveries of one life, a column in the table of orders. A command's place is its seq, if it has
  * one, so that a column that starts from an installed state lines up with the others. */
 struct order_column {
     uint32_t last; /* place; 0 for a life that delivered nothing */
@@ -43,7 +43,7 @@ struct html_run {
     const struct history *history;
     struct drawn_event *drawn;                         /* by event; owned */
     uint32_t *order;                                   /* events in the order of time; owned */
-    struct order_column *columns;                      /* by incarnation; owned */
+    struct order_column *columns;                      /* by life; owned */
     int64_t start_us, end_us;                          /* of its first and last event */
     struct short_number *short_commands, *short_texts; /* by command; by text; owned */
     size_t lines_shown;                                /* up to LINES_SHOWN */

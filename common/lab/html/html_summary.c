@@ -16,7 +16,7 @@ static int64_t since_start(const struct html_run *run, int64_t wall_us)
     return wall_us - run->start_us;
 }
 
-static void add_life(const struct html_run *run, const struct incarnation *life, cJSON *out)
+static void add_life(const struct html_run *run, const struct life *life, cJSON *out)
 {
     document_add_int(out, "start", since_start(run, life->start_us));
     document_add_int(out, "last", since_start(run, life->last_us));
@@ -25,7 +25,7 @@ static void add_life(const struct html_run *run, const struct incarnation *life,
     }
     if (life->crashed) {
         int64_t end_us =
-            life->kill_event != HISTORY_NONE ? run->history->events[life->kill_event].wall_us : life->last_us;
+            life->kill_event != HISTORY_NONE ? history_time(run->history, life->kill_event) : life->last_us;
         document_add_int(out, "crashed", since_start(run, end_us));
     }
     cJSON_AddBoolToObject(out, "killed", life->kill_event != HISTORY_NONE);
@@ -47,9 +47,8 @@ static void add_processes(const struct html_run *run, cJSON *out)
         document_add_text(item, "role", text_of(roles[process->role]));
         document_add_int(item, "events", (int64_t)process->event_count);
         cJSON *lives = cJSON_AddArrayToObject(item, "lives");
-        for (uint32_t i = 0; i < process->incarnation_count; i++) {
-            add_life(run, &history->incarnations[process->first_incarnation + i],
-                     document_add(lives, NULL, cJSON_CreateObject()));
+        for (uint32_t i = 0; i < process->life_count; i++) {
+            add_life(run, &process->lives[i], document_add(lives, NULL, cJSON_CreateObject()));
         }
     }
 }
@@ -144,9 +143,9 @@ static void add_marks(struct html_run *run, cJSON *out)
         document_add_int(item, "kind", event->kind);
         document_add_int(item, "process", event->process);
         document_add_int(item, "t", since_start(run, event->wall_us));
-        const struct intervention *intervention = history_find_intervention(history, number);
+        const struct intervention *intervention = history_intervention_of(history, number);
         if (intervention != NULL) {
-            document_add_text(item, "target", names_text(&history->texts, intervention->target));
+            document_add_text(item, "target", history_text(history, intervention->target));
         } else if (event->kind == EVENT_NETWORK) {
             document_add_text(item, "text", html_run_line(run, number));
         }
@@ -174,7 +173,7 @@ static void add_kinds(cJSON *out)
 static void add_critical_sections(const struct html_run *run, cJSON *out)
 {
     const struct history *history = run->history;
-    size_t processes = history_is_exclusion(history) ? history->process_count : 0;
+    size_t processes = history_is_of(history, PART_EXCLUSION) ? history->process_count : 0;
     cJSON *list = cJSON_AddArrayToObject(out, "sections");
 
     for (uint32_t p = 0; p < processes; p++) {
@@ -256,7 +255,7 @@ static void add_keys(const struct html_run *run, const char *name, const struct 
 
     cJSON *list = cJSON_AddArrayToObject(out, name);
     for (size_t i = 0; i < count && i < KEYS_SHOWN; i++) {
-        struct text key = text_cut(names_text(&history->texts, keys[i].key), TEXT_SHOWN);
+        struct text key = text_cut(history_text(history, keys[i].key), TEXT_SHOWN);
         cJSON *row = document_add(list, NULL, cJSON_CreateArray());
         document_add_text(row, NULL, key);
         for (size_t r = 0; r < run->report->judgement->replica_count; r++) {
@@ -265,7 +264,7 @@ static void add_keys(const struct html_run *run, const char *name, const struct 
                 document_add(row, NULL, cJSON_CreateNull());
                 continue;
             }
-            struct text value = names_text(&history->texts, history_value_at(history, event));
+            struct text value = history_text(history, history_value_at(history, event));
             cJSON *cell = document_add(row, NULL, cJSON_CreateArray());
             document_add_text(cell, NULL, text_cut(value, TEXT_SHOWN));
             document_add_int(cell, NULL, run->drawn[event].rank);
@@ -290,11 +289,11 @@ static void add_states(const struct html_run *run, cJSON *out)
 
 /* ---- delivery orders ---- */
 
-/* Places are comparable in first incarnations, and where they come from seq. */
+/* Places are comparable in first lives, and where they come from seq. */
 static bool is_comparable(const struct html_run *run, size_t life)
 {
     return run->columns[life].last > 0 &&
-           (run->history->incarnations[life].number == 1 || run->columns[life].numbered);
+           (run->history->lives[life].number == 1 || run->columns[life].numbered);
 }
 
 /* The first place, from 1, at which one column differs from another; 0 if there is none. */
@@ -302,15 +301,15 @@ static uint32_t find_parting(const struct html_run *run)
 {
     uint32_t last = 0;
 
-    for (size_t i = 0; i < run->history->incarnation_count; i++) {
+    for (size_t i = 0; i < run->history->life_count; i++) {
         last = is_comparable(run, i) && run->columns[i].last > last ? run->columns[i].last : last;
     }
     uint32_t *first_at = names_new_none(last); /* by place: a command */
     uint32_t parting = last + 1;
-    for (size_t i = 0; i < run->history->incarnation_count; i++) {
-        const struct incarnation *life = &run->history->incarnations[i];
-        for (size_t k = life->first; is_comparable(run, i) && k < life->end; k++) {
-            uint32_t number = run->history->processes[life->process].events[k];
+    for (size_t i = 0; i < run->history->life_count; i++) {
+        const struct life *life = &run->history->lives[i];
+        for (size_t k = 0; is_comparable(run, i) && k < life->event_count; k++) {
+            uint32_t number = life->events[k];
             uint32_t command = run->history->events[number].command;
             uint32_t place = run->drawn[number].place;
             if (place > 0 && first_at[place - 1] == HISTORY_NONE) {
@@ -330,8 +329,8 @@ static void add_orders(const struct html_run *run, cJSON *out)
 
     document_add_int(out, "parting", find_parting(run));
     cJSON *list = cJSON_AddArrayToObject(out, "columns");
-    for (size_t i = 0; i < run->history->incarnation_count && shown < COLUMNS_SHOWN; i++) {
-        const struct incarnation *life = &run->history->incarnations[i];
+    for (size_t i = 0; i < run->history->life_count && shown < COLUMNS_SHOWN; i++) {
+        const struct life *life = &run->history->lives[i];
         if (run->history->processes[life->process].role == ROLE_REPLICA && run->columns[i].last > 0) {
             shown++;
             cJSON *row = document_add(list, NULL, cJSON_CreateArray());

@@ -20,12 +20,9 @@
 #ifndef ORDEM_JUDGE_H
 #define ORDEM_JUDGE_H
 
-#include "common/buffer.h"
 #include "common/lab/history/history.h"
 
-#include <stddef.h>
-#include <stdint.h>
-
+/* Each guarantee has a row in the table of judge.c, which says how to add one. */
 enum guarantee {
     GUARANTEE_DELIVERY,      /* every correct process delivers every command that is owed to it */
     GUARANTEE_NO_DUPLICATES, /* no process delivers a command twice */
@@ -36,12 +33,15 @@ enum guarantee {
     GUARANTEE_CONVERGENCE,   /* all replicas end equal */
     GUARANTEE_GAP_FREE,      /* commands and seqs match one to one, and are delivered in sequence */
     GUARANTEE_LINEARIZABLE,  /* reads return what a single copy of the store would */
+
+    /* Of exercises. Add further guarantees of the store above this line. */
     GUARANTEE_EXCLUSION,     /* at most one client is in the critical section */
     GUARANTEE_ENTRY,         /* every client that asks enters it */
     GUARANTEE_SAME_LEADER,   /* in the end all live nodes follow one leader */
     GUARANTEE_HIGHEST_LEADS, /* that leader is the highest live node */
-    GUARANTEE_STORE_END,     /* the chat's guarantees follow; add those of the store before EXCLUSION */
+    GUARANTEE_STORE_END,
 
+    /* Of the chat. */
     GUARANTEE_KEPT = GUARANTEE_STORE_END, /* every server ends with every acknowledged write */
     GUARANTEE_EQUAL,                      /* all servers end with the same changes in the same places */
     GUARANTEE_ONCE,                       /* a repeated request takes effect once */
@@ -57,6 +57,7 @@ enum outcome { OUTCOME_HOLDS, OUTCOME_VIOLATED, OUTCOME_UNKNOWN };
 #define EVIDENCE_MAX 8
 
 struct verdict {
+    const struct history *history;
     enum outcome outcome;
     bool not_applicable; /* the logs have nothing that this guarantee is about */
     bool so_far; /* the group still runs, so later lines may change the outcome; never set on a violation */
@@ -69,8 +70,8 @@ struct verdict {
 
 /* A key that replicas disagree on, or agree on. */
 struct difference {
-    uint32_t key;       /* in `texts` */
-    uint32_t *last_set; /* by replica: a line about the last SET of the key, or HISTORY_NONE; owned */
+    uint32_t key;             /* in `texts` */
+    const uint32_t *last_set; /* its row of the judgement's `last_sets` */
 };
 
 /* The longest time in which no client got an "ok". */
@@ -90,6 +91,7 @@ struct judgement {
     struct verdict verdicts[GUARANTEE_COUNT];
     uint32_t *replicas; /* the processes that count for convergence; owned */
     size_t replica_count;
+    uint32_t *last_sets; /* by key and replica: a line about the last SET, or HISTORY_NONE; owned */
     struct difference *differences; /* by key, bytewise; owned */
     size_t difference_count;
     struct difference *agreements; /* keys that they agree on; none if the differences are not known */

@@ -1,14 +1,7 @@
 /* Causal order, within one life of a process. */
 #include "common/lab/judge/judge_parts.h"
-#include "common/memory.h"
 
-#include <inttypes.h>
-#include <stdint.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/param.h>
-
-#define IN_GROUP UINT32_MAX
+#define FINISHED UINT32_MAX
 
 /* ---- happened-before ---- */
 
@@ -18,16 +11,13 @@
 
 struct causality {
     const struct history *history;
-    uint32_t **sent_by; /* by process: its commands by send_index, from 1 */
-    uint32_t *columns;  /* by process: its index among the senders, or HISTORY_NONE */
+    uint32_t *columns; /* by process: its index among the senders, or HISTORY_NONE */
     size_t column_count;
     uint32_t *known;   /* by command and column: how many of the process's commands precede it */
     uint32_t *knows;   /* the same by process, during the replay */
     uint32_t *setters; /* by value: the SET that wrote it; HISTORY_NONE if none or several did */
     bool circular;     /* the logs contradict each other: commands precede each other */
 };
-
-/* ---- vector clocks ---- */
 
 static uint32_t *known_row(const struct causality *causality, uint32_t command)
 {
@@ -93,36 +83,26 @@ static void find_setters(struct causality *causality)
     free(several);
 }
 
-/* Returns the SET whose value a client read in this event, or HISTORY_NONE. */
-static uint32_t command_read(const struct causality *causality, const struct event *event)
-{
-    const struct history *history = causality->history;
-    const struct command_record *asked = &history->commands[event->command];
-    const struct operation *operation = history_operation_of(history, event->command);
-
-    if (asked->type != COMMAND_GET || operation == NULL || operation->value == NAMES_NONE) {
-        return HISTORY_NONE;
-    }
-    uint32_t setter = causality->setters[operation->value];
-    return setter != HISTORY_NONE && history->commands[setter].key == asked->key ? setter : HISTORY_NONE;
-}
-
 /* Returns the command that the process delivered or read in this event, or HISTORY_NONE. */
 static uint32_t causality_learnt(const struct causality *causality, const struct event *event)
 {
-    if (event->kind == EVENT_COMPLETE && event->command != HISTORY_NONE) {
-        return command_read(causality, event);
+    const struct history *history = causality->history;
+
+    if (event->kind != EVENT_COMPLETE) {
+        return event->kind == EVENT_DELIVER ? event->command : HISTORY_NONE;
     }
-    return event->kind == EVENT_DELIVER ? event->command : HISTORY_NONE;
+    const struct operation *operation = history_operation_of(history, event->command);
+    if (operation == NULL || operation->value == NAMES_NONE ||
+        history->commands[event->command].type != COMMAND_GET) {
+        return HISTORY_NONE;
+    }
+    uint32_t setter = causality->setters[operation->value];
+    return setter != HISTORY_NONE && history->commands[setter].key == history->commands[event->command].key
+               ? setter
+               : HISTORY_NONE;
 }
 
 /* ---- replay in causal order ---- */
-
-static bool is_send(const struct history *history, uint32_t number)
-{
-    uint32_t command = history->events[number].command;
-    return command != HISTORY_NONE && history->commands[command].send_event == number;
-}
 
 /* Returns the send of the command that this event makes known. */
 static uint32_t cause_of(const struct causality *causality, uint32_t number)
@@ -135,33 +115,26 @@ static uint32_t cause_of(const struct causality *causality, uint32_t number)
 
 /* Sorts the events topologically into strongly connected components (Tarjan 1972). A component has several events
  * only if the logs contradict each other. */
-struct walk {
+struct causal_walk {
     struct causality *causality;
     uint32_t *before; /* by event: the one before it in its log; HISTORY_NONE for the first */
     uint32_t *number; /* by event: the order of discovery, from 1 */
-    uint32_t *lowest; /* by event: the lowest number that it reaches, or IN_GROUP when done */
+    uint32_t *lowest; /* by event: the lowest number that it reaches, or FINISHED when done */
     uint32_t *path;   /* the stack of the depth-first search */
     uint32_t *open;   /* discovered events that are in no component yet */
     uint32_t path_length, open_count, found;
 };
 
-static int compare_events(const void *a, const void *b)
-{
-    const uint32_t *first = a;
-    const uint32_t *second = b;
-    return *first < *second ? -1 : *first > *second;
-}
-
 /* The order within a cycle is unknown. Replaying its sends first avoids dependencies that may be false. */
-static void replay_group(struct causality *causality, uint32_t *group, size_t count)
+static void replay_component(struct causality *causality, uint32_t *events, size_t count)
 {
     const struct history *history = causality->history;
     uint32_t about = HISTORY_NONE;
 
-    qsort(group, count, sizeof *group, compare_events);
+    qsort(events, count, sizeof *events, history_compare_events);
     for (size_t i = 0; i < count; i++) {
-        const struct event *event = &history->events[group[i]];
-        if (is_send(history, group[i])) {
+        const struct event *event = &history->events[events[i]];
+        if (event->command != HISTORY_NONE && history->commands[event->command].send_event == events[i]) {
             replay_send(causality, event->process, event->command);
             about = event->command;
         } else if (event->kind == EVENT_START) {
@@ -169,7 +142,7 @@ static void replay_group(struct causality *causality, uint32_t *group, size_t co
         }
     }
     for (size_t i = 0; i < count; i++) {
-        const struct event *event = &history->events[group[i]];
+        const struct event *event = &history->events[events[i]];
         uint32_t learnt = causality_learnt(causality, event);
         if (learnt != HISTORY_NONE) {
             replay_delivery(causality, event->process, learnt);
@@ -180,7 +153,7 @@ static void replay_group(struct causality *causality, uint32_t *group, size_t co
     }
 }
 
-static void enter(struct walk *walk, uint32_t event)
+static void enter(struct causal_walk *walk, uint32_t event)
 {
     walk->number[event] = walk->lowest[event] = ++walk->found;
     walk->path[walk->path_length++] = event;
@@ -188,7 +161,7 @@ static void enter(struct walk *walk, uint32_t event)
 }
 
 /* Finishes an event whose causes were all visited, and replays its component if the event is the root. */
-static void leave(struct walk *walk, uint32_t event)
+static void leave(struct causal_walk *walk, uint32_t event)
 {
     const uint32_t causes[] = {walk->before[event], cause_of(walk->causality, event)};
 
@@ -201,13 +174,13 @@ static void leave(struct walk *walk, uint32_t event)
     if (walk->lowest[event] == walk->number[event]) {
         uint32_t end = walk->open_count;
         do {
-            walk->lowest[walk->open[--walk->open_count]] = IN_GROUP;
+            walk->lowest[walk->open[--walk->open_count]] = FINISHED;
         } while (walk->open[walk->open_count] != event);
-        replay_group(walk->causality, walk->open + walk->open_count, end - walk->open_count);
+        replay_component(walk->causality, walk->open + walk->open_count, end - walk->open_count);
     }
 }
 
-static void visit(struct walk *walk, uint32_t event)
+static void visit(struct causal_walk *walk, uint32_t event)
 {
     enter(walk, event);
     while (walk->path_length > 0) {
@@ -224,22 +197,29 @@ static void visit(struct walk *walk, uint32_t event)
     }
 }
 
+/* Fills `known`. */
 static void replay(struct causality *causality)
 {
     const struct history *history = causality->history;
-    struct walk walk = {.causality = causality,
-                        .before = names_new_none(history->event_count),
-                        .number = memory_new_zeroed(history->event_count, sizeof(uint32_t)),
-                        .lowest = memory_new(history->event_count * sizeof(uint32_t)),
-                        .path = memory_new(history->event_count * sizeof(uint32_t)),
-                        .open = memory_new(history->event_count * sizeof(uint32_t))};
+    struct causal_walk walk = {.causality = causality,
+                               .before = names_new_none(history->event_count),
+                               .number = memory_new_zeroed(history->event_count, sizeof(uint32_t)),
+                               .lowest = memory_new(history->event_count * sizeof(uint32_t)),
+                               .path = memory_new(history->event_count * sizeof(uint32_t)),
+                               .open = memory_new(history->event_count * sizeof(uint32_t))};
 
+    causality->columns = names_new_none(history->process_count);
     for (size_t p = 0; p < history->process_count; p++) {
         const struct process *log = &history->processes[p];
+        if (log->send_count > 0) {
+            causality->columns[p] = (uint32_t)causality->column_count++;
+        }
         for (size_t i = 1; i < log->event_count; i++) {
             walk.before[log->events[i]] = log->events[i - 1];
         }
     }
+    causality->known = memory_new_zeroed(history->command_count * causality->column_count, sizeof(uint32_t));
+    causality->knows = memory_new_zeroed(history->process_count * causality->column_count, sizeof(uint32_t));
     for (size_t p = 0; p < history->process_count; p++) {
         const struct process *log = &history->processes[p];
         for (size_t i = 0; i < log->event_count; i++) {
@@ -253,56 +233,7 @@ static void replay(struct causality *causality)
     free(walk.lowest);
     free(walk.path);
     free(walk.open);
-}
-
-/* ---- the relation ---- */
-
-static void list_commands_by_sender(struct causality *causality)
-{
-    const struct history *history = causality->history;
-
-    causality->columns = memory_new(history->process_count * sizeof *causality->columns);
-    causality->sent_by = memory_new(history->process_count * sizeof *causality->sent_by);
-    for (size_t p = 0; p < history->process_count; p++) {
-        bool sends = history->processes[p].send_count > 0;
-        causality->columns[p] = sends ? (uint32_t)causality->column_count++ : HISTORY_NONE;
-        causality->sent_by[p] = names_new_none(history->processes[p].send_count + 1);
-    }
-    for (uint32_t c = 0; c < history->command_count; c++) {
-        const struct command_record *command = &history->commands[c];
-        if (command->send_event != HISTORY_NONE) {
-            causality->sent_by[command->sender_process][command->send_index] = c;
-        }
-    }
-}
-
-static void causality_init(struct causality *causality, const struct history *history)
-{
-    *causality = (struct causality){.history = history};
-    list_commands_by_sender(causality);
-    causality->known =
-        memory_new_zeroed(history->command_count * causality->column_count, sizeof *causality->known);
-    causality->knows = memory_new_zeroed(history->process_count * causality->column_count, sizeof(uint32_t));
-    find_setters(causality);
-    replay(causality);
     free(causality->knows);
-}
-
-static void causality_free(struct causality *causality)
-{
-    for (size_t p = 0; p < causality->history->process_count; p++) {
-        free(causality->sent_by[p]);
-    }
-    free(causality->sent_by);
-    free(causality->columns);
-    free(causality->known);
-    free(causality->setters);
-}
-
-/* Returns how many commands of `sender` happened before `command`. `sender` must have sent at least one. */
-static uint32_t causality_known(const struct causality *causality, uint32_t command, uint32_t sender)
-{
-    return known_row(causality, command)[causality->columns[sender]];
 }
 
 /* ---- the verdict ---- */
@@ -310,15 +241,8 @@ static uint32_t causality_known(const struct causality *causality, uint32_t comm
 /* An effect that was delivered before its cause. */
 struct causal_example {
     const struct life *life;
-    uint32_t cause, effect; /* commands; HISTORY_NONE while there is none */
-    int rank;
-};
-
-struct causal_check {
-    struct judging *judging;
-    struct causality causality;
-    uint32_t *latest; /* of one life and one sender: see latest_positions */
-    struct causal_example example;
+    uint32_t cause, effect; /* commands */
+    int rank;               /* 0 while there is no example */
 };
 
 /* Returns the line by which the sender of `effect` knew of `cause`: its own send or delivery of `cause`, or else its
@@ -329,6 +253,7 @@ static uint32_t find_link(const struct causality *causality, uint32_t cause, uin
     const struct command_record *first = &history->commands[cause];
     const struct command_record *second = &history->commands[effect];
     const struct process *sender = &history->processes[second->sender_process];
+    uint32_t column = causality->columns[first->sender_process];
     uint32_t link = HISTORY_NONE;
 
     if (first->sender_process == second->sender_process) {
@@ -339,9 +264,8 @@ static uint32_t find_link(const struct causality *causality, uint32_t cause, uin
         uint32_t learnt = causality_learnt(causality, event);
         if (event->kind == EVENT_START) {
             link = HISTORY_NONE;
-        } else if (learnt == cause ||
-                   (link == HISTORY_NONE && learnt != HISTORY_NONE &&
-                    causality_known(causality, learnt, first->sender_process) >= first->send_index)) {
+        } else if (learnt == cause || (link == HISTORY_NONE && learnt != HISTORY_NONE &&
+                                       known_row(causality, learnt)[column] >= first->send_index)) {
             link = sender->events[i];
         }
     }
@@ -356,7 +280,7 @@ static void tell_chain(struct verdict *verdict, const struct causality *causalit
     uint32_t link = find_link(causality, cause, effect);
 
     if (link == HISTORY_NONE || links == 0) {
-        tell_that(&verdict->story, history, "{1} depends on {2}", the_command(effect), the_command(cause));
+        verdict_tell(verdict, _("{1} depends on {2}"), the_command(effect), the_command(cause));
         return;
     }
     const struct event *event = &history->events[link];
@@ -365,90 +289,97 @@ static void tell_chain(struct verdict *verdict, const struct causality *causalit
         tell_chain(verdict, causality, cause, known, links - 1);
         buffer_add_string(&verdict->story, "; ");
     }
-    tell_that(&verdict->story, history,
-              event->kind == EVENT_DELIVER    ? N_("{1} had delivered {2} when it sent {3}")
-              : event->kind == EVENT_COMPLETE ? N_("{1} had read the value of {2} when it sent {3}")
-                                              : N_("{1} had itself sent {2} when it sent {3}"),
-              the_process(event->process), the_command(known), the_command(effect));
+    const char *clause = _("{1} had itself sent {2} when it sent {3}");
+    if (event->kind == EVENT_DELIVER) {
+        clause = _("{1} had delivered {2} when it sent {3}");
+    } else if (event->kind == EVENT_COMPLETE) {
+        clause = _("{1} had read the value of {2} when it sent {3}");
+    }
+    verdict_tell(verdict, clause, the_process(event->process), the_command(known), the_command(effect));
     if (verdict->evidence_count + 4 <= EVIDENCE_MAX) { /* leaves room for the two deliveries */
         verdict_cite(verdict, link, history->commands[effect].send_event);
     }
 }
 
-/* Sets latest[k] to the last position at which the life delivered one of the sender's first k commands. A command
- * that depends on k of them must come after that position. */
-static void latest_positions(struct causal_check *causal, const struct life *life, uint32_t sender)
+/* Entry k is the last position at which the life delivered one of the sender's first k commands. A command that depends on
+ * k of them must come after that position. The caller frees the array. */
+static uint32_t *list_latest(const struct history *history, const struct life *life, uint32_t sender)
 {
-    const uint32_t *sent_by = causal->causality.sent_by[sender];
-    uint32_t send_count = causal->judging->history->processes[sender].send_count;
+    uint32_t send_count = history->processes[sender].send_count;
+    uint32_t *latest = memory_new_zeroed((size_t)send_count + 1, sizeof *latest);
 
-    causal->latest[0] = 0;
-    for (uint32_t k = 1; k <= send_count; k++) {
-        uint32_t position = life_position(life, sent_by[k]);
-        causal->latest[k] = position > causal->latest[k - 1] ? position : causal->latest[k - 1];
+    for (uint32_t i = 1; i <= life->delivery_count; i++) {
+        const struct command_record *command = &history->commands[life_command(history, life, i)];
+        if (command->sender_process == sender && command->send_index > 0) {
+            latest[command->send_index] = i;
+        }
     }
+    for (uint32_t k = 1; k <= send_count; k++) {
+        latest[k] = MAX(latest[k], latest[k - 1]);
+    }
+    return latest;
 }
 
 /* Ranks counterexamples. The best is a cause of another sender that the effect's sender delivered itself, because FIFO
  * does not cover it. The worst is a cause that the sender knew only through other commands. */
-static int rank_example(const struct judging *judging, uint32_t cause, uint32_t effect)
+static int rank_example(const struct history *history, uint32_t cause, uint32_t effect)
 {
-    const struct command_record *commands = judging->history->commands;
+    uint32_t sender = history->commands[effect].sender_process;
 
-    if (commands[cause].sender_process == commands[effect].sender_process) {
+    if (history->commands[cause].sender_process == sender) {
         return 2;
     }
-    return judging_delivery(judging, commands[effect].sender_process, cause) < commands[effect].send_event
-               ? 3
-               : 1;
+    return history_delivery(history, sender, cause) < history->commands[effect].send_event ? 3 : 1;
 }
 
-static uint64_t count_in(struct causal_check *causal, const struct life *life, uint32_t sender)
+/* Counts the life's deliveries that came before a cause from this sender, and keeps the best example. */
+static uint64_t count_early(const struct causality *causality, const struct life *life, uint32_t sender,
+                            struct causal_example *best)
 {
-    const struct history *history = causal->judging->history;
+    const struct history *history = causality->history;
+    uint32_t *latest = list_latest(history, life, sender);
     uint64_t count = 0;
 
-    latest_positions(causal, life, sender);
-    for (uint32_t i = 1; i <= life->length; i++) {
-        uint32_t effect = history->events[life_event(life, i)].command;
-        uint32_t known = causality_known(&causal->causality, effect, sender);
-        if (causal->latest[known] > i) {
+    for (uint32_t i = 1; i <= life->delivery_count; i++) {
+        uint32_t effect = life_command(history, life, i);
+        uint32_t due = latest[known_row(causality, effect)[causality->columns[sender]]];
+        if (due > i) {
             count++;
-            uint32_t cause = history->events[life_event(life, causal->latest[known])].command;
-            int rank = rank_example(causal->judging, cause, effect);
-            if (rank > causal->example.rank) {
-                causal->example = (struct causal_example){life, cause, effect, rank};
+            uint32_t cause = life_command(history, life, due);
+            int rank = rank_example(history, cause, effect);
+            if (rank > best->rank) {
+                *best = (struct causal_example){life, cause, effect, rank};
             }
         }
     }
+    free(latest);
     return count;
 }
 
 void judge_causal(struct judging *judging, struct verdict *verdict)
 {
     const struct history *history = judging->history;
-    struct causal_check causal = {.judging = judging, .example = {NULL, HISTORY_NONE, HISTORY_NONE}};
+    struct causality causality = {.history = history};
+    struct causal_example example = {0};
 
-    causal.latest = memory_new((history->command_count + 1) * sizeof *causal.latest);
-    causality_init(&causal.causality, history);
-    for (size_t i = 0; i < history->incarnation_count; i++) {
+    find_setters(&causality);
+    replay(&causality);
+    for (size_t i = 0; i < history->life_count; i++) {
         for (uint32_t sender = 0; sender < history->process_count; sender++) {
             if (history->processes[sender].send_count > 0) {
-                verdict->count += count_in(&causal, &judging->lives[i], sender);
+                verdict->count += count_early(&causality, &history->lives[i], sender, &example);
             }
         }
     }
-    if (causal.example.life != NULL) {
-        verdict->outcome = OUTCOME_VIOLATED;
-        tell_chain(verdict, &causal.causality, causal.example.cause, causal.example.effect, EVIDENCE_MAX);
+    if (example.rank > 0) {
+        tell_chain(verdict, &causality, example.cause, example.effect, EVIDENCE_MAX);
         buffer_add_string(&verdict->story, _(", but "));
-        tell_order_at(verdict, judging, causal.example.life, causal.example.effect, causal.example.cause);
-        tell_overtaking(verdict, history, causal.example.life, causal.example.effect, causal.example.cause);
+        tell_overtaking(verdict, example.life, example.effect, example.cause);
     }
-    bool circular = causal.causality.circular;
-    causality_free(&causal.causality);
-    free(causal.latest);
-    if (verdict->count == 0 && circular) {
+    free(causality.columns);
+    free(causality.known);
+    free(causality.setters);
+    if (verdict->count == 0 && causality.circular) {
         verdict_doubt(verdict, _("some lines are in a wrong order: commands would depend on each other"));
         return;
     }

@@ -1,9 +1,5 @@
 /* The guarantees of two exercises. Only `lab try` writes such logs. */
 #include "common/lab/judge/judge_parts.h"
-#include "common/memory.h"
-
-#include <inttypes.h>
-#include <stdlib.h>
 
 /* ---- mutual exclusion ---- */
 
@@ -17,7 +13,7 @@ struct visit {
     int64_t to_us;           /* INT64_MAX if it never leaves */
 };
 
-/* All visits; `*count` of them, owned by the caller. */
+/* Returns all visits. The caller frees the array. */
 static struct visit *list_visits(const struct history *history, size_t *count)
 {
     struct visit *visits = memory_new((history->event_count + 1) * sizeof *visits);
@@ -47,8 +43,8 @@ void judge_exclusion(struct judging *judging, struct verdict *verdict)
     memory_sort(visits, count, sizeof *visits);
     for (size_t i = 1; i < count; i++) {
         if (visits[i].from_us < last->to_us && verdict_break(verdict)) {
-            tell_that(&verdict->story, judging->history, "{1} entered while {2} was still inside",
-                      the_process(visits[i].process), the_process(last->process));
+            verdict_tell(verdict, _("{1} entered while {2} was still inside"), the_process(visits[i].process),
+                         the_process(last->process));
             verdict_cite(verdict, last->enter, visits[i].enter);
         }
         last = visits[i].to_us > last->to_us ? &visits[i] : last;
@@ -66,11 +62,11 @@ void judge_entry(struct judging *judging, struct verdict *verdict)
 
     for (uint32_t c = 0; c < history->command_count; c++) {
         const struct command_record *command = &history->commands[c];
-        bool waits = command->send_event != HISTORY_NONE && judging->delivered[c] == HISTORY_NONE &&
-                     judging_is_correct(judging, command->sender_process);
+        bool waits = command->send_event != HISTORY_NONE && command->delivery == HISTORY_NONE &&
+                     process_is_correct(history, command->sender_process);
         if (waits && verdict_break(verdict)) {
-            tell_that(&verdict->story, history, "{1} asked to enter, and never got in",
-                      the_process(command->sender_process));
+            verdict_tell(verdict, _("{1} asked to enter, and never got in"),
+                         the_process(command->sender_process));
             verdict_cite(verdict, command->send_event);
         }
     }
@@ -84,16 +80,16 @@ void judge_entry(struct judging *judging, struct verdict *verdict)
  * Coulouris, Dollimore and Kindberg, Distributed Systems). */
 
 /* Returns the last delivery of a live process, or its start if it has no leader. HISTORY_NONE if it is down. */
-static uint32_t last_choice(const struct judging *judging, uint32_t process)
+static uint32_t last_choice(const struct history *history, uint32_t process)
 {
-    const struct process *log = &judging->history->processes[process];
+    const struct process *log = &history->processes[process];
     uint32_t last = HISTORY_NONE;
 
     for (size_t i = 0; i < log->event_count; i++) {
-        enum event_kind kind = judging->history->events[log->events[i]].kind;
+        enum event_kind kind = history->events[log->events[i]].kind;
         last = kind == EVENT_START || kind == EVENT_DELIVER ? log->events[i] : last;
     }
-    return judging_is_correct(judging, process) ? last : HISTORY_NONE;
+    return process_is_correct(history, process) ? last : HISTORY_NONE;
 }
 
 /* Returns an empty text for "no leader". */
@@ -102,16 +98,7 @@ static struct text leader_in(const struct history *history, uint32_t event)
     if (history->events[event].kind == EVENT_START) {
         return text_of("");
     }
-    return names_text(&history->texts, history->commands[history->events[event].command].sender);
-}
-
-static void tell_two_leaders(struct verdict *verdict, const struct history *history, uint32_t one,
-                             uint32_t other)
-{
-    tell_that(&verdict->story, history, "{1} follows {2}, and {3} follows {4}",
-              the_process(history->events[one].process), the_text(leader_in(history, one)),
-              the_process(history->events[other].process), the_text(leader_in(history, other)));
-    verdict_cite(verdict, one, other);
+    return history_text(history, history->commands[history->events[event].command].sender);
 }
 
 void judge_same_leader(struct judging *judging, struct verdict *verdict)
@@ -120,20 +107,20 @@ void judge_same_leader(struct judging *judging, struct verdict *verdict)
     uint32_t first = HISTORY_NONE;
 
     for (uint32_t p = 0; p < history->process_count; p++) {
-        uint32_t choice = last_choice(judging, p);
+        uint32_t choice = last_choice(history, p);
         if (choice == HISTORY_NONE) {
             continue;
         }
         first = first == HISTORY_NONE ? choice : first;
-        bool alone = leader_in(history, choice).length == 0;
-        if ((alone || !text_equal(leader_in(history, choice), leader_in(history, first))) &&
-            verdict_break(verdict)) {
-            if (alone) {
-                tell_that(&verdict->story, history, "{1} has no leader", the_process(p));
-                verdict_cite(verdict, choice);
-            } else {
-                tell_two_leaders(verdict, history, first, choice);
-            }
+        struct text leader = leader_in(history, choice);
+        if (leader.length == 0 && verdict_break(verdict)) {
+            verdict_tell(verdict, _("{1} has no leader"), the_process(p));
+            verdict_cite(verdict, choice);
+        } else if (leader.length > 0 && !text_equal(leader, leader_in(history, first)) &&
+                   verdict_break(verdict)) {
+            verdict_tell(verdict, _("{1} follows {2}, and {3} follows {4}"), the_writer(first),
+                         the_text(leader_in(history, first)), the_process(p), the_text(leader));
+            verdict_cite(verdict, first, choice);
         }
     }
     buffer_add_string(&verdict->finding, verdict->count > 0 ? _("the nodes do not all follow the same leader")
@@ -141,13 +128,12 @@ void judge_same_leader(struct judging *judging, struct verdict *verdict)
 }
 
 /* Returns the live process with the highest name. */
-static uint32_t find_highest(const struct judging *judging)
+static uint32_t find_highest(const struct history *history)
 {
-    const struct history *history = judging->history;
     uint32_t highest = HISTORY_NONE;
 
     for (uint32_t p = 0; p < history->process_count; p++) {
-        if (judging_is_correct(judging, p) &&
+        if (process_is_correct(history, p) &&
             (highest == HISTORY_NONE ||
              text_compare(history_process_name(history, p), history_process_name(history, highest)) > 0)) {
             highest = p;
@@ -159,19 +145,19 @@ static uint32_t find_highest(const struct judging *judging)
 void judge_highest_leads(struct judging *judging, struct verdict *verdict)
 {
     const struct history *history = judging->history;
-    uint32_t highest = find_highest(judging);
+    uint32_t highest = find_highest(history);
     bool led = false;
 
     for (uint32_t p = 0; p < history->process_count; p++) {
-        uint32_t choice = last_choice(judging, p);
+        uint32_t choice = last_choice(history, p);
         if (choice == HISTORY_NONE || leader_in(history, choice).length == 0) {
             continue;
         }
         led = true;
         if (!text_equal(leader_in(history, choice), history_process_name(history, highest)) &&
             verdict_break(verdict)) {
-            tell_that(&verdict->story, history, "{1} follows {2}, and the highest that is up is {3}",
-                      the_process(p), the_text(leader_in(history, choice)), the_process(highest));
+            verdict_tell(verdict, _("{1} follows {2}, and the highest that is up is {3}"), the_process(p),
+                         the_text(leader_in(history, choice)), the_process(highest));
             verdict_cite(verdict, choice);
         }
     }

@@ -1,122 +1,96 @@
-/* Private to the judge: the state and the helpers that all checks share. */
+/* Private to the judge: the checks, and the helpers that they share. */
 #ifndef ORDEM_JUDGE_PARTS_H
 #define ORDEM_JUDGE_PARTS_H
 
 #include "common/lab/history/tell.h"
 #include "common/lab/judge/judge.h"
-
+#include "common/memory.h"
 #include "common/words.h"
 
-/* A command that was sent less than this before the end of a log may still have been in transit. */
-#define IN_TRANSIT_US 300000
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
 
-#define NOT_DELIVERED 0
-
-/* The first delivery of each command in one life of a process. */
-struct life {
-    const struct incarnation *incarnation;
-    uint32_t *sequence; /* events, in their order; owned */
-    uint32_t length;
-    uint32_t *positions;          /* by command - first_command: position in `sequence`, from 1; owned */
-    uint32_t first_command, span; /* the range that `positions` covers */
+/* The final changes of one server of the chat, or of its shared volume. */
+struct chat_copy {
+    uint32_t process;
+    bool correct;
+    uint32_t *changes; /* deliveries, by seq; owned */
+    size_t count, capacity;
+    uint32_t *last_of; /* by command: its last delivery here, or HISTORY_NONE; owned */
+    bool *has;         /* by command: it is in the final data; owned */
 };
 
 struct judging {
     const struct history *history;
     struct judgement *judgement;
-    struct life *lives;        /* by incarnation */
-    uint32_t *delivered;       /* by command: a delivery of it, HISTORY_NONE if there is none */
-    struct numbered *numbered; /* sorted by seq */
-    size_t numbered_count;
-    struct buffer sender_missing; /* a message that names a sender without a log, or empty */
-    bool send_missing;            /* some command has no send line */
-    bool nodes_send;              /* senders are nodes, not clients */
-    struct final_state *states;   /* by replica of the judgement, while convergence is judged */
-    bool alike;                   /* commands without a uuid have equal content */
-    bool *in_transit; /* by key: a SET of it may still reach a replica; filled by judge_delivery */
-    bool *open;       /* by process: its log may lack a SET; filled by judge_delivery */
+    bool alike;               /* commands without a uuid have equal content */
+    bool *in_transit;         /* by key: a SET of it may still reach a replica; filled by judge_delivery */
+    bool *open;               /* by process: its log may lack a SET; filled by judge_delivery */
+    struct chat_copy *copies; /* filled by judging_read_chat */
+    size_t copy_count;
+    bool
+        shared; /* the chat's servers share a volume: it is the only copy, under the name of the last leader */
 };
 
-/* Returns the command's position, or NOT_DELIVERED. */
-static inline uint32_t life_position(const struct life *life, uint32_t command)
+/* ---- the checks ---- */
+
+/* A check fills its verdict, which holds at first. */
+typedef void guarantee_check(struct judging *judging, struct verdict *verdict);
+
+guarantee_check judge_delivery, judge_no_duplicates, judge_no_creation; /* judge_delivery.c */
+guarantee_check judge_fifo, judge_total;                                /* judge_order.c */
+guarantee_check judge_causal;                                           /* judge_causal.c */
+guarantee_check judge_convergence;                                      /* judge_convergence.c */
+guarantee_check judge_gap_free;                                         /* judge_seq.c */
+guarantee_check judge_linearizable;                                     /* judge_linearizable.c */
+guarantee_check judge_exclusion, judge_entry, judge_same_leader, judge_highest_leads; /* judge_exercises.c */
+guarantee_check judge_kept, judge_equal, judge_once, judge_in_order, judge_one_primary; /* judge_chat.c */
+guarantee_check judge_clocks, judge_lamport;                                            /* judge_chat.c */
+
+/* Prepares the checks of the chat. Returns false if no server has logged a change. */
+bool judging_read_chat(struct judging *judging);
+
+/* The row of a key in the judgement's `last_sets`. */
+static inline uint32_t *last_sets_of(const struct judgement *judgement, uint32_t key)
 {
-    uint32_t at = command - life->first_command; /* wraps around below the range */
-    return at < life->span ? life->positions[at] : NOT_DELIVERED;
+    return &judgement->last_sets[key * judgement->replica_count];
 }
 
-/* The delivery at a position from 1. */
-static inline uint32_t life_event(const struct life *life, uint32_t position)
-{
-    return life->sequence[position - 1];
-}
-
-/* The life's first delivery of a command, or HISTORY_NONE. */
-static inline uint32_t life_delivery(const struct life *life, uint32_t command)
-{
-    uint32_t position = life_position(life, command);
-    return position != NOT_DELIVERED ? life_event(life, position) : HISTORY_NONE;
-}
-
-/* The process's first delivery of a command, in any life; HISTORY_NONE if there is none. */
-uint32_t judging_delivery(const struct judging *judging, uint32_t process, uint32_t command);
-
-/* Returns false if the command's effect on a store is unknown, as for APPEND or a SET without a key. */
-bool judging_knows_effect(const struct judging *judging, uint32_t command);
-
-/* Writes the finding for such a command. */
-void tell_unknown_effect(const struct judging *judging, uint32_t command, struct verdict *verdict);
-
-/* Returns the highest number up to `seq` that is in no log, or 0. */
-int64_t judging_find_unknown(const struct judging *judging, int64_t seq);
+/* Lists the keys of the judgement's `last_sets` as differences or agreements. Two lines agree if `content` returns the same
+ * for both. */
+void judging_compare_keys(struct judging *judging,
+                          uint32_t (*content)(const struct history *, uint32_t event));
 
 /* Returns true for a replica that became ready, is up in the end, and has a whole log. */
-bool judging_is_correct(const struct judging *judging, uint32_t process);
+bool process_is_correct(const struct history *history, uint32_t process);
 
-static inline bool history_is_set(const struct history *history, uint32_t command)
+/* Returns the highest number up to `seq` that is in no log, or 0. */
+int64_t find_unlogged_seq(const struct history *history, int64_t seq);
+
+/* Returns false if the command's effect on a store is unknown, as for APPEND or a SET without a key. */
+static inline bool command_has_known_effect(const struct command_record *command)
 {
-    return history->commands[command].type == COMMAND_SET && history->commands[command].key != NAMES_NONE;
+    return command->type == COMMAND_SET ? command->key != NAMES_NONE && command->value != NAMES_NONE
+                                        : command->type >= 0;
 }
 
-/* Compares two replicas' last lines about a key. Either may be HISTORY_NONE. */
-typedef bool events_differ(const struct history *history, uint32_t a, uint32_t b);
+/* ---- writing a verdict ---- */
 
-/* Fills in the judgement's differences and agreements, sorted by key: `last_set` has, for each of its replicas, the last
- * line about each key. */
-void judging_compare_keys(struct judging *judging, uint32_t *const *last_set, events_differ *differ);
+/* Counts a violation. Returns true for the first, which becomes the counterexample. */
+static inline bool verdict_break(struct verdict *verdict)
+{
+    return verdict->count++ == 0;
+}
 
-/* The checks. Each fills its verdict. */
-void judge_delivery(struct judging *judging, struct verdict *verdict);
-void judge_no_duplicates(struct judging *judging, struct verdict *verdict);
-void judge_no_creation(struct judging *judging, struct verdict *verdict);
-void judge_fifo(struct judging *judging, struct verdict *verdict);
-void judge_causal(struct judging *judging, struct verdict *verdict);
-void judge_total(struct judging *judging, struct verdict *verdict);
-void judge_convergence(struct judging *judging, struct verdict *verdict);
-void judge_gap_free(struct judging *judging, struct verdict *verdict);
-void judge_linearizable(struct judging *judging, struct verdict *verdict);
-void judge_exclusion(struct judging *judging, struct verdict *verdict);
-void judge_entry(struct judging *judging, struct verdict *verdict);
-void judge_same_leader(struct judging *judging, struct verdict *verdict);
-void judge_highest_leads(struct judging *judging, struct verdict *verdict);
-void judge_clocks(struct judging *judging, struct verdict *verdict);
-void judge_lamport(struct judging *judging, struct verdict *verdict);
-
-/* Checks all guarantees of the chat. */
-void judge_chat(struct judging *judging);
-
-void judgement_forget_differences(struct judgement *judgement);
+/* Appends a clause to the counterexample; see tell_that. */
+#define verdict_tell(verdict, ...) tell_that(&(verdict)->story, (verdict)->history, __VA_ARGS__)
 
 /* Adds events to the evidence: verdict_cite(verdict, send, delivery). Ignores HISTORY_NONE and repeats. */
 #define verdict_cite(verdict, ...)                                                                           \
     verdict_cite_lines(verdict, (uint32_t[]){__VA_ARGS__},                                                   \
                        sizeof((uint32_t[]){__VA_ARGS__}) / sizeof(uint32_t))
 void verdict_cite_lines(struct verdict *verdict, const uint32_t *events, size_t count);
-
-/* Makes the verdict unknown, for that reason. */
-void verdict_doubt(struct verdict *verdict, const char *reason);
-
-/* Counts a violation. Returns true for the first, which becomes the counterexample. */
-bool verdict_break(struct verdict *verdict);
 
 /* Appends a translated count to the finding, in singular or plural. */
 #define verdict_count(verdict, count, one, many)                                                             \
@@ -127,17 +101,24 @@ bool verdict_break(struct verdict *verdict);
     ((verdict)->count > 0 ? verdict_count(verdict, (verdict)->count, one, many)                              \
                           : buffer_add_string(&(verdict)->finding, holds))
 
-/* "node3 delivered B before A" with both lines: the earlier delivery first. */
-void tell_order_at(struct verdict *verdict, const struct judging *judging, const struct life *life,
-                   uint32_t earlier, uint32_t later);
+/* Makes the verdict unknown, for that reason. */
+void verdict_doubt(struct verdict *verdict, const char *reason);
 
-/* Append why a command came late or not at all, if a line proves a cause. That line becomes evidence. */
-void tell_overtaking(struct verdict *verdict, const struct history *history, const struct life *life,
-                     uint32_t by, uint32_t overtaken);
-void tell_loss(struct verdict *verdict, const struct history *history, uint32_t process, uint32_t command);
+/* The same for a command whose effect is unknown. */
+void verdict_doubt_effect(struct verdict *verdict, uint32_t command);
+
+/* ---- clauses that several counterexamples share (judge_causes.c) ---- */
+
+/* "node3 delivered B before A", with both lines. */
+void tell_order_at(struct verdict *verdict, const struct life *life, uint32_t earlier, uint32_t later);
+
+/* The same, followed by the cause that delayed `overtaken`, if a line proves one. */
+void tell_overtaking(struct verdict *verdict, const struct life *life, uint32_t by, uint32_t overtaken);
+
+/* Appends why a process did not deliver a command, as far as a line proves it. */
+void tell_loss(struct verdict *verdict, uint32_t process, uint32_t command);
 
 /* Appends how a life ended: "node2 was killed and started again". */
-void tell_crash(struct verdict *verdict, const struct history *history,
-                const struct incarnation *incarnation);
+void tell_crash(struct verdict *verdict, const struct life *life);
 
 #endif

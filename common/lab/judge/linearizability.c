@@ -4,7 +4,6 @@
 #include "common/random.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #define VALUE_INITIAL 0
@@ -19,46 +18,54 @@ struct step {
     size_t number; /* index of the original operation */
 };
 
-/* A prefix of a history: the operations that began before some time. Those that had not ended by then count as
- * unanswered. Unanswered reads are left out, and so are unanswered writes that no read saw. */
+/* The operations on one register, or a prefix of them (take_prefix). */
 struct steps {
     struct step *items; /* by `invoked` */
     size_t count;
     uint32_t values; /* the number of different values */
 };
 
-/* ---- by seq ---- */
+/* An index with the value by which memory_sort orders it. */
+struct sort_entry {
+    int64_t order;
+    uint32_t index;
+};
 
-static bool fits_in_order(const struct step *steps, size_t count)
+/* Returns the steps in the order of their ends, then of their indices. The caller frees the array. */
+static struct sort_entry *sort_by_end(const struct steps *steps)
 {
-    uint32_t value = VALUE_INITIAL;
-    uint32_t last_invoked = 0;
+    struct sort_entry *by_end = memory_new(steps->count * sizeof *by_end);
 
-    for (size_t i = 0; i < count; i++) {
-        const struct step *step = &steps[i];
-        bool has_own_seq = step->seq != REGISTER_NO_SEQ && (i == 0 || step->seq != steps[i - 1].seq);
-        bool too_late = step->completed < last_invoked; /* it ended before a predecessor began */
-        if (!has_own_seq || too_late || (!step->is_write && step->value != value)) {
-            return false;
-        }
-        value = step->value;
-        last_invoked = MAX(last_invoked, step->invoked);
+    for (uint32_t i = 0; i < steps->count; i++) {
+        by_end[i] = (struct sort_entry){steps->items[i].completed, i};
     }
-    return true;
+    memory_sort(by_end, steps->count, sizeof *by_end);
+    return by_end;
 }
+
+/* ---- by seq ---- */
 
 /* Returns true if all steps have a seq, and that order is a linearization. */
 static bool steps_fit_seq(const struct steps *steps)
 {
-    for (size_t i = 0; i < steps->count; i++) {
-        if (steps->items[i].seq == REGISTER_NO_SEQ) {
-            return false;
-        }
-    }
     struct step *sorted = memory_new(steps->count * sizeof *sorted);
-    memcpy(sorted, steps->items, steps->count * sizeof *sorted);
-    memory_sort(sorted, steps->count, sizeof *sorted);
-    bool fits = fits_in_order(sorted, steps->count);
+    uint32_t value = VALUE_INITIAL;
+    uint32_t last_invoked = 0;
+    bool fits = true;
+
+    for (size_t i = 0; fits && i < steps->count; i++) {
+        sorted[i] = steps->items[i];
+        fits = sorted[i].seq != REGISTER_NO_SEQ;
+    }
+    memory_sort(sorted, fits ? steps->count : 0, sizeof *sorted);
+    for (size_t i = 0; fits && i < steps->count; i++) {
+        const struct step *step = &sorted[i];
+        bool has_own_seq = i == 0 || step->seq != sorted[i - 1].seq;
+        bool too_late = step->completed < last_invoked; /* it ended before a predecessor began */
+        fits = has_own_seq && !too_late && (step->is_write || step->value == value);
+        value = step->value;
+        last_invoked = MAX(last_invoked, step->invoked);
+    }
     free(sorted);
     return fits;
 }
@@ -111,50 +118,29 @@ static struct zone *make_zones(const struct steps *steps)
     return zones;
 }
 
-/* In a forward zone the register had the value from `first_end` to `last_begin`. */
-static bool is_forward(const struct zone *zone)
-{
-    return zone->first_end < zone->last_begin;
-}
-
-/* Sorts zones by their earlier bound, so that a zone follows any forward zone that contains it. */
-static int compare_zones(const void *a, const void *b)
-{
-    const struct zone *first = a;
-    const struct zone *second = b;
-    uint32_t p = is_forward(first) ? first->first_end : first->last_begin;
-    uint32_t q = is_forward(second) ? second->first_end : second->last_begin;
-    return p < q ? -1 : p > q;
-}
-
-/* Two zones contradict each other if each must come before the other. Forward zones do so where they overlap; another
- * zone does so where it lies within a forward one; two that are not forward never do. */
-static bool zones_fit(struct zone *zones, uint32_t count)
-{
-    const struct zone *forward = NULL; /* the last up to here */
-
-    qsort(zones, count, sizeof *zones, compare_zones);
-    for (uint32_t i = 0; i < count; i++) {
-        if (forward != NULL && zones[i].first_end < forward->last_begin) {
-            return false;
-        }
-        forward = is_forward(&zones[i]) ? &zones[i] : forward;
-    }
-    return true;
-}
-
+/* In a forward zone, `first_end` is before `last_begin`: the register had the value in between. Two zones contradict each
+ * other if each must come before the other. Forward zones do so where they overlap; another zone does so where it lies
+ * within a forward one; two that are not forward never do. */
 static bool steps_fit_zones(const struct steps *steps)
 {
     struct zone *zones = make_zones(steps);
+    struct sort_entry *sorted = memory_new(steps->values * sizeof *sorted);
+    uint32_t forward_until = 0; /* the end of the last forward zone */
     bool fits = true;
 
-    for (uint32_t value = 0; value < steps->values; value++) {
-        const struct zone *zone = &zones[value];
+    for (uint32_t value = 0; value < steps->values;
+         value++) { /* a zone follows any forward zone that contains it */
+        sorted[value] = (struct sort_entry){MIN(zones[value].first_end, zones[value].last_begin), value};
+    }
+    memory_sort(sorted, steps->values, sizeof *sorted);
+    for (uint32_t i = 0; fits && i < steps->values; i++) {
+        const struct zone *zone = &zones[sorted[i].index];
         bool from_nowhere = zone->is_read && !zone->is_written;
         bool from_future = zone->is_written && zone->first_end < zone->written_from;
-        fits &= !from_nowhere && !from_future;
+        fits = !from_nowhere && !from_future && zone->first_end >= forward_until;
+        forward_until = zone->first_end < zone->last_begin ? zone->last_begin : forward_until;
     }
-    fits = fits && zones_fit(zones, steps->values);
+    free(sorted);
     free(zones);
     return fits;
 }
@@ -192,28 +178,26 @@ static const struct step *find_begun(const struct steps *steps, uint32_t value, 
 }
 
 /* Fills the verdict with the operations that conflict with `read`. */
-static void steps_explain(const struct steps *steps, size_t read, struct register_verdict *verdict)
+static void steps_explain(const struct steps *steps, const struct step *read,
+                          struct register_verdict *verdict)
 {
-    const struct step *last = &steps->items[read];
     struct zone *zones = make_zones(steps);
-    const struct zone *own = &zones[last->value];
-    uint32_t other = VALUE_INITIAL;
-    bool found = false;
+    const struct zone *own = &zones[read->value];
+    uint32_t other = read->value;
 
     for (uint32_t value = 0; value < steps->values; value++) { /* the newest that contradicts it */
         const struct zone *zone = &zones[value];
-        if (value != last->value && own->first_end < zone->last_begin && zone->first_end < last->invoked &&
-            (!found || zone->first_end > zones[other].first_end)) {
+        if (value != read->value && own->first_end < zone->last_begin && zone->first_end < read->invoked &&
+            (other == read->value || zone->first_end > zones[other].first_end)) {
             other = value;
-            found = true;
         }
     }
-    if (found && own->is_written) {
+    if (other != read->value && own->is_written) {
         const struct step *newer = find_begun(steps, other, own->first_end);
         verdict->newer_begun = newer->number;
-        verdict->newer_ended = find_ended(steps, other, last->invoked);
+        verdict->newer_ended = find_ended(steps, other, read->invoked);
         verdict->older =
-            last->value != VALUE_INITIAL ? find_ended(steps, last->value, newer->invoked) : REGISTER_NONE;
+            read->value != VALUE_INITIAL ? find_ended(steps, read->value, newer->invoked) : REGISTER_NONE;
     }
     free(zones);
 }
@@ -224,53 +208,34 @@ static void steps_explain(const struct steps *steps, size_t read, struct registe
  * writes had surely been overwritten. */
 
 /* The finished write that began last, and the last one with a different value. */
-struct newest {
+struct newest_writes {
     const struct step *first, *second;
 };
 
-static int compare_ends(const void *a, const void *b)
-{
-    const struct step *const *first = a;
-    const struct step *const *second = b;
-    return (*first)->completed < (*second)->completed ? -1 : (*first)->completed > (*second)->completed;
-}
-
-/* All steps in the order of their ends; owned by the caller. */
-static const struct step **sort_by_end(const struct steps *steps)
-{
-    const struct step **by_end = memory_new(steps->count * sizeof(struct step *));
-
-    for (size_t i = 0; i < steps->count; i++) {
-        by_end[i] = &steps->items[i];
-    }
-    qsort(by_end, steps->count, sizeof(struct step *), compare_ends);
-    return by_end;
-}
-
 /* By read: the write of its value that ends last, among those that began before the read ended; or NULL. The caller
  * frees the array. */
-static const struct step **find_latest(const struct steps *steps, const struct step *const *by_end)
+static const struct step **find_latest(const struct steps *steps, const struct sort_entry *by_end)
 {
     const struct step **found = memory_new(steps->count * sizeof(struct step *));
-    const struct step **latest =
-        memory_new_zeroed(steps->values, sizeof(struct step *)); /* by value, up to here */
+    const struct step **latest = memory_new_zeroed(steps->values, sizeof(struct step *)); /* by value */
     size_t begun = 0;
 
     for (size_t i = 0; i < steps->count; i++) {
-        for (; begun < steps->count && steps->items[begun].invoked < by_end[i]->completed; begun++) {
+        const struct step *read = &steps->items[by_end[i].index];
+        for (; begun < steps->count && steps->items[begun].invoked < read->completed; begun++) {
             const struct step *step = &steps->items[begun];
             const struct step **of_value = &latest[step->value];
             if (step->is_write && (*of_value == NULL || step->completed >= (*of_value)->completed)) {
                 *of_value = step;
             }
         }
-        found[by_end[i] - steps->items] = latest[by_end[i]->value];
+        found[by_end[i].index] = latest[read->value];
     }
     free(latest);
     return found;
 }
 
-static void take_write(struct newest *newest, const struct step *write)
+static void take_write(struct newest_writes *newest, const struct step *write)
 {
     if (newest->first == NULL || write->invoked > newest->first->invoked) {
         newest->second =
@@ -285,18 +250,18 @@ static void take_write(struct newest *newest, const struct step *write)
 /* Returns true if there is such a read, and fills the verdict with the one that ends first. */
 static bool steps_find_impossible(const struct steps *steps, struct register_verdict *verdict)
 {
-    const struct step **by_end = sort_by_end(steps);
+    struct sort_entry *by_end = sort_by_end(steps);
     const struct step **latest_of = find_latest(steps, by_end);
-    struct newest newest = {NULL, NULL};
+    struct newest_writes newest = {NULL, NULL};
     const struct step *found = NULL;
     size_t ended = 0;
 
     for (size_t i = 0; i < steps->count; i++) {
         const struct step *read = &steps->items[i];
         const struct step *latest = latest_of[i];
-        for (; by_end[ended]->completed < read->invoked; ended++) {
-            if (by_end[ended]->is_write) {
-                take_write(&newest, by_end[ended]);
+        for (; by_end[ended].order < read->invoked; ended++) {
+            if (steps->items[by_end[ended].index].is_write) {
+                take_write(&newest, &steps->items[by_end[ended].index]);
             }
         }
         if (read->is_write || (found != NULL && read->completed >= found->completed)) {
@@ -336,19 +301,19 @@ struct configuration {
 };
 
 /* A linearized step, kept for backtracking. */
-struct choice {
+struct order_choice {
     uint32_t step;
     uint32_t value_before;
     bool forced; /* a matching read, which has no alternative */
 };
 
-struct search {
+struct order_search {
     const struct steps *steps;
     struct mark *marks;         /* by time, from 1; owned */
     uint32_t *begin, *end;      /* by step, marks; an end is HEAD where there is none; owned */
     struct configuration *seen; /* a table with open addressing; zeros where it is free; owned */
     size_t seen_count, seen_capacity;
-    struct choice *choices; /* owned */
+    struct order_choice *choices; /* owned */
     size_t choice_count;
     uint32_t value;
     struct configuration now;
@@ -369,20 +334,20 @@ static struct configuration combine(struct configuration x, struct configuration
 }
 
 /* Returns false if the configuration is in the table already. */
-static bool insert(struct configuration *table, size_t capacity, struct configuration new)
+static bool insert(struct configuration *table, size_t capacity, struct configuration entry)
 {
-    size_t at = new.a &(capacity - 1);
+    size_t at = entry.a & (capacity - 1);
 
     for (; table[at].a != 0 || table[at].b != 0; at = (at + 1) & (capacity - 1)) {
-        if (table[at].a == new.a && table[at].b == new.b) {
+        if (table[at].a == entry.a && table[at].b == entry.b) {
             return false;
         }
     }
-    table[at] = new;
+    table[at] = entry;
     return true;
 }
 
-static void grow(struct search *search)
+static void grow(struct order_search *search)
 {
     size_t capacity = search->seen_capacity > 0 ? 2 * search->seen_capacity : 1024;
     struct configuration *table = memory_new_zeroed(capacity, sizeof *table);
@@ -397,35 +362,35 @@ static void grow(struct search *search)
     search->seen_capacity = capacity;
 }
 
-static bool is_new(struct search *search, struct configuration set, uint32_t value)
+static bool is_new(struct order_search *search, struct configuration set, uint32_t value)
 {
     if (2 * (search->seen_count + 1) > search->seen_capacity) {
         grow(search);
     }
-    bool new = insert(search->seen, search->seen_capacity, combine(set, fingerprint(1, value)));
-    search->seen_count += new;
-    return new;
+    bool added = insert(search->seen, search->seen_capacity, combine(set, fingerprint(1, value)));
+    search->seen_count += added;
+    return added;
 }
 
 /* ---- the list ---- */
 
-static void unlink_mark(struct search *search, uint32_t mark)
+static void unlink_mark(struct order_search *search, uint32_t mark)
 {
     search->marks[search->marks[mark].before].next = search->marks[mark].next;
     search->marks[search->marks[mark].next].before = search->marks[mark].before;
 }
 
-static void relink_mark(struct search *search, uint32_t mark)
+static void relink_mark(struct order_search *search, uint32_t mark)
 {
     search->marks[search->marks[mark].before].next = mark;
     search->marks[search->marks[mark].next].before = mark;
 }
 
-static void linearize(struct search *search, uint32_t step, bool forced)
+static void linearize(struct order_search *search, uint32_t step, bool forced)
 {
     const struct step *coming = &search->steps->items[step];
 
-    search->choices[search->choice_count++] = (struct choice){step, search->value, forced};
+    search->choices[search->choice_count++] = (struct order_choice){step, search->value, forced};
     unlink_mark(search, search->begin[step]);
     if (search->end[step] != HEAD) {
         unlink_mark(search, search->end[step]);
@@ -435,9 +400,9 @@ static void linearize(struct search *search, uint32_t step, bool forced)
     search->value = coming->value;
 }
 
-static struct choice undo_choice(struct search *search)
+static struct order_choice undo_choice(struct order_search *search)
 {
-    struct choice choice = search->choices[--search->choice_count];
+    struct order_choice choice = search->choices[--search->choice_count];
 
     search->value = choice.value_before;
     search->now = combine(search->now, fingerprint(0, choice.step));
@@ -452,7 +417,7 @@ static struct choice undo_choice(struct search *search)
 /* ---- the search ---- */
 
 /* Linearizes every read that may come next and matches the value. Each may enable more. */
-static void take_reads(struct search *search)
+static void take_reads(struct order_search *search)
 {
     uint32_t mark = search->marks[HEAD].next;
 
@@ -468,7 +433,7 @@ static void take_reads(struct search *search)
 }
 
 /* Linearizes the first write from `mark` on that gives a new configuration. Returns false if there is none. */
-static bool choose_write(struct search *search, uint32_t mark)
+static bool choose_write(struct order_search *search, uint32_t mark)
 {
     while (mark != HEAD && !search->marks[mark].is_end) {
         uint32_t step = search->marks[mark].step;
@@ -479,17 +444,15 @@ static bool choose_write(struct search *search, uint32_t mark)
         }
         mark = search->marks[mark].next;
     }
-    if (mark > search->furthest_end) {
-        search->furthest_end = mark;
-    }
+    search->furthest_end = MAX(search->furthest_end, mark);
     return false;
 }
 
 /* Undoes the last choice, and returns the mark at which to continue, or HEAD if no choice is left. */
-static uint32_t backtrack(struct search *search)
+static uint32_t backtrack(struct order_search *search)
 {
     while (search->choice_count > 0) {
-        struct choice choice = undo_choice(search);
+        struct order_choice choice = undo_choice(search);
         uint32_t behind = search->marks[search->begin[choice.step]].next;
         if (!choice.forced && behind != HEAD) {
             return behind;
@@ -498,28 +461,24 @@ static uint32_t backtrack(struct search *search)
     return HEAD;
 }
 
-static enum register_outcome run(struct search *search, uint64_t configurations_max)
+static enum register_outcome run(struct order_search *search, uint64_t configurations_max)
 {
-    bool more = true;
-
-    take_reads(search);
-    for (uint32_t mark = search->marks[HEAD].next; search->remaining > 0; mark = search->marks[HEAD].next) {
-        while (more && !choose_write(search, mark)) {
+    for (take_reads(search); search->remaining > 0; take_reads(search)) {
+        uint32_t mark = search->marks[HEAD].next;
+        while (!choose_write(search, mark)) {
             mark = backtrack(search);
-            more = mark != HEAD;
-        }
-        if (!more) {
-            return REGISTER_NOT_LINEARIZABLE;
+            if (mark == HEAD) {
+                return REGISTER_NOT_LINEARIZABLE;
+            }
         }
         if (search->seen_count > configurations_max) {
             return REGISTER_GAVE_UP;
         }
-        take_reads(search);
     }
     return REGISTER_LINEARIZABLE;
 }
 
-static void make_list(struct search *search)
+static void make_list(struct order_search *search)
 {
     size_t count = 1;
 
@@ -548,7 +507,7 @@ static void steps_search(const struct steps *steps, uint64_t configurations_max,
                          struct register_verdict *verdict)
 {
     size_t marks = 2 * steps->count + 1;
-    struct search search = {.steps = steps, .value = VALUE_INITIAL};
+    struct order_search search = {.steps = steps, .value = VALUE_INITIAL};
 
     search.marks = memory_new_zeroed(marks, sizeof *search.marks);
     search.begin = memory_new_zeroed(steps->count, sizeof *search.begin);
@@ -569,168 +528,108 @@ static void steps_search(const struct steps *steps, uint64_t configurations_max,
 
 /* ---- prefixes ---- */
 
-struct judged {
-    struct step *all; /* every operation, with its value renumbered; owned */
-    size_t count;
-    uint32_t values;
-    bool *is_read;      /* by value: of the prefix; owned */
-    struct steps steps; /* the prefix; owned */
-};
-
-static int compare_values(const void *a, const void *b)
+/* Returns all operations as steps, with their values numbered from 1. The caller frees the items. */
+static struct steps load_steps(const struct register_operation *operations, size_t count, uint32_t initial)
 {
-    const uint32_t *first = a;
-    const uint32_t *second = b;
-    return *first < *second ? -1 : *first > *second;
-}
+    struct steps all = {memory_new(count * sizeof *all.items), count, 1};
+    struct sort_entry *by_value = memory_new(count * sizeof *by_value);
 
-/* Numbers the values from 1, with 0 for the initial value. */
-static void renumber_values(struct judged *judged, uint32_t initial)
-{
-    uint32_t *values = memory_new(judged->count * sizeof *values);
-    size_t different = 0;
-
-    for (size_t i = 0; i < judged->count; i++) {
-        values[i] = judged->all[i].value;
+    for (uint32_t i = 0; i < count; i++) {
+        by_value[i] = (struct sort_entry){operations[i].value, i};
     }
-    qsort(values, judged->count, sizeof *values, compare_values);
-    for (size_t i = 0; i < judged->count; i++) {
-        if (different == 0 || values[different - 1] != values[i]) {
-            values[different++] = values[i];
-        }
-    }
-    for (size_t i = 0; i < judged->count; i++) {
-        uint32_t *value = &judged->all[i].value;
-        const uint32_t *place = bsearch(value, values, different, sizeof *values, compare_values);
-        *value = *value == initial || place == NULL ? VALUE_INITIAL : (uint32_t)(place - values) + 1;
-    }
-    judged->values = (uint32_t)different + 1;
-    free(values);
-}
-
-static void load_operations(struct judged *judged, const struct register_operation *operations, size_t count,
-                            uint32_t initial)
-{
-    judged->count = count;
-    judged->all = memory_new(count * sizeof *judged->all);
-    judged->steps.items = memory_new(count * sizeof *judged->steps.items);
+    memory_sort(by_value, count, sizeof *by_value);
     for (size_t i = 0; i < count; i++) {
-        const struct register_operation *operation = &operations[i];
-        judged->all[i] = (struct step){operation->seq,   operation->invoked,  operation->completed,
-                                       operation->value, operation->is_write, i};
+        const struct register_operation *operation = &operations[by_value[i].index];
+        all.values += i == 0 || by_value[i].order != by_value[i - 1].order;
+        all.items[by_value[i].index] =
+            (struct step){operation->seq,       operation->invoked,
+                          operation->completed, operation->value == initial ? VALUE_INITIAL : all.values - 1,
+                          operation->is_write,  by_value[i].index};
     }
-    renumber_values(judged, initial);
-    judged->is_read = memory_new_zeroed(judged->values, sizeof *judged->is_read);
+    free(by_value);
+    return all;
 }
 
-/* Selects the operations that began before `end`. */
-static void take_prefix(struct judged *judged, uint32_t end)
+/* Fills `prefix` with the operations that began before `end`. Those that had not ended by then count as unanswered.
+ * Unanswered reads are left out, and so are unanswered writes that no read saw. */
+static void take_prefix(const struct steps *all, uint32_t end, struct steps *prefix)
 {
-    struct steps *steps = &judged->steps;
+    bool *is_read = memory_new_zeroed(all->values, sizeof *is_read);
     size_t count = 0;
 
-    memset(judged->is_read, 0, judged->values * sizeof *judged->is_read);
-    for (; count < judged->count && judged->all[count].invoked < end; count++) {
-        const struct step *step = &judged->all[count];
-        judged->is_read[step->value] |= !step->is_write && step->completed < end;
+    for (; count < all->count && all->items[count].invoked < end; count++) {
+        is_read[all->items[count].value] |= !all->items[count].is_write && all->items[count].completed < end;
     }
-    *steps = (struct steps){.items = steps->items, .values = judged->values};
+    prefix->count = 0;
     for (size_t i = 0; i < count; i++) {
-        struct step step = judged->all[i];
-        if (step.completed >= end) {
-            step.completed = REGISTER_NEVER;
-        }
-        if (step.completed != REGISTER_NEVER || (step.is_write && judged->is_read[step.value])) {
-            steps->items[steps->count++] = step;
+        struct step step = all->items[i];
+        step.completed = step.completed < end ? step.completed : REGISTER_NEVER;
+        if (step.completed != REGISTER_NEVER || (step.is_write && is_read[step.value])) {
+            prefix->items[prefix->count++] = step;
         }
     }
+    free(is_read);
 }
 
-/* ---- the shortest prefix that fits no order ---- */
-
-/* Only the end of a read can make a prefix fail, because an unanswered write can always come last. */
-static uint32_t *list_read_ends(const struct judged *judged, size_t *count)
+/* Finds the first read at whose end a prefix fits no order, and explains it. Only the end of a read can make a prefix fail,
+ * because an unanswered write can always come last. Every prefix of a linearizable history is linearizable, so the search
+ * doubles the number of reads until they fail, and then bisects. */
+static void find_shortest(const struct steps *all, struct steps *prefix, struct register_verdict *verdict)
 {
-    uint32_t *ends = memory_new(judged->count * sizeof *ends);
-
-    *count = 0;
-    for (size_t i = 0; i < judged->count; i++) {
-        if (!judged->all[i].is_write && judged->all[i].completed != REGISTER_NEVER) {
-            ends[(*count)++] = judged->all[i].completed;
-        }
-    }
-    qsort(ends, *count, sizeof *ends, compare_values);
-    return ends;
-}
-
-static bool prefix_fits(struct judged *judged, uint32_t read_end)
-{
-    take_prefix(judged, read_end + 1);
-    return steps_fit_zones(&judged->steps);
-}
-
-/* Every prefix of a linearizable history is linearizable, so an exponential and a binary search find the first
- * failure. */
-static void find_shortest(struct judged *judged, struct register_verdict *verdict)
-{
-    size_t count;
-    uint32_t *ends = list_read_ends(judged, &count);
+    struct sort_entry *reads = sort_by_end(all);
     size_t fitting = 0; /* this many reads fit an order */
-    size_t failing = 1; /* this many do not */
+    size_t failing = 0; /* this many do not */
 
-    while (failing < count && prefix_fits(judged, ends[failing - 1])) {
-        fitting = failing;
-        failing = failing * 2 < count ? failing * 2 : count;
+    for (size_t i = 0; i < all->count; i++) {
+        if (!all->items[reads[i].index].is_write && reads[i].order != REGISTER_NEVER) {
+            reads[failing++] = reads[i];
+        }
     }
     while (failing - fitting > 1) {
-        size_t middle = fitting + (failing - fitting) / 2;
-        if (prefix_fits(judged, ends[middle - 1])) {
-            fitting = middle;
+        size_t tried = MIN(2 * fitting + 1, fitting + (failing - fitting) / 2);
+        take_prefix(all, (uint32_t)reads[tried - 1].order + 1, prefix);
+        if (steps_fit_zones(prefix)) {
+            fitting = tried;
         } else {
-            failing = middle;
+            failing = tried;
         }
     }
-    take_prefix(judged, ends[failing - 1] + 1);
-    for (size_t i = 0; i < judged->steps.count; i++) {
-        if (judged->steps.items[i].completed == ends[failing - 1]) {
-            verdict->read = judged->steps.items[i].number;
-            steps_explain(&judged->steps, i, verdict);
-        }
-    }
-    free(ends);
+    verdict->read = reads[failing - 1].index;
+    take_prefix(all, (uint32_t)reads[failing - 1].order + 1, prefix);
+    steps_explain(prefix, &all->items[verdict->read], verdict);
+    free(reads);
 }
 
 void register_judge(const struct register_operation *operations, size_t count, uint32_t initial,
                     uint64_t configurations_max, struct register_verdict *verdict)
 {
-    struct judged judged = {0};
+    struct steps all = load_steps(operations, count, initial);
+    struct steps steps = {.items = memory_new(count * sizeof *steps.items), .values = all.values};
 
     *verdict = (struct register_verdict){.outcome = REGISTER_LINEARIZABLE,
                                          .read = REGISTER_NONE,
                                          .older = REGISTER_NONE,
                                          .newer_begun = REGISTER_NONE,
                                          .newer_ended = REGISTER_NONE};
-    load_operations(&judged, operations, count, initial);
-    take_prefix(&judged, REGISTER_NEVER);
-    if (steps_fit_seq(&judged.steps)) {
+    take_prefix(&all, REGISTER_NEVER, &steps);
+    if (steps_fit_seq(&steps)) {
         verdict->method = REGISTER_BY_SEQ;
-    } else if (steps_have_unique_writes(&judged.steps)) {
+    } else if (steps_have_unique_writes(&steps)) {
         verdict->method = REGISTER_BY_ZONES;
-        if (!steps_fit_zones(&judged.steps)) {
+        if (!steps_fit_zones(&steps)) {
             verdict->outcome = REGISTER_NOT_LINEARIZABLE;
-            find_shortest(&judged, verdict);
+            find_shortest(&all, &steps, verdict);
         }
-    } else if (steps_find_impossible(&judged.steps, verdict)) {
+    } else if (steps_find_impossible(&steps, verdict)) {
         verdict->method = REGISTER_BY_READ;
         verdict->outcome = REGISTER_NOT_LINEARIZABLE;
     } else {
         verdict->method = REGISTER_BY_SEARCH;
         verdict->outcome = REGISTER_GAVE_UP;
         if (configurations_max > 0) {
-            steps_search(&judged.steps, configurations_max, verdict);
+            steps_search(&steps, configurations_max, verdict);
         }
     }
-    free(judged.all);
-    free(judged.is_read);
-    free(judged.steps.items);
+    free(all.items);
+    free(steps.items);
 }

@@ -55,13 +55,12 @@ static void add_difference(cJSON *differences, const struct report *report,
     const struct history *history = report->history;
     cJSON *values = cJSON_CreateObject();
 
-    add_named(differences, names_text(&history->texts, difference->key), values);
+    add_named(differences, history_text(history, difference->key), values);
     for (size_t r = 0; r < report->judgement->replica_count; r++) {
         uint32_t value = history_value_at(history, difference->last_set[r]);
         struct text name = history_process_name(history, report->judgement->replicas[r]);
         char *node = memory_copy_text(name.bytes, name.length);
-        document_add_json(values, node,
-                          value != NAMES_NONE ? names_text(&history->texts, value) : text_of("null"));
+        document_add_json(values, node, value != NAMES_NONE ? history_text(history, value) : text_of("null"));
         free(node);
     }
 }
@@ -98,19 +97,19 @@ static void add_history(cJSON *document, const struct history *history)
     cJSON *problems = cJSON_AddArrayToObject(document, "problems");
 
     for (uint32_t p = 0; p < history->process_count; p++) {
-        if (history->processes[p].incarnation_count > 0) {
+        if (history->processes[p].life_count > 0) {
             add_named(lives, history_process_name(history, p),
-                      cJSON_CreateNumber(history->processes[p].incarnation_count));
+                      cJSON_CreateNumber(history->processes[p].life_count));
         }
     }
     for (size_t i = 0; i < history->intervention_count; i++) {
         const struct intervention *intervention = &history->interventions[i];
         cJSON *object = document_add(interventions, NULL, cJSON_CreateObject());
         char time[CLOCK_TEXT_LENGTH + 1];
-        clock_format(history->events[intervention->event].wall_us, time);
+        clock_format(history_time(history, intervention->event), time);
         cJSON_AddStringToObject(object, "ts", time);
         cJSON_AddStringToObject(object, "event", event_kind_name(history->events[intervention->event].kind));
-        document_add_text(object, "target", names_text(&history->texts, intervention->target));
+        document_add_text(object, "target", history_text(history, intervention->target));
         if (intervention->too_late) {
             cJSON_AddTrueToObject(object, "too_late");
         }

@@ -1,7 +1,7 @@
 /* Writes a log for ShiViz (Beschastnikh, Wang, Brun and Ernst 2016), which draws space-time diagrams.
  *
  * ShiViz requires that each line raises its host's own entry by exactly 1, and that no entry names a host without
- * lines. Each event merges the vector clock of its cause (see cause_of). */
+ * lines. Each event merges the vector clock of its cause (history_cause). */
 #include "common/lab/report/report.h"
 
 #include "common/json.h"
@@ -33,33 +33,11 @@ static bool is_drawn_at_all(const struct drawing *drawing, uint32_t process)
     return drawing->clients || drawing->report->history->processes[process].role != ROLE_CLIENT;
 }
 
-/* Returns the event that caused this one, or HISTORY_NONE. */
-static uint32_t cause_of(const struct history *history, uint32_t number)
-{
-    const struct event *event = &history->events[number];
-
-    if (event->command == HISTORY_NONE) {
-        return event->kind == EVENT_START ? history_cause_of_start(history, number) : HISTORY_NONE;
-    }
-    switch (event->kind) {
-    case EVENT_RECEIVE:
-    case EVENT_HOLD:
-    case EVENT_DISCARD:
-    case EVENT_DELIVER:
-        return history_send_behind(history, number);
-    case EVENT_COMPLETE:
-        return history->commands[event->command].send_event;
-    case EVENT_SEND:
-        return history_cause_of_send(history, number);
-    default:
-        return HISTORY_NONE;
-    }
-}
-
 static uint32_t drawn_cause_of(const struct drawing *drawing, uint32_t number)
 {
     const struct history *history = drawing->report->history;
-    uint32_t cause = cause_of(history, number);
+    uint32_t cause =
+        history->events[number].kind != EVENT_FAULT ? history_cause(history, number) : HISTORY_NONE;
 
     return cause != HISTORY_NONE && is_drawn_at_all(drawing, history->events[cause].process) ? cause
                                                                                              : HISTORY_NONE;

@@ -20,7 +20,7 @@
 
 /* ---- one line ---- */
 
-static void tell_place(const struct page *page, const struct event *event, char place[PLACE_MAX])
+static void write_place(const struct page *page, const struct event *event, char place[PLACE_MAX])
 {
     snprintf(place, PLACE_MAX, "%.60s:%" PRIu32, log_sources_name(page->report->sources, event->place.source),
              event->place.number);
@@ -30,7 +30,7 @@ static void tell_place(const struct page *page, const struct event *event, char 
 static void tell_fault(struct page *page, uint32_t number)
 {
     const struct fault_record *fault = history_fault_of(page->report->history, number);
-    struct text name = names_text(&page->report->history->texts, fault->name);
+    struct text name = history_text(page->report->history, fault->name);
 
     buffer_add_format(&page->scratch, "%.*s ", (int)name.length, name.bytes);
     if (fault->delay_ms != LOG_RECORD_NO_NUMBER) {
@@ -109,7 +109,7 @@ static void print_evidence(struct page *page, uint32_t number, size_t place_widt
     const struct event *event = &page->report->history->events[number];
     char place[PLACE_MAX];
 
-    tell_place(page, event, place);
+    write_place(page, event, place);
     tell_event(page, number);
     page_set_style(page, STYLE_FAINT);
     fputs("      ", page->out);
@@ -131,7 +131,7 @@ static void print_lines(struct page *page, const struct verdict *verdict)
     char place[PLACE_MAX];
 
     for (size_t i = 0; i < verdict->evidence_count; i++) {
-        tell_place(page, &page->report->history->events[verdict->evidence[i]], place);
+        write_place(page, &page->report->history->events[verdict->evidence[i]], place);
         width = text_width(text_of(place)) > width ? text_width(text_of(place)) : width;
     }
     for (size_t i = 0; i < verdict->evidence_count; i++) {
@@ -184,7 +184,7 @@ static struct text final_value(const struct page *page, const struct difference 
     if (event == HISTORY_NONE) {
         return text_of(_("not set"));
     }
-    return names_text(&history->texts, history_value_at(history, event));
+    return history_text(history, history_value_at(history, event));
 }
 
 static void print_differences(struct page *page)
@@ -201,7 +201,7 @@ static void print_differences(struct page *page)
     }
     page_fit_cells(page, TABLE_INDENT, replicas + 1);
     for (size_t d = 0; d < shown; d++) {
-        size_t here = page_cell_width(page, names_text(&history->texts, judgement->differences[d].key));
+        size_t here = page_cell_width(page, history_text(history, judgement->differences[d].key));
         key_width = MAX(key_width, here);
         for (size_t r = 0; r < replicas; r++) {
             here = page_cell_width(page, final_value(page, &judgement->differences[d], r));
@@ -213,7 +213,7 @@ static void print_differences(struct page *page)
     for (size_t d = 0; d < shown; d++) {
         const struct difference *difference = &judgement->differences[d];
         fputs("      ", page->out);
-        page_print_cell(page, STYLE_PLAIN, names_text(&history->texts, difference->key), key_width);
+        page_print_cell(page, STYLE_PLAIN, history_text(history, difference->key), key_width);
         for (size_t r = 0; r < replicas; r++) {
             bool same = text_equal(final_value(page, difference, r), final_value(page, difference, 0));
             fputs("  ", page->out);
@@ -238,8 +238,7 @@ struct delivery_cursor {
 static struct delivery_cursor order_of(const struct history *history, uint32_t replica)
 {
     const struct process *process = &history->processes[replica];
-    return (struct delivery_cursor){history, process, 0,
-                                    history->incarnations[process->first_incarnation].end};
+    return (struct delivery_cursor){history, process, 0, process->lives[0].event_count};
 }
 
 /* Returns HISTORY_NONE at the end. */
@@ -361,7 +360,7 @@ static void print_time(const struct page *page, uint32_t event)
 {
     char time[CLOCK_TEXT_LENGTH + 1];
 
-    clock_format(page->report->history->events[event].wall_us, time);
+    clock_format(history_time(page->report->history, event), time);
     page_set_style(page, STYLE_FAINT);
     fprintf(page->out, "  %.15s  ", time + 11);
     page_set_style(page, STYLE_PLAIN);

@@ -1,0 +1,174 @@
+/* Clauses that explain why a command came late or not at all. Each names a cause only if a log line proves it. */
+#include "common/lab/judge/judge_parts.h"
+
+void tell_order_at(struct verdict *verdict, const struct life *life, uint32_t earlier, uint32_t later)
+{
+    verdict_tell(verdict, _("{1} delivered {2} before {3}"), the_process(life->process), the_command(earlier),
+                 the_command(later));
+    verdict_cite(verdict, life_delivery(life, earlier), life_delivery(life, later));
+}
+
+/* Returns the process's first receive line for the command, or HISTORY_NONE. The command HISTORY_NONE matches any. */
+static uint32_t find_arrival(const struct history *history, uint32_t process, uint32_t command)
+{
+    const struct process *log = &history->processes[process];
+
+    for (size_t i = 0; i < log->event_count; i++) {
+        const struct event *event = &history->events[log->events[i]];
+        if (event->kind == EVENT_RECEIVE && (event->command == command || command == HISTORY_NONE)) {
+            return log->events[i];
+        }
+    }
+    return HISTORY_NONE;
+}
+
+/* Returns the time at which the delay of a fault ended. */
+static int64_t end_of_delay(const struct history *history, const struct fault_record *fault)
+{
+    bool plausible = fault->delay_ms > 0 && fault->delay_ms <= INT32_MAX;
+    return history_time(history, fault->event) + (plausible ? fault->delay_ms * 1000 : 0);
+}
+
+/* Returns the delay that kept `overtaken` from the process until `by` was due, or NULL. On an ordered connection this
+ * may be the delay of an earlier command of the same sender. */
+static const struct fault_record *find_delay(const struct history *history, const struct life *life,
+                                             uint32_t by, uint32_t overtaken)
+{
+    const struct command_record *late = &history->commands[overtaken];
+    uint32_t process = life->process;
+    const struct fault_record *found = NULL;
+    const struct fault_record *of_by = history_find_fault(history, process, by, "delay");
+    int64_t due_us =
+        of_by != NULL ? end_of_delay(history, of_by) : history->events[life_delivery(life, by)].wall_us;
+    bool ordered = !history_is_of(history, PART_MULTICAST);
+
+    due_us -= 1000; /* delays are logged in whole milliseconds */
+    for (size_t i = 0; i < history->fault_count; i++) {
+        const struct fault_record *fault = &history->faults[i];
+        const struct event *event = &history->events[fault->event];
+        const struct command_record *struck = &history->commands[event->command];
+        uint32_t position = life_position(life, event->command);
+        bool blocks = ordered && struck->sender_process == late->sender_process &&
+                      struck->send_index < late->send_index && position > life_position(life, by) &&
+                      position < life_position(life, overtaken);
+        if (event->process == process && (struck == late || blocks) && fault->delay_ms > 0 &&
+            text_is_one_of(history_text(history, fault->name), "delay loss") &&
+            end_of_delay(history, fault) >= due_us) {
+            found = fault;
+            due_us = end_of_delay(history, fault);
+        }
+    }
+    return found;
+}
+
+static void tell_delay(struct verdict *verdict, const struct fault_record *delay, uint32_t overtaken)
+{
+    const struct history *history = verdict->history;
+    const struct event *event = &history->events[delay->event];
+    bool lost = text_equal(history_text(history, delay->name), text_of("loss"));
+
+    verdict_tell(verdict,
+                 lost ? _(": the simulated network lost {1} on the way to {3} and repeated it after {2} ms")
+                      : _(": the simulated network held {1} back for {2} ms on its way to {3}"),
+                 the_command(event->command), the_count(delay->delay_ms), the_process(event->process));
+    if (event->command != overtaken) {
+        verdict_tell(verdict, _("; {1} waited behind that command"), the_command(overtaken));
+    }
+    verdict_cite(verdict, delay->event);
+}
+
+void tell_overtaking(struct verdict *verdict, const struct life *life, uint32_t by, uint32_t overtaken)
+{
+    const struct history *history = verdict->history;
+    uint32_t process = life->process;
+    const struct fault_record *reorder = history_find_fault(history, process, overtaken, "reorder");
+    const struct fault_record *delay = find_delay(history, life, by, overtaken);
+    uint32_t first = find_arrival(history, process, by);
+    uint32_t second = find_arrival(history, process, overtaken);
+
+    tell_order_at(verdict, life, by, overtaken);
+    if (reorder != NULL && (history->commands[by].sender == history->commands[overtaken].sender ||
+                            reorder->event > life_delivery(life, by))) {
+        verdict_tell(verdict,
+                     _(": the simulated network brought {1} to {2} only after its sender's next command"),
+                     the_command(overtaken), the_process(process));
+        verdict_cite(verdict, reorder->event);
+    } else if (delay != NULL) {
+        tell_delay(verdict, delay, overtaken);
+    } else if (second != HISTORY_NONE && first < second) {
+        buffer_add_string(&verdict->story,
+                          _(": the commands arrived in that order, and the node did not reorder them"));
+        verdict_cite(verdict, first, second);
+    }
+}
+
+/* Returns true if the process surely became ready only after the command's send. */
+static bool joined_later(const struct history *history, uint32_t process, uint32_t command)
+{
+    int64_t earliest_us = history->processes[process].lives[0].earliest_us;
+    uint32_t send = history->commands[command].send_event;
+
+    return send != HISTORY_NONE && earliest_us != INT64_MAX &&
+           earliest_us >
+               history_time(history, send) + history_slack(history, history->events[send].process, process);
+}
+
+void tell_loss(struct verdict *verdict, uint32_t process, uint32_t command)
+{
+    const struct history *history = verdict->history;
+    const struct process *at = &history->processes[process];
+    const struct fault_record *fault = history_find_fault(history, process, command, "loss");
+    const struct fault_record *hold = history_find_fault(history, process, command, "hold");
+    uint32_t arrival = find_arrival(history, process, command);
+
+    if (fault == NULL || fault->delay_ms > 0) { /* a loss with a delay was repeated */
+        fault = history_find_fault(history, process, command, "partition drop");
+    }
+    if (arrival != HISTORY_NONE) {
+        buffer_add_string(&verdict->story, _(": the command arrived there, and was not applied"));
+        verdict_cite(verdict, arrival);
+    } else if (fault != NULL) {
+        bool lost = !text_equal(history_text(history, fault->name), text_of("partition"));
+        buffer_add_string(&verdict->story, lost ? _(": the simulated network lost the command")
+                                                : _(": a simulated partition blocked the command"));
+        verdict_cite(verdict, fault->event);
+    } else if (joined_later(history, process, command)) {
+        verdict_tell(verdict, _(": {1} joined after the command was sent"), the_process(process));
+        verdict_cite(verdict, at->events[0]);
+    } else if (hold != NULL && history_find_fault(history, process, command, "release") == NULL) {
+        buffer_add_string(&verdict->story,
+                          _(": the simulated network held the command and never released it"));
+        verdict_cite(verdict, hold->event);
+    } else if (at->dropped > 0) {
+        buffer_add_format(&verdict->story,
+                          ngettext(": the node's kernel dropped %" PRIu64 " datagram, possibly this command",
+                                   ": the node's kernel dropped %" PRIu64 " datagrams, possibly this command",
+                                   at->dropped),
+                          at->dropped);
+    } else {
+        bool logs_arrivals = find_arrival(history, process, HISTORY_NONE) != HISTORY_NONE;
+        buffer_add_string(&verdict->story, logs_arrivals
+                                               ? _(": the command never arrived there, and no line says why")
+                                               : _("; no line says why"));
+    }
+}
+
+void tell_crash(struct verdict *verdict, const struct life *life)
+{
+    bool killed = life->kill_event != HISTORY_NONE;
+    bool again = life != verdict->history->processes[life->process].last_life;
+    struct thing process = the_process(life->process);
+
+    if (killed) {
+        verdict_tell(verdict, again ? _("{1} was killed and started again") : _("{1} was killed"), process);
+    } else if (life->left) {
+        verdict_tell(verdict, again ? _("{1} left and started again") : _("{1} left"), process);
+    } else {
+        verdict_tell(verdict, again ? _("{1} crashed and started again") : _("{1} crashed"), process);
+    }
+    verdict_cite(verdict, killed ? life->kill_event : life->events[life->event_count - 1]);
+    if (again) {
+        uint32_t start = life[1].events[0];
+        verdict_cite(verdict, killed ? history_last_restart(verdict->history, start) : HISTORY_NONE, start);
+    }
+}
