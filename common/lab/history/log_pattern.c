@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
@@ -139,14 +138,14 @@ const struct log_patterns *log_patterns_known(void)
 
 /* ---- matching ---- */
 
-struct match {
+struct line_match {
     pcre2_code *code;
     pcre2_match_data *data;
     const char *line;
 };
 
 /* Returns the text of the first group with that name that matched, or no text. */
-static struct text group(const struct match *match, const char *name)
+static struct text group(const struct line_match *match, const char *name)
 {
     PCRE2_SPTR first;
     PCRE2_SPTR last;
@@ -188,21 +187,22 @@ static struct text value_of(struct log_line_reader *reader, struct text value)
     return buffer_text(&reader->value);
 }
 
-static struct text event_of(const struct match *match)
+static struct text event_of(const struct line_match *match)
 {
     static const char *const events[] = {"start", "ready", "send", "receive", "deliver", "stop"};
-    struct text told = group(match, "event");
+    struct text logged = group(match, "event");
 
     for (size_t i = 0; i < sizeof events / sizeof *events; i++) {
         if (group(match, events[i]).bytes != NULL) {
             return text_of(events[i]);
         }
     }
-    return told.bytes != NULL ? told : text_of("deliver");
+    return logged.bytes != NULL ? logged : text_of("deliver");
 }
 
 /* The group `node`, else the container in Compose's prefix, else the name of the file. */
-static struct text node_of(const struct match *match, const struct log_line_reader *reader, struct text line)
+static struct text node_of(const struct line_match *match, const struct log_line_reader *reader,
+                           struct text line)
 {
     struct text node = group(match, "node");
     const char *bar = memchr(line.bytes, '|', line.length);
@@ -249,8 +249,8 @@ static void name_command(struct log_line_reader *reader, struct text seq, struct
     record->message_uuid = buffer_text(&reader->name);
 }
 
-static enum log_line_kind fill(struct log_line_reader *reader, const struct match *match, struct text line,
-                               struct log_record *record)
+static enum log_line_kind fill(struct log_line_reader *reader, const struct line_match *match,
+                               struct text line, struct log_record *record)
 {
     struct text seq = group(match, "seq");
 
@@ -292,7 +292,7 @@ enum log_line_kind log_patterns_match(const struct log_patterns *patterns, struc
         int count = pcre2_match(patterns->items[i], (PCRE2_SPTR)line.bytes, line.length, 0, 0,
                                 patterns->match, patterns->limits);
         if (count >= 0) {
-            struct match match = {patterns->items[i], patterns->match, line.bytes};
+            struct line_match match = {patterns->items[i], patterns->match, line.bytes};
             return fill(reader, &match, line, record);
         }
         if (count != PCRE2_ERROR_NOMATCH) {

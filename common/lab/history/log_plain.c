@@ -1,6 +1,5 @@
 #include "common/lab/history/log_plain.h"
 
-#include "common/json.h"
 #include "common/lab/history/log_record.h"
 #include "common/memory.h"
 #include "common/uuid.h"
@@ -8,11 +7,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 #include <zlib.h>
@@ -30,7 +26,14 @@ static int refuse(const char *path, struct error *error)
     return error_set_errno(error, ERROR_FILE, errno, "%s", path);
 }
 
-/* Closes `out`, and puts it in place of `*descriptor`. */
+struct text log_read_beginning(int descriptor, char *room, size_t size)
+{
+    ssize_t length = pread(descriptor, room, size, 0);
+
+    return (struct text){room, length > 0 ? (size_t)length : 0};
+}
+
+/* Closes `out`, and makes `*descriptor` refer to its file. */
 static int replace(int *descriptor, FILE *out, struct error *error)
 {
     int written = fflush(out) == 0 && ferror(out) == 0 ? fcntl(fileno(out), F_DUPFD_CLOEXEC, 0) : -1;
@@ -134,15 +137,12 @@ static void put_value(struct layout *layout, struct text value, size_t number)
         put_line(layout, value, number);
         return;
     }
-    const char *start = layout->partial.bytes;
-    const char *end = start + layout->partial.length;
-    const char *line_end;
-    while (start < end && (line_end = memchr(start, '\n', (size_t)(end - start))) != NULL) {
-        put_line(layout, (struct text){start, (size_t)(line_end - start)}, number);
-        start = line_end + 1;
+    struct text rest = buffer_text(&layout->partial);
+    for (struct text line; log_take_line(&rest, &line);) {
+        put_line(layout, line, number);
     }
-    layout->partial.length = (size_t)(end - start);
-    memmove(layout->partial.bytes, start, layout->partial.length);
+    layout->partial.length = rest.length;
+    memmove(layout->partial.bytes, rest.bytes, rest.length);
 }
 
 /* An object that is being collected, without white space. */
@@ -186,9 +186,7 @@ static void put_values(FILE *in, FILE *out, size_t how)
     while ((c = getc_unlocked(in)) != EOF) {
         if (value.depth == 0 && c == '{') {
             buffer_clear(&value.text);
-            value.number = line;
-            value.quote = '\0';
-            value.escaped = false;
+            value = (struct spread_value){.text = value.text, .number = line};
         }
         if ((value.depth > 0 || c == '{') && take_character(&value, (char)c)) {
             put_value(&layout, buffer_text(&value.text), value.number);
@@ -227,41 +225,37 @@ static void add_piece(struct buffer *line, struct text piece, size_t width)
     buffer_add(line, piece.bytes, piece.length);
 }
 
-/* Returns true if `next` continues `line`, whose last piece is `last`. */
-static bool continues_line(struct log_line_reader *reader, struct text line, struct text last,
-                           struct text next, size_t width)
+static bool is_whole_with(struct log_line_reader *reader, struct text line, struct text piece, size_t width)
 {
-    size_t here = text_width(last);
-
-    if (next.length == 0 || here + TRIMMED_MAX < width || log_line_begins(next) || !log_line_begins(line)) {
-        return false;
-    }
-    if (!is_whole(reader, line)) {
-        return true;
-    }
-    /* The text form also looks whole if it was broken between two fields, or inside its last field. */
     struct buffer joined = {0};
-    int64_t digits;
+
     buffer_add(&joined, line.bytes, line.length);
-    add_piece(&joined, next, width);
-    bool fits = here + 1 >= width &&
-                (memchr(next.bytes, '=', next.length) != NULL || text_to_int(next, 0, INT64_MAX, &digits)) &&
-                is_whole(reader, buffer_text(&joined));
+    add_piece(&joined, piece, width);
+    bool whole = is_whole(reader, buffer_text(&joined));
     buffer_free(&joined);
-    return fits;
+    return whole;
 }
 
-static bool next_line(FILE *in, char **line, size_t *capacity, struct text *text)
+/* Returns true if `next` continues `line`, whose last piece is `last_width` columns wide. */
+static bool continues_line(struct log_line_reader *reader, struct text line, size_t last_width,
+                           struct text next, size_t width)
 {
-    ssize_t length = getline(line, capacity, in);
+    int64_t digits;
 
-    if (length <= 0) {
+    if (next.length == 0 || last_width + TRIMMED_MAX < width || log_line_begins(next) ||
+        !log_line_begins(line)) {
         return false;
     }
-    length -= (*line)[length - 1] == '\n';
-    length -= length > 0 && (*line)[length - 1] == '\r';
-    *text = (struct text){*line, (size_t)length};
-    return true;
+    /* The text form also looks whole if it was broken between two fields, or inside its last field. */
+    bool may_be_fields =
+        memchr(next.bytes, '=', next.length) != NULL || text_to_int(next, 0, INT64_MAX, &digits);
+    return !is_whole(reader, line) ||
+           (last_width + 1 >= width && may_be_fields && is_whole_with(reader, line, next, width));
+}
+
+static struct text without_return(struct text line)
+{
+    return (struct text){line.bytes, line.length - (line.length > 0 && line.bytes[line.length - 1] == '\r')};
 }
 
 static void join_lines(FILE *in, FILE *out, size_t width)
@@ -269,45 +263,29 @@ static void join_lines(FILE *in, FILE *out, size_t width)
     struct layout layout = {.out = out};
     struct log_line_reader reader = {0};
     struct buffer line = {0};
-    struct buffer last = {0};
     char *read = NULL;
     size_t capacity = 0;
-    struct text next;
+    size_t last_width = 0;
     size_t began = 1;
+    ssize_t length;
 
-    for (size_t number = 1; next_line(in, &read, &capacity, &next); number++) {
-        if (number > 1 && continues_line(&reader, buffer_text(&line), buffer_text(&last), next, width)) {
-            add_piece(&line, next, width);
-        } else {
-            if (number > 1) {
-                put_line(&layout, buffer_text(&line), began);
-            }
+    for (size_t number = 1; (length = getline(&read, &capacity, in)) > 0; number++) {
+        struct text next = without_return((struct text){read, (size_t)length - (read[length - 1] == '\n')});
+        if (number > 1 && !continues_line(&reader, buffer_text(&line), last_width, next, width)) {
+            put_line(&layout, buffer_text(&line), began);
             buffer_clear(&line);
-            buffer_add(&line, next.bytes, next.length);
             began = number;
         }
-        buffer_clear(&last);
-        buffer_add(&last, next.bytes, next.length);
+        add_piece(&line, next, width);
+        last_width = text_width(next);
     }
     put_line(&layout, buffer_text(&line), began);
     free(read);
     buffer_free(&line);
-    buffer_free(&last);
     log_line_reader_free(&reader);
 }
 
 /* ---- detecting the layout ---- */
-
-/* Takes the next line from `rest`. Returns false if no complete line is left. */
-static bool take_line(struct text *rest, struct text *line)
-{
-    if (rest->length == 0 || memchr(rest->bytes, '\n', rest->length) == NULL) {
-        return false;
-    }
-    *line = text_take(rest, '\n');
-    line->length -= line->length > 0 && line->bytes[line->length - 1] == '\r';
-    return true;
-}
 
 /* Returns the width of the terminal that wrapped the lines, or 0 if they are not wrapped. */
 static size_t find_width(struct text start)
@@ -318,20 +296,16 @@ static size_t find_width(struct text start)
     size_t widest = 0;
     bool broken = false;
 
-    for (struct text rest = start; take_line(&rest, &line);) {
-        size_t width = line.length > widest ? text_width(line) : 0;
+    for (struct text rest = start; log_take_line(&rest, &line);) {
+        size_t width = line.length > widest ? text_width(without_return(line)) : 0;
         widest = MAX(widest, width);
     }
-    for (struct text rest = start; widest >= WIDTH_MIN && !broken && take_line(&rest, &line); before = line) {
-        if (before.length < widest || line.length == 0 || text_width(before) != widest ||
-            !log_line_begins(before) || log_line_begins(line) || is_whole(&reader, before)) {
-            continue;
-        }
-        struct buffer joined = {0};
-        buffer_add(&joined, before.bytes, before.length);
-        buffer_add(&joined, line.bytes, line.length);
-        broken = line.length >= widest || is_whole(&reader, buffer_text(&joined));
-        buffer_free(&joined);
+    for (struct text rest = start; widest >= WIDTH_MIN && !broken && log_take_line(&rest, &line);
+         before = line) {
+        line = without_return(line);
+        broken = before.length >= widest && line.length > 0 && text_width(before) == widest &&
+                 log_line_begins(before) && !log_line_begins(line) && !is_whole(&reader, before) &&
+                 (line.length >= widest || is_whole_with(&reader, before, line, widest));
     }
     log_line_reader_free(&reader);
     return broken ? widest : 0;
@@ -349,7 +323,7 @@ static bool holds_values(struct text start)
         struct text items = text_trim((struct text){start.bytes + 1, start.length - 1});
         return items.length > 0 && items.bytes[0] == '{';
     }
-    for (struct text rest = start; !holds && take_line(&rest, &line);) {
+    for (struct text rest = start; !holds && log_take_line(&rest, &line);) {
         line = text_trim(line);
         if (line.length > 0 && line.bytes[0] == '{') {
             holds = line.length == 1 ||
@@ -368,8 +342,7 @@ static bool holds_values(struct text start)
 static int log_lay_out(int *descriptor, const char *path, struct error *error)
 {
     char *start = memory_new(LOOKED_AT);
-    ssize_t length = pread(*descriptor, start, LOOKED_AT, 0);
-    struct text text = {start, length > 0 ? (size_t)length : 0};
+    struct text text = log_read_beginning(*descriptor, start, LOOKED_AT);
     bool values = holds_values(text);
     size_t width = values ? 0 : find_width(text);
 
@@ -422,8 +395,8 @@ static void put_utf8(FILE *out, uint32_t character)
         putc_unlocked((int)character, out);
         return;
     }
-    int more = character < 0x800 ? 1 : character < 0x10000 ? 2 : 3;
     static const int leads[] = {0, 0xC0, 0xE0, 0xF0};
+    int more = 1 + (character >= 0x800) + (character >= 0x10000);
     putc_unlocked(leads[more] | (int)(character >> (6 * more)), out);
     while (more-- > 0) {
         putc_unlocked(0x80 | (int)(character >> (6 * more) & 0x3F), out);
@@ -505,11 +478,6 @@ static int refuse_foreign(const unsigned char *start, size_t length, const char 
 /* ---- carriage returns ---- */
 
 /* Some editors end lines with a carriage return alone. */
-static bool has_only_returns(const unsigned char *start, size_t length)
-{
-    return memchr(start, '\r', length) != NULL && memchr(start, '\n', length) == NULL;
-}
-
 static void end_lines(FILE *in, FILE *out, size_t how)
 {
     (void)how;
@@ -541,7 +509,8 @@ int log_make_plain(int *descriptor, const char *path, struct error *error)
         return ERROR_FILE;
     }
     length = pread(*descriptor, start, sizeof start, 0);
-    if (length > 0 && has_only_returns(start, (size_t)length) &&
+    if (length > 0 && memchr(start, '\r', (size_t)length) != NULL &&
+        memchr(start, '\n', (size_t)length) == NULL &&
         log_rewrite(descriptor, path, end_lines, 0, error) != 0) {
         return ERROR_FILE;
     }

@@ -6,8 +6,12 @@
 #define ORDEM_LOG_PLAIN_H
 
 #include "common/error.h"
+#include "common/text.h"
 
 /* Replaces `*descriptor` by that of the converted text, if the log needs conversion. Errors: ERROR_FILE. */
 int log_make_plain(int *descriptor, const char *path, struct error *error);
+
+/* Reads the first bytes of a file into `room`. The text is empty after an error. */
+struct text log_read_beginning(int descriptor, char *room, size_t size);
 
 #endif

@@ -1,15 +1,12 @@
 #include "common/lab/history/log_record.h"
 
 #include "common/clock.h"
-#include "common/json.h"
 #include "common/json_scan.h"
 #include "common/lab/history/log_pattern.h"
 #include "common/log_time.h"
 #include "common/words.h"
 
 #include <ctype.h>
-#include <stddef.h>
-#include <string.h>
 #include <strings.h>
 
 /* ---- fields ---- */
@@ -294,9 +291,8 @@ static bool fill_from_aliases(struct log_line_reader *reader, struct text prefix
     }
     int missing = (record->ts.length == 0) + (record->node.length == 0) + (record->event.length == 0);
     if (missing == 1) {
-        reader->flaw = record->ts.length == 0     ? N_("has no \"ts\"")
-                       : record->node.length == 0 ? N_("has no \"node\"")
-                                                  : N_("has no \"event\"");
+        const char *other = record->node.length == 0 ? N_("has no \"node\"") : N_("has no \"event\"");
+        reader->flaw = record->ts.length == 0 ? N_("has no \"ts\"") : other;
     }
     return missing == 0;
 }
@@ -393,7 +389,8 @@ struct text log_skip_mark(struct text text)
     return marked ? (struct text){text.bytes + 3, text.length - 3} : text;
 }
 
-static struct text from(struct text line, const char *start)
+/* Returns the line from `start` on, without white space at its ends. */
+static struct text rest_from(struct text line, const char *start)
 {
     return text_trim((struct text){start, line.length - (size_t)(start - line.bytes)});
 }
@@ -404,7 +401,7 @@ static struct text open_field(struct buffer *out, struct text line, const char *
     const char *end = line.bytes + line.length;
 
     if (start == line.bytes || start[-1] != '"') {
-        return from(line, start);
+        return rest_from(line, start);
     }
     buffer_clear(out);
     for (const char *c = start; c < end && (*c != '"' || (++c < end && *c == '"')); c++) {
@@ -471,7 +468,7 @@ static bool convert_text_form(struct buffer *json, struct text line)
     if (node == NULL) {
         return false;
     }
-    struct text rest = from(line, node + strlen(NODE_START));
+    struct text rest = rest_from(line, node + strlen(NODE_START));
 
     buffer_clear(json);
     add_member(json, text_of("ts"), (struct text){line.bytes, CLOCK_TEXT_LENGTH}, false);
@@ -567,12 +564,11 @@ static struct text convert_literal(struct buffer *json, struct text literal)
 
 /* ---- the forms ---- */
 
-static enum log_line_kind read_object(struct log_line_reader *reader, struct text json,
+static enum log_line_kind read_object(struct log_line_reader *reader, struct text prefix, struct text json,
                                       struct log_record *record)
 {
-    return json_object_read(&reader->object, json, NULL) == 0
-               ? log_record_fill(reader, (struct text){0}, record)
-               : LOG_LINE_DAMAGED;
+    return json_object_read(&reader->object, json, NULL) == 0 ? log_record_fill(reader, prefix, record)
+                                                              : LOG_LINE_DAMAGED;
 }
 
 /* Returns the beginning of the word that ends at `end`. */
@@ -591,17 +587,15 @@ static enum log_line_kind read_pairs(struct log_line_reader *reader, struct text
     struct text prefix = text_trim((struct text){line.bytes, (size_t)(pairs - line.bytes)});
 
     buffer_clear(&reader->json);
-    if (!convert_fields(&reader->json, from(line, pairs), true)) {
+    if (!convert_fields(&reader->json, rest_from(line, pairs), true)) {
         return find(line, "message_uuid=") != NULL ? LOG_LINE_DAMAGED : LOG_LINE_FOREIGN;
     }
     if (prefix.length > 0 && find(line, " msg=") == NULL) {
         add_member(&reader->json, text_of("msg"),
-                   from(prefix, word_before(prefix, prefix.bytes + prefix.length)), false);
+                   rest_from(prefix, word_before(prefix, prefix.bytes + prefix.length)), false);
     }
     buffer_add_char(&reader->json, '}');
-    return json_object_read(&reader->object, buffer_text(&reader->json), NULL) == 0
-               ? log_record_fill(reader, prefix, record)
-               : LOG_LINE_DAMAGED;
+    return read_object(reader, prefix, buffer_text(&reader->json), record);
 }
 
 /* Reads a line that no program of Ordem wrote. An object that does not parse is damaged only if it has one of our fields. */
@@ -652,7 +646,7 @@ enum log_line_kind log_line_read(struct log_line_reader *reader, struct text lin
     }
     const char *start = find(line, JSON_START);
     if (start != NULL) {
-        enum log_line_kind kind = read_object(reader, from(line, start), record);
+        enum log_line_kind kind = read_object(reader, (struct text){0}, rest_from(line, start), record);
         return kind == LOG_LINE_FOREIGN && json_object_get(&reader->object, "msg") == NULL ? LOG_LINE_DAMAGED
                                                                                            : kind;
     }
@@ -662,11 +656,21 @@ enum log_line_kind log_line_read(struct log_line_reader *reader, struct text lin
         return read_foreign(reader, line, record);
     }
     line = open_field(&reader->value, line, start);
-    if (!convert_text_form(&reader->json, line)) {
-        return LOG_LINE_DAMAGED;
+    bool whole = convert_text_form(&reader->json, line) &&
+                 read_object(reader, (struct text){0}, buffer_text(&reader->json), record) == LOG_LINE_RECORD;
+    return whole ? LOG_LINE_RECORD : LOG_LINE_DAMAGED;
+}
+
+bool log_take_line(struct text *rest, struct text *line)
+{
+    const char *end = rest->length > 0 ? memchr(rest->bytes, '\n', rest->length) : NULL;
+
+    if (end == NULL) {
+        return false;
     }
-    return read_object(reader, buffer_text(&reader->json), record) == LOG_LINE_RECORD ? LOG_LINE_RECORD
-                                                                                      : LOG_LINE_DAMAGED;
+    *line = (struct text){rest->bytes, (size_t)(end - rest->bytes)};
+    *rest = (struct text){end + 1, rest->length - line->length - 1};
+    return true;
 }
 
 bool log_line_begins(struct text line)

@@ -3,13 +3,7 @@
 #ifndef ORDEM_LOG_RECORD_H
 #define ORDEM_LOG_RECORD_H
 
-#include "common/buffer.h"
-#include "common/error.h"
 #include "common/json.h"
-#include "common/text.h"
-
-#include <stdbool.h>
-#include <stdint.h>
 
 #define LOG_RECORD_NO_NUMBER INT64_MIN
 
@@ -75,6 +69,9 @@ enum log_line_kind log_line_read(struct log_line_reader *reader, struct text lin
 
 /* Returns the text without the byte-order mark that Windows puts in front. */
 struct text log_skip_mark(struct text text);
+
+/* Takes the next line from `rest`, without its line break. Returns false if no complete line is left. */
+bool log_take_line(struct text *rest, struct text *line);
 
 /* Returns true if the line has the beginning of a record. */
 bool log_line_begins(struct text line);

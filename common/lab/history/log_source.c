@@ -12,8 +12,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -69,9 +69,9 @@ static int add(struct log_sources *sources, const char *path, int descriptor, bo
 static bool is_rotated(const struct log_source *source)
 {
     char start[400];
-    ssize_t length = pread(source->descriptor, start, sizeof start, 0);
+    struct text text = log_read_beginning(source->descriptor, start, sizeof start);
 
-    return length > 0 && memmem(start, (size_t)length, "\"event\":\"rotate\"", 16) != NULL;
+    return memmem(text.bytes, text.length, "\"event\":\"rotate\"", 16) != NULL;
 }
 
 static int add_file(struct log_sources *sources, const char *path, bool optional, struct error *error)
@@ -87,8 +87,8 @@ static int add_file(struct log_sources *sources, const char *path, bool optional
     if (code == 0 && sources->count > count && is_rotated(&sources->items[count])) {
         snprintf(before, sizeof before, "%s.1", path);
         descriptor = open(before, O_RDONLY | O_CLOEXEC);
-        code = descriptor >= 0 ? add(sources, before, descriptor, optional, error)
-                               : 0; /* the history reports its absence */
+        /* If it is missing, the history reports that. */
+        code = descriptor >= 0 ? add(sources, before, descriptor, optional, error) : 0;
     }
     return code;
 }
@@ -252,7 +252,7 @@ int log_sources_add(struct log_sources *sources, const char *argument, struct er
 
 /* ---- reading ---- */
 
-/* The last `parts` parts of a path. */
+/* Returns the last `parts` components of a path. */
 static const char *end_of_path(const char *path, size_t parts)
 {
     const char *end = path + strlen(path);
@@ -263,7 +263,7 @@ static const char *end_of_path(const char *path, size_t parts)
     return end;
 }
 
-struct scan {
+struct file_scan {
     struct history *history;
     struct log_line_reader reader;
     const char *name;
@@ -278,7 +278,7 @@ struct scan {
     bool torn;               /* the previous line is cut, which is normal before a restart */
 };
 
-static void count_damaged(struct scan *scan, uint32_t line)
+static void count_damaged(struct file_scan *scan, uint32_t line)
 {
     if (scan->damaged++ == 0) {
         scan->first_damaged = line;
@@ -294,10 +294,9 @@ static bool is_restart(const struct history *history, const struct log_record *r
            text_equal(record->event, text_of("start"));
 }
 
-static void scan_line(struct scan *scan, struct text line)
+static void scan_line(struct file_scan *scan, struct text line)
 {
     struct log_record record;
-
     enum log_line_kind kind = log_line_read(&scan->reader, line, &record);
 
     if (scan->torn && !(kind == LOG_LINE_RECORD && is_restart(scan->history, &record))) {
@@ -320,7 +319,7 @@ static void scan_line(struct scan *scan, struct text line)
 }
 
 /* The last line lacks its line break: perhaps it was cut there. */
-static void scan_last_line(struct scan *scan, struct text line)
+static void scan_last_line(struct file_scan *scan, struct text line)
 {
     scan_line(scan, line);
     if (scan->torn && scan->reader.flaw == NULL) {
@@ -331,32 +330,17 @@ static void scan_last_line(struct scan *scan, struct text line)
     }
 }
 
-/* Consumes the complete lines of `pending`. */
-static void scan_lines(struct scan *scan, struct buffer *pending)
-{
-    const char *line = pending->bytes;
-    const char *end = pending->bytes + pending->length;
-    const char *line_end;
-
-    while (scan->reader.pattern_error == 0 && line < end &&
-           (line_end = memchr(line, '\n', (size_t)(end - line))) != NULL) {
-        scan_line(scan, (struct text){line, (size_t)(line_end - line)});
-        line = line_end + 1;
-    }
-    pending->length = (size_t)(end - line);
-    memmove(pending->bytes, line, pending->length);
-}
-
 /* Reads from `scan->place` to the offset `end`, or to the end of the file. */
-static int scan_source(struct scan *scan, const struct log_source *source, uint64_t end, struct error *error)
+static int scan_source(struct file_scan *scan, const struct log_source *source, uint64_t end,
+                       struct error *error)
 {
     struct buffer pending = {0};
     uint64_t offset = scan->place.offset;
     ssize_t length = 0;
 
     while (scan->reader.pattern_error == 0) {
-        size_t wanted = end - offset < BLOCK ? (size_t)(end - offset) : BLOCK;
-        length = pread(source->descriptor, buffer_reserve(&pending, BLOCK), wanted, (off_t)offset);
+        length = pread(source->descriptor, buffer_reserve(&pending, BLOCK), MIN(end - offset, BLOCK),
+                       (off_t)offset);
         if (length < 0 && errno == EINTR) {
             continue;
         }
@@ -365,7 +349,12 @@ static int scan_source(struct scan *scan, const struct log_source *source, uint6
         }
         offset += (uint64_t)length;
         pending.length += (size_t)length;
-        scan_lines(scan, &pending);
+        struct text rest = buffer_text(&pending);
+        for (struct text line; scan->reader.pattern_error == 0 && log_take_line(&rest, &line);) {
+            scan_line(scan, line);
+        }
+        pending.length = rest.length;
+        memmove(pending.bytes, rest.bytes, rest.length);
         if (pending.length > LOG_LINE_MAX) {
             buffer_free(&pending);
             return error_set(error, ERROR_FILE,
@@ -383,15 +372,19 @@ static int scan_source(struct scan *scan, const struct log_source *source, uint6
     if (scan->reader.pattern_error != 0) {
         return log_patterns_refuse(&scan->reader, scan->name, scan->place.number, error);
     }
+    if (length >= 0 &&
+        scan->earlier > 3 + 9 * scan->later) { /* as from `journalctl -r`, or from a web page */
+        return error_set(error, ERROR_FILE, "%s has its newest lines first: tac puts them in order",
+                         scan->name);
+    }
     return length < 0 ? refuse(source->path, error) : 0;
 }
 
 /* Reports a file without any record, with the cause that its beginning suggests. */
-static void explain_foreign(const struct scan *scan, const struct log_source *source)
+static void explain_foreign(const struct file_scan *scan, const struct log_source *source)
 {
     char start[16 * 1024];
-    ssize_t length = pread(source->descriptor, start, sizeof start, 0);
-    struct text lines = {start, length > 0 ? (size_t)length : 0};
+    struct text lines = log_read_beginning(source->descriptor, start, sizeof start);
     struct text text = text_trim(lines);
     const char *why = N_("--lines REGEX reads those of another program");
 
@@ -414,7 +407,7 @@ static void explain_foreign(const struct scan *scan, const struct log_source *so
 }
 
 /* `empty`: the file should have had a record, and had none. */
-static void tell_problems(const struct scan *scan, const struct log_source *source, bool empty)
+static void tell_problems(const struct file_scan *scan, const struct log_source *source, bool empty)
 {
     struct history *history = scan->history;
 
@@ -434,15 +427,6 @@ static void tell_problems(const struct scan *scan, const struct log_source *sour
     }
 }
 
-/* Refuses logs with the newest line first, as from `journalctl -r` or a web page. */
-static int check_direction(const struct scan *scan, struct error *error)
-{
-    return scan->earlier > 3 + 9 * scan->later
-               ? error_set(error, ERROR_FILE, "%s has its newest lines first: tac puts them in order",
-                           scan->name)
-               : 0;
-}
-
 /* Returns true if different commands were sent as the first seq: each sender then counts for itself. */
 static bool has_ambiguous_seq(const struct history *history)
 {
@@ -459,7 +443,7 @@ static bool has_ambiguous_seq(const struct history *history)
 int log_sources_read_run(struct log_sources *sources, const struct history_runs *runs, size_t run,
                          struct history *history, struct error *error)
 {
-    struct scan scan = {.reader = {.patterns = sources->patterns, .ignored = sources->partial_groups}};
+    struct file_scan scan = {.reader = {.patterns = sources->patterns, .ignored = sources->partial_groups}};
     int code = 0;
 
     for (size_t i = 0; code == 0 && i < sources->count; i++) {
@@ -472,15 +456,14 @@ int log_sources_read_run(struct log_sources *sources, const struct history_runs 
         if (start.offset == end && runs->count > 1) {
             continue; /* the file has no line of this run */
         }
-        scan = (struct scan){.history = history,
-                             .reader = scan.reader,
-                             .name = log_sources_name(sources, (uint32_t)i),
-                             .place = {(uint32_t)i, start.number - 1, start.offset}};
+        scan = (struct file_scan){.history = history,
+                                  .reader = scan.reader,
+                                  .name = log_sources_name(sources, (uint32_t)i),
+                                  .place = {(uint32_t)i, start.number - 1, start.offset}};
         snprintf(scan.reader.file, sizeof scan.reader.file, "%s", end_of_path(sources->items[i].path, 1));
         scan.reader.file[strcspn(scan.reader.file, ".")] = '\0';
         uint64_t lines_before = history->lines;
         code = scan_source(&scan, &sources->items[i], end, error);
-        code = code == 0 ? check_direction(&scan, error) : code;
         if (code == 0) {
             bool needed = !sources->items[i].optional || (history->lines == 0 && i + 1 == sources->count);
             tell_problems(&scan, &sources->items[i], needed && history->lines == lines_before);
@@ -499,14 +482,13 @@ int log_sources_read_run(struct log_sources *sources, const struct history_runs 
 static void read_first_record(struct log_source *source, const struct log_patterns *patterns)
 {
     char *start = memory_new(BEGINNING_MAX);
-    ssize_t length = pread(source->descriptor, start, BEGINNING_MAX, 0);
-    struct text rest = {start, length > 0 ? (size_t)length : 0};
+    struct text rest = log_read_beginning(source->descriptor, start, BEGINNING_MAX);
+    struct text line;
     struct log_line_reader reader = {.patterns = patterns};
     struct log_record record;
 
-    while (source->node[0] == '\0' && reader.pattern_error == 0 &&
-           memchr(rest.bytes, '\n', rest.length) != NULL) {
-        if (log_line_read(&reader, text_take(&rest, '\n'), &record) == LOG_LINE_RECORD) {
+    while (source->node[0] == '\0' && reader.pattern_error == 0 && log_take_line(&rest, &line)) {
+        if (log_line_read(&reader, line, &record) == LOG_LINE_RECORD) {
             snprintf(source->node, sizeof source->node, "%.*s", (int)record.node.length, record.node.bytes);
             source->first_us = record.wall_us;
         }
@@ -552,16 +534,15 @@ int log_sources_read(struct log_sources *sources, struct history *history, struc
 
 void log_sources_line(const struct log_sources *sources, struct line_place place, struct buffer *out)
 {
-    const char *end = NULL;
-    ssize_t length = 1;
-
     buffer_clear(out);
-    while (end == NULL && length > 0 && out->length <= LOG_LINE_MAX) {
+    for (bool more = true; more && out->length <= LOG_LINE_MAX;) {
         char *room = buffer_reserve(out, 4096);
-        length =
+        ssize_t length =
             pread(sources->items[place.source].descriptor, room, 4096, (off_t)(place.offset + out->length));
-        end = length > 0 ? memchr(room, '\n', (size_t)length) : NULL;
-        out->length += end != NULL ? (size_t)(end - room) : length > 0 ? (size_t)length : 0;
+        struct text rest = {room, length > 0 ? (size_t)length : 0};
+        size_t taken = text_take(&rest, '\n').length;
+        out->length += taken;
+        more = length > 0 && taken == (size_t)length;
     }
     if (!text_is_utf8(buffer_text(out))) { /* a prefix may contain any bytes */
         buffer_add_char(out, '\0');

@@ -6,8 +6,8 @@
 
 #include <errno.h>
 #include <openssl/evp.h>
+#include <openssl/sha.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <zlib.h>
@@ -198,12 +198,11 @@ static void put_document(struct report_html *html, const char *id, cJSON *docume
 /* Writes the hash by which the Content-Security-Policy allows this one style or script. */
 static void put_digest(struct report_html *html, const char *text, size_t size)
 {
-    unsigned char digest[EVP_MAX_MD_SIZE];
-    unsigned length = 0;
+    unsigned char digest[SHA256_DIGEST_LENGTH];
 
-    if (EVP_Digest(text, size, digest, &length, EVP_sha256(), NULL) == 1) {
+    if (SHA256((const unsigned char *)text, size, digest) != NULL) {
         fputs(" 'sha256-", html->out);
-        put_base64(html, digest, length);
+        put_base64(html, digest, sizeof digest);
         fputc('\'', html->out);
     }
 }
@@ -220,27 +219,12 @@ static void put_words(struct report_html *html, const char *words)
     }
 }
 
-/* Writes the language of gettext's catalogue as an HTML tag: "pt-BR", or "en". */
-static void put_language(struct report_html *html)
-{
-    const char *said = strstr(gettext(""), "Language: ");
-    char language[16] = "en";
-
-    if (said != NULL) {
-        said += strlen("Language: ");
-        snprintf(language, sizeof language, "%.*s", (int)strcspn(said, "\n"), said);
-    }
-    for (char *c = language; *c != '\0'; c++) {
-        *c = *c == '_' ? '-' : *c;
-    }
-    put_words(html, language);
-}
-
 static void put_head(struct report_html *html)
 {
-    fputs("<!DOCTYPE html>\n<html lang=\"", html->out);
-    put_language(html);
-    fputs("\">\n<meta charset=\"utf-8\">\n"
+    bool is_portuguese = strstr(gettext(""), "Language: pt_BR") != NULL; /* the head of gettext's catalogue */
+
+    fprintf(html->out, "<!DOCTYPE html>\n<html lang=\"%s\">\n", is_portuguese ? "pt-BR" : "en");
+    fputs("<meta charset=\"utf-8\">\n"
           "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src",
           html->out);
     put_digest(html, page_style, page_style_length);
@@ -294,22 +278,20 @@ static int close_file(struct report_html *html, int code, struct error *error)
 
 static void add_run(struct report_html *html, const char *name, const struct report *report)
 {
-    struct html_run run;
+    struct html_run *run = html_run_new(report);
     struct buffer data = {0};
     char id[64];
 
-    html_run_init(&run, report);
     snprintf(id, sizeof id, "run%zu", html->runs);
-    put_document(html, id, html_run_summary(&run, name));
-    for (size_t block = 0; block * BLOCK_EVENTS < report->history->event_count; block++) {
-        buffer_clear(&data);
-        html_run_write_block(&run, block, &data);
+    put_document(html, id, html_run_summary(run, name));
+    for (size_t block = 0; html_run_write_block(run, block, &data); block++) {
         snprintf(id, sizeof id, "run%zu-%zu", html->runs, block);
         put_data(html, id, &data);
+        buffer_clear(&data);
     }
     html->runs++;
     buffer_free(&data);
-    html_run_free(&run);
+    html_run_free(run);
 }
 
 static int add_logs(struct report_html *html, const char *argument, struct error *error)
@@ -338,13 +320,12 @@ static int add_logs(struct report_html *html, const char *argument, struct error
 int report_html_write(const char *path, const char *name, const struct report *report, struct error *error)
 {
     struct report_html html;
-    int code = open_file(&html, path, error);
 
-    if (code == 0) {
-        add_run(&html, name, report);
-        code = close_file(&html, 0, error);
+    if (open_file(&html, path, error) != 0) {
+        return ERROR_FILE;
     }
-    return code;
+    add_run(&html, name, report);
+    return close_file(&html, 0, error);
 }
 
 int report_html_write_logs(const char *path, char *const *logs, int count, struct error *error)

@@ -3,12 +3,8 @@
 #define ORDEM_REPORT_H
 
 #include "common/document.h"
-#include "common/lab/history/history.h"
 #include "common/lab/history/log_source.h"
 #include "common/lab/judge/judge.h"
-
-#include <stdbool.h>
-#include <stdio.h>
 
 struct report {
     const struct history *history;

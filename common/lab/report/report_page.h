@@ -1,9 +1,8 @@
-/* Text layout: styles, columns and word wrapping. On a terminal, lines fit its width. Otherwise the layout is
+/* Text layout: styles, padding and word wrapping. On a terminal, lines fit its width. Otherwise the layout is
  * fixed. */
 #ifndef ORDEM_REPORT_PAGE_H
 #define ORDEM_REPORT_PAGE_H
 
-#include "common/buffer.h"
 #include "common/lab/report/report.h"
 
 enum style { STYLE_PLAIN, STYLE_GOOD, STYLE_BAD, STYLE_DOUBT, STYLE_STRONG, STYLE_FAINT };
@@ -12,8 +11,7 @@ struct page {
     const struct report *report;
     FILE *out;
     bool colour;
-    size_t width;    /* of the terminal, in columns; 0 without one */
-    size_t cell_max; /* columns of the widest cell of a table */
+    size_t width; /* of the terminal, in columns; 0 without one */
     struct buffer scratch;
 };
 
@@ -24,17 +22,8 @@ void page_set_style(const struct page *page, enum style style);
 void page_print(const struct page *page, enum style style, const char *text);
 void page_print_heading(const struct page *page, const char *text);
 
-/* Makes the cells of a table so narrow that `count` of them fit beside the `used` columns. */
-void page_fit_cells(struct page *page, size_t used, size_t count);
-
-/* At most cell_max columns of `text`, padded to `width`. */
-void page_print_cell(const struct page *page, enum style style, struct text text, size_t width);
-
 /* All of `text`, padded to `width` columns. */
 void page_print_padded(const struct page *page, const char *text, size_t width);
-
-/* The columns that a cell takes. */
-size_t page_cell_width(const struct page *page, struct text text);
 
 /* Wraps `text`, which begins at `column`. Further lines are indented by `indent`. */
 void page_print_wrapped(const struct page *page, struct text text, size_t column, size_t indent);

@@ -14,6 +14,8 @@
 #define ORDER_ROWS_AFTER    4
 #define DIFFERENCES_SHOWN   12
 #define REPLICAS_SHOWN      5
+#define CELL_MAX            24 /* columns */
+#define CELL_MIN            8
 #define TABLE_INDENT        6
 #define POSITION_WIDTH      6
 #define INTERVENTIONS_SHOWN 8
@@ -26,82 +28,43 @@ static void write_place(const struct page *page, const struct event *event, char
              event->place.number);
 }
 
-/* "loss ", "delay 26 ms " */
-static void tell_fault(struct page *page, uint32_t number)
-{
-    const struct fault_record *fault = history_fault_of(page->report->history, number);
-    struct text name = history_text(page->report->history, fault->name);
-
-    buffer_add_format(&page->scratch, "%.*s ", (int)name.length, name.bytes);
-    if (fault->delay_ms != LOG_RECORD_NO_NUMBER) {
-        buffer_add_format(&page->scratch, "%" PRId64 " ms ", fault->delay_ms);
-    }
-}
-
-/* " ok", and of a GET " → "1" ok" */
-static void tell_completion(struct page *page, uint32_t number)
-{
-    static const char *const statuses[] = {N_("ok"), N_("error"), N_("unknown")};
-    const struct history *history = page->report->history;
-    const struct operation *operation = history_operation_of(history, history->events[number].command);
-
-    if (operation == NULL || operation->complete != number) {
-        return; /* it has no invoke */
-    }
-    if (operation->value != NAMES_NONE) {
-        buffer_add_string(&page->scratch, " → ");
-        tell_value(&page->scratch, history, operation->value);
-    }
-    buffer_add_format(&page->scratch, "  %s", _(statuses[operation->status]));
-}
-
-static void tell_number(struct page *page, const char *name, int64_t number)
+static void tell_number(struct buffer *out, const char *name, int64_t number)
 {
     if (number != LOG_RECORD_NO_NUMBER) {
-        bool first = page->scratch.bytes[page->scratch.length - 1] == ' ';
-        buffer_add_format(&page->scratch, "%s%s=%" PRId64, first ? "" : "  ", name, number);
+        bool first = out->bytes[out->length - 1] == ' ';
+        buffer_add_format(out, "%s%s=%" PRId64, first ? "" : "  ", name, number);
     }
 }
 
-/* Writes the short form of a line into `scratch`: time, node, event and details. */
-static void tell_event(struct page *page, uint32_t number)
+/* Appends the short form of a line: time, node, event and details. */
+static void tell_event(struct buffer *out, const struct history *history, uint32_t number)
 {
-    const struct history *history = page->report->history;
+    static const char *const statuses[] = {N_("ok"), N_("error"), N_("unknown")};
     const struct event *event = &history->events[number];
+    const struct fault_record *fault = history_fault_of(history, number);
+    const struct operation *operation = history_operation_of(history, event->command);
     struct text node = history_process_name(history, event->process);
     char time[CLOCK_TEXT_LENGTH + 1];
 
     clock_format(event->wall_us, time);
-    buffer_clear(&page->scratch);
-    buffer_add_format(&page->scratch, "%.15s  %-*.*s %-8s ", time + 11,
-                      (int)(8 + node.length - text_width(node)), (int)node.length, node.bytes,
-                      event_kind_name(event->kind));
-    if (event->kind == EVENT_FAULT) {
-        tell_fault(page, number);
+    buffer_add_format(out, "%.15s  %-*.*s %-8s ", time + 11, (int)(8 + node.length - text_width(node)),
+                      (int)node.length, node.bytes, event_kind_name(event->kind));
+    if (fault != NULL) { /* "loss ", "delay 26 ms " */
+        const char *form = fault->delay_ms != LOG_RECORD_NO_NUMBER ? "{1} {2} ms " : "{1} ";
+        tell_that(out, history, form, the_name(fault->name), the_count(fault->delay_ms));
     }
     if (event->command != HISTORY_NONE) {
-        tell_logged(&page->scratch, history, number);
+        tell_logged(out, history, number);
     }
-    if (event->kind == EVENT_COMPLETE) {
-        tell_completion(page, number);
+    if (operation != NULL && operation->complete == number) { /* "  ok", and of a GET " → "1"  ok" */
+        buffer_add_string(out, operation->value != NAMES_NONE ? " → " : "");
+        tell_value(out, history, operation->value);
+        buffer_add_format(out, "  %s", _(statuses[operation->status]));
     }
-    tell_intervention(&page->scratch, history, number);
-    tell_number(page, event->kind == EVENT_RECOVER ? "installed_seq" : "seq", event->seq);
-    tell_number(page, "epoch", event->epoch);
-    tell_number(page, "ordem_local", event->ordem_local);
-}
-
-/* Prints the beginning of the command's UUID if the line has room. */
-static void print_uuid(const struct page *page, uint32_t command, size_t column)
-{
-    struct text uuid = names_text(&page->report->history->uuids, command);
-    int length = (int)text_cut(uuid, UUID_SHOWN).length;
-
-    if (page->width == 0 || column + 2 + UUID_SHOWN <= page->width) {
-        page_set_style(page, STYLE_FAINT);
-        fprintf(page->out, "  %.*s", length, uuid.bytes);
-        page_set_style(page, STYLE_PLAIN);
-    }
+    tell_intervention(out, history, number);
+    tell_number(out, event->kind == EVENT_RECOVER ? "installed_seq" : "seq", event->seq);
+    tell_number(out, "epoch", event->epoch);
+    tell_number(out, "ordem_local", event->ordem_local);
 }
 
 static void print_evidence(struct page *page, uint32_t number, size_t place_width)
@@ -110,38 +73,31 @@ static void print_evidence(struct page *page, uint32_t number, size_t place_widt
     char place[PLACE_MAX];
 
     write_place(page, event, place);
-    tell_event(page, number);
+    buffer_clear(&page->scratch);
+    tell_event(&page->scratch, page->report->history, number);
     page_set_style(page, STYLE_FAINT);
     fputs("      ", page->out);
     page_print_padded(page, place, place_width);
     page_set_style(page, STYLE_PLAIN);
     fputc(' ', page->out);
     page_print_line(page, buffer_text(&page->scratch), 7 + place_width, 9);
-    if (event->command != HISTORY_NONE) {
-        print_uuid(page, event->command, 7 + place_width + text_width(buffer_text(&page->scratch)));
+    size_t column = 7 + place_width + text_width(buffer_text(&page->scratch));
+    if (event->command != HISTORY_NONE && (page->width == 0 || column + 2 + UUID_SHOWN <= page->width)) {
+        struct text uuid = text_cut(names_text(&page->report->history->uuids, event->command), UUID_SHOWN);
+        page_set_style(page, STYLE_FAINT);
+        fprintf(page->out, "  %.*s", (int)uuid.length, uuid.bytes);
+        page_set_style(page, STYLE_PLAIN);
     }
     fputc('\n', page->out);
 }
 
 /* ---- counterexamples ---- */
 
-static void print_lines(struct page *page, const struct verdict *verdict)
-{
-    size_t width = PLACE_WIDTH;
-    char place[PLACE_MAX];
-
-    for (size_t i = 0; i < verdict->evidence_count; i++) {
-        write_place(page, &page->report->history->events[verdict->evidence[i]], place);
-        width = text_width(text_of(place)) > width ? text_width(text_of(place)) : width;
-    }
-    for (size_t i = 0; i < verdict->evidence_count; i++) {
-        print_evidence(page, verdict->evidence[i], width);
-    }
-}
-
 static void print_counterexample(struct page *page, enum guarantee guarantee)
 {
     const struct verdict *verdict = &page->report->judgement->verdicts[guarantee];
+    size_t width = PLACE_WIDTH;
+    char place[PLACE_MAX];
 
     fputs("  ", page->out);
     page_print(page, STYLE_BAD, "✗ ");
@@ -150,7 +106,13 @@ static void print_counterexample(struct page *page, enum guarantee guarantee)
     page_print_wrapped(page, buffer_text(&verdict->story),
                        6 + text_width(text_of(guarantee_title(guarantee))), 4);
     fputs(".\n", page->out);
-    print_lines(page, verdict);
+    for (size_t i = 0; i < verdict->evidence_count; i++) {
+        write_place(page, &page->report->history->events[verdict->evidence[i]], place);
+        width = MAX(width, text_width(text_of(place)));
+    }
+    for (size_t i = 0; i < verdict->evidence_count; i++) {
+        print_evidence(page, verdict->evidence[i], width);
+    }
 }
 
 void report_counterexample(const struct report *report, enum guarantee guarantee, FILE *out, bool colour)
@@ -161,63 +123,78 @@ void report_counterexample(const struct report *report, enum guarantee guarantee
     buffer_free(&page.scratch);
 }
 
-/* ---- the states at the end ---- */
+/* ---- tables with a column for each replica ---- */
 
-static void print_table_head(const struct page *page, const char *first, size_t first_width, size_t replicas,
-                             size_t width)
+/* Returns the greatest width at which `count` cells fit beside the `used` columns. Two spaces separate cells. */
+static size_t fit_cells(const struct page *page, size_t used, size_t count)
 {
+    size_t room = page->width > used + 1 ? (page->width - used - 1) / count : 0;
+
+    return page->width > 0 ? MIN(MAX(room, CELL_MIN + 2) - 2, CELL_MAX) : CELL_MAX;
+}
+
+/* Prints two spaces and `text`, which is cut after `most` columns and padded to `width`. */
+static void print_cell(const struct page *page, enum style style, struct text text, size_t width, size_t most)
+{
+    bool cut = text_width(text) > most;
+    size_t bytes = cut ? text_of_width(text, most - 1).length : text.length;
+    size_t used = MIN(text_width(text), most);
+
+    fputs("  ", page->out);
+    page_set_style(page, style);
+    fprintf(page->out, "%.*s%s", (int)bytes, text.bytes, cut ? "…" : "");
+    page_set_style(page, STYLE_PLAIN);
+    fprintf(page->out, "%*s", (int)(MAX(width, used) - used), "");
+}
+
+static void print_table_head(const struct page *page, const char *first, size_t first_width, size_t width,
+                             size_t most)
+{
+    const struct judgement *judgement = page->report->judgement;
+
     fputs("      ", page->out);
     page_print_padded(page, first, first_width);
-    for (size_t r = 0; r < replicas; r++) {
-        fputs("  ", page->out);
-        page_print_cell(page, STYLE_STRONG,
-                        history_process_name(page->report->history, page->report->judgement->replicas[r]),
-                        width);
+    for (size_t r = 0; r < judgement->replica_count && r < REPLICAS_SHOWN; r++) {
+        print_cell(page, STYLE_STRONG, history_process_name(page->report->history, judgement->replicas[r]),
+                   width, most);
     }
     fputc('\n', page->out);
 }
 
-static struct text final_value(const struct page *page, const struct difference *difference, size_t replica)
+static struct text final_value(const struct history *history, uint32_t last_set)
 {
-    const struct history *history = page->report->history;
-    uint32_t event = difference->last_set[replica];
-    if (event == HISTORY_NONE) {
-        return text_of(_("not set"));
-    }
-    return history_text(history, history_value_at(history, event));
+    return last_set != HISTORY_NONE ? history_text(history, history_value_at(history, last_set))
+                                    : text_of(_("not set"));
 }
 
-static void print_differences(struct page *page)
+static void print_differences(const struct page *page)
 {
     const struct history *history = page->report->history;
     const struct judgement *judgement = page->report->judgement;
     size_t shown = MIN(DIFFERENCES_SHOWN, judgement->difference_count);
     size_t replicas = MIN(REPLICAS_SHOWN, judgement->replica_count);
+    size_t most = fit_cells(page, TABLE_INDENT, replicas + 1);
     size_t key_width = text_width(text_of(_("key")));
-    size_t width = 8;
+    size_t width = CELL_MIN;
 
-    if (shown == 0) {
-        return;
-    }
-    page_fit_cells(page, TABLE_INDENT, replicas + 1);
     for (size_t d = 0; d < shown; d++) {
-        size_t here = page_cell_width(page, history_text(history, judgement->differences[d].key));
-        key_width = MAX(key_width, here);
+        key_width = MAX(key_width, text_width(history_text(history, judgement->differences[d].key)));
         for (size_t r = 0; r < replicas; r++) {
-            here = page_cell_width(page, final_value(page, &judgement->differences[d], r));
-            width = MAX(width, here);
+            width = MAX(width, text_width(final_value(history, judgement->differences[d].last_set[r])));
         }
     }
+    key_width = MIN(key_width, most);
+    width = MIN(width, most);
     page_print_heading(page, _("Keys that end differently"));
-    print_table_head(page, _("key"), key_width, replicas, width);
+    print_table_head(page, _("key"), key_width, width, most);
     for (size_t d = 0; d < shown; d++) {
         const struct difference *difference = &judgement->differences[d];
-        fputs("      ", page->out);
-        page_print_cell(page, STYLE_PLAIN, history_text(history, difference->key), key_width);
+        fputs("    ", page->out);
+        print_cell(page, STYLE_PLAIN, history_text(history, difference->key), key_width, most);
         for (size_t r = 0; r < replicas; r++) {
-            bool same = text_equal(final_value(page, difference, r), final_value(page, difference, 0));
-            fputs("  ", page->out);
-            page_print_cell(page, same ? STYLE_PLAIN : STYLE_BAD, final_value(page, difference, r), width);
+            struct text value = final_value(history, difference->last_set[r]);
+            bool same = text_equal(value, final_value(history, difference->last_set[0]));
+            print_cell(page, same ? STYLE_PLAIN : STYLE_BAD, value, width, most);
         }
         fputc('\n', page->out);
     }
@@ -226,26 +203,14 @@ static void print_differences(struct page *page)
     }
 }
 
-/* ---- where the orders diverge ---- */
-
-/* Iterates over the deliveries of a replica's first life. Only first lives count from the same beginning. */
-struct delivery_cursor {
-    const struct history *history;
-    const struct process *process;
-    size_t next, end; /* of its events */
-};
-
-static struct delivery_cursor order_of(const struct history *history, uint32_t replica)
+/* Returns the command of a replica's next delivery, or HISTORY_NONE. `*next` counts the events that were read. Only first
+ * lives count from the same beginning, so later ones are left out. */
+static uint32_t next_command(const struct report *report, size_t replica, size_t *next)
 {
-    const struct process *process = &history->processes[replica];
-    return (struct delivery_cursor){history, process, 0, process->lives[0].event_count};
-}
+    const struct life *life = &report->history->processes[report->judgement->replicas[replica]].lives[0];
 
-/* Returns HISTORY_NONE at the end. */
-static uint32_t next_command(struct delivery_cursor *order)
-{
-    while (order->next < order->end) {
-        const struct event *event = &order->history->events[order->process->events[order->next++]];
+    while (*next < life->event_count) {
+        const struct event *event = &report->history->events[life->events[(*next)++]];
         if (event->kind == EVENT_DELIVER) {
             return event->command;
         }
@@ -253,68 +218,49 @@ static uint32_t next_command(struct delivery_cursor *order)
     return HISTORY_NONE;
 }
 
-/* `place` counts from 1. */
-static uint32_t command_at(const struct history *history, uint32_t replica, size_t place)
-{
-    struct delivery_cursor order = order_of(history, replica);
-    uint32_t command = HISTORY_NONE;
-
-    for (size_t i = 0; i < place; i++) {
-        command = next_command(&order);
-    }
-    return command;
-}
-
 /* The first place, from 1, at which two replicas delivered different commands; 0 if there is none. */
-static size_t find_divergence(const struct page *page)
+static size_t find_divergence(const struct report *report)
 {
-    const struct history *history = page->report->history;
-    const struct judgement *judgement = page->report->judgement;
     size_t divergence = 0;
 
-    for (size_t r = 1; r < judgement->replica_count; r++) {
-        struct delivery_cursor a = order_of(history, judgement->replicas[0]);
-        struct delivery_cursor b = order_of(history, judgement->replicas[r]);
+    for (size_t r = 1; r < report->judgement->replica_count; r++) {
+        size_t next[2] = {0, 0};
         for (size_t place = 1; divergence == 0 || place < divergence; place++) {
-            uint32_t command_a = next_command(&a);
-            uint32_t command_b = next_command(&b);
-            if (command_a == HISTORY_NONE || command_b == HISTORY_NONE) {
+            uint32_t one = next_command(report, 0, &next[0]);
+            uint32_t other = next_command(report, r, &next[1]);
+            if (one == HISTORY_NONE || other == HISTORY_NONE) {
                 break;
             }
-            if (command_a != command_b) {
-                divergence = place;
-            }
+            divergence = one != other ? place : divergence;
         }
     }
     return divergence;
 }
 
-static void print_orders(struct page *page)
+static void print_orders(struct page *page, size_t divergence)
 {
-    const struct history *history = page->report->history;
-    const struct judgement *judgement = page->report->judgement;
-    size_t replicas = MIN(REPLICAS_SHOWN, judgement->replica_count);
-    size_t divergence = find_divergence(page);
+    size_t replicas = MIN(REPLICAS_SHOWN, page->report->judgement->replica_count);
+    size_t width = fit_cells(page, TABLE_INDENT + POSITION_WIDTH, replicas);
+    size_t next[REPLICAS_SHOWN] = {0};
+    uint32_t commands[REPLICAS_SHOWN];
 
-    if (divergence == 0 || judgement->verdicts[GUARANTEE_TOTAL].outcome != OUTCOME_VIOLATED) {
-        return;
-    }
-    page_fit_cells(page, TABLE_INDENT + POSITION_WIDTH, replicas);
     page_print_heading(page, _("Where the delivery orders diverge"));
-    print_table_head(page, _("place"), POSITION_WIDTH, replicas, page->cell_max);
-    size_t first = divergence > ORDER_ROWS_BEFORE ? divergence - ORDER_ROWS_BEFORE : 1;
-    for (size_t place = first; place <= divergence + ORDER_ROWS_AFTER; place++) {
-        uint32_t reference = command_at(history, judgement->replicas[0], place);
+    print_table_head(page, _("place"), POSITION_WIDTH, width, width);
+    for (size_t place = 1; place <= divergence + ORDER_ROWS_AFTER; place++) {
+        for (size_t r = 0; r < replicas; r++) {
+            commands[r] = next_command(page->report, r, &next[r]);
+        }
+        if (place + ORDER_ROWS_BEFORE < divergence) {
+            continue;
+        }
         fprintf(page->out, "    %s %5zu ", place == divergence ? "→" : " ", place);
         for (size_t r = 0; r < replicas; r++) {
-            uint32_t command = command_at(history, judgement->replicas[r], place);
             buffer_clear(&page->scratch);
-            if (command != HISTORY_NONE) {
-                tell_command(&page->scratch, history, command);
+            if (commands[r] != HISTORY_NONE) {
+                tell_command(&page->scratch, page->report->history, commands[r]);
             }
-            fputs("  ", page->out);
-            page_print_cell(page, command == reference ? STYLE_PLAIN : STYLE_BAD, buffer_text(&page->scratch),
-                            page->cell_max);
+            print_cell(page, commands[r] == commands[0] ? STYLE_PLAIN : STYLE_BAD,
+                       buffer_text(&page->scratch), width, width);
         }
         fputc('\n', page->out);
     }
@@ -392,18 +338,14 @@ static void print_interventions(struct page *page)
 static void print_silence(struct page *page)
 {
     const struct silence *silence = &page->report->judgement->clients.silence;
+    double ms = (double)silence->longest_us / 1000;
 
-    if (silence->longest_us < 0) {
-        return;
+    if (silence->after != HISTORY_NONE) {
+        print_time(page, silence->after);
+        fprintf(page->out, _("the longest time without an answer: %.0f ms\n"), ms);
+    } else if (silence->longest_us >= 0) {
+        fprintf(page->out, _("  the longest time without an answer: %.0f ms, to the end\n"), ms);
     }
-    if (silence->after == HISTORY_NONE) {
-        fprintf(page->out, _("  the longest time without an answer: %.0f ms, to the end\n"),
-                (double)silence->longest_us / 1000);
-        return;
-    }
-    print_time(page, silence->after);
-    fprintf(page->out, _("the longest time without an answer: %.0f ms\n"),
-            (double)silence->longest_us / 1000);
 }
 
 static void print_summary(struct page *page)
@@ -454,25 +396,18 @@ static void print_problems(struct page *page)
 
 /* ---- verdicts ---- */
 
-static size_t title_width(const struct judgement *judgement)
-{
-    size_t width = 0;
-
-    for (enum guarantee g = judgement->first; g < judgement->end; g++) {
-        size_t here = text_width(text_of(guarantee_title(g)));
-        width = !judgement->verdicts[g].not_applicable && here > width ? here : width;
-    }
-    return width + 1;
-}
-
 static void print_verdicts(struct page *page)
 {
     static const enum style styles[] = {
         [OUTCOME_HOLDS] = STYLE_GOOD, [OUTCOME_VIOLATED] = STYLE_BAD, [OUTCOME_UNKNOWN] = STYLE_DOUBT};
     const struct judgement *judgement = page->report->judgement;
-    size_t width = title_width(judgement);
     size_t sign_end = page->report->history->running ? 5 : 3; /* column */
+    size_t width = 0;                                         /* of the titles, with a space */
 
+    for (enum guarantee g = judgement->first; g < judgement->end; g++) {
+        width = MAX(width,
+                    judgement->verdicts[g].not_applicable ? 0 : text_width(text_of(guarantee_title(g))) + 1);
+    }
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         const struct verdict *verdict = &judgement->verdicts[g];
         if (verdict->not_applicable) {
@@ -494,14 +429,21 @@ static void print_verdicts(struct page *page)
 
 static void print_proofs(struct page *page)
 {
-    for (enum guarantee g = page->report->judgement->first; g < page->report->judgement->end; g++) {
-        if (page->report->judgement->verdicts[g].outcome == OUTCOME_VIOLATED) {
+    const struct judgement *judgement = page->report->judgement;
+    size_t divergence = judgement->verdicts[GUARANTEE_TOTAL].count > 0 ? find_divergence(page->report) : 0;
+
+    for (enum guarantee g = judgement->first; g < judgement->end; g++) {
+        if (judgement->verdicts[g].outcome == OUTCOME_VIOLATED) {
             fputc('\n', page->out);
             print_counterexample(page, g);
         }
     }
-    print_differences(page);
-    print_orders(page);
+    if (judgement->difference_count > 0) {
+        print_differences(page);
+    }
+    if (divergence > 0) {
+        print_orders(page, divergence);
+    }
 }
 
 void report_text(const struct report *report, FILE *out, bool colour)
