@@ -6,21 +6,21 @@
 
 #include <stddef.h>
 
-/* The line of that event that comes after `skip` others; it must be there. */
+/* Finds a line of that event, after skipping `skip` such lines. The line must exist. */
 size_t log_find_line(const struct sim_log *log, const char *event, size_t skip);
 
 void log_drop_line(struct sim_log *log, size_t at);
 
-/* One more copy of line `from`, at `to`. */
+/* Inserts a copy of line `from` at `to`. */
 void log_insert_copy(struct sim_log *log, size_t from, size_t to);
 
-/* The first `old`, which must be in the line, becomes `new`. */
+/* Replaces the first `old`, which must be in the line, by `new`. */
 void log_replace_in_line(char **line, const char *old, const char *new);
 
-/* The clock that gave all its times is so much further ahead. */
+/* Shifts all times of the log, as if its clock were ahead. */
 void log_set_clock(struct sim_log *log, int64_t ahead_us);
 
-/* All lines go to the other log, behind its own, with each one's first `old` as `new`. */
+/* Appends all lines to the other log, and replaces the first `old` in each by `new`. */
 void log_move_lines(struct sim_log *from, struct sim_log *to, const char *old, const char *new);
 
 /* Renumbers the deliveries in their present order: 1, 2, 3 … */

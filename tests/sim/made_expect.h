@@ -4,7 +4,7 @@
 
 #include "tests/sim/made_logs.h"
 
-/* Judges, and expects that outcome of one guarantee; of one that is broken a story with those words. */
+/* Judges the logs, and expects that outcome of one guarantee. The story of a violation must contain those words. */
 void made_expect_violated(struct made_logs *made, enum guarantee guarantee, const char *words);
 void made_expect(struct made_logs *made, enum guarantee guarantee, enum outcome outcome);
 void made_expect_all(struct made_logs *made, enum outcome outcome);

@@ -43,7 +43,7 @@ struct made_logs {
 
 void made_begin(struct made_logs *made);
 
-/* So much time passes. */
+/* Advances the time. */
 void made_wait_ms(struct made_logs *made, unsigned ms);
 
 /* A line of a node: `rest` are further fields, each with a comma in front. */
@@ -65,25 +65,26 @@ void made_start_all(struct made_logs *made, const char *part);
 void made_stop_all(struct made_logs *made);
 void made_deliver_at_all(struct made_logs *made, const struct made_command *command);
 
-/* Clients are called client1 and so on. `status` "ok" tells the seq; `read` is JSON, NULL for what is not a GET. */
+/* Clients are called client1 and so on. The `status` "ok" also logs the seq. `read` is JSON, or NULL if the command is
+ * no GET. */
 void made_invoke(struct made_logs *made, const char *client, const struct made_command *command);
 void made_complete(struct made_logs *made, const char *client, const struct made_command *command,
                    const char *status, const char *read);
 
-/* From its beginning to its end without anything in between. */
+/* Logs the invoke and the completion, with no line in between. */
 void made_call(struct made_logs *made, const char *client, const struct made_command *command,
                const char *status, const char *read);
 
-/* client1 has the command's sender set a key, and is told that it is done. */
+/* client1 asks the command's sender to set a key, and gets an acknowledgement. */
 void made_set_safely(struct made_logs *made, const struct made_command *command);
 
 /* `action` is kill or restart. */
 void made_lab(struct made_logs *made, const char *action, const char *target);
 
-/* A node's lines, or with "clients" and "lab" those. */
+/* The log of a node, of the "clients" or of the "lab". */
 struct sim_log *made_log(struct made_logs *made, const char *name);
 
-/* Reads and judges all of it, in place of what was judged before. */
+/* Reads and judges all logs. Frees the previous judgement. */
 const struct judgement *made_judge(struct made_logs *made);
 
 void made_end(struct made_logs *made);

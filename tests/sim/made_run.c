@@ -23,7 +23,7 @@ static void draw_command(struct made_run *run, struct random *random, unsigned i
     }
 }
 
-/* One client asks, in turn; every reply tells the seq. */
+/* One client sends one request at a time. Every reply has the seq. */
 static void ask(struct made_run *run, unsigned i)
 {
     struct made_logs *made = &run->made;

@@ -21,8 +21,8 @@ struct made_run {
 
 void made_run_begin(struct made_run *run, uint64_t seed);
 
-/* Makes many good runs and changes each, which breaks that guarantee; `mutate` says whether there was anything to
- * change. */
+/* Makes many good runs, changes each, and expects a violation of that guarantee. `mutate` returns false if it found
+ * nothing to change. */
 void made_run_expect_often(bool (*mutate)(struct made_run *, struct random *), enum guarantee guarantee);
 
 #endif

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #define START_US   1767225600000000 /* 2026-01-01T00:00:00Z */
-#define LATENCY_US 200              /* of the network at its best */
+#define LATENCY_US 200              /* the least delay of the network */
 
 /* Something that will happen: a writer types its next command, or a datagram arrives. */
 struct happening {
@@ -120,7 +120,7 @@ static void add_line(struct world *world, unsigned node, const char *event, cons
 
 /* ---- nodes ---- */
 
-/* To every node, each with its own luck. */
+/* Sends to every node. The faults of each copy are drawn separately. */
 static void broadcast(struct world *world, struct message *message)
 {
     for (unsigned node = 0; node < world->sim->options.nodes; node++) {

@@ -1,5 +1,5 @@
 /* A group of nodes in one process, under a seeded scheduler: the pure rule of a part, a simulated network, no clock.
- * What it leaves behind is what real nodes leave behind: their logs, line by line, and their stores. */
+ * It produces the same logs and stores as real nodes. */
 #ifndef ORDEM_SIMULATION_H
 #define ORDEM_SIMULATION_H
 
@@ -29,10 +29,10 @@ struct sim {
 /* Runs until nothing is under way. */
 void sim_run(struct sim *sim, const struct sim_options *options);
 
-/* Has the logs read as the judge reads files. */
+/* Reads the logs into a history, as `lab compare` reads files. */
 void sim_read_logs(const struct sim *sim, struct history *history);
 
-/* Do all nodes' stores hold the same? */
+/* Returns true if all nodes' stores are equal. */
 bool sim_stores_equal(struct sim *sim);
 
 void sim_free(struct sim *sim);

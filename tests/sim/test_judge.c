@@ -1,5 +1,5 @@
-/* The judge against itself done naively: on thousands of small runs each count must be what looking at every pair
- * gives, and convergence must be what the stores themselves say. */
+/* The judge against a naive one, on thousands of small runs. Each count must match a comparison of every pair, and
+ * convergence must match the stores. */
 #include "tests/sim/simulation.h"
 
 #include "common/lab/judge/judge.h"
@@ -113,8 +113,8 @@ static bool *naive_happened_before(const struct history *history)
     return before;
 }
 
-/* precedes[a * n + b], for commands: b's sender had sent a, or delivered it, or knew of it by one of these. If b was also sent
- * before that delivery, by other logs, some line is out of order, and the judge cannot know which. */
+/* precedes[a * n + b], for commands: b's sender had sent a, or delivered it, or knew of it by one of these. If b was
+ * also sent before that delivery, by other logs, some line is out of order, and the judge cannot know which. */
 static bool *naive_precedes(const struct history *history)
 {
     size_t n = history->command_count;
@@ -146,7 +146,7 @@ static bool *naive_precedes(const struct history *history)
     return precedes;
 }
 
-/* Deliveries that stand before something that precedes them, once for each sender of such a cause. */
+/* Counts deliveries that came before a cause, once for each sender of such a cause. */
 static uint64_t naive_causal(const struct history *history, const struct orders *orders)
 {
     size_t n = history->command_count;
@@ -200,7 +200,7 @@ static void exchange_lines(struct sim *sim, struct random *random)
     }
 }
 
-/* A run, judged, and what is to be looked at naively. */
+/* A judged run, and the data for the naive checks. */
 struct trial {
     struct sim sim;
     struct history history;

@@ -1,4 +1,4 @@
-/* Logs whose lines are not all that happened, or not as it happened: out of order, told twice, without an end. Made by hand. */
+/* Damaged logs, made by hand: lines that are out of order or repeated, and logs without an end. */
 #include "tests/sim/log_edit.h"
 #include "tests/sim/made_expect.h"
 #include "tests/unit/unit.h"
@@ -9,9 +9,9 @@ static const struct made_command c = {3, "node2", "y", "c", 0};
 
 /* ---- out of order ---- */
 
-/* node1 sent a, node2 delivered it and then sent b, which node1 delivered. But node1 wrote down the send of a only then: now each
- * of the two was sent after the other had been delivered. However node3 delivers them, that proves nothing. c was sent after b,
- * and no circle is needed to know that. */
+/* node1 sent a, node2 delivered it and then sent b, which node1 delivered. But node1 wrote down the send of a only
+ * then: now each of the two was sent after the other had been delivered. However node3 delivers them, that proves
+ * nothing. c was sent after b, and no circle is needed to know that. */
 static void begin_with_a_circle(struct made_logs *made)
 {
     made_start_all(made, "parte2");
@@ -71,7 +71,7 @@ static void a_line_that_stands_twice_is_no_second_delivery(void **state)
 
 /* ---- gone ---- */
 
-/* node3 counts from 1 again: it has started again, so it may get once more what it had not acknowledged. */
+/* node3 counts from 1 again. It has restarted, so it may receive an unacknowledged command a second time. */
 static void a_start_that_is_gone_is_still_one(void **state)
 {
     struct made_logs made;
@@ -189,7 +189,7 @@ static void a_node_without_a_log_is_not_taken_for_equal(void **state)
 
 static const struct made_command get = {7, "node1", "x", NULL, 0};
 
-/* The leader began with what it had on its disk, up to number 5: the logs of that day are not here. */
+/* The leader started from its disk, which had the numbers up to 5. The logs of those commands are missing. */
 static void what_was_set_before_the_logs_begin_may_be_read(void **state)
 {
     struct made_logs made;
@@ -208,8 +208,8 @@ static void what_was_set_before_the_logs_begin_may_be_read(void **state)
     }
 }
 
-/* client1 set x after client2 had read that it was not set. With client2's lines behind those of client1 it looks the other way
- * round. */
+/* client1 set x after client2 had read that it was not set. With client2's lines behind those of client1 it looks the
+ * other way round. */
 static void clients_logs_that_were_joined_tell_no_order(void **state)
 {
     struct made_logs made;

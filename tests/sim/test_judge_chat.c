@@ -1,4 +1,4 @@
-/* The judge of the chat: a good run holds, and each way to break it is found, and told. */
+/* The judge of the chat: a good run holds, and each kind of violation is found and explained. */
 #include "tests/sim/made_expect.h"
 #include "tests/unit/unit.h"
 
@@ -42,14 +42,14 @@ static void reply(struct made_logs *made, const char *server, const struct made_
         command->number, (long long)command->seq, (long long)made->epoch);
 }
 
-/* The primary takes it. */
+/* The primary accepts the write. */
 static void take(struct made_logs *made, const char *server, const struct made_command *command)
 {
     made_send(made, server, command);
     made_deliver(made, server, command);
 }
 
-/* Its client asks, server1 takes it, the others have it, and the client is told OK. */
+/* A client requests the write, server1 accepts it, the others store it, and the client gets OK. */
 static void say(struct made_logs *made, const struct made_command *command)
 {
     made_invoke(made, command->sender, command);
@@ -141,7 +141,7 @@ static void what_was_acknowledged_is_nowhere(void **state)
     made_end(&made);
 }
 
-/* server1 forgets what it took alone, and gets what the others have. */
+/* server1 drops the write that only it had accepted, and copies the others' changes. */
 static void what_was_acknowledged_is_forgotten(void **state)
 {
     struct made_logs made;
@@ -163,7 +163,7 @@ static void what_was_acknowledged_is_forgotten(void **state)
     made_end(&made);
 }
 
-/* A crash takes with it what was in the log, and not on the disk yet. */
+/* A crash loses a change that was logged, but not yet on the disk. */
 static void what_was_not_on_the_disk_is_not_there(void **state)
 {
     struct made_logs made;
@@ -280,7 +280,7 @@ static void a_subscriber_hears_it_the_other_way_round(void **state)
 
 /* ---- a volume that all share ---- */
 
-/* server1 leads, writes, and is put to sleep; server2 reads what is there, and goes on. */
+/* server1 leads, writes, and is paused. server2 reads the volume and continues. */
 static void take_over_volume(struct made_logs *made)
 {
     begin(made);
@@ -346,13 +346,13 @@ static void a_leader_without_a_fence_loses_what_it_takes(void **state)
     made_complete(&made, "client1", &again, "ok", NULL);
     stop_all(&made);
     made_expect_violated(&made, GUARANTEE_KEPT, "client1 was told OK for");
-    made_expect_violated(&made, GUARANTEE_ONE_LEADS, "in epoch 65, after server2 had acknowledged");
+    made_expect_violated(&made, GUARANTEE_ONE_PRIMARY, "in epoch 65, after server2 had acknowledged");
     made_end(&made);
 }
 
 /* ---- one primary ---- */
 
-/* server2 begins a later reign and says OK in it; then server1 takes, and acknowledges, one more write. */
+/* server2 acknowledges a write in a later epoch. Then server1 accepts and acknowledges one more write. */
 static void two_take_writes(struct made_logs *made, bool taken_before)
 {
     begin(made);
@@ -383,8 +383,8 @@ static void two_primaries_are_shown(void **state)
 
     (void)state;
     two_take_writes(&made, false);
-    made_expect_violated(&made, GUARANTEE_ONE_LEADS, "in epoch 65, after server2 had acknowledged");
-    made_expect_violated(&made, GUARANTEE_ONE_LEADS, "server1 was cut off from the others");
+    made_expect_violated(&made, GUARANTEE_ONE_PRIMARY, "in epoch 65, after server2 had acknowledged");
+    made_expect_violated(&made, GUARANTEE_ONE_PRIMARY, "server1 was cut off from the others");
     made_end(&made);
 }
 
@@ -394,7 +394,7 @@ static void what_was_taken_before_is_no_second_reign(void **state)
 
     (void)state;
     two_take_writes(&made, true);
-    made_expect(&made, GUARANTEE_ONE_LEADS, OUTCOME_HOLDS);
+    made_expect(&made, GUARANTEE_ONE_PRIMARY, OUTCOME_HOLDS);
     made_end(&made);
 }
 

@@ -19,8 +19,7 @@ static const struct verdict *verdict_of(struct made_logs *made)
 
 /* ---- nothing to say ---- */
 
-/* Two writes of each value, all under way at once: what the reads saw cannot have been, but any set of the writes may
- * have come before. */
+/* Two writes of each value, all concurrent. The reads fit no order, but the search must try every set of the writes. */
 static void a_search_that_gives_up_leaves_it_open(void **state)
 {
     static const char *const values[] = {"0", "1", "2", "3", "4", "5", "6", "7", "8", "9",
@@ -116,7 +115,7 @@ static void clients_are_counted_and_timed(void **state)
     assert_int_equal(clients->unknown, 2);
     assert_int_equal(clients->p50_us, 100000);
     assert_int_equal(clients->p99_us, 198000);
-    assert_int_equal(made.judgement.commands, 0); /* no node's log tells of one */
+    assert_int_equal(made.judgement.commands, 0); /* no node's log has one */
     assert_int_equal(made.judgement.nodes, 2);
     made_end(&made);
 }

@@ -1,4 +1,5 @@
-/* Nodes that crash and come back: what is owed to them, and what comes again. Scenarios made by hand. */
+/* Nodes that crash and restart: the commands that they must deliver, and repeated deliveries. Scenarios made by
+ * hand. */
 #include "tests/sim/made_expect.h"
 #include "tests/unit/unit.h"
 
@@ -126,7 +127,7 @@ static void what_was_sent_before_a_crash_may_be_lost_but_not_for_some(void **sta
     }
 }
 
-/* The lab's lines tell of the kill, or only that it starts again without having stopped. */
+/* Either the lab logs the kill, or the log only shows a start without a stop. */
 static void the_last_instant_before_a_crash_is_not_judged(void **state)
 {
     struct made_logs made;
@@ -148,9 +149,9 @@ static void the_last_instant_before_a_crash_is_not_judged(void **state)
         }
         made_start(&made, "node3", "parte2", "node");
         made_stop_all(&made);
-        if (overtaken) { /* it had what came later: the second is lost */
+        if (overtaken) { /* it delivered a later command, so the second is lost */
             made_expect_violated(&made, GUARANTEE_DELIVERY, "node3 never delivered SET y=\"2\"");
-        } else { /* perhaps it had the third as well, but not the time to say so */
+        } else { /* it may have delivered the third, and crashed before it logged that */
             made_expect(&made, GUARANTEE_DELIVERY, OUTCOME_UNKNOWN);
         }
         made_end(&made);
@@ -202,7 +203,7 @@ static void who_has_left_cannot_be_killed(void **state)
     made_deliver(&made, "node1", &unnumbered[0]);
     made_deliver(&made, "node2", &unnumbered[0]);
     made_stop_all(&made);
-    made_lab(&made, "kill", "node3"); /* it has stopped, without what it was owed */
+    made_lab(&made, "kill", "node3"); /* it stopped without an owed command */
     made_expect(&made, GUARANTEE_DELIVERY, OUTCOME_VIOLATED);
     made_end(&made);
 }
@@ -255,7 +256,7 @@ static void what_an_installed_state_holds_is_not_delivered_again(void **state)
     }
 }
 
-/* The sender's log tells of another one, so it would tell of this. */
+/* The sender logged another send, so it would have logged this one. */
 static void a_send_that_was_lost_with_its_sender_is_no_creation(void **state)
 {
     struct made_logs made;

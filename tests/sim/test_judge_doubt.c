@@ -1,5 +1,5 @@
-/* Logs as they really come: from machines whose clocks are wrong, with lines missing, cut at either end, joined. Whatever became of
- * them, no verdict contradicts what the whole logs say; "?" is allowed, and rare where only clocks are wrong. */
+/* Logs as they really come: from machines whose clocks are wrong, with lines missing, cut at either end, joined. No
+ * verdict may contradict that of the whole logs; "?" is allowed, and rare where only clocks are wrong. */
 #include "tests/sim/log_edit.h"
 #include "tests/sim/made_run.h"
 #include "tests/sim/simulation.h"
@@ -32,7 +32,7 @@ static struct sim_options draw_options(struct random *random)
 
 /* ---- what may become of logs ---- */
 
-/* The log tells of a machine of its own. */
+/* Gives the log a machine of its own. */
 static void name_machine(struct sim_log *log, unsigned node)
 {
     char name[40];
@@ -41,7 +41,8 @@ static void name_machine(struct sim_log *log, unsigned node)
     log_replace_in_line(&log->lines[0], "}", name);
 }
 
-/* Some nodes' clocks are off: by milliseconds, seconds, or hours. Without the name of a machine little goes unnoticed. */
+/* Some nodes' clocks are off: by milliseconds, seconds, or hours. Without the name of a machine little goes
+ * unnoticed. */
 static void skew(struct sim *sim, struct random *random)
 {
     static const int64_t most_us[] = {3000, 200000, 3000000, INT64_C(4) * 3600 * 1000000};
@@ -134,7 +135,7 @@ static void copy_early(struct sim *sim, struct random *random)
     }
 }
 
-/* Some lines stand in the log once more, further down. */
+/* Repeats some lines further down in the log. */
 static void repeat(struct sim *sim, struct random *random)
 {
     struct sim_log *log = &sim->logs[random_below(random, sim->options.nodes)];
@@ -167,7 +168,7 @@ static void set_clocks(struct sim *sim, struct random *random)
 
 /* ---- the truth ---- */
 
-/* Without an answer: what a run without a command cannot show does not count. */
+/* Unknown verdicts do not count in a run without a command. */
 static unsigned count_open(const struct judgement *judgement)
 {
     unsigned open = 0;
@@ -252,8 +253,8 @@ static bool tells_of(const struct sim_log *log, const char *event)
     return false;
 }
 
-/* Numbered commands, a client, a crash, a new epoch and a state that was taken over: every promise is kept. Without the line that
- * tells of that state node3 has lost all; no other line tells of it. */
+/* Numbered commands, a client, a crash, a new epoch and a state that was taken over: every promise is kept. Only one
+ * line shows that state. Without it, node3 seems to have lost everything. */
 static void whatever_becomes_of_its_logs_a_good_run_broke_nothing(void **state)
 {
     struct random random = {1805};

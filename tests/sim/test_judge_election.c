@@ -58,7 +58,7 @@ static void one_has_no_leader(void **state)
     made_end(&made);
 }
 
-/* node3 is down: it must not be followed, and what it followed does not count. */
+/* node3 is down: it must not be followed, and its own leader does not count. */
 static void who_is_down_neither_leads_nor_follows(void **state)
 {
     struct made_logs made;

@@ -17,7 +17,7 @@
 
 #define COMMANDS 6
 
-/* With accents, an emoji, what JSON escapes, and a space where a terminal may break the line. */
+/* With accents, an emoji, characters that JSON escapes, and a space where a terminal may break the line. */
 static const char *const values[COMMANDS] = {"1", "João comprou pão",   "\\\"a\\\\", "😀 {",
                                              "",  "x  y   z    {[\\\"}"};
 
@@ -467,7 +467,7 @@ static void other_writers_spell_numbers_and_nothing_in_their_way(void **state)
     log_line_reader_free(&reader);
 }
 
-/* On the screen a text stands bare where it can: of a chat's 5 that is a text, of a store's a number. */
+/* The text form omits quotes where it can. So 5 is a string in the chat, and a number in a store. */
 static void what_was_said_is_text(void **state)
 {
     struct log_line_reader reader = {.file = "a"};

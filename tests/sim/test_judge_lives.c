@@ -1,4 +1,4 @@
-/* Nodes that crash and come back: what they end with, and orders within one life. Scenarios made by hand. */
+/* Nodes that crash and restart: their final states, and orders within one life. Scenarios made by hand. */
 #include "tests/sim/made_expect.h"
 #include "tests/unit/unit.h"
 
@@ -128,7 +128,7 @@ static void orders_are_judged_within_one_life(void **state)
     }
 }
 
-/* node2 had delivered the first command before it crashed: what it sends afterwards does not depend on it. */
+/* node2 had delivered the first command before it crashed: its later commands do not depend on that one. */
 static void knowledge_ends_with_a_life(void **state)
 {
     const struct made_command later = {9, "node2", "z", "9", 0};

@@ -1,4 +1,4 @@
-/* Linearizable reads as the judge tells of them: stories made by hand. */
+/* Linearizable reads and their counterexamples, in logs made by hand. */
 #include "tests/sim/made_expect.h"
 #include "tests/unit/unit.h"
 
@@ -158,7 +158,7 @@ static void a_refused_value_is_no_value_either(void **state)
 }
 
 /* Another client may have set it: no replica's log is there to deny that. */
-/* A program may know more than SET: what DEL or APPEND leave, no log tells. */
+/* A program may have more commands than SET. No log shows the effect of DEL or APPEND. */
 static void a_command_of_their_own_may_have_set_anything(void **state)
 {
     struct made_logs made;

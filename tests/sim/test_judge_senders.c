@@ -182,7 +182,7 @@ static void what_no_client_asked_for_was_created(void **state)
     made_end(&made);
 }
 
-/* A proposer that repeats what another one has sent does not make it its own. */
+/* A proposer that repeats another proposer's command does not become its sender. */
 static void a_command_that_two_proposers_send_is_its_clients_still(void **state)
 {
     struct made_logs made;

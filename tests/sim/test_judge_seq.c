@@ -1,4 +1,4 @@
-/* Numbers that were used twice, left out or out of their turn, where only one of the judge's looks at them can tell. */
+/* Numbers that were used twice, left out or out of their turn. Only one part of the check finds each case. */
 #include "tests/sim/made_expect.h"
 #include "tests/unit/unit.h"
 
@@ -60,7 +60,7 @@ static void what_a_client_was_told_counts(void **state)
     made_end(&made);
 }
 
-/* The sequencer gave out number 2 and was killed before anybody got it: then it is free. */
+/* The sequencer gave out number 2 and was killed before any node received it, so the number is free. */
 static void a_number_that_no_node_got_was_not_used(void **state)
 {
     const struct made_command c2 = {3, "node1", "z", "c", 2};

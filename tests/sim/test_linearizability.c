@@ -1,5 +1,5 @@
-/* The linearizability check against trying every order, on many thousands of small histories: what it decides, which
- * read it names, and that the reason it gives is one. */
+/* The linearizability check against trying every order, on many thousands of small histories: its outcome, the read
+ * that it names, and its reason. */
 #include "common/lab/judge/linearizability.c" // NOLINT(bugprone-suspicious-include): compares its methods
 
 #include "common/memory.h"
@@ -32,7 +32,7 @@ static bool may_come_next(const struct story *story, unsigned come, size_t next)
     return (come & 1U << next) == 0;
 }
 
-/* `come` are those that have come, as bits. */
+/* `come` has a bit for each operation that is in the order already. */
 static bool some_order_fits(const struct story *story, unsigned come, uint32_t value)
 {
     bool all_ended_have_come = true;
@@ -90,8 +90,8 @@ static void draw_moments(struct random *random, struct story *story, unsigned ap
     for (size_t i = 0; i < left; i++) {
         moments[i] = (uint32_t)i + 1;
     }
-    for (size_t i = 0; i < story->count;
-         i++) { /* an end is at most so far from its beginning, of those left */
+    /* An end is at most `apart` of the remaining moments after its beginning. */
+    for (size_t i = 0; i < story->count; i++) {
         size_t end = 1 + random_below(random, left - 1 < apart ? left - 1 : apart);
         story->operations[i].invoked = moments[0];
         story->operations[i].completed = moments[end];
@@ -216,9 +216,10 @@ static void it_decides_as_trying_every_order_does(void **state)
         }
     }
     assert_true(decided[REGISTER_BY_SEQ][true] > HISTORIES / 100);
-    assert_int_equal(decided[REGISTER_BY_SEQ][false], 0); /* that order is only ever a proof */
+    assert_int_equal(decided[REGISTER_BY_SEQ][false],
+                     0); /* the order of the seqs can only prove linearizability */
     assert_true(decided[REGISTER_BY_READ][false] > HISTORIES / 200);
-    assert_int_equal(decided[REGISTER_BY_READ][true], 0); /* and that one of the contrary */
+    assert_int_equal(decided[REGISTER_BY_READ][true], 0); /* a single read can only disprove it */
     for (int fits = 0; fits < 2; fits++) {
         assert_true(decided[REGISTER_BY_ZONES][fits] > HISTORIES / 100);
         assert_true(decided[REGISTER_BY_SEARCH][fits] > 100);
@@ -230,7 +231,7 @@ static void it_decides_as_trying_every_order_does(void **state)
 
 #define LARGE 400
 
-/* `clients` ask, each its next when the last has ended; one in `wrong` reads is answered at random. An operation takes
+/* Each of `clients` has one open request; one in `wrong` reads is answered at random. An operation takes
  * effect as it ends: so there is an order that fits, if none is wrong. */
 static void draw_large(struct random *random, struct steps *steps, unsigned clients, unsigned wrong)
 {

@@ -132,7 +132,7 @@ static void a_doubled_delivery_breaks_no_duplicates(void **state)
 {
     (void)state;
     expect_often(double_and_renumber, GUARANTEE_NO_DUPLICATES, OUTCOME_VIOLATED);
-    expect_often(double_delivery, GUARANTEE_NO_DUPLICATES, OUTCOME_UNKNOWN); /* a line, told twice */
+    expect_often(double_delivery, GUARANTEE_NO_DUPLICATES, OUTCOME_UNKNOWN); /* a repeated line */
 }
 
 /* ---- what a line says ---- */

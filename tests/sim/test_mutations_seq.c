@@ -33,7 +33,7 @@ static void change_number(char **line, const char *name, int64_t from, int64_t t
     log_replace_in_line(line, old, new);
 }
 
-/* Wherever a line tells the command's number, another one. */
+/* Changes the command's number in every line. */
 static void renumber_everywhere(struct made_run *run, unsigned command, int64_t to)
 {
     char uuid[32];
@@ -82,7 +82,7 @@ static bool swap_two_seqs_everywhere(struct made_run *run, struct random *random
     renumber_everywhere(run, a + 1, a + 1);
     run->commands[a].seq = 1000;
     renumber_everywhere(run, a, a + 2);
-    return a + 1 != RUN_RETURN; /* before and behind node3's state both stand where they stood */
+    return a + 1 != RUN_RETURN; /* both stay on their side of node3's state */
 }
 
 static bool use_a_seq_twice(struct made_run *run, struct random *random)

@@ -1,5 +1,5 @@
-/* Parte 1's rule on simulated networks: it diverges under reordering and loses under loss, the judge says so and is
- * right, and it says nothing is wrong where nothing is. */
+/* Parte 1's rule on simulated networks: replicas diverge under reordering and miss commands under loss. The judge
+ * reports exactly these violations. */
 #include "tests/sim/simulation.h"
 
 #include "common/lab/judge/judge.h"

@@ -238,25 +238,21 @@ const struct fault_record *history_find_fault(const struct history *history, uin
 
 uint32_t *history_own_deliveries(const struct history *history)
 {
-    uint32_t *deliveries = names_new_none(history->command_count);
+    uint32_t *deliveries = memory_new(history->command_count * sizeof *deliveries);
 
-    for (uint32_t number = 0; number < history->event_count; number++) {
-        const struct event *event = &history->events[number];
-        if (event->kind == EVENT_DELIVER && deliveries[event->command] == HISTORY_NONE &&
-            history->commands[event->command].sender_process == event->process) {
-            deliveries[event->command] = number;
-        }
+    for (uint32_t c = 0; c < history->command_count; c++) {
+        deliveries[c] = history_delivery(history, history->commands[c].sender_process, c);
     }
     return deliveries;
 }
 
 uint32_t history_delivery(const struct history *history, uint32_t process, uint32_t command)
 {
-    const struct process *log = &history->processes[process];
     uint32_t delivery = HISTORY_NONE;
+    uint32_t lives = process != HISTORY_NONE ? history->processes[process].life_count : 0;
 
-    for (uint32_t i = 0; i < log->life_count && delivery == HISTORY_NONE; i++) {
-        delivery = life_delivery(&log->lives[i], command);
+    for (uint32_t i = 0; i < lives && delivery == HISTORY_NONE; i++) {
+        delivery = life_delivery(&history->processes[process].lives[i], command);
     }
     return delivery;
 }
@@ -282,7 +278,7 @@ void history_free(struct history *history)
     free(history->numbered);
     free(history->renumberings);
     free(history->tears);
-    free(history->talk);
+    free(history->transfers);
     free(history->clocks);
     free(history->elections);
     names_free(&history->messages);

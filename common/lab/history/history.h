@@ -46,11 +46,11 @@ enum event_kind {
     EVENT_ELECT,
     EVENT_STEP_DOWN,
     EVENT_GIVE_UP,
-    EVENT_LEAVE,   /* a client leaves the critical section */
-    EVENT_NETWORK, /* new settings of the simulated network */
-    EVENT_SAY,     /* the chat sent a message of any kind */
-    EVENT_HEAR,    /* the chat received one */
-    EVENT_CLOCK,   /* a step of Berkeley's algorithm */
+    EVENT_LEAVE,        /* a client leaves the critical section */
+    EVENT_NETWORK,      /* new settings of the simulated network */
+    EVENT_CHAT_SEND,    /* the chat sent a message of any kind */
+    EVENT_CHAT_RECEIVE, /* the chat received one */
+    EVENT_CLOCK,        /* a step of Berkeley's algorithm */
     EVENT_KIND_COUNT
 };
 
@@ -137,11 +137,11 @@ struct tear {
 };
 
 /* The send or the receipt of a message between processes of the chat. */
-struct talk_record {
+struct transfer_record {
     uint32_t event;
     uint32_t message; /* in `messages` */
     uint32_t service; /* in `texts` */
-    uint32_t said;    /* of a receipt: the first send, in `talk` */
+    uint32_t send;    /* of a receipt: the first send, in `transfers` */
     int64_t clock;    /* Lamport time */
 };
 
@@ -188,8 +188,8 @@ struct process {
     uint32_t part; /* in `texts` */
     enum process_role role;
     uint32_t role_name; /* as logged, in `texts` */
-    bool shares;        /* a chat server on a shared volume */
-    bool listens;       /* a subscriber: it delivers, but is no replica */
+    bool on_volume;     /* a chat server on a shared volume */
+    bool subscribes;    /* a subscriber: it delivers, but is no replica */
     uint32_t source;    /* the file that its lines come from */
     uint32_t machine;   /* in `texts` */
     uint32_t clock;     /* times of processes with the same clock compare exactly */
@@ -199,17 +199,19 @@ struct process {
     size_t event_count, event_capacity;
     uint32_t send_count;
     size_t delivery_count;
-    bool tells_ready; /* it logged a ready event */
+    bool logs_ready; /* it logged a ready event */
     unsigned starts;
     bool stopped;
     int64_t stopped_us, last_us;
-    int64_t latest_us;              /* the highest time in its log */
-    int64_t set_back_us;            /* the largest backward step of its clock */
-    int64_t last_ordem_local;       /* in its current life */
-    int64_t counted_us;             /* the time of that line */
-    uint64_t dropped;               /* datagrams that its kernel dropped because the buffer was full */
-    bool cut;                       /* its log may lack deliveries */
-    struct life *lives, *last_life; /* of a replica or a coordinator, else NULL */
+    int64_t latest_us;        /* the highest time in its log */
+    int64_t set_back_us;      /* the largest backward step of its clock */
+    int64_t last_ordem_local; /* in its current life */
+    int64_t counted_us;       /* the time of that line */
+    uint64_t dropped;         /* datagrams that its kernel dropped because the buffer was full */
+    bool cut;                 /* its log may lack deliveries */
+
+    /* Only replicas and coordinators have lives. */
+    struct life *lives, *last_life;
     uint32_t life_count;
 };
 
@@ -243,8 +245,8 @@ struct history {
     uint32_t *renumberings; /* events that give their command another seq than its `seq_event` */
     size_t renumbering_count, renumbering_capacity;
     struct names messages; /* ids of the chat's messages */
-    struct talk_record *talk;
-    size_t talk_count, talk_capacity;
+    struct transfer_record *transfers;
+    size_t transfer_count, transfer_capacity;
     struct clock_record *clocks;
     size_t clock_count, clock_capacity;
     uint32_t *elections; /* events in which a chat server becomes the primary */
@@ -256,7 +258,7 @@ struct history {
     bool running; /* the group has not stopped: history_complete detects it, or the caller sets it before */
     bool trusted; /* set by a caller that produced the logs itself and knows that no line was lost */
     bool incomplete;           /* lines are missing */
-    bool tells_ready;          /* some process logged a ready event */
+    bool logs_ready;           /* some process logged a ready event */
     bool by_pattern;           /* some line was read with --lines */
     bool has_copies;           /* a deliver line occurred twice and was counted once */
     uint64_t further_problems; /* above HISTORY_PROBLEMS_MAX they are only counted */
@@ -266,8 +268,7 @@ struct history {
 /* The runs in files that contain several, because LOG_FILE appends. */
 struct history_runs {
     size_t count, sources;
-    struct line_place
-        *starts; /* first lines, at [run * sources + source]; offset UINT64_MAX if none; owned */
+    struct line_place *starts; /* first lines, by run and source; offset UINT64_MAX for none; owned */
 };
 
 /* ---- building a history ---- */
@@ -300,12 +301,10 @@ void history_free(struct history *history);
 
 /* ---- processes ---- */
 
-#define PART_MULTICAST                                                                                       \
-    "parte1" /* its network neither repeats a lost message nor keeps one for a node that is down */
-#define PART_CHAT "parte5"
-#define PART_EXCLUSION                                                                                       \
-    "mutual-exclusion"           /* a command requests the critical section; its delivery is the entry */
-#define PART_ELECTION "election" /* a node follows the sender of the last command that it delivered */
+#define PART_MULTICAST "parte1" /* no lost message is repeated, and none is kept for a node that is down */
+#define PART_CHAT      "parte5"
+#define PART_EXCLUSION "mutual-exclusion"
+#define PART_ELECTION  "election"
 
 /* Returns true if some process of that part has started. */
 bool history_is_of(const struct history *history, const char *part);
@@ -427,7 +426,7 @@ static inline uint32_t life_delivery(const struct life *life, uint32_t command)
     return position != NOT_DELIVERED ? life->deliveries[position - 1] : HISTORY_NONE;
 }
 
-/* The process's first delivery of a command, in any life, or HISTORY_NONE. */
+/* The process's first delivery of a command, in any life, or HISTORY_NONE. The process may be HISTORY_NONE. */
 uint32_t history_delivery(const struct history *history, uint32_t process, uint32_t command);
 
 /* By command: its first delivery at the node that sent it, or HISTORY_NONE. The caller frees the array. */

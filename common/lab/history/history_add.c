@@ -39,8 +39,8 @@ static const struct {
     [EVENT_GIVE_UP] = {"give_up", ROLE_CLIENT, false},
     [EVENT_LEAVE] = {"leave", ROLE_REPLICA, true},
     [EVENT_NETWORK] = {"fault", ROLE_REPLICA, false},
-    [EVENT_SAY] = {"send", ROLE_REPLICA, false},
-    [EVENT_HEAR] = {"receive", ROLE_REPLICA, false},
+    [EVENT_CHAT_SEND] = {"send", ROLE_REPLICA, false},
+    [EVENT_CHAT_RECEIVE] = {"receive", ROLE_REPLICA, false},
     [EVENT_CLOCK] = {"clock", ROLE_REPLICA, false},
 };
 
@@ -58,9 +58,9 @@ static enum event_kind kind_of(const struct log_record *record)
     }
     if (record->message_uuid.bytes == NULL && record->message_id.bytes != NULL) {
         if (text_equal(record->event, text_of("send"))) {
-            return EVENT_SAY;
+            return EVENT_CHAT_SEND;
         }
-        return text_equal(record->event, text_of("receive")) ? EVENT_HEAR : EVENT_KIND_COUNT;
+        return text_equal(record->event, text_of("receive")) ? EVENT_CHAT_RECEIVE : EVENT_KIND_COUNT;
     }
     if (record->round != LOG_RECORD_NO_NUMBER && text_equal(record->event, text_of("clock"))) {
         return EVENT_CLOCK;
@@ -81,7 +81,8 @@ static bool fits_role(struct process *process, enum event_kind kind)
         process->role = kinds[kind].role;
         return true;
     }
-    if (process->role == ROLE_CLIENT && (process->listens || kind == EVENT_SAY || kind == EVENT_HEAR)) {
+    if (process->role == ROLE_CLIENT &&
+        (process->subscribes || kind == EVENT_CHAT_SEND || kind == EVENT_CHAT_RECEIVE)) {
         return kinds[kind].role == ROLE_REPLICA;
     }
     if (process->role == ROLE_COORDINATOR) { /* a bot is a client, too */
@@ -200,8 +201,8 @@ static int8_t type_of(struct text name)
     return -1;
 }
 
-/* Returns the number of a field's text in this line. The first line that has the field sets `*known`, and a line without the
- * field takes that value. */
+/* Returns the number of a field's text in this line. The first line that has the field sets `*known`, and a line
+ * without the field takes that value. */
 static uint32_t merge_field(struct history *history, uint32_t *known, struct text logged)
 {
     if (*known == NAMES_NONE) {
@@ -287,7 +288,7 @@ static void add_start(struct history *history, struct process *process, const st
         process->role = ROLE_COORDINATOR;
     } else if (text_equal(record->role, text_of("listener")) && process->delivery_count == 0) {
         process->role = ROLE_CLIENT;
-        process->listens = true;
+        process->subscribes = true;
     }
 }
 
@@ -317,7 +318,7 @@ static void add_stop(struct history *history, struct process *process, const str
 static void add_recover(struct history *history, struct process *process, const struct log_record *record,
                         uint32_t event)
 {
-    process->shares |= text_equal(record->from, text_of("volume"));
+    process->on_volume |= text_equal(record->from, text_of("volume"));
     bool installed = record->installed_seq != LOG_RECORD_NO_NUMBER;
     history->events[event].seq =
         installed || !history_is_of(history, PART_CHAT) ? record->installed_seq : record->seq;
@@ -359,7 +360,7 @@ static void add_line(struct history *history, uint32_t writer, const struct log_
         add_start(history, process, record);
         break;
     case EVENT_READY:
-        process->tells_ready = history->tells_ready = true;
+        process->logs_ready = history->logs_ready = true;
         break;
     case EVENT_SEND:
         history->commands[line->command].sends++;
@@ -386,13 +387,13 @@ static void add_line(struct history *history, uint32_t writer, const struct log_
     case EVENT_CLOCK:
         add_clock(history, record, event);
         break;
-    case EVENT_SAY:
-    case EVENT_HEAR:
-        *memory_add(history->talk, history->talk_count, history->talk_capacity) =
-            (struct talk_record){.event = event,
-                                 .message = names_number(&history->messages, record->message_id),
-                                 .service = names_number(&history->texts, record->service),
-                                 .clock = record->clock};
+    case EVENT_CHAT_SEND:
+    case EVENT_CHAT_RECEIVE:
+        *memory_add(history->transfers, history->transfer_count, history->transfer_capacity) =
+            (struct transfer_record){.event = event,
+                                     .message = names_number(&history->messages, record->message_id),
+                                     .service = names_number(&history->texts, record->service),
+                                     .clock = record->clock};
         break;
     case EVENT_INVOKE:
         add_invocation(history, line->command, event);

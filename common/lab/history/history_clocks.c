@@ -30,7 +30,7 @@ struct clock {
 
 struct machine_clocks {
     struct history *history;
-    struct clock items[CLOCKS_MAX];
+    struct clock *items; /* owned */
     uint32_t count;
     int64_t *ahead_max; /* [i * count + j]: the most that j can be ahead of i; owned */
 };
@@ -120,10 +120,10 @@ static void measure(struct machine_clocks *clocks)
             take_bound(clocks, send, operation->complete);
         }
     }
-    for (size_t i = 0; i < history->talk_count; i++) {
-        const struct talk_record *talk = &history->talk[i];
-        if (talk->said != HISTORY_NONE) {
-            take_bound(clocks, history->talk[talk->said].event, talk->event);
+    for (size_t i = 0; i < history->transfer_count; i++) {
+        const struct transfer_record *transfer = &history->transfers[i];
+        if (transfer->send != HISTORY_NONE) {
+            take_bound(clocks, history->transfers[transfer->send].event, transfer->event);
         }
     }
 }
@@ -206,7 +206,7 @@ static void link_clocks(struct machine_clocks *clocks, uint32_t reference)
 
 /* ---- corrections ---- */
 
-static void tell_clock(const struct machine_clocks *clocks, const struct clock *clock, uint32_t reference)
+static void report_offset(const struct machine_clocks *clocks, const struct clock *clock, uint32_t reference)
 {
     struct text name = history_process_name(clocks->history, clock->first);
     struct text other = history_process_name(clocks->history, clocks->items[reference].first);
@@ -275,29 +275,28 @@ static bool contradicts_itself(const struct machine_clocks *clocks)
 
 void history_set_clocks(struct history *history)
 {
-    struct machine_clocks *clocks = memory_new_zeroed(1, sizeof *clocks);
+    struct machine_clocks clocks = {history, memory_new(history->process_count * sizeof *clocks.items)};
 
-    clocks->history = history;
-    assign(clocks, false);
-    join_unnamed(clocks);
-    measure(clocks);
-    if (contradicts_itself(clocks)) {
-        assign(clocks, true);
-        measure(clocks);
+    assign(&clocks, false);
+    join_unnamed(&clocks);
+    measure(&clocks);
+    if (contradicts_itself(&clocks)) {
+        assign(&clocks, true);
+        measure(&clocks);
     }
-    if (clocks->count > 1) {
-        uint32_t reference = find_reference(clocks);
-        link_clocks(clocks, reference);
-        for (uint32_t i = 0; i < clocks->count; i++) {
-            if (clocks->items[i].linked && !is_near(clocks->items[i].ahead)) {
-                tell_clock(clocks, &clocks->items[i], reference);
+    if (clocks.count > 1) {
+        uint32_t reference = find_reference(&clocks);
+        link_clocks(&clocks, reference);
+        for (uint32_t i = 0; i < clocks.count; i++) {
+            if (clocks.items[i].linked && !is_near(clocks.items[i].ahead)) {
+                report_offset(&clocks, &clocks.items[i], reference);
             }
         }
-        correct_times(clocks);
+        correct_times(&clocks);
     }
-    note_set_back(clocks);
-    free(clocks->ahead_max);
-    free(clocks);
+    note_set_back(&clocks);
+    free(clocks.ahead_max);
+    free(clocks.items);
 }
 
 int64_t history_slack(const struct history *history, uint32_t earlier, uint32_t later)

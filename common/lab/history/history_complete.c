@@ -46,8 +46,8 @@ static void add_life(struct history *history, uint32_t process, size_t first, si
 
     for (size_t i = 0; i < life.event_count; i++) {
         const struct event *event = &history->events[life.events[i]];
-        bool ready = log->tells_ready ? event->kind == EVENT_READY
-                                      : event->kind == EVENT_DELIVER || event->kind == EVENT_SEND;
+        bool ready = log->logs_ready ? event->kind == EVENT_READY
+                                     : event->kind == EVENT_DELIVER || event->kind == EVENT_SEND;
         if (ready && life.ready_us == INT64_MAX) {
             life.ready_us = event->wall_us;
         }
@@ -60,9 +60,10 @@ static void add_life(struct history *history, uint32_t process, size_t first, si
             life.left = !life.crashed;
         }
     }
-    /* Without a ready line, the process may have been ready from its start on. */
+    /* A life that lacks its ready line may have been ready from its start on. */
+    bool lacks_ready = life.ready_us != INT64_MAX ? !log->logs_ready : !history->logs_ready || life.left;
     life.earliest_us = life.ready_us;
-    if (life.ready_us != INT64_MAX ? !log->tells_ready : !history->tells_ready || life.left) {
+    if (lacks_ready) {
         life.earliest_us = log->starts > 0 ? life.start_us : INT64_MIN / 2;
     }
     index_deliveries(history, &life);
@@ -88,7 +89,7 @@ static void drop_copies(struct history *history, struct process *log)
         uint32_t number = log->events[i];
         const struct event *event = &history->events[number];
         bool uncounted = event->kind == EVENT_DELIVER && event->ordem_local == LOG_RECORD_NO_NUMBER;
-        if (uncounted || event->kind == EVENT_SAY || event->kind == EVENT_HEAR) {
+        if (uncounted || event->kind == EVENT_CHAT_SEND || event->kind == EVENT_CHAT_RECEIVE) {
             log->events[kept++] = number; /* several may happen at one time */
             continue;
         }
@@ -230,7 +231,7 @@ static void find_lives(struct history *history)
     for (size_t i = 0; i < history->life_count; i++) { /* the array no longer moves */
         struct process *process = &history->processes[history->lives[i].process];
         process->last_life = &history->lives[i];
-        process->lives = process->last_life - (process->last_life->number - 1);
+        process->lives = process->lives != NULL ? process->lives : process->last_life;
     }
     note_interventions(history);
     for (size_t i = 0; i < history->life_count; i++) {
@@ -272,8 +273,9 @@ static void check_tears(struct history *history)
     }
 }
 
-/* Returns a client's line that shows that several logs were merged, or NULL: it is older than another client's line above
- * it. In a file of clients alone only first lines count, because the threads of one process may log slightly out of order. */
+/* Returns a client's line that shows that several logs were merged, or NULL: it is older than another client's line
+ * above it. In a file of clients alone only first lines count, because the threads of one process may log slightly out
+ * of order. */
 static const struct event *find_merged_line(const struct history *history, uint32_t source)
 {
     const struct event *above = NULL;
@@ -360,98 +362,86 @@ static bool is_torn(const struct history *history, const struct process *process
 }
 
 /* Other programs may log no start or stop at all. A log without one is cut only if other logs have one. */
-struct ends {
-    bool any_starts, any_stopped;
-    bool volume; /* on a shared volume, a chat server that never led delivers nothing */
-    size_t deliveries;
-};
-
-static void check_end(struct history *history, uint32_t number, const struct ends *ends)
-{
-    const struct process *process = &history->processes[number];
-    struct text name = history_process_name(history, number);
-
-    if (process->starts == 0 && (ends->any_starts || !counts_from_one(history, process))) {
-        history_add_problem(
-            history, number, true,
-            "%.*s's log lacks its beginning (no start event): cut, or LOG_LEVEL quieter than info",
-            (int)name.length, name.bytes);
-    }
-    if (history->running || process->role != ROLE_REPLICA || process->stopped || is_torn(history, process) ||
-        process->last_life->crashed) {
-        return;
-    }
-    if (ends->any_stopped) {
-        history_add_problem(history, number, true,
-                            "%.*s's log has no end (no stop event), and others have: it may be cut",
-                            (int)name.length, name.bytes);
-    } else if (process->delivery_count == 0 && ends->deliveries > 0 && !ends->volume) {
-        history_add_problem(history, number, true, "%.*s's log has no deliver event and no stop event",
-                            (int)name.length, name.bytes);
-    }
-}
-
 static void check_ends(struct history *history)
 {
-    struct ends ends = {.deliveries = 0};
+    bool any_started = false;
+    bool any_stopped = false;
+    bool any_delivered = false;
+    bool has_volume = false; /* on a shared volume, a chat server that never led delivers nothing */
 
     for (size_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
-        ends.any_starts |= process->life_count > 0 && process->starts > 0;
-        ends.any_stopped |= process->role == ROLE_REPLICA && process->stopped;
-        ends.volume |= process->shares;
-        ends.deliveries += process->delivery_count;
+        any_started |= process->life_count > 0 && process->starts > 0;
+        any_stopped |= process->role == ROLE_REPLICA && process->stopped;
+        any_delivered |= process->delivery_count > 0;
+        has_volume |= process->on_volume;
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
-        if (history->processes[p].life_count > 0) {
-            check_end(history, p, &ends);
+        const struct process *process = &history->processes[p];
+        struct text name = history_process_name(history, p);
+        if (process->life_count > 0 && process->starts == 0 &&
+            (any_started || !counts_from_one(history, process))) {
+            history_add_problem(
+                history, p, true,
+                "%.*s's log lacks its beginning (no start event): cut, or LOG_LEVEL quieter than info",
+                (int)name.length, name.bytes);
+        }
+        if (history->running || process->role != ROLE_REPLICA || process->stopped ||
+            is_torn(history, process) || process->last_life->crashed) {
+            continue;
+        }
+        if (any_stopped) {
+            history_add_problem(history, p, true,
+                                "%.*s's log has no end (no stop event), and others have: it may be cut",
+                                (int)name.length, name.bytes);
+        } else if (process->delivery_count == 0 && any_delivered && !has_volume) {
+            history_add_problem(history, p, true, "%.*s's log has no deliver event and no stop event",
+                                (int)name.length, name.bytes);
         }
     }
 }
 
 /* ---- sends ---- */
 
-/* A node sends a client's command in its own name; a coordinator that passes it on is not its sender. */
-static bool is_better_sender(const struct history *history, uint32_t event, uint32_t than)
+/* Returns true if the process that logged the event is the one that the command names as its sender. */
+static bool is_in_own_name(const struct history *history, uint32_t event)
 {
-    const struct event *send = &history->events[event];
-    const struct command_record *command = &history->commands[send->command];
-
-    if (history->processes[send->process].role == ROLE_COORDINATOR) {
-        return false;
-    }
-    if (than == HISTORY_NONE) {
-        return true;
-    }
-    return history->processes[send->process].name == command->sender &&
-           history->processes[history->events[than].process].name != command->sender;
+    const struct event *line = &history->events[event];
+    return history->processes[line->process].name == history->commands[line->command].sender;
 }
 
-/* Chooses one send for each command, and ignores repeats. */
+/* Chooses one send for each command: the first, and preferably one of the named sender. A coordinator only passes a
+ * command on. A client that names itself is the sender, as in Paxos. */
 static void find_sends(struct history *history)
 {
     for (uint32_t number = 0; number < history->event_count; number++) {
         const struct event *event = &history->events[number];
-        if (event->kind == EVENT_SEND) {
-            struct command_record *command = &history->commands[event->command];
-            if (is_better_sender(history, number, command->send_event)) {
-                command->send_event = number;
-            }
-            /* A coordinator may not know the seq yet when it sends. */
-            bool orders = event->seq != LOG_RECORD_NO_NUMBER ||
-                          history->processes[event->process].role == ROLE_COORDINATOR;
-            if (orders && command->number_event == HISTORY_NONE) {
-                command->number_event = number;
-            }
+        if (event->kind != EVENT_SEND) {
+            continue;
+        }
+        struct command_record *command = &history->commands[event->command];
+        bool passes_on = history->processes[event->process].role == ROLE_COORDINATOR;
+        if (!passes_on &&
+            (command->send_event == HISTORY_NONE ||
+             (is_in_own_name(history, number) && !is_in_own_name(history, command->send_event)))) {
+            command->send_event = number;
+        }
+        if (passes_on || event->seq != LOG_RECORD_NO_NUMBER) { /* a coordinator may not know the seq yet */
+            command->number_event = MIN(command->number_event, number);
         }
     }
-    for (size_t i = 0; i < history->operation_count; i++) {
-        const struct operation *operation = &history->operations[i];
-        struct command_record *command = &history->commands[operation->command];
-        /* A client that puts its own name into `sender_id` is the sender, as in Paxos. */
-        if (command->send_event == HISTORY_NONE &&
-            history->processes[operation->client].name == command->sender) {
+    for (uint32_t c = 0; c < history->command_count; c++) {
+        struct command_record *command = &history->commands[c];
+        const struct operation *operation = history_operation_of(history, c);
+        if (command->send_event == HISTORY_NONE && operation != NULL &&
+            is_in_own_name(history, operation->invoke)) {
             command->send_event = operation->invoke;
+        }
+        if (command->send_event != HISTORY_NONE) {
+            command->sender_process = history->events[command->send_event].process;
+        } else if (command->sender != NAMES_NONE) {
+            command->sender_process =
+                names_find(&history->process_names, history_text(history, command->sender));
         }
     }
 }
@@ -526,8 +516,8 @@ static void choose_attempts(struct history *history)
     }
     drop_late_retries(history, retries);
     uint32_t *latest = memory_new_zeroed(history->process_count, sizeof *latest);
-    for (size_t i = 0; i < history->numbered_count;
-         i++) { /* seqs also order commands that no single life delivered */
+    /* The seqs also order two commands that no single life delivered. */
+    for (size_t i = 0; i < history->numbered_count; i++) {
         move_to_retry(history, history->numbered[i].command, latest, retries);
     }
     for (bool moved = true; moved;) {
@@ -554,34 +544,21 @@ static void number_sends(struct history *history)
     }
 }
 
-static void find_senders(struct history *history)
-{
-    for (size_t c = 0; c < history->command_count; c++) {
-        struct command_record *command = &history->commands[c];
-        if (command->send_event != HISTORY_NONE) {
-            command->sender_process = history->events[command->send_event].process;
-        } else if (command->sender != NAMES_NONE) {
-            command->sender_process =
-                names_find(&history->process_names, history_text(history, command->sender));
-        }
-    }
-}
-
 /* ---- the whole run ---- */
 
 /* Links each receipt of the chat to the first send of its message. */
-static void match_talk(struct history *history)
+static void match_transfers(struct history *history)
 {
     uint32_t *first = names_new_none(history->messages.count);
 
-    for (uint32_t i = 0; i < history->talk_count; i++) {
-        if (history->events[history->talk[i].event].kind == EVENT_SAY) {
-            first[history->talk[i].message] = MIN(first[history->talk[i].message], i);
+    for (uint32_t i = 0; i < history->transfer_count; i++) {
+        if (history->events[history->transfers[i].event].kind == EVENT_CHAT_SEND) {
+            first[history->transfers[i].message] = MIN(first[history->transfers[i].message], i);
         }
     }
-    for (size_t i = 0; i < history->talk_count; i++) {
-        bool received = history->events[history->talk[i].event].kind == EVENT_HEAR;
-        history->talk[i].said = received ? first[history->talk[i].message] : HISTORY_NONE;
+    for (size_t i = 0; i < history->transfer_count; i++) {
+        bool received = history->events[history->transfers[i].event].kind == EVENT_CHAT_RECEIVE;
+        history->transfers[i].send = received ? first[history->transfers[i].message] : HISTORY_NONE;
     }
     free(first);
 }
@@ -672,12 +649,11 @@ static void list_numbered(struct history *history)
 void history_complete(struct history *history)
 {
     find_sends(history);
-    find_senders(history);
     if (history->by_pattern && senders_count_alone(history)) {
         forget_seqs(history);
     }
     list_numbered(history);
-    match_talk(history);
+    match_transfers(history);
     history_set_clocks(history);
     find_lives(history);
     choose_attempts(history);

@@ -10,8 +10,8 @@ struct log_patterns;
 /* The built-in patterns. They are never freed. */
 const struct log_patterns *log_patterns_known(void);
 
-/* `text` is a pattern, or "@FILE" with one on each line that is neither empty nor begins with #. Errors: ERROR_CONFIG, with the
- * place in the pattern; ERROR_FILE. */
+/* `text` is a pattern, or "@FILE" with one on each line that is neither empty nor begins with #. Errors: ERROR_CONFIG,
+ * with the place in the pattern; ERROR_FILE. */
 int log_patterns_read(struct log_patterns **patterns, const char *text, struct error *error);
 
 /* Returns LOG_LINE_FOREIGN if no pattern matches, and LOG_LINE_DAMAGED if PCRE2 fails or a group is invalid. */

@@ -8,12 +8,15 @@
 
 #include <ctype.h>
 #include <strings.h>
+#include <sys/param.h>
 
 /* ---- fields ---- */
 
 #define NODE_NAME_MAX      64                 /* bytes */
 #define ZEROS_MAX          20                 /* a number that needs more is written with an exponent */
 #define CLOCK_AFTER_MAX_MS (INT64_C(1) << 60) /* differences cannot overflow */
+
+#define FIELD(member) {#member, sizeof #member - 1}, offsetof(struct log_record, member)
 
 /* Maps JSON members to the fields of a record. Numbers below `low` count as absent. */
 static const struct {
@@ -22,50 +25,40 @@ static const struct {
     bool is_number;
     int64_t low;
 } fields[] = {
-#define TEXT(member)                                                                                         \
-    {                                                                                                        \
-        {#member, sizeof #member - 1}, offsetof(struct log_record, member)                                   \
-    }
-#define NUMBER(member, low)                                                                                  \
-    {                                                                                                        \
-        {#member, sizeof #member - 1}, offsetof(struct log_record, member), true, low                        \
-    }
-    TEXT(node),
-    TEXT(event),
-    TEXT(message_uuid),
-    TEXT(sender_id),
-    TEXT(command_type),
-    TEXT(key),
-    TEXT(value),
-    TEXT(ts),
-    NUMBER(seq, 1),
-    NUMBER(epoch, 1),
-    NUMBER(ordem_local, INT64_MIN),
-    TEXT(status),
-    NUMBER(latency_us, 0),
-    TEXT(fault),
-    NUMBER(delay_ms, INT64_MIN),
-    TEXT(part),
-    TEXT(role),
-    TEXT(reason),
-    NUMBER(count, INT64_MIN),
-    NUMBER(installed_seq, 0),
-    TEXT(from),
-    NUMBER(keys, 0),
-    TEXT(target),
-    NUMBER(messages, 0),
-    TEXT(state),
-    TEXT(message_id),
-    TEXT(service),
-    NUMBER(clock, 0),
-    NUMBER(round, 1),
-    NUMBER(skew_ms, 0),
-    NUMBER(after_ms, -CLOCK_AFTER_MAX_MS),
-    NUMBER(bound_ms, 0),
-    TEXT(machine),
-    TEXT(message),
-#undef TEXT
-#undef NUMBER
+    {FIELD(node)},
+    {FIELD(event)},
+    {FIELD(message_uuid)},
+    {FIELD(sender_id)},
+    {FIELD(command_type)},
+    {FIELD(key)},
+    {FIELD(value)},
+    {FIELD(ts)},
+    {FIELD(seq), true, 1},
+    {FIELD(epoch), true, 1},
+    {FIELD(ordem_local), true, INT64_MIN},
+    {FIELD(status)},
+    {FIELD(latency_us), true, 0},
+    {FIELD(fault)},
+    {FIELD(delay_ms), true, INT64_MIN},
+    {FIELD(part)},
+    {FIELD(role)},
+    {FIELD(reason)},
+    {FIELD(count), true, INT64_MIN},
+    {FIELD(installed_seq), true, 0},
+    {FIELD(from)},
+    {FIELD(keys), true, 0},
+    {FIELD(target)},
+    {FIELD(messages), true, 0},
+    {FIELD(state)},
+    {FIELD(message_id)},
+    {FIELD(service)},
+    {FIELD(clock), true, 0},
+    {FIELD(round), true, 1},
+    {FIELD(skew_ms), true, 0},
+    {FIELD(after_ms), true, -CLOCK_AFTER_MAX_MS},
+    {FIELD(bound_ms), true, 0},
+    {FIELD(machine)},
+    {FIELD(message)},
 };
 
 #define FIELD_COUNT (sizeof fields / sizeof *fields)
@@ -165,7 +158,7 @@ static void add_number(struct buffer *out, struct text number)
     } else if (point > count + ZEROS_MAX || point < -ZEROS_MAX) {
         buffer_add_format(out, "%.*se%lld", (int)count, room, (long long)(point - count));
     } else {
-        int64_t before = point < 0 ? 0 : point < count ? point : count;
+        int64_t before = MIN(MAX(point, 0), count);
         buffer_add(out, room, (size_t)before);
         add_zeros(out, point > 0 ? point - count : 1);
         buffer_add_string(out, point < count ? "." : "");
@@ -508,8 +501,8 @@ static const char *convert_string(struct buffer *json, const char *c, const char
     for (; c < end && *c != quote; c++) {
         if (*c == '\\' && c + 1 < end) {
             c++;
-            buffer_add_string(json, *c == '\'' ? "" : *c == 'x' ? "\\u00" : "\\");
-            buffer_add(json, c, *c != 'x');
+            buffer_add_string(json, *c == '\'' ? "" : "\\");
+            buffer_add(json, *c == 'x' ? "u00" : c, *c == 'x' ? 3 : 1);
         } else {
             buffer_add_string(json, *c == '"' ? "\\" : "");
             buffer_add_char(json, *c);
@@ -578,7 +571,8 @@ static const char *word_before(struct text line, const char *end)
     return space != NULL ? space + 1 : line.bytes;
 }
 
-/* Reads the text of Go's slog: `time=… msg=deliver node=…`, or `TIME INFO deliver node=…`. `equals` is the first "=". */
+/* Reads the text of Go's slog: `time=… msg=deliver node=…`, or `TIME INFO deliver node=…`. `equals` is the first
+ * "=". */
 static enum log_line_kind read_pairs(struct log_line_reader *reader, struct text line, const char *equals,
                                      struct log_record *record)
 {
@@ -598,7 +592,8 @@ static enum log_line_kind read_pairs(struct log_line_reader *reader, struct text
     return read_object(reader, prefix, buffer_text(&reader->json), record);
 }
 
-/* Reads a line that no program of Ordem wrote. An object that does not parse is damaged only if it has one of our fields. */
+/* Reads a line that no program of Ordem wrote. An object that does not parse is damaged only if it has one of our
+ * fields. */
 static enum log_line_kind read_foreign(struct log_line_reader *reader, struct text line,
                                        struct log_record *record)
 {

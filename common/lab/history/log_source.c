@@ -407,7 +407,7 @@ static void explain_foreign(const struct file_scan *scan, const struct log_sourc
 }
 
 /* `empty`: the file should have had a record, and had none. */
-static void tell_problems(const struct file_scan *scan, const struct log_source *source, bool empty)
+static void report_problems(const struct file_scan *scan, const struct log_source *source, bool empty)
 {
     struct history *history = scan->history;
 
@@ -466,7 +466,7 @@ int log_sources_read_run(struct log_sources *sources, const struct history_runs 
         code = scan_source(&scan, &sources->items[i], end, error);
         if (code == 0) {
             bool needed = !sources->items[i].optional || (history->lines == 0 && i + 1 == sources->count);
-            tell_problems(&scan, &sources->items[i], needed && history->lines == lines_before);
+            report_problems(&scan, &sources->items[i], needed && history->lines == lines_before);
         }
     }
     sources->partial_groups |=

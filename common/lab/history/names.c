@@ -3,7 +3,6 @@
 #include "common/memory.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <uthash.h>
 
 struct name {
@@ -13,43 +12,31 @@ struct name {
     char text[];
 };
 
-static struct name *find(const struct names *names, struct text text, unsigned hash)
+uint32_t names_find(const struct names *names, struct text text)
 {
-    struct name *name;
-    HASH_FIND_BYHASHVALUE(hh, names->table, text.bytes, text.length, hash, name);
-    return name;
-}
+    struct name *name = NULL;
 
-static unsigned hash_of(struct text text)
-{
-    unsigned hash;
-    HASH_VALUE(text.bytes, text.length, hash);
-    return hash;
+    if (text.bytes != NULL) {
+        HASH_FIND(hh, names->table, text.bytes, text.length, name);
+    }
+    return name != NULL ? name->number : NAMES_NONE;
 }
 
 uint32_t names_number(struct names *names, struct text text)
 {
-    if (text.bytes == NULL) {
-        return NAMES_NONE;
-    }
-    unsigned hash = hash_of(text);
-    struct name *name = find(names, text, hash);
-    if (name == NULL) {
-        name = memory_new(sizeof *name + text.length);
-        name->number = (uint32_t)names->count;
-        name->length = (uint32_t)text.length;
-        memcpy(name->text, text.bytes, text.length);
-        HASH_ADD_KEYPTR_BYHASHVALUE(hh, names->table, name->text, text.length, hash, name);
-        names->order = memory_grow(names->order, &names->capacity, names->count + 1, sizeof(struct name *));
-        names->order[names->count++] = name;
-    }
-    return name->number;
-}
+    uint32_t number = names_find(names, text);
 
-uint32_t names_find(const struct names *names, struct text text)
-{
-    const struct name *name = text.bytes != NULL ? find(names, text, hash_of(text)) : NULL;
-    return name != NULL ? name->number : NAMES_NONE;
+    if (number != NAMES_NONE || text.bytes == NULL) {
+        return number;
+    }
+    struct name *name = memory_new(sizeof *name + text.length);
+    name->number = (uint32_t)names->count;
+    name->length = (uint32_t)text.length;
+    memcpy(name->text, text.bytes, text.length);
+    HASH_ADD_KEYPTR(hh, names->table, name->text, text.length, name);
+    names->order = memory_grow(names->order, &names->capacity, names->count + 1, sizeof(struct name *));
+    names->order[names->count++] = name;
+    return name->number;
 }
 
 struct text names_text(const struct names *names, uint32_t number)

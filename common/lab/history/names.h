@@ -4,9 +4,6 @@
 
 #include "common/text.h"
 
-#include <stddef.h>
-#include <stdint.h>
-
 #define NAMES_NONE UINT32_MAX
 
 struct name;

@@ -62,7 +62,24 @@ static uint32_t if_own(const struct history *history, uint32_t event, uint32_t p
     return event != HISTORY_NONE && history->events[event].process == process ? event : HISTORY_NONE;
 }
 
-/* Reads the events of each process together. `arrivals` and `losses` have, by command, its last such line so far. */
+/* Returns the earlier delivery at the node that was asked, or else the send. HISTORY_NONE if the line completes no open
+ * request. */
+static uint32_t find_cause_of_answer(const struct history *history, uint32_t answer)
+{
+    uint32_t number = history->events[answer].command;
+    const struct operation *operation = history_operation_of(history, number);
+    uint32_t delivery = history_delivery(history, history->commands[number].sender_process, number);
+
+    if (operation == NULL || operation->complete != answer) {
+        return HISTORY_NONE;
+    }
+    bool in_time =
+        delivery != HISTORY_NONE && history_time(history, delivery) <= history_time(history, answer);
+    return in_time ? delivery : history->commands[number].send_event;
+}
+
+/* Call for all events of one process, then for those of the next. `arrivals` and `losses` have the last such line of
+ * each command. */
 static void trace_event(struct html_run *run, uint32_t number, uint32_t *arrivals, uint32_t *losses)
 {
     const struct history *history = run->history;
@@ -96,30 +113,12 @@ static void trace_event(struct html_run *run, uint32_t number, uint32_t *arrival
     case EVENT_SEND:
         drawn->cause = arrival != HISTORY_NONE ? arrival : drawn->cause;
         break;
-    default: /* trace_operations finds the cause of an answer */
-        drawn->cause = HISTORY_NONE;
+    case EVENT_COMPLETE:
+        drawn->cause = find_cause_of_answer(history, number);
+        break;
+    default:
         break;
     }
-}
-
-/* The cause of an answer is the earlier delivery at the node that was asked, or else the send. */
-static void trace_operations(struct html_run *run)
-{
-    const struct history *history = run->history;
-    uint32_t *delivered = history_own_deliveries(history);
-
-    for (size_t i = 0; i < history->operation_count; i++) {
-        const struct operation *operation = &history->operations[i];
-        if (operation->complete == HISTORY_NONE) {
-            continue;
-        }
-        uint32_t delivery = delivered[operation->command];
-        bool in_time = delivery != HISTORY_NONE &&
-                       history_time(history, delivery) <= history_time(history, operation->complete);
-        run->drawn[operation->complete].cause =
-            in_time ? delivery : history->commands[operation->command].send_event;
-    }
-    free(delivered);
 }
 
 /* ---- the run ---- */
@@ -171,7 +170,6 @@ struct html_run *html_run_new(const struct report *report)
     }
     free(arrivals);
     free(losses);
-    trace_operations(run);
     for (uint32_t i = 0; i < history->life_count; i++) {
         line_up(run, i);
     }
@@ -523,7 +521,7 @@ static void add_verdict(struct html_run *run, enum guarantee guarantee, cJSON *o
     }
 }
 
-/* ---- the summary: marks: events that are drawn at every scale ---- */
+/* ---- the summary: events that are drawn at every scale ---- */
 
 static void add_marks(struct html_run *run, cJSON *out)
 {
@@ -667,7 +665,8 @@ static void add_states(const struct html_run *run, cJSON *out)
 static uint32_t find_divergence(const struct html_run *run)
 {
     const struct history *history = run->history;
-    uint32_t *command_at = names_new_none(history->command_count + history->event_count + 1); /* by place */
+    /* By place. A place exceeds a seq only by a count of deliveries. */
+    uint32_t *command_at = names_new_none(history->command_count + history->event_count + 1);
     uint32_t divergence = 0;
 
     for (size_t i = 0; i < history->life_count; i++) {
@@ -787,7 +786,7 @@ static void add_names(const struct html_run *run, cJSON *out)
 {
     /* These kinds share their name in the logs with another kind. */
     static const char *const renamed[EVENT_KIND_COUNT] = {
-        [EVENT_NETWORK] = "network", [EVENT_SAY] = "say", [EVENT_HEAR] = "hear"};
+        [EVENT_NETWORK] = "network", [EVENT_CHAT_SEND] = "say", [EVENT_CHAT_RECEIVE] = "hear"};
     cJSON *kinds = cJSON_AddArrayToObject(out, "kinds");
     cJSON *files = cJSON_AddArrayToObject(out, "files");
 

@@ -10,7 +10,8 @@ struct html_run;
 struct html_run *html_run_new(const struct report *report);
 void html_run_free(struct html_run *run);
 
-/* The document about the whole run: processes, verdicts, final states, delivery orders and costs. The caller owns it. */
+/* The document about the whole run: processes, verdicts, final states, delivery orders and costs. The caller owns
+ * it. */
 cJSON *html_run_summary(struct html_run *run, const char *name);
 
 /* Appends the block of events with that number, from 0. Returns false if the run has no such block. */

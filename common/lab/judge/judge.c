@@ -1,4 +1,3 @@
-
 /* Runs one check for each guarantee, and turns ✓ into ? where the logs are incomplete.
  *
  * To add a guarantee, name it in judge.h, write its check, and add a row to the table below. The check may be a static
@@ -44,7 +43,7 @@ static const struct {
     [GUARANTEE_EQUAL] = {N_("identical data"), "identical_data", judge_equal, NEEDS_TWO_NODES},
     [GUARANTEE_ONCE] = {N_("no duplicate after a retry"), "once", judge_once},
     [GUARANTEE_IN_ORDER] = {N_("senders heard in order"), "in_order", judge_in_order},
-    [GUARANTEE_ONE_LEADS] = {N_("one primary at a time"), "one_primary", judge_one_primary},
+    [GUARANTEE_ONE_PRIMARY] = {N_("one primary at a time"), "one_primary", judge_one_primary},
     [GUARANTEE_CLOCKS] = {N_("clocks within bounds"), "clocks", judge_clocks},
     [GUARANTEE_LAMPORT] = {N_("Lamport's condition"), "lamport", judge_lamport},
 };
@@ -105,13 +104,13 @@ enum guarantee guarantee_find(struct text name)
 
 /* ---- verdicts ---- */
 
-void verdict_doubt(struct verdict *verdict, const char *reason)
+void verdict_doubt_things(struct verdict *verdict, const char *reason, const struct thing *things)
 {
     verdict->outcome = OUTCOME_UNKNOWN;
     verdict->count = verdict->evidence_count = 0;
     buffer_clear(&verdict->story);
     buffer_clear(&verdict->finding);
-    buffer_add_string(&verdict->finding, reason);
+    tell_things(&verdict->finding, verdict->history, reason, things);
 }
 
 void verdict_cite_lines(struct verdict *verdict, const uint32_t *events, size_t count)
@@ -129,10 +128,9 @@ void verdict_cite_lines(struct verdict *verdict, const uint32_t *events, size_t 
 
 void verdict_doubt_effect(struct verdict *verdict, uint32_t command)
 {
-    verdict->outcome = OUTCOME_UNKNOWN;
-    tell_that(&verdict->finding, verdict->history,
-              _("the effect of command {1} is unknown: it is not GET, PRINT, or SET with key and value"),
-              the_text(names_text(&verdict->history->uuids, command)));
+    verdict_doubt_that(
+        verdict, _("the effect of command {1} is unknown: it is not GET, PRINT, or SET with key and value"),
+        the_text(names_text(&verdict->history->uuids, command)));
 }
 
 const char *verdict_sign(const struct verdict *verdict)
@@ -158,18 +156,10 @@ void find_percentiles(int64_t *times, size_t count, int64_t *p50_us, int64_t *p9
     *p99_us = count > 0 ? times[(count * 99 + 99) / 100 - 1] : -1;
 }
 
-static void lengthen(struct silence *silence, int64_t us, uint32_t before, uint32_t after)
-{
-    if (us > silence->longest_us) {
-        *silence = (struct silence){us, before, after};
-    }
-}
-
 struct silence history_find_silence(const struct history *history, int64_t from_us, int64_t to_us)
 {
-    struct silence silence = {-1, HISTORY_NONE, HISTORY_NONE};
+    struct silence silence = {-1, HISTORY_NONE};
     int64_t last_us = from_us;
-    uint32_t last = HISTORY_NONE;
 
     if (history->operations_unclear || history->operations_merged) {
         return silence;
@@ -178,17 +168,16 @@ struct silence history_find_silence(const struct history *history, int64_t from_
         const struct event *event = &history->events[number];
         const struct operation *operation =
             event->kind == EVENT_COMPLETE ? history_operation_of(history, event->command) : NULL;
-        if (operation == NULL || operation->status != OPERATION_OK || event->wall_us > to_us) {
+        if (operation == NULL || operation->status != OPERATION_OK || event->wall_us < from_us ||
+            event->wall_us > to_us) {
             continue;
         }
-        if (event->wall_us >= from_us) {
-            lengthen(&silence, event->wall_us - last_us, last, number);
-            last_us = event->wall_us;
+        if (event->wall_us - last_us > silence.longest_us) {
+            silence = (struct silence){event->wall_us - last_us, number};
         }
-        last = number;
+        last_us = event->wall_us;
     }
-    lengthen(&silence, to_us - last_us, last, HISTORY_NONE);
-    return silence;
+    return to_us - last_us > silence.longest_us ? (struct silence){to_us - last_us, HISTORY_NONE} : silence;
 }
 
 /* Returns when the first client got its last answer. Later pauses may only mean that clients have finished. */
@@ -203,9 +192,9 @@ static int64_t first_client_done_us(const struct history *history)
         struct text name = history_process_name(history, history->operations[i].client);
         if (answer != HISTORY_NONE) { /* client1.7 is a request of client1 */
             uint32_t *own = &last[names_number(&clients, text_take(&name, '.'))];
-            *own = *own == HISTORY_NONE || history_time(history, answer) > history_time(history, *own)
-                       ? answer
-                       : *own;
+            if (*own == HISTORY_NONE || history_time(history, answer) > history_time(history, *own)) {
+                *own = answer;
+            }
         }
     }
     for (size_t i = 0; i < clients.count; i++) {
@@ -238,10 +227,9 @@ static void summarize_clients(const struct history *history, struct clients_summ
     for (size_t i = 0; i < history->intervention_count; i++) {
         from_us = MIN(from_us, history_time(history, history->interventions[i].event));
     }
-    int64_t to_us = first_client_done_us(history);
-    clients->silence = to_us != INT64_MAX && from_us < to_us
-                           ? history_find_silence(history, from_us, to_us)
-                           : (struct silence){-1, HISTORY_NONE, HISTORY_NONE};
+    int64_t to_us = from_us != INT64_MAX ? first_client_done_us(history) : INT64_MAX;
+    clients->silence = to_us != INT64_MAX && from_us < to_us ? history_find_silence(history, from_us, to_us)
+                                                             : (struct silence){-1, HISTORY_NONE};
 }
 
 /* ---- incomplete logs ---- */
@@ -260,7 +248,7 @@ static struct missing_sends count_commands(struct judging *judging)
 
     for (size_t c = 0; c < history->command_count; c++) {
         const struct command_record *command = &history->commands[c];
-        judging->alike |= command->unnamed && command->sends > 1;
+        judging->ambiguous |= command->unnamed && command->sends > 1;
         missing.no_line |= command->send_event == HISTORY_NONE &&
                            (command->delivery != HISTORY_NONE || command->operation == HISTORY_NONE);
         if (command->send_event == HISTORY_NONE && command->delivery == HISTORY_NONE) {
@@ -292,12 +280,11 @@ static void doubt_if_incomplete(const struct judgement *judgement, const struct 
         verdict_doubt(verdict, _("a log is missing or incomplete, see above"));
     } else if (missing->no_log != NULL &&
                ((needs & NEEDS_SENDS) || ((needs & NEEDS_ALL_NODES) && missing->nodes_send))) {
-        verdict_doubt(verdict, "");
-        tell_that(&verdict->finding, verdict->history,
-                  missing->no_log->sender == NAMES_NONE
-                      ? _("a sender's log is not among the files")
-                      : _("a sender's log is not among the files: that of {1}"),
-                  the_name(missing->no_log->sender));
+        verdict_doubt_that(verdict,
+                           missing->no_log->sender == NAMES_NONE
+                               ? _("a sender's log is not among the files")
+                               : _("a sender's log is not among the files: that of {1}"),
+                           the_name(missing->no_log->sender));
     } else if (missing->no_line && (needs & NEEDS_SENDS)) {
         verdict_doubt(verdict, _("some commands have no send line"));
     }
@@ -311,7 +298,7 @@ static void apply_doubts(const struct judging *judging, const struct missing_sen
     struct verdict *verdict = &judging->judgement->verdicts[guarantee];
     unsigned needs = guarantees[guarantee].needs;
 
-    if (judging->alike && (needs & NEEDS_IDS)) {
+    if (judging->ambiguous && (needs & NEEDS_IDS)) {
         verdict_doubt(verdict, _("several commands have the same content: add the group uuid, or sender "
                                  "with its counter as seq"));
     }
@@ -325,23 +312,6 @@ static void apply_doubts(const struct judging *judging, const struct missing_sen
 }
 
 /* ---- the judgement ---- */
-
-static void run_checks(struct judging *judging)
-{
-    struct judgement *judgement = judging->judgement;
-    bool unlogged = judgement->first == GUARANTEE_STORE_END && !judging_read_chat(judging);
-
-    for (enum guarantee g = judgement->first; g < judgement->end; g++) {
-        struct verdict *verdict = &judgement->verdicts[g];
-        verdict->history = judging->history;
-        if (unlogged) {
-            verdict_doubt(verdict, _("no server has logged a change: set LOG_LEVEL=debug"));
-        } else {
-            guarantees[g].check(judging, verdict);
-            verdict->outcome = verdict->count > 0 ? OUTCOME_VIOLATED : verdict->outcome;
-        }
-    }
-}
 
 void judge(const struct history *history, struct judgement *judgement)
 {
@@ -360,18 +330,23 @@ void judge(const struct history *history, struct judgement *judgement)
     }
     summarize_clients(history, &judgement->clients);
     struct missing_sends missing = count_commands(&judging);
-    run_checks(&judging);
+    bool unlogged = judgement->first == GUARANTEE_STORE_END && !judging_read_chat(&judging);
+    for (enum guarantee g = judgement->first; g < judgement->end; g++) {
+        struct verdict *verdict = &judgement->verdicts[g];
+        verdict->history = history;
+        if (unlogged) {
+            verdict_doubt(verdict, _("no server has logged a change: set LOG_LEVEL=debug"));
+        } else {
+            guarantees[g].check(&judging, verdict);
+            verdict->outcome = verdict->count > 0 ? OUTCOME_VIOLATED : verdict->outcome;
+        }
+    }
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         if (!judgement->verdicts[g].not_applicable) {
             apply_doubts(&judging, &missing, g);
         }
     }
-    for (size_t i = 0; i < judging.copy_count; i++) {
-        free(judging.copies[i].changes);
-        free(judging.copies[i].last_of);
-        free(judging.copies[i].has);
-    }
-    free(judging.copies);
+    judging_free_chat(&judging);
     free(judging.open);
     free(judging.in_transit);
 }

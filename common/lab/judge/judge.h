@@ -46,9 +46,9 @@ enum guarantee {
     GUARANTEE_EQUAL,                      /* all servers end with the same changes in the same places */
     GUARANTEE_ONCE,                       /* a repeated request takes effect once */
     GUARANTEE_IN_ORDER,                   /* subscribers receive each sender's messages in order */
-    GUARANTEE_ONE_LEADS, /* an old primary accepts no write after a new one acknowledged one */
-    GUARANTEE_CLOCKS,    /* after a round, the servers' clocks are within its bound */
-    GUARANTEE_LAMPORT,   /* a receipt has a higher Lamport time than its send */
+    GUARANTEE_ONE_PRIMARY, /* an old primary accepts no write after a new one acknowledged one */
+    GUARANTEE_CLOCKS,      /* after a round, the servers' clocks are within its bound */
+    GUARANTEE_LAMPORT,     /* a receipt has a higher Lamport time than its send */
     GUARANTEE_COUNT
 };
 
@@ -76,8 +76,8 @@ struct difference {
 
 /* The longest time in which no client got an "ok". */
 struct silence {
-    int64_t longest_us;     /* -1 if unknown */
-    uint32_t before, after; /* events; HISTORY_NONE at the ends of the log */
+    int64_t longest_us; /* -1 if unknown */
+    uint32_t after;     /* the answer that ended it; HISTORY_NONE if it lasted to the end */
 };
 
 struct clients_summary {

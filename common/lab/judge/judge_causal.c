@@ -301,8 +301,8 @@ static void tell_chain(struct verdict *verdict, const struct causality *causalit
     }
 }
 
-/* Entry k is the last position at which the life delivered one of the sender's first k commands. A command that depends on
- * k of them must come after that position. The caller frees the array. */
+/* Entry k is the last position at which the life delivered one of the sender's first k commands. A command that depends
+ * on k of them must come after that position. The caller frees the array. */
 static uint32_t *list_latest(const struct history *history, const struct life *life, uint32_t sender)
 {
     uint32_t send_count = history->processes[sender].send_count;

@@ -7,6 +7,16 @@
 
 /* ---- the final data ---- */
 
+/* The final changes of one server of the chat, or of its shared volume. */
+struct chat_copy {
+    uint32_t process;
+    bool correct;
+    uint32_t *changes; /* deliveries, by seq; owned */
+    size_t count, capacity;
+    uint32_t *last_of; /* by command: its last delivery here, or HISTORY_NONE; owned */
+    bool *has;         /* by command: it is in the final data; owned */
+};
+
 static void record_change(struct chat_copy *copy, const struct history *history, uint32_t event)
 {
     *memory_add(copy->changes, copy->count, copy->capacity) = event;
@@ -138,7 +148,7 @@ bool judging_read_chat(struct judging *judging)
 
     judging->copies = memory_new(history->process_count * sizeof *judging->copies);
     for (uint32_t p = 0; p < history->process_count; p++) {
-        judging->shared |= is_server(history, &history->processes[p]) && history->processes[p].shares;
+        judging->shared |= is_server(history, &history->processes[p]) && history->processes[p].on_volume;
         has_changes |= is_server(history, &history->processes[p]) && history->processes[p].delivery_count > 0;
     }
     for (uint32_t p = 0; p < history->process_count && !judging->shared; p++) {
@@ -157,6 +167,16 @@ bool judging_read_chat(struct judging *judging)
         compare_last_messages(judging);
     }
     return has_changes;
+}
+
+void judging_free_chat(struct judging *judging)
+{
+    for (size_t i = 0; i < judging->copy_count; i++) {
+        free(judging->copies[i].changes);
+        free(judging->copies[i].last_of);
+        free(judging->copies[i].has);
+    }
+    free(judging->copies);
 }
 
 /* ---- nothing acknowledged is lost ---- */
@@ -373,7 +393,7 @@ void judge_once(struct judging *judging, struct verdict *verdict)
         find_repeated(verdict, server->process, server->changes, server->count);
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
-        if (history->processes[p].listens) {
+        if (history->processes[p].subscribes) {
             find_repeated(verdict, p, history->processes[p].events, history->processes[p].event_count);
         }
     }
@@ -388,8 +408,7 @@ static void check_subscriber(struct verdict *verdict, uint32_t subscriber)
 {
     const struct history *history = verdict->history;
     const struct process *log = &history->processes[subscriber];
-    uint32_t *newest =
-        names_new_none(history->process_count); /* by sender: the delivery of its latest message */
+    uint32_t *newest = names_new_none(history->process_count); /* by sender: a delivery */
 
     for (size_t i = 0; i < log->event_count; i++) {
         const struct event *event = &history->events[log->events[i]];
@@ -416,23 +435,23 @@ static void check_subscriber(struct verdict *verdict, uint32_t subscriber)
 
 void judge_in_order(struct judging *judging, struct verdict *verdict)
 {
-    uint64_t listeners = 0;
+    uint64_t subscribers = 0;
 
     for (uint32_t p = 0; p < judging->history->process_count; p++) {
-        if (judging->history->processes[p].listens) {
-            listeners++;
+        if (judging->history->processes[p].subscribes) {
+            subscribers++;
             check_subscriber(verdict, p);
         }
     }
-    verdict->not_applicable = listeners == 0;
+    verdict->not_applicable = subscribers == 0;
     if (verdict->count > 0) {
         verdict_count(verdict, verdict->count,
                       "%" PRIu64 " time a message was overtaken by a later one of its sender",
                       "%" PRIu64 " times a message was overtaken by a later one of its sender");
-    } else if (listeners == 0) {
+    } else if (subscribers == 0) {
         buffer_add_string(&verdict->finding, _("no subscriber has a log"));
     } else {
-        verdict_count(verdict, listeners, "%" PRIu64 " subscriber received each sender's messages in order",
+        verdict_count(verdict, subscribers, "%" PRIu64 " subscriber received each sender's messages in order",
                       "%" PRIu64 " subscribers received each sender's messages in order");
     }
 }
@@ -674,19 +693,19 @@ void judge_clocks(struct judging *judging, struct verdict *verdict)
 /* A Lamport clock must not decrease within a life. */
 static void check_each_clock(const struct history *history, struct verdict *verdict)
 {
-    uint32_t *last = names_new_none(history->process_count); /* by process, in `talk` */
+    uint32_t *last = names_new_none(history->process_count); /* by process, in `transfers` */
 
-    for (uint32_t i = 0; i < history->talk_count; i++) {
-        const struct talk_record *talk = &history->talk[i];
-        uint32_t process = history->events[talk->event].process;
-        const struct talk_record *before =
-            last[process] != HISTORY_NONE ? &history->talk[last[process]] : talk;
-        if (talk->clock < before->clock &&
-            history_life_of(history, before->event) == history_life_of(history, talk->event) &&
+    for (uint32_t i = 0; i < history->transfer_count; i++) {
+        const struct transfer_record *transfer = &history->transfers[i];
+        uint32_t process = history->events[transfer->event].process;
+        const struct transfer_record *before =
+            last[process] != HISTORY_NONE ? &history->transfers[last[process]] : transfer;
+        if (transfer->clock < before->clock &&
+            history_life_of(history, before->event) == history_life_of(history, transfer->event) &&
             verdict_break(verdict)) {
-            verdict_tell(verdict, _("{1}'s clock went back from {2} to {3}"), the_writer(talk->event),
-                         the_count(before->clock), the_count(talk->clock));
-            verdict_cite(verdict, before->event, talk->event);
+            verdict_tell(verdict, _("{1}'s clock went back from {2} to {3}"), the_writer(transfer->event),
+                         the_count(before->clock), the_count(transfer->clock));
+            verdict_cite(verdict, before->event, transfer->event);
         }
         last[process] = i;
     }
@@ -698,12 +717,12 @@ void judge_lamport(struct judging *judging, struct verdict *verdict)
     const struct history *history = judging->history;
     uint64_t pairs = 0;
 
-    for (size_t i = 0; i < history->talk_count; i++) {
-        const struct talk_record *receipt = &history->talk[i];
-        if (receipt->said == HISTORY_NONE) {
+    for (size_t i = 0; i < history->transfer_count; i++) {
+        const struct transfer_record *receipt = &history->transfers[i];
+        if (receipt->send == HISTORY_NONE) {
             continue;
         }
-        const struct talk_record *origin = &history->talk[receipt->said];
+        const struct transfer_record *origin = &history->transfers[receipt->send];
         pairs++;
         if (receipt->clock <= origin->clock && verdict_break(verdict)) {
             verdict_tell(verdict,

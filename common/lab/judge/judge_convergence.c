@@ -78,7 +78,8 @@ static uint32_t own_delivery(const struct history *history, const struct final_s
     return life_delivery(state->life, history->events[line].command);
 }
 
-/* Returns true if the replica's last life neither delivered nor installed the command of this line. False for HISTORY_NONE. */
+/* Returns true if the replica's last life neither delivered nor installed the command of this line. False for
+ * HISTORY_NONE. */
 static bool lacks(const struct history *history, const struct final_state *state, uint32_t line)
 {
     return line != HISTORY_NONE && !has_installed(history, state, line) &&
@@ -129,7 +130,7 @@ static enum cause find_cause(const struct judging *judging, const struct diverge
         return CAUSE_ORDER;
     }
     bool repeated = is_repeated(history, two->p, two->last_p) || is_repeated(history, two->q, two->last_q);
-    return repeated && !judging->alike ? CAUSE_REPEATED : CAUSE_UNKNOWN;
+    return repeated && !judging->ambiguous ? CAUSE_REPEATED : CAUSE_UNKNOWN;
 }
 
 /* The process's final state lacks the command. A restart is the cause only if an earlier life delivered the command. */
@@ -292,10 +293,10 @@ void judging_compare_keys(struct judging *judging,
 
 /* ---- the check ---- */
 
-/* Returns true, with a finding, if the logs do not determine the stores. Unlogged commands in an installed state do
- * no harm only if all replicas installed them and agree otherwise. */
-static bool is_undetermined(const struct judgement *judgement, const struct final_state *states,
-                            struct verdict *verdict)
+/* Makes the verdict unknown, and returns true, if the logs do not determine the stores. Unlogged commands in an
+ * installed state do no harm only if all replicas installed them and agree otherwise. */
+static bool doubt_states(const struct judgement *judgement, const struct final_state *states,
+                         struct verdict *verdict)
 {
     const struct history *history = verdict->history;
     const struct final_state *worst = states;
@@ -311,9 +312,9 @@ static bool is_undetermined(const struct judgement *judgement, const struct fina
     for (size_t r = 0; r < judgement->replica_count; r++) {
         for (size_t i = 0; i < history->variant_count; i++) {
             if (has_installed(history, &states[r], history->variants[i].first_event)) {
-                tell_that(&verdict->finding, history,
-                          _("{1} installed a state with a command that the logs show in two versions"),
-                          the_process(judgement->replicas[r]));
+                verdict_doubt_that(
+                    verdict, _("{1} installed a state with a command that the logs show in two versions"),
+                    the_process(judgement->replicas[r]));
                 return true;
             }
         }
@@ -321,16 +322,16 @@ static bool is_undetermined(const struct judgement *judgement, const struct fina
         installed_by_all = MIN(installed_by_all, states[r].installed);
     }
     if (worst->unlogged > 0 && (judgement->difference_count > 0 || installed_by_all < worst->unlogged)) {
-        tell_that(&verdict->finding, history, _("{1} installed a state with number {2}, which is in no log"),
-                  the_process(worst->life->process), the_count(worst->unlogged));
+        verdict_doubt_that(verdict, _("{1} installed a state with number {2}, which is in no log"),
+                           the_process(worst->life->process), the_count(worst->unlogged));
         return true;
     }
     for (size_t r = 0;
          r < judgement->replica_count && worst->unlogged == 0 && judgement->difference_count == 0; r++) {
         if (states[r].keys_logged != LOG_RECORD_NO_NUMBER && states[r].keys_logged != states[r].keys) {
-            tell_that(&verdict->finding, history, _("{1} ends with {2} keys, but its log accounts for {3}"),
-                      the_process(judgement->replicas[r]), the_count(states[r].keys_logged),
-                      the_count(states[r].keys));
+            verdict_doubt_that(verdict, _("{1} ends with {2} keys, but its log accounts for {3}"),
+                               the_process(judgement->replicas[r]), the_count(states[r].keys_logged),
+                               the_count(states[r].keys));
             return true;
         }
     }
@@ -377,10 +378,9 @@ void judge_convergence(struct judging *judging, struct verdict *verdict)
         states[r] = read_final_state(judging, r);
     }
     judging_compare_keys(judging, history_value_at);
-    bool undetermined = is_undetermined(judgement, states, verdict);
+    bool undetermined = doubt_states(judgement, states, verdict);
     size_t passing = judging->history->running ? drop_passing_differences(judging, states) : 0;
     if (undetermined) {
-        verdict->outcome = OUTCOME_UNKNOWN;
         judgement->difference_count = judgement->agreement_count = 0;
     } else if (judgement->difference_count > 0) {
         verdict->count = judgement->difference_count;

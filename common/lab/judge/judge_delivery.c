@@ -63,7 +63,8 @@ static bool is_acknowledged(const struct history *history, uint32_t command)
            history->commands[command].type == COMMAND_SET;
 }
 
-/* Returns true if a node sent the command in a life that did not crash. A client's request may not have reached a node. */
+/* Returns true if a node sent the command in a life that did not crash. A client's request may not have reached a
+ * node. */
 static bool is_surely_sent(const struct history *history, uint32_t command)
 {
     uint32_t send = history->commands[command].send_event;
@@ -102,7 +103,8 @@ static const struct event *sending_of(const struct history *history, uint32_t co
 
 enum duty { DUTY_NONE, DUTY_UNCLEAR, DUTY_IN_TRANSIT, DUTY_DELIVER };
 
-/* Returns true if the life `last`, or an earlier life of its process, delivered an earlier (or `later`) command of the same sender. */
+/* Returns true if the life `last`, or an earlier life of its process, delivered an earlier (or `later`) command of the
+ * same sender. */
 static bool delivered_other(const struct delivering *delivering, const struct life *last, uint32_t number,
                             bool later)
 {
@@ -148,8 +150,8 @@ static bool got_older_command(const struct history *history, const struct proces
            sending_of(history, life_command(history, life, 1))->wall_us + IN_TRANSIT_US < life->start_us;
 }
 
-/* For a command whose send line is missing: returns true if the process may have joined only after the send. In logs that
- * have no send lines at all, a delivery counts as the send, except for a process that delivered nothing. */
+/* For a command whose send line is missing: returns true if the process may have joined only after the send. In logs
+ * that have no send lines at all, a delivery counts as the send, except for a process that delivered nothing. */
 static bool may_have_joined_later(const struct delivering *delivering, uint32_t process, int64_t joined_us,
                                   uint32_t command)
 {
@@ -413,7 +415,7 @@ static void find_duplicates(struct judging *judging, const struct life *life, st
         uint32_t first = life_delivery(life, event->command);
         if (first != number) {
             const struct command_record *command = &history->commands[event->command];
-            judging->alike |= command->unnamed && command->sends == 0;
+            judging->ambiguous |= command->unnamed && command->sends == 0;
             if (verdict_break(verdict)) {
                 tell_duplicate(verdict, first, number);
             }

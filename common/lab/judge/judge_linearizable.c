@@ -31,7 +31,8 @@ struct read_check {
 
 /* ---- the clients' operations ---- */
 
-/* By event: its position in real time, from 1. That is the order of the lines, unless the clients' logs were merged. The caller frees the array. */
+/* By event: its position in real time, from 1. That is the order of the lines, unless the clients' logs were merged.
+ * The caller frees the array. */
 static uint32_t *list_moments(const struct history *history)
 {
     uint32_t *moments = memory_new(history->event_count * sizeof *moments);
@@ -199,7 +200,7 @@ static void tell_late_delivery(struct verdict *verdict, const struct key_access 
     const struct history *history = verdict->history;
     uint32_t node =
         names_find(&history->process_names, history_text(history, history->commands[read->command].sender));
-    uint32_t delivery = node != NAMES_NONE ? history_delivery(history, node, write) : HISTORY_NONE;
+    uint32_t delivery = history_delivery(history, node, write);
     char room[WORDS_NUMBER_MAX];
 
     if (delivery != HISTORY_NONE && history_is_before(history, read->request->invoke, delivery)) {
@@ -323,27 +324,27 @@ static void conclude(const struct judging *judging, const struct read_check *che
             shown = earlier ? key : shown;
         }
     }
-    verdict->outcome = OUTCOME_UNKNOWN;
     if (shown != NULL) {
         buffer_add_format(&verdict->finding,
                           _("%zu of %zu keys: no order of the operations explains what was read"),
                           (size_t)verdict->count, check->key_count);
         tell_wrong_read(verdict, shown);
     } else if (check->valueless > 0) {
+        verdict->outcome = OUTCOME_UNKNOWN;
         verdict_count(verdict, check->valueless,
                       "%zu answered GET has no \"value\": log null for a key that is not set",
                       "%zu answered GETs have no \"value\": log null for a key that is not set");
     } else if (unlogged != NAMES_NONE) {
-        tell_that(&verdict->finding, judging->history, _("{1} was read, but no log has a SET of that value"),
-                  the_value(unlogged));
+        verdict_doubt_that(verdict, _("{1} was read, but no log has a SET of that value"),
+                           the_value(unlogged));
     } else if (undecided != NULL) {
         struct text key = history_text(judging->history, undecided->accesses->key);
+        verdict->outcome = OUTCOME_UNKNOWN;
         buffer_add_format(
             &verdict->finding,
             _("the search gave up on %zu of %zu keys, %.*s among them: too many orders are possible"),
             undecided_count, check->key_count, (int)key.length, key.bytes);
     } else {
-        verdict->outcome = OUTCOME_HOLDS;
         verdict_count(verdict, check->reads, "the one read fits an order of the operations on its key",
                       "all %zu reads fit one order of the operations on their key");
     }

@@ -11,26 +11,15 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The final changes of one server of the chat, or of its shared volume. */
-struct chat_copy {
-    uint32_t process;
-    bool correct;
-    uint32_t *changes; /* deliveries, by seq; owned */
-    size_t count, capacity;
-    uint32_t *last_of; /* by command: its last delivery here, or HISTORY_NONE; owned */
-    bool *has;         /* by command: it is in the final data; owned */
-};
-
 struct judging {
     const struct history *history;
     struct judgement *judgement;
-    bool alike;               /* commands without a uuid have equal content */
+    bool ambiguous;           /* commands without a uuid have equal content */
     bool *in_transit;         /* by key: a SET of it may still reach a replica; filled by judge_delivery */
     bool *open;               /* by process: its log may lack a SET; filled by judge_delivery */
-    struct chat_copy *copies; /* filled by judging_read_chat */
+    struct chat_copy *copies; /* the final data of the chat's servers; filled by judging_read_chat */
     size_t copy_count;
-    bool
-        shared; /* the chat's servers share a volume: it is the only copy, under the name of the last leader */
+    bool shared; /* the only copy is a shared volume, under the name of the last leader */
 };
 
 /* ---- the checks ---- */
@@ -38,18 +27,15 @@ struct judging {
 /* A check fills its verdict, which holds at first. */
 typedef void guarantee_check(struct judging *judging, struct verdict *verdict);
 
-guarantee_check judge_delivery, judge_no_duplicates, judge_no_creation; /* judge_delivery.c */
-guarantee_check judge_fifo, judge_total;                                /* judge_order.c */
-guarantee_check judge_causal;                                           /* judge_causal.c */
-guarantee_check judge_convergence;                                      /* judge_convergence.c */
-guarantee_check judge_gap_free;                                         /* judge_seq.c */
-guarantee_check judge_linearizable;                                     /* judge_linearizable.c */
-guarantee_check judge_exclusion, judge_entry, judge_same_leader, judge_highest_leads; /* judge_exercises.c */
-guarantee_check judge_kept, judge_equal, judge_once, judge_in_order, judge_one_primary; /* judge_chat.c */
-guarantee_check judge_clocks, judge_lamport;                                            /* judge_chat.c */
+guarantee_check judge_delivery, judge_no_duplicates, judge_no_creation, judge_fifo, judge_causal, judge_total,
+    judge_convergence, judge_gap_free, judge_linearizable;
+guarantee_check judge_exclusion, judge_entry, judge_same_leader, judge_highest_leads;
+guarantee_check judge_kept, judge_equal, judge_once, judge_in_order, judge_one_primary, judge_clocks,
+    judge_lamport;
 
 /* Prepares the checks of the chat. Returns false if no server has logged a change. */
 bool judging_read_chat(struct judging *judging);
+void judging_free_chat(struct judging *judging);
 
 /* The row of a key in the judgement's `last_sets`. */
 static inline uint32_t *last_sets_of(const struct judgement *judgement, uint32_t key)
@@ -57,8 +43,8 @@ static inline uint32_t *last_sets_of(const struct judgement *judgement, uint32_t
     return &judgement->last_sets[key * judgement->replica_count];
 }
 
-/* Lists the keys of the judgement's `last_sets` as differences or agreements. Two lines agree if `content` returns the same
- * for both. */
+/* Lists the keys of the judgement's `last_sets` as differences or agreements. Two lines agree if `content` returns the
+ * same for both. */
 void judging_compare_keys(struct judging *judging,
                           uint32_t (*content)(const struct history *, uint32_t event));
 
@@ -101,8 +87,11 @@ void verdict_cite_lines(struct verdict *verdict, const uint32_t *events, size_t 
     ((verdict)->count > 0 ? verdict_count(verdict, (verdict)->count, one, many)                              \
                           : buffer_add_string(&(verdict)->finding, holds))
 
-/* Makes the verdict unknown, for that reason. */
-void verdict_doubt(struct verdict *verdict, const char *reason);
+/* Make the verdict unknown, for that reason. The reason of verdict_doubt_that has arguments; see tell_that. */
+#define verdict_doubt(verdict, reason) verdict_doubt_things(verdict, reason, NULL)
+#define verdict_doubt_that(verdict, reason, ...)                                                             \
+    verdict_doubt_things(verdict, reason, (const struct thing[]){__VA_ARGS__})
+void verdict_doubt_things(struct verdict *verdict, const char *reason, const struct thing *things);
 
 /* The same for a command whose effect is unknown. */
 void verdict_doubt_effect(struct verdict *verdict, uint32_t command);

@@ -118,9 +118,9 @@ static struct zone *make_zones(const struct steps *steps)
     return zones;
 }
 
-/* In a forward zone, `first_end` is before `last_begin`: the register had the value in between. Two zones contradict each
- * other if each must come before the other. Forward zones do so where they overlap; another zone does so where it lies
- * within a forward one; two that are not forward never do. */
+/* In a forward zone, `first_end` is before `last_begin`: the register had the value in between. Two zones contradict
+ * each other if each must come before the other. Forward zones do so where they overlap; another zone does so where it
+ * lies within a forward one; two that are not forward never do. */
 static bool steps_fit_zones(const struct steps *steps)
 {
     struct zone *zones = make_zones(steps);
@@ -571,9 +571,9 @@ static void take_prefix(const struct steps *all, uint32_t end, struct steps *pre
     free(is_read);
 }
 
-/* Finds the first read at whose end a prefix fits no order, and explains it. Only the end of a read can make a prefix fail,
- * because an unanswered write can always come last. Every prefix of a linearizable history is linearizable, so the search
- * doubles the number of reads until they fail, and then bisects. */
+/* Finds the first read at whose end a prefix fits no order, and explains it. Only the end of a read can make a prefix
+ * fail, because an unanswered write can always come last. Every prefix of a linearizable history is linearizable, so
+ * the search doubles the number of reads until they fail, and then bisects. */
 static void find_shortest(const struct steps *all, struct steps *prefix, struct register_verdict *verdict)
 {
     struct sort_entry *reads = sort_by_end(all);

@@ -51,8 +51,8 @@ struct register_verdict {
     size_t older, newer_begun, newer_ended;
 };
 
-/* Judges `operations`, which are sorted by `invoked`; the register holds `initial` at first. The search gives up at more
- * than `configurations_max` configurations: with 0 there is none. */
+/* Judges `operations`, which are sorted by `invoked`; the register holds `initial` at first. The search gives up at
+ * more than `configurations_max` configurations: with 0 there is none. */
 void register_judge(const struct register_operation *operations, size_t count, uint32_t initial,
                     uint64_t configurations_max, struct register_verdict *verdict);
 

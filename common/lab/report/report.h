@@ -21,8 +21,8 @@ void report_counterexample(const struct report *report, enum guarantee guarantee
 /* The document of --json. The caller owns it. */
 cJSON *report_document(const struct report *report);
 
-/* Combines a non-empty array of such documents, which it takes over as the member "runs". Each verdict is the worst of all
- * runs; the figures are those of run `worst`. */
+/* Combines a non-empty array of such documents, which it takes over as the member "runs". Each verdict is the worst of
+ * all runs; the figures are those of run `worst`. */
 cJSON *report_document_of_runs(cJSON *runs, size_t worst);
 
 /* Prints the document as one line. Errors: ERROR_FILE. */

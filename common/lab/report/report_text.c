@@ -203,8 +203,8 @@ static void print_differences(const struct page *page)
     }
 }
 
-/* Returns the command of a replica's next delivery, or HISTORY_NONE. `*next` counts the events that were read. Only first
- * lives count from the same beginning, so later ones are left out. */
+/* Returns the command of a replica's next delivery, or HISTORY_NONE. `*next` counts the events that were read. Only
+ * first lives count from the same beginning, so later ones are left out. */
 static uint32_t next_command(const struct report *report, size_t replica, size_t *next)
 {
     const struct life *life = &report->history->processes[report->judgement->replicas[replica]].lives[0];
