@@ -193,7 +193,7 @@ static void what_was_on_its_way_when_a_node_left_is_not_judged(void **state)
     made_end(&made);
 }
 
-static void who_has_left_cannot_be_killed(void **state)
+static void a_node_that_left_cannot_be_killed(void **state)
 {
     struct made_logs made;
 
@@ -278,6 +278,25 @@ static void a_send_that_was_lost_with_its_sender_is_no_creation(void **state)
     }
 }
 
+/* A subscriber has no lives, so the crash of another process does not excuse the loss of its command. */
+static void a_subscribers_send_is_owed_after_any_crash(void **state)
+{
+    struct made_logs made;
+
+    (void)state;
+    made_start_all(&made, "parte2");
+    made_lab(&made, "kill", "node1");
+    made_deliver(&made, "node2", &unnumbered[0]);
+    made_deliver(&made, "node3", &unnumbered[0]);
+    made_start(&made, "guest", "parte2", "listener");
+    made_send(&made, "guest", &(struct made_command){4, "guest", "x", "4", 0});
+    made_wait_ms(&made, 1000);
+    made_stop(&made, "node2");
+    made_stop(&made, "node3");
+    made_expect_violated(&made, GUARANTEE_DELIVERY, "which guest sent");
+    made_end(&made);
+}
+
 UNIT_MAIN(cmocka_unit_test(a_node_killed_for_good_owes_nothing),
           cmocka_unit_test(what_waited_for_a_node_that_was_down_must_reach_it),
           cmocka_unit_test(a_loss_after_ok_violates_delivery),
@@ -286,7 +305,8 @@ UNIT_MAIN(cmocka_unit_test(a_node_killed_for_good_owes_nothing),
           cmocka_unit_test(the_last_instant_before_a_crash_is_not_judged),
           cmocka_unit_test(a_node_that_leaves_properly_is_owed_nothing_until_it_is_back),
           cmocka_unit_test(what_was_on_its_way_when_a_node_left_is_not_judged),
-          cmocka_unit_test(who_has_left_cannot_be_killed),
+          cmocka_unit_test(a_node_that_left_cannot_be_killed),
           cmocka_unit_test(what_comes_again_to_a_new_life_is_no_duplicate),
           cmocka_unit_test(what_an_installed_state_holds_is_not_delivered_again),
-          cmocka_unit_test(a_send_that_was_lost_with_its_sender_is_no_creation))
+          cmocka_unit_test(a_send_that_was_lost_with_its_sender_is_no_creation),
+          cmocka_unit_test(a_subscribers_send_is_owed_after_any_crash))
