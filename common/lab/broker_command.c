@@ -7,55 +7,44 @@
  *     resume [N]    SIGCONT                                 resumed N
  *     folder        the scratch folder, with rabbitmqctl    folder PATH
  *     anything else                                         error SENTENCE */
-#include "common/container_of.h"
 #include "common/lab/options.h"
 #include "common/lab/run/run_host.h"
-#include "common/text.h"
 #include "common/words.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #define LINE_SIZE 200
 
 struct broker_session {
     struct run_host host;
-    bool ready; /* AMQP_URL has been printed */
     union {
         uv_handle_t handle;
         uv_stream_t stream;
         uv_pipe_t pipe;
         uv_tty_t tty;
     } input;
-    bool reads; /* `input` is open */
-    char room[LINE_SIZE], line[LINE_SIZE];
+    char byte; /* the input is read byte by byte */
+    char line[LINE_SIZE];
     size_t line_length;
 };
 
 /* ---- commands ---- */
-
-static void say(const char *word, unsigned number)
-{
-    printf("%s %u\n", word, number);
-    fflush(stdout);
-}
 
 static int act_on_node(struct rabbitmq *broker, const char *verb, unsigned number, struct error *error)
 {
     static const struct {
         const char *verb;
         int signal;
-        const char *done; /* NULL: on_down answers after the exit */
+        const char *done; /* NULL: on_change answers after the exit */
     } signals[] = {{"kill", SIGKILL, NULL}, {"pause", SIGSTOP, "paused"}, {"resume", SIGCONT, "resumed"}};
 
     for (size_t i = 0; i < sizeof signals / sizeof *signals; i++) {
         if (strcmp(verb, signals[i].verb) == 0) {
             int code = broker_signal(broker, number, signals[i].signal, error);
             if (code == 0 && signals[i].done != NULL) {
-                say(signals[i].done, number);
+                printf("%s %u\n", signals[i].done, number);
             }
             return code;
         }
@@ -80,33 +69,18 @@ static void run_line(struct broker_session *session, char *line)
         return;
     }
     if (strcmp(verb, "folder") == 0) {
-        printf("folder %s\n", session->host.broker.scratch.path);
-        fflush(stdout);
+        printf("folder %s\n", session->host.broker.scratch);
         return;
     }
     text_make_printable(verb);
     if (more) {
         error_set(&error, ERROR_COMMAND, "\"%.20s\" takes one number at most", verb);
-    } else if (!session->ready) {
+    } else if (!session->host.broker.ready) {
         error_set(&error, ERROR_COMMAND, "RabbitMQ is not ready yet");
     } else if (act_on_node(&session->host.broker, verb, number, &error) == 0) {
         return;
     }
     printf("error %s\n", error.words);
-    fflush(stdout);
-}
-
-static void take(struct broker_session *session, char c)
-{
-    if (c != '\n') {
-        if (session->line_length < LINE_SIZE - 1) {
-            session->line[session->line_length++] = c;
-        }
-        return;
-    }
-    session->line[session->line_length] = '\0';
-    session->line_length = 0;
-    run_line(session, session->line);
 }
 
 static void make_room(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
@@ -114,32 +88,28 @@ static void make_room(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
     struct broker_session *session = handle->data;
 
     (void)suggested;
-    *room = uv_buf_init(session->room, sizeof session->room);
+    *room = uv_buf_init(&session->byte, 1);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
 {
     struct broker_session *session = stream->data;
 
-    for (ssize_t i = 0; i < length; i++) {
-        take(session, bytes->base[i]);
-    }
+    (void)bytes;
     if (length < 0) {
         session->host.interrupts++;
+    } else if (length > 0 && session->byte == '\n') {
+        session->line[session->line_length] = '\0';
+        session->line_length = 0;
+        run_line(session, session->line);
+    } else if (length > 0 && session->line_length < LINE_SIZE - 1) {
+        session->line[session->line_length++] = session->byte;
     }
 }
 
-static void on_up(struct rabbitmq *broker, struct broker_node *node)
+static void on_change(struct broker_node *node)
 {
-    if (broker->ready) {
-        say("started", node->number);
-    }
-}
-
-static void on_down(struct rabbitmq *broker, struct broker_node *node)
-{
-    (void)broker;
-    say("killed", node->number);
+    printf("%s %u\n", node->state == BROKER_NODE_UP ? "started" : "killed", node->number);
 }
 
 /* Reads commands from a pipe, or from a terminal in the foreground. Other input, such as /dev/null, is
@@ -147,23 +117,18 @@ static void on_down(struct rabbitmq *broker, struct broker_node *node)
 static void open_input(struct broker_session *session)
 {
     uv_handle_type kind = uv_guess_handle(STDIN_FILENO);
+    int status = UV_EINVAL;
 
     if (kind == UV_NAMED_PIPE) {
         uv_pipe_init(&session->host.loop, &session->input.pipe, 0);
-        session->reads = true;
-        if (uv_pipe_open(&session->input.pipe, STDIN_FILENO) != 0) {
-            return;
-        }
+        status = uv_pipe_open(&session->input.pipe, STDIN_FILENO);
     } else if (kind == UV_TTY && tcgetpgrp(STDIN_FILENO) == getpgrp()) {
-        if (uv_tty_init(&session->host.loop, &session->input.tty, STDIN_FILENO, 1) != 0) {
-            return;
-        }
-        session->reads = true;
-    } else {
-        return;
+        status = uv_tty_init(&session->host.loop, &session->input.tty, STDIN_FILENO, 1);
     }
-    session->input.handle.data = session;
-    uv_read_start(&session->input.stream, make_room, on_read);
+    if (status == 0) {
+        session->input.handle.data = session;
+        uv_read_start(&session->input.stream, make_room, on_read);
+    }
 }
 
 int broker_command(const struct lab_options *options, struct error *error)
@@ -186,13 +151,11 @@ int broker_command(const struct lab_options *options, struct error *error)
         run_host_close(host);
         return error->code;
     }
-    host->broker.on_up = on_up;
-    host->broker.on_down = on_down;
+    host->broker.on_change = on_change;
+    setlinebuf(stdout);
     open_input(&session);
     if (run_host_wait_for_broker(host, error) == 0 && host->interrupts == 0) {
         printf("AMQP_URL=%s\n", host->url);
-        fflush(stdout);
-        session.ready = true;
         if (broker.host != NULL && ntohl(host->broker.address.s_addr) >> 24 == IN_LOOPBACKNET) {
             fprintf(stderr, _("lab: %s is a loopback address, which other machines cannot reach\n"),
                     broker.host);
@@ -206,7 +169,7 @@ int broker_command(const struct lab_options *options, struct error *error)
     while (host->error.code == ERROR_NONE && host->interrupts == 0) {
         uv_run(&host->loop, UV_RUN_ONCE);
     }
-    if (session.reads) {
+    if (session.input.handle.data != NULL) {
         uv_close(&session.input.handle, NULL);
     }
     run_host_close(host);

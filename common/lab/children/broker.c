@@ -1,6 +1,5 @@
 #include "common/lab/children/broker.h"
 
-#include "common/buffer.h"
 #include "common/config.h"
 #include "common/container_of.h"
 #include "common/directory.h"
@@ -8,18 +7,17 @@
 #include "common/words.h"
 
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <netdb.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define PATH_SIZE (PATH_MAX + 64) /* of a file in the scratch folder */
 
 /* ---- the scratch folder ---- */
 
@@ -34,45 +32,49 @@ static void on_sweeper_exit(uv_process_t *sweeper, int64_t status, int signal_nu
     uv_close((uv_handle_t *)sweeper, NULL);
 }
 
-static int scratch_make(struct scratch_folder *scratch, uv_loop_t *loop, const char *beginning,
-                        struct error *error)
+/* RabbitMQ's scripts accept spaces and non-ASCII letters in a path, but not quotes. */
+static bool is_safe_for_scripts(const char *path)
 {
-    char made[sizeof scratch->path];
-    char *words[] = {(char *)"sh", (char *)"-c", (char *)sweep, (char *)"sweeper", scratch->path, NULL};
-    uv_stdio_container_t streams[3] = {{.flags = UV_CREATE_PIPE | UV_READABLE_PIPE,
-                                        .data.stream = (uv_stream_t *)&scratch->hold},
-                                       {.flags = UV_IGNORE},
-                                       {.flags = UV_IGNORE}};
+    for (const unsigned char *c = (const unsigned char *)path; *c != '\0'; c++) {
+        if (*c < 0x80 && !isalnum(*c) && strchr(" ._/+,@=~-", *c) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Creates the folder in `directory`, or else in the system's temporary folder, and starts its sweeper. */
+static int make_scratch(struct rabbitmq *broker, const char *directory, struct error *error)
+{
+    char made[PATH_MAX];
+    char *words[] = {(char *)"sh", (char *)"-c", (char *)sweep, (char *)"sweeper", broker->scratch, NULL};
+    uv_stdio_container_t input = {.flags = UV_CREATE_PIPE | UV_READABLE_PIPE,
+                                  .data.stream = (uv_stream_t *)&broker->sweeper_input};
     const uv_process_options_t options = {.file = "/bin/sh",
                                           .args = words,
-                                          .stdio = streams,
-                                          .stdio_count = 3,
+                                          .stdio = &input,
+                                          .stdio_count = 1,
                                           .exit_cb = on_sweeper_exit,
                                           .flags = UV_PROCESS_DETACHED};
 
-    int length = snprintf(made, sizeof made, "%sXXXXXX", beginning);
-    if ((size_t)length >= sizeof made) {
-        return error_set(error, ERROR_FILE, "the name of the scratch folder is too long");
+    if (directory[0] == '\0' || !is_safe_for_scripts(directory)) {
+        snprintf(made, sizeof made, "%s/ordem-broker-XXXXXX", config_text("TMPDIR", "/tmp"));
+    } else if (directory_make(directory, "--out", error) == 0) {
+        snprintf(made, sizeof made, "%s/broker-XXXXXX", directory);
+    } else {
+        return ERROR_FILE;
     }
-    if (mkdtemp(made) == NULL) {
-        return error_set_errno(error, ERROR_FILE, errno, "%.200s", made);
-    }
-    char *absolute = realpath(made, NULL);
-    if (absolute == NULL || strlen(absolute) >= sizeof scratch->path) {
-        error_set(error, ERROR_FILE, "%.200s", made);
-        error_because_errno(error, absolute == NULL ? errno : ENAMETOOLONG);
-        free(absolute);
+    if (mkdtemp(made) == NULL || realpath(made, broker->scratch) == NULL) {
+        error_set_errno(error, ERROR_FILE, errno, "%.200s", made);
         rmdir(made);
         return ERROR_FILE;
     }
-    memcpy(scratch->path, absolute, strlen(absolute) + 1);
-    free(absolute);
-    uv_pipe_init(loop, &scratch->hold, 0);
-    int status = uv_spawn(loop, &scratch->sweeper, &options);
+    uv_pipe_init(broker->loop, &broker->sweeper_input, 0);
+    int status = uv_spawn(broker->loop, &broker->sweeper, &options);
     if (status != 0) {
-        rmdir(scratch->path);
-        uv_close((uv_handle_t *)&scratch->hold, NULL);
-        uv_close((uv_handle_t *)&scratch->sweeper, NULL);
+        rmdir(made);
+        uv_close((uv_handle_t *)&broker->sweeper_input, NULL);
+        uv_close((uv_handle_t *)&broker->sweeper, NULL);
         return error_set_because(error, ERROR_PROCESS, uv_strerror(status), "/bin/sh cannot be started");
     }
     return 0;
@@ -80,33 +82,8 @@ static int scratch_make(struct scratch_folder *scratch, uv_loop_t *loop, const c
 
 /* ---- configuration files ---- */
 
-#define PATH_SIZE      4096
 #define BEHIND_WRAPPER "/usr/lib/rabbitmq/bin/rabbitmq-server"
 #define MEMORY_SHARE   40 /* percent of the machine's memory that all nodes together may use */
-#define TAIL_BYTES     2000
-
-/* RabbitMQ's scripts accept spaces and non-ASCII letters in a path, but not quotes. */
-static bool is_safe_for_scripts(const char *path)
-{
-    for (; *path != '\0'; path++) {
-        bool letter = (unsigned char)*path >= 0x80 || (*path >= 'a' && *path <= 'z') ||
-                      (*path >= 'A' && *path <= 'Z') || (*path >= '0' && *path <= '9');
-        if (!letter && strchr(" ._/+,@=~-", *path) == NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static int choose_place(const char *directory, char *out, size_t size, struct error *error)
-{
-    if (directory[0] == '\0' || !is_safe_for_scripts(directory)) {
-        snprintf(out, size, "%s/ordem-broker-", config_text("TMPDIR", "/tmp"));
-        return 0;
-    }
-    snprintf(out, size, "%s/broker-", directory);
-    return directory_make(directory, "--out", error);
-}
 
 /* Prefers the program behind Debian's wrapper, because the wrapper insists on the user "rabbitmq". */
 static bool find_program(char *out, size_t size)
@@ -128,14 +105,14 @@ static bool find_program(char *out, size_t size)
 
 bool broker_is_installed(void)
 {
-    char program[PATH_SIZE];
+    char program[PATH_MAX];
 
     return find_program(program, sizeof program);
 }
 
-static void node_path(const struct broker_node *node, const char *name, char *out, size_t size)
+static void node_path(const struct broker_node *node, const char *ending, char out[PATH_SIZE])
 {
-    snprintf(out, size, "%s/node%u/%s", node->broker->scratch.path, node->number, name);
+    snprintf(out, PATH_SIZE, "%s/node%u.%s", node->broker->scratch, node->number, ending);
 }
 
 __attribute__((format(printf, 5, 6))) static int write_file(const struct rabbitmq *broker, const char *name,
@@ -145,7 +122,7 @@ __attribute__((format(printf, 5, 6))) static int write_file(const struct rabbitm
     char path[PATH_SIZE];
     va_list arguments;
 
-    snprintf(path, sizeof path, "%s/%s", broker->scratch.path, name);
+    snprintf(path, sizeof path, "%s/%s", broker->scratch, name);
     int descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (descriptor < 0) {
         return error_set_errno(error, ERROR_FILE, errno, "%.200s", path);
@@ -157,92 +134,64 @@ __attribute__((format(printf, 5, 6))) static int write_file(const struct rabbitm
     return failed == 0 ? 0 : error_set_errno(error, ERROR_FILE, failed, "%.200s", path);
 }
 
-static int write_node(const struct broker_node *node, struct error *error)
+/* The Erlang script that starts a node. It replaces rabbitmq.conf and the usual boot, which need twice the processor
+ * time:
+ * - With any configuration file, RabbitMQ compiles the schema of all its settings.
+ * - RabbitMQ 3 searches the modules of every library for boot steps, and so loads them all. The script hides the
+ *   modules of libraries that have no boot step. Erlang still loads one when it is called.
+ * - Erlang searches the code path and copies its export table for each module that it loads on demand. The script
+ *   loads the large libraries in one batch, which also uses all processors. */
+#define BOOT_SCRIPT                                                                                          \
+    "application:set_env([{rabbit, [{default_user, <<\"%s\">>}, {default_pass, <<\"%s\">>},\n"               \
+    "    {disk_free_limit, 64000000}, {vm_memory_high_watermark, 0.%02u},\n"                                 \
+    "    {cluster_nodes, {[%s], disc}}]}], [{persistent, true}]),\n"                                         \
+    "Read = fun(Apps) -> [{App, Keys} || App <- Apps,\n"                                                     \
+    "    {ok, [{_, _, Keys}]} <- [file:consult(code:where_is_file(lists:concat([App, \".app\"])))]] end,\n"  \
+    "Hidden = [compiler, cuttlefish, inets, jsx, observer_cli, os_mon, public_key, recon, ssl,\n"            \
+    "    syntax_tools, tools, xmerl],\n"                                                                     \
+    "Large = [compiler, kernel, mnesia, osiris, ra, rabbit, rabbit_common, rabbitmq_prelaunch, stdlib],\n"   \
+    "[application:load({application, App, lists:keystore(modules, 1, Keys, {modules, []})})\n"               \
+    "    || {App, Keys} <- Read(Hidden)],\n"                                                                 \
+    "code:ensure_modules_loaded([M || {_, Keys} <- Read(Large), {modules, All} <- Keys, M <- All]),\n"       \
+    "rabbit:boot().\n"
+
+static int write_boot_script(const struct broker_node *node, struct error *error)
 {
     const struct rabbitmq *broker = node->broker;
-    uint32_t address = ntohl(broker->address.s_addr);
-    struct buffer lines = {0};
-    char path[PATH_SIZE];
+    char peers[64] = "";
+    char name[32];
 
-    node_path(node, "", path, sizeof path);
-    if (mkdir(path, 0700) != 0) {
-        return error_set_errno(error, ERROR_FILE, errno, "%.200s", path);
+    if (node->number > 1) { /* it joins the first node, which starts before it */
+        snprintf(peers, sizeof peers, "'rabbit@127.0.0.1', 'rabbit@127.0.0.%u'", node->number);
     }
-    buffer_add_format(&lines,
-                      "listeners.tcp.1 = %s:%u\n"
-                      "default_user = %s\n"
-                      "default_pass = %s\n"
-                      "disk_free_limit.absolute = 64MB\n"
-                      "vm_memory_high_watermark.relative = 0.%02u\n",
-                      inet_ntoa(broker->address), node->port, broker->user, broker->password,
-                      MEMORY_SHARE / broker->count);
-    if (address != INADDR_ANY && address != INADDR_LOOPBACK) { /* for the probe */
-        buffer_add_format(&lines, "listeners.tcp.2 = 127.0.0.1:%u\n", node->port);
-    }
-    if (broker->count > 1) { /* all nodes join the first, which starts before them */
-        buffer_add_string(&lines, "cluster_formation.peer_discovery_backend = classic_config\n"
-                                  "cluster_formation.classic_config.nodes.1 = rabbit@127.0.0.1\n");
-    }
-    if (node->number > 1) {
-        buffer_add_format(&lines, "cluster_formation.classic_config.nodes.2 = rabbit@127.0.0.%u\n",
-                          node->number);
-    }
-    snprintf(path, sizeof path, "node%u/rabbitmq.conf", node->number);
-    int code = write_file(broker, path, 0600, error, "%.*s", (int)lines.length, lines.bytes);
-    buffer_free(&lines);
-    return code;
+    snprintf(name, sizeof name, "node%u.boot", node->number);
+    return write_file(broker, name, 0600, error, BOOT_SCRIPT, broker->user, broker->password,
+                      MEMORY_SHARE / broker->count, peers);
 }
 
-/* Quotes a word for the shell. */
-static void add_quoted(struct buffer *out, const char *word)
-{
-    buffer_add_char(out, '\'');
-    for (; *word != '\0'; word++) {
-        if (*word == '\'') {
-            buffer_add_string(out, "'\\''");
-        } else {
-            buffer_add_char(out, *word);
-        }
-    }
-    buffer_add_char(out, '\'');
-}
-
-static int write_control_script(const struct rabbitmq *broker, struct error *error)
-{
-    struct buffer script = {0};
-    int folder = (int)(strrchr(broker->program, '/') - broker->program);
-    char control[sizeof broker->program + 16];
-
-    snprintf(control, sizeof control, "%.*s/rabbitmqctl", folder, broker->program);
-    buffer_add_string(&script, "#!/bin/sh\nexport HOME=");
-    add_quoted(&script, broker->scratch.path);
-    buffer_add_format(&script,
-                      "\nexport RABBITMQ_CONF_ENV_FILE=\"$HOME/none\" ERL_AFLAGS='-start_epmd false'\n"
-                      "export RABBITMQ_CTL_ERL_ARGS='-erl_epmd_port %u -dist_listen false'\n"
-                      "exec ",
-                      broker->erlang_port);
-    add_quoted(&script, control);
-    buffer_add_string(&script, " -n \"${RABBITMQ_NODENAME:-rabbit@127.0.0.1}\" -l \"$@\"\n");
-    int code = write_file(broker, "rabbitmqctl", 0700, error, "%.*s", (int)script.length, script.bytes);
-    buffer_free(&script);
-    return code;
-}
+/* Calls the rabbitmqctl that lies beside the server. It reads the server's path from a file, which needs no quoting. */
+#define CONTROL_SCRIPT                                                                                       \
+    "#!/bin/sh\n"                                                                                            \
+    "export HOME=\"$(dirname \"$(realpath \"$0\")\")\"\n"                                                    \
+    "export RABBITMQ_CONF_ENV_FILE=\"$HOME/none\" ERL_AFLAGS='-start_epmd false'\n"                          \
+    "export RABBITMQ_CTL_ERL_ARGS='-erl_epmd_port %u -dist_listen false'\n"                                  \
+    "server=$(cat \"$HOME/server\")\n"                                                                       \
+    "exec \"${server%%/*}/rabbitmqctl\" -n \"${RABBITMQ_NODENAME:-rabbit@127.0.0.1}\" -l \"$@\"\n"
 
 static int write_files(const struct rabbitmq *broker, struct error *error)
 {
     /* The cookie permits running code in the nodes, so it is random and readable only by this user. */
-    int code = write_file(broker, ".erlang.cookie", 0400, error, "%s", uuid_new().text);
-
-    if (code == 0) { /* replaces the machine's rabbitmq-env.conf */
-        code = write_file(broker, "none", 0600, error, "%s", "");
+    if (write_file(broker, ".erlang.cookie", 0400, error, "%s", uuid_new().text) != 0 ||
+        write_file(broker, "server", 0600, error, "%s", broker->program) != 0 ||
+        write_file(broker, "rabbitmqctl", 0700, error, CONTROL_SCRIPT, broker->erlang_port) != 0) {
+        return ERROR_FILE;
     }
-    if (code == 0) {
-        code = write_file(broker, "enabled_plugins", 0600, error, "[].\n");
+    for (unsigned i = 0; i < broker->count; i++) {
+        if (write_boot_script(&broker->nodes[i], error) != 0) {
+            return ERROR_FILE;
+        }
     }
-    for (unsigned i = 0; code == 0 && i < broker->count; i++) {
-        code = write_node(&broker->nodes[i], error);
-    }
-    return code == 0 ? write_control_script(broker, error) : code;
+    return 0;
 }
 
 /* Variables that are meant for the machine's own broker. */
@@ -250,7 +199,9 @@ static const char *const foreign_settings[] = {"RABBITMQ_", "ERL_", "NOTIFY_SOCK
 
 static void make_environment(const struct broker_node *node, struct environment *environment)
 {
-    const char *scratch = node->broker->scratch.path;
+    static const char *const unused_files[] = {"CONF_ENV_FILE", "CONFIG_FILE", "CONFIG_FILES",
+                                               "ADVANCED_CONFIG_FILE", "ENABLED_PLUGINS_FILE"};
+    const char *scratch = node->broker->scratch;
     unsigned number = node->number;
     unsigned port = node->broker->erlang_port;
 
@@ -258,16 +209,17 @@ static void make_environment(const struct broker_node *node, struct environment 
     environment_add(environment, "ERL_CRASH_DUMP_SECONDS=0");
     environment_add(environment, "RABBITMQ_NODENAME=rabbit@127.0.0.%u", number);
     environment_add(environment, "RABBITMQ_USE_LONGNAME=true");
+    environment_add(environment, "RABBITMQ_NODE_IP_ADDRESS=%s", inet_ntoa(node->broker->address));
+    environment_add(environment, "RABBITMQ_NODE_PORT=%u", node->port);
     environment_add(environment, "RABBITMQ_DIST_PORT=%u", port);
-    environment_add(environment, "RABBITMQ_CONF_ENV_FILE=%s/none", scratch);
-    environment_add(environment, "RABBITMQ_ENABLED_PLUGINS_FILE=%s/enabled_plugins", scratch);
-    environment_add(environment, "RABBITMQ_CONFIG_FILE=%s/node%u/rabbitmq.conf", scratch, number);
-    environment_add(environment, "RABBITMQ_ADVANCED_CONFIG_FILE=%s/node%u/advanced.config", scratch, number);
-    environment_add(environment, "RABBITMQ_MNESIA_BASE=%s/node%u", scratch, number);
-    environment_add(environment, "RABBITMQ_MNESIA_DIR=%s/node%u/data", scratch, number);
-    environment_add(environment, "RABBITMQ_PID_FILE=%s/node%u/pid", scratch, number);
-    environment_add(environment, "RABBITMQ_LOG_BASE=%s/node%u", scratch, number);
-    environment_add(environment, "RABBITMQ_LOGS=%s/node%u/log", scratch, number);
+    for (size_t i = 0; i < sizeof unused_files / sizeof *unused_files; i++) { /* hides those in /etc */
+        environment_add(environment, "RABBITMQ_%s=%s/none", unused_files[i], scratch);
+    }
+    environment_add(environment, "RABBITMQ_MNESIA_BASE=%s", scratch);
+    environment_add(environment, "RABBITMQ_LOG_BASE=%s", scratch);
+    environment_add(environment, "RABBITMQ_LOGS=%s/node%u.log", scratch, number);
+    environment_add(environment, "RABBITMQ_NODE_ONLY=1"); /* the boot script starts RabbitMQ */
+    environment_add(environment, "BOOT_SCRIPT=%s/node%u.boot", scratch, number);
     /* Makes the start script exec the server instead of forking it. -noinput below disables the input again. */
     environment_add(environment, "RABBITMQ_ALLOW_INPUT=1");
     environment_add(environment, "RABBITMQ_SCHEDULER_BIND_TYPE=u"); /* do not pin threads to cores */
@@ -275,7 +227,8 @@ static void make_environment(const struct broker_node *node, struct environment 
     environment_add(environment,
                     "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-noinput -name rabbit@127.0.0.%u -dist_listen true "
                     "-kernel inet_dist_use_interface {127,0,0,%u} "
-                    "-kernel inet_dist_listen_min %u -kernel inet_dist_listen_max %u",
+                    "-kernel inet_dist_listen_min %u -kernel inet_dist_listen_max %u "
+                    "-eval ok=file:eval(os:getenv(\"BOOT_SCRIPT\"))",
                     number, number, port, port);
     /* These flags also reach the peer discovery helper (RabbitMQ 3.12 and later), which must not start epmd
      * or listen. For the node itself, "-dist_listen true" above wins. */
@@ -284,6 +237,8 @@ static void make_environment(const struct broker_node *node, struct environment 
 }
 
 /* ---- the log ---- */
+
+#define TAIL_BYTES 2000
 
 /* Removes ANSI colour sequences. */
 static void remove_colours(char *line)
@@ -334,9 +289,9 @@ void broker_print_log(const struct rabbitmq *broker, FILE *out)
         const struct broker_node *node = &broker->nodes[i];
         if (node->started && node->state != BROKER_NODE_UP) {
             fprintf(out, _("RabbitMQ's last lines (node %u):\n"), node->number);
-            node_path(node, "log", path, sizeof path);
+            node_path(node, "log", path);
             print_tail(path, out);
-            node_path(node, "output", path, sizeof path);
+            node_path(node, "output", path);
             print_tail(path, out);
         }
     }
@@ -344,56 +299,44 @@ void broker_print_log(const struct rabbitmq *broker, FILE *out)
 
 /* ---- the probe ---- */
 
-/* Connection.Start: frame type 1, channel 0, four bytes of size, class 10, method 10. */
-static bool is_connection_start(const unsigned char *bytes)
+static void close_probe(struct broker_node *node)
 {
-    static const unsigned char frame[] = {1, 0, 0};
-    static const unsigned char method[] = {0, 10, 0, 10};
-
-    return memcmp(bytes, frame, sizeof frame) == 0 && memcmp(bytes + 7, method, sizeof method) == 0;
-}
-
-static void amqp_probe_connect(struct amqp_probe *probe)
-{
-    const struct sockaddr_in address = {.sin_family = AF_INET,
-                                        .sin_port = htons(probe->port),
-                                        .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-
-    probe->asked = false;
-    probe->socket = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    (void)connect(probe->socket, (const struct sockaddr *)&address,
-                  sizeof address); /* recv reports a failure */
-}
-
-static void amqp_probe_stop(struct amqp_probe *probe)
-{
-    if (probe->socket > 0) {
-        close(probe->socket);
+    if (node->probe > 0) {
+        close(node->probe);
     }
-    probe->socket = 0;
+    node->probe = 0;
 }
 
-static bool amqp_probe_turn(struct amqp_probe *probe)
+/* Opens a connection and sends the protocol header. A connect() to this machine does not wait. */
+static void open_probe(struct broker_node *node)
 {
     static const char header[] = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
-    unsigned char answer[11];
+    const struct sockaddr_in address = {.sin_family = AF_INET,
+                                        .sin_port = htons(node->port),
+                                        .sin_addr = node->broker->address};
 
-    if (probe->socket <= 0) {
-        amqp_probe_connect(probe);
+    node->probe = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (connect(node->probe, (const struct sockaddr *)&address, sizeof address) == 0) {
+        (void)send(node->probe, header, sizeof header, MSG_NOSIGNAL); /* recv reports a failure */
     }
-    if (!probe->asked) {
-        probe->asked = send(probe->socket, header, sizeof header, MSG_NOSIGNAL) == sizeof header;
-    }
-    ssize_t length = recv(probe->socket, answer, sizeof answer, MSG_PEEK);
-    bool is_whole = length == sizeof answer;
-    if (is_whole || length == 0 || (length < 0 && errno != EAGAIN)) {
-        amqp_probe_stop(probe);
-    }
-    return is_whole && is_connection_start(answer);
 }
 
-#define START_LIMIT_MS 120000
-#define TURN_MS        20
+/* Returns true once the node has sent Connection.Start: frame type 1, channel 0, a size, class 10, method 10. */
+static bool has_answered(struct broker_node *node)
+{
+    char answer[11];
+
+    if (node->probe <= 0) {
+        open_probe(node);
+    }
+    ssize_t length = recv(node->probe, answer, sizeof answer, MSG_PEEK | MSG_DONTWAIT);
+    bool is_whole = length == sizeof answer;
+    if (is_whole || length == 0 || (length < 0 && errno != EAGAIN)) {
+        close_probe(node);
+    }
+    return is_whole && memcmp(answer, (char[]){1, 0, 0}, 3) == 0 &&
+           memcmp(answer + 7, (char[]){0, 10, 0, 10}, 4) == 0;
+}
 
 /* ---- exits ---- */
 
@@ -408,13 +351,10 @@ static void fail(struct rabbitmq *broker, const struct error *error)
 /* A process that still runs might write to the folder. */
 static void remove_when_all_ended(struct rabbitmq *broker)
 {
-    for (unsigned i = 0; i < broker->count; i++) {
-        if (broker->nodes[i].state != BROKER_NODE_DOWN) {
-            return;
-        }
+    if (broker_count(broker, BROKER_NODE_DOWN) == broker->count) {
+        ports_release(&broker->ports);
+        uv_close((uv_handle_t *)&broker->sweeper_input, NULL);
     }
-    ports_release(&broker->ports);
-    uv_close((uv_handle_t *)&broker->scratch.hold, NULL);
 }
 
 static void on_process_end(struct guard *guard)
@@ -425,14 +365,14 @@ static void on_process_end(struct guard *guard)
 
     node->state = BROKER_NODE_DOWN;
     uv_timer_stop(&node->turn);
-    amqp_probe_stop(&node->probe);
+    close_probe(node);
     if (broker->stopping) {
         remove_when_all_ended(broker);
         return;
     }
     if (state == BROKER_NODE_ENDING) {
-        if (broker->on_down != NULL) {
-            broker->on_down(broker, node);
+        if (broker->on_change != NULL) {
+            broker->on_change(node);
         }
         return;
     }
@@ -452,6 +392,9 @@ static void on_process_end(struct guard *guard)
 
 /* ---- starts ---- */
 
+#define START_LIMIT_MS 120000
+#define TURN_MS        20
+
 static void on_turn(uv_timer_t *timer);
 
 static int start_node(struct broker_node *node, struct error *error)
@@ -459,13 +402,13 @@ static int start_node(struct broker_node *node, struct error *error)
     struct rabbitmq *broker = node->broker;
     const char *words[] = {broker->program, NULL};
     struct environment environment = {0};
-    char output[4096];
+    char output[PATH_SIZE];
 
-    node_path(node, "output", output, sizeof output);
+    node_path(node, "output", output);
     make_environment(node, &environment);
     int code = guard_start(&node->guard, broker->loop, words,
                            &(struct guard_options){.environment = &environment,
-                                                   .folder = broker->scratch.path, /* for crash dumps */
+                                                   .folder = broker->scratch, /* for crash dumps */
                                                    .output = output,
                                                    .flags = O_APPEND},
                            error);
@@ -479,31 +422,23 @@ static int start_node(struct broker_node *node, struct error *error)
     return code;
 }
 
-/* Starts the other nodes once the first is up. */
-static void start_others(struct rabbitmq *broker)
-{
-    for (unsigned i = 1; i < broker->count; i++) {
-        struct error error;
-        if (!broker->nodes[i].started && start_node(&broker->nodes[i], &error) != 0) {
-            fail(broker, &error);
-            return;
-        }
-    }
-}
-
 static void mark_up(struct broker_node *node)
 {
     struct rabbitmq *broker = node->broker;
+    struct error error;
 
     node->state = BROKER_NODE_UP;
-    start_others(broker);
+    for (unsigned i = 1; !broker->failed && i < broker->count; i++) { /* the others start after the first */
+        if (!broker->nodes[i].started && start_node(&broker->nodes[i], &error) != 0) {
+            fail(broker, &error);
+        }
+    }
     if (broker->failed) {
         return;
     }
-    if (broker->on_up != NULL) {
-        broker->on_up(broker, node);
-    }
-    if (!broker->ready && broker_up_count(broker) == broker->count) {
+    if (broker->ready && broker->on_change != NULL) {
+        broker->on_change(node);
+    } else if (!broker->ready && broker_count(broker, BROKER_NODE_UP) == broker->count) {
         broker->ready = true;
         broker->on_ready(broker);
     }
@@ -514,7 +449,7 @@ static void on_turn(uv_timer_t *timer)
     struct broker_node *node = container_of(timer, struct broker_node, turn);
     struct error error;
 
-    if (amqp_probe_turn(&node->probe)) {
+    if (has_answered(node)) {
         uv_timer_stop(timer);
         mark_up(node);
     } else if (uv_now(timer->loop) >= node->deadline_ms) {
@@ -545,10 +480,9 @@ static int try_listen(struct in_addr host, unsigned port)
 /* Checks --host and --port now, because RabbitMQ would fail seconds later with a stack trace. */
 static int choose_address(struct rabbitmq *broker, const struct broker_options *options, struct error *error)
 {
-    const struct in_addr loopback = {htonl(INADDR_LOOPBACK)};
     struct addrinfo *found;
 
-    broker->address = loopback;
+    broker->address.s_addr = htonl(INADDR_LOOPBACK);
     if (options->host != NULL) {
         bool resolved =
             getaddrinfo(options->host, NULL, &(struct addrinfo){.ai_family = AF_INET}, &found) == 0;
@@ -565,7 +499,7 @@ static int choose_address(struct rabbitmq *broker, const struct broker_options *
     }
     for (unsigned port = options->port; port > 0 && port < options->port + options->nodes; port++) {
         int reason = try_listen(broker->address, port);
-        if (reason != 0 || (reason = try_listen(loopback, port)) != 0) {
+        if (reason != 0) {
             return error_set_errno(error, ERROR_NETWORK, reason, "--port %u", port);
         }
     }
@@ -608,7 +542,6 @@ static void open_nodes(struct rabbitmq *broker, unsigned first_port)
         struct broker_node *node = &broker->nodes[i];
         *node = (struct broker_node){.broker = broker, .number = i + 1, .port = (uint16_t)(first_port + i)};
         node->guard.on_end = on_process_end;
-        node->probe.port = node->port;
         uv_timer_init(broker->loop, &node->turn);
         length += (size_t)snprintf(broker->url + length, sizeof broker->url - length, "%samqp://%s:%s@%s:%u",
                                    i > 0 ? "," : "", broker->user, broker->password,
@@ -620,7 +553,6 @@ int broker_start(struct rabbitmq *broker, uv_loop_t *loop, const struct broker_o
                  struct error *error)
 {
     unsigned nodes = options->nodes;
-    char beginning[PATH_SIZE];
 
     if (!find_program(broker->program, sizeof broker->program)) {
         return error_set(error, ERROR_PROCESS,
@@ -630,9 +562,7 @@ int broker_start(struct rabbitmq *broker, uv_loop_t *loop, const struct broker_o
 
     broker->loop = loop;
     broker->count = nodes;
-    if (choose_address(broker, options, error) != 0 ||
-        choose_place(options->directory, beginning, sizeof beginning, error) != 0 ||
-        scratch_make(&broker->scratch, loop, beginning, error) != 0) {
+    if (choose_address(broker, options, error) != 0 || make_scratch(broker, options->directory, error) != 0) {
         return error->code;
     }
     int code = ports_hold(&broker->ports, nodes + 1, nodes, error);
@@ -681,24 +611,24 @@ int broker_evaluate(const struct rabbitmq *broker, struct guard *child, const ch
     const char *words[] = {"/bin/sh", "-c", script, expression, NULL};
     struct environment environment = {0};
 
-    environment_add(&environment, "HOME=%s", broker->scratch.path);
+    environment_add(&environment, "HOME=%s", broker->scratch);
     environment_add(&environment, "ADDRESS=127.0.0.1:%u", broker->erlang_port);
     environment_inherit(&environment, foreign_settings);
     int code = guard_start(child, broker->loop, words,
                            &(struct guard_options){.environment = &environment,
-                                                   .folder = broker->scratch.path,
+                                                   .folder = broker->scratch,
                                                    .output = "/dev/null"},
                            error);
     environment_free(&environment);
     return code;
 }
 
-unsigned broker_up_count(const struct rabbitmq *broker)
+unsigned broker_count(const struct rabbitmq *broker, enum broker_node_state state)
 {
     unsigned count = 0;
 
     for (unsigned i = 0; i < broker->count; i++) {
-        count += broker->nodes[i].state == BROKER_NODE_UP;
+        count += broker->nodes[i].state == state;
     }
     return count;
 }
@@ -709,7 +639,7 @@ void broker_stop(struct rabbitmq *broker)
     for (unsigned i = 0; i < broker->count; i++) {
         struct broker_node *node = &broker->nodes[i];
         guard_signal(&node->guard, SIGKILL);
-        amqp_probe_stop(&node->probe);
+        close_probe(node);
         uv_close((uv_handle_t *)&node->turn, NULL);
     }
     remove_when_all_ended(broker);

@@ -10,6 +10,7 @@
 #include "common/lab/children/guard.h"
 #include "common/lab/children/ports.h"
 
+#include <limits.h>
 #include <netinet/in.h>
 #include <stdio.h>
 
@@ -18,22 +19,8 @@
 struct broker_options {
     unsigned nodes;
     const char *directory; /* gets the scratch folder; "": the system's temporary folder */
-    const char *host;      /* listen there too, and require a password; NULL: user "guest" on 127.0.0.1 */
+    const char *host;      /* listen there, and require a password; NULL: user "guest" on 127.0.0.1 */
     unsigned port;         /* of the first node; 0: any free port */
-};
-
-/* A folder that is removed even if the lab is killed: a shell waits for the end of its input and then removes it. */
-struct scratch_folder {
-    char path[3000]; /* absolute */
-    uv_process_t sweeper;
-    uv_pipe_t hold; /* the shell's input */
-};
-
-/* A non-blocking check whether an AMQP broker answers on a port of 127.0.0.1. */
-struct amqp_probe {
-    uint16_t port;
-    int socket; /* 0: not open */
-    bool asked;
 };
 
 enum broker_node_state {
@@ -46,7 +33,7 @@ enum broker_node_state {
 struct broker_node {
     struct rabbitmq *broker;
     struct guard guard;
-    struct amqp_probe probe;
+    int probe;            /* a socket that waits for the node's greeting; 0: not open */
     uv_timer_t turn;      /* repeats the probe */
     uint64_t deadline_ms; /* of the start */
     uint16_t port;
@@ -57,7 +44,10 @@ struct broker_node {
 
 struct rabbitmq {
     uv_loop_t *loop;
-    struct scratch_folder scratch;
+    char scratch[PATH_MAX]; /* the absolute path of the folder */
+    uv_process_t
+        sweeper; /* a shell that removes the folder when its input ends, so even if the lab is killed */
+    uv_pipe_t sweeper_input;
     struct broker_node nodes[BROKER_NODES_MAX];
     unsigned count;
     struct ports ports;
@@ -65,13 +55,12 @@ struct rabbitmq {
     struct in_addr address; /* of the AMQP listeners */
     const char *user;
     char password[20];
-    char program[3000];              /* rabbitmq-server */
+    char program[PATH_MAX];          /* rabbitmq-server */
     char url[BROKER_NODES_MAX * 64]; /* AMQP_URL, with all nodes */
     bool ready, failed, stopping;
 
-    void (*on_ready)(struct rabbitmq *);                        /* all nodes answer, for the first time */
-    void (*on_up)(struct rabbitmq *, struct broker_node *);     /* a node answers; may be NULL */
-    void (*on_down)(struct rabbitmq *, struct broker_node *);   /* a killed node has exited; may be NULL */
+    void (*on_ready)(struct rabbitmq *);     /* all nodes answer, for the first time */
+    void (*on_change)(struct broker_node *); /* later, a killed node is down or up again; may be NULL */
     void (*on_failed)(struct rabbitmq *, const struct error *); /* a node failed; called once */
 };
 
@@ -85,14 +74,15 @@ int broker_start(struct rabbitmq *broker, uv_loop_t *loop, const struct broker_o
 /* Sends SIGKILL, SIGSTOP or SIGCONT to a node. Fails if the node is down. */
 int broker_signal(struct rabbitmq *broker, unsigned number, int signal_number, struct error *error);
 
-/* Starts a killed node with its old files and port; on_up follows. */
+/* Starts a killed node with its old files and port; on_change follows. */
 int broker_restart(struct rabbitmq *broker, unsigned number, struct error *error);
 
 /* Evaluates an Erlang expression on the first node, in a child process. It succeeded if the child exits with 0. */
 int broker_evaluate(const struct rabbitmq *broker, struct guard *child, const char *expression,
                     struct error *error);
 
-unsigned broker_up_count(const struct rabbitmq *broker);
+/* The number of nodes in that state. */
+unsigned broker_count(const struct rabbitmq *broker, enum broker_node_state state);
 
 /* Prints the last log lines of the nodes that failed. */
 void broker_print_log(const struct rabbitmq *broker, FILE *out);

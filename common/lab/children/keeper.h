@@ -1,4 +1,4 @@
-/* The kept broker. RabbitMQ needs about ten seconds of processor time to start, so runs share one. A
+/* The kept broker. RabbitMQ needs several seconds of processor time to start, so runs share one. A
  * background process, the keeper (`lab keep`), owns it and exits after some idle minutes.
  *
  * A run connects to the keeper and receives the URL of a new virtual host. The keeper deletes that virtual

@@ -201,12 +201,7 @@ static int run_turn_events(struct run *run, uint64_t elapsed_ms, struct error *e
 
 static bool run_broker_is_starting(const struct run *run)
 {
-    bool starting = false;
-
-    for (unsigned i = 0; run->host.has_broker && i < run->host.broker.count; i++) {
-        starting = starting || run->host.broker.nodes[i].state == BROKER_NODE_STARTING;
-    }
-    return starting;
+    return broker_count(&run->host.broker, BROKER_NODE_STARTING) > 0;
 }
 
 static bool run_events_are_over(const struct run *run)
@@ -225,7 +220,8 @@ static bool run_events_are_over(const struct run *run)
 
 static bool run_broker_is_lost(const struct run *run)
 {
-    return run->host.has_broker && run->plan->has_broker && broker_up_count(&run->host.broker) == 0;
+    return run->host.has_broker && run->plan->has_broker &&
+           broker_count(&run->host.broker, BROKER_NODE_UP) == 0;
 }
 
 /* ---- detecting the end ---- */

@@ -27,7 +27,7 @@ static void on_draw(uv_timer_t *timer)
 {
     const struct run_host *host = container_of(timer, struct run_host, draw);
 
-    progress_draw(&host->progress, _("starting RabbitMQ"), broker_up_count(&host->broker),
+    progress_draw(&host->progress, _("starting RabbitMQ"), broker_count(&host->broker, BROKER_NODE_UP),
                   host->has_broker ? host->broker.count : 1);
 }
 
