@@ -39,7 +39,7 @@ SEEN = {
     "build/lab run parte3 --kill node2@1s --restart-after 1s --rate 50": ["kill node2", "✓ delivery", "✓ convergence"],
     "build/lab run parte4 --kill leader@1s --restart-after 1s --rate 50": ["the longest time without an answer", "✓ convergence"],
     "build/lab run paxos --kill leader@1s --restart-after 1s --rate 50": ["the longest time without an answer", "✓ linearizable reads"],
-    "HEARTBEAT_TIMEOUT_MS=500 build/lab run parte5 --kill primary@500ms --restart-after 2s --ops 150": ["the longest time without an answer", "✓ nothing acknowledged lost"],
+    "HEARTBEAT_TIMEOUT_MS=500 REPLICATION_TIMEOUT_MS=200 build/lab run parte5 --kill primary@500ms --restart-after 1500ms --ops 150": ["the longest time without an answer", "✓ nothing acknowledged lost"],
 }
 
 
