@@ -5,6 +5,7 @@
 #include "common/config.h"
 #include "common/container_of.h"
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/lab/html/report_html.h"
 #include "common/lab/options.h"
 #include "common/lab/run/run_host.h"
@@ -88,7 +89,9 @@ static bool has_rabbitmq(void)
 
 static unsigned count_seeds(const struct demo *demo)
 {
-    return demo->options->seeds > 0 ? demo->options->seeds : demo->options->quick ? QUICK_SEEDS : FULL_SEEDS;
+    unsigned standard = demo->options->quick ? QUICK_SEEDS : FULL_SEEDS;
+
+    return demo->options->seeds > 0 ? demo->options->seeds : standard;
 }
 
 /* Orders by stage. A run with its own broker takes longest, so it starts first. */
@@ -120,21 +123,7 @@ static void add_run(struct demo *demo, struct demo_run run, const char *name)
     demo->left[run.row]++;
 }
 
-static void schedule_drill(struct run_options *options, const char *targets, unsigned number)
-{
-    struct schedule_event kill = {.action = SCHEDULE_KILL, .at_ms = DRILL_KILL_MS + number * DRILL_STEP_MS};
-
-    options->schedule.count = 0;
-    while (schedule_next_name(&targets, kill.target, sizeof kill.target)) {
-        struct schedule_event restart = kill;
-        restart.action = SCHEDULE_RESTART;
-        restart.at_ms += DRILL_AWAY_MS;
-        options->schedule.events[options->schedule.count++] = kill;
-        options->schedule.events[options->schedule.count++] = restart;
-    }
-}
-
-static void add_drills(struct demo *demo, struct demo_run run, const char *target, const char *name)
+static void add_drills(struct demo *demo, struct demo_run run, const char *targets, const char *name)
 {
     struct run_options *options = &run.options;
 
@@ -145,12 +134,17 @@ static void add_drills(struct demo *demo, struct demo_run run, const char *targe
     options->wait = true;
     options->in_flight = DRILL_IN_FLIGHT;
     options->timeout_ms = DRILL_TIMEOUT_MS;
-    run.own_broker = part_plan_broker(target) > 0;
+    run.own_broker = part_plan_broker(targets) > 0;
     /* RabbitMQ's two starts take longer than a dozen other runs. */
     unsigned drills = demo->options->quick || run.own_broker ? QUICK_DRILLS : FULL_DRILLS;
     for (unsigned i = 0; i < drills; i++) {
+        struct schedule_event kill = {.action = SCHEDULE_KILL, .at_ms = DRILL_KILL_MS + i * DRILL_STEP_MS};
         options->network = (struct fault_settings){.seed = demo->options->run.network.seed + i};
-        schedule_drill(options, target, i);
+        options->schedule.count = 0;
+        for (const char *rest = targets; schedule_next_name(&rest, kill.target, sizeof kill.target);) {
+            options->schedule.events[options->schedule.count++] = kill;
+        }
+        schedule_add_restarts(&options->schedule, DRILL_AWAY_MS, &demo->error);
         add_run(demo, run, name);
     }
 }
@@ -216,12 +210,6 @@ static void print_head(const struct demo *demo, const struct page *page)
     buffer_free(&words);
 }
 
-static void print_table(const struct demo *demo, const struct page *page)
-{
-    fputc('\n', page->out);
-    matrix_print(page, &demo->matrix);
-}
-
 static void print_json(const struct demo *demo, enum demo_outcome outcome, const char *report)
 {
     static const char *const outcomes[] = {"as_promised", "not_as_promised", "cannot_tell"};
@@ -248,7 +236,7 @@ static void print_end(const struct demo *demo, enum demo_outcome outcome, const 
     if (demo->live) { /* the table comes last, so that it stays on the screen */
         print_head(demo, &page);
         matrix_print_foot(&page, &demo->matrix);
-        print_table(demo, &page);
+        matrix_print(&page, &demo->matrix);
     } else {
         matrix_print_foot(&page, &demo->matrix);
     }
@@ -305,7 +293,7 @@ static void draw_screen(const struct demo *demo)
     }
     print_head(demo, &page);
     size_t head = (size_t)ftell(page.out);
-    print_table(demo, &page);
+    matrix_print(&page, &demo->matrix);
     fclose(page.out);
 
     struct text rest = {bytes, length};
@@ -373,7 +361,8 @@ static void close_screen(struct demo *demo)
 
 /* ---- the runs as child processes, several at once ---- */
 
-#define AT_ONCE 5 /* runs mostly wait, but RabbitMQ and the nodes must keep up */
+#define AT_ONCE    5             /* runs mostly wait, but RabbitMQ and the nodes must keep up */
+#define OUTPUT_MAX (1024 * 1024) /* bytes that are read from the output of a failed run */
 
 static void output_path(const struct demo_run *run, char *path, size_t size)
 {
@@ -382,24 +371,19 @@ static void output_path(const struct demo_run *run, char *path, size_t size)
 
 static void read_last_line(const struct demo_run *run, char *out, size_t size)
 {
+    struct buffer output = {0};
     char path[4200];
-    char *line = NULL;
-    size_t capacity = 0;
 
     output_path(run, path, sizeof path);
-    FILE *file = fopen(path, "re");
-    out[0] = '\0';
-    while (file != NULL && getline(&line, &capacity, file) > 0) {
-        line[strcspn(line, "\n")] = '\0';
-        if (line[0] != '\0') {
-            snprintf(out, size, "%s", line);
+    (void)file_read(path, OUTPUT_MAX, &output);
+    for (struct text rest = buffer_text(&output); rest.length > 0;) {
+        struct text line = text_take(&rest, '\n');
+        if (line.length > 0) {
+            snprintf(out, size, "%.*s", (int)line.length, line.bytes);
         }
     }
     text_make_printable(out);
-    free(line);
-    if (file != NULL) {
-        fclose(file);
-    }
+    buffer_free(&output);
 }
 
 static void mark_ended(struct demo_run *run)
@@ -413,7 +397,7 @@ static void mark_ended(struct demo_run *run)
  * minute. */
 static void give_up(struct demo *demo, const struct demo_run *run)
 {
-    char words[200];
+    char words[200] = "";
 
     read_last_line(run, words, sizeof words);
     matrix_add_failure(&demo->matrix, &run->options, words[0] != '\0' ? words : _("the run did not finish"));
@@ -453,7 +437,6 @@ static void start_run(struct demo *demo, struct demo_run *run)
     output_path(run, output, sizeof output);
     environment_add(&environment, "AMQP_URL=%s",
                     run->own_broker || demo->host.url == NULL ? "" : demo->host.url);
-    environment_inherit(&environment, NULL);
     run->guard.on_end = on_run_end;
     if (directory_make(run->options.directory, "--out", &demo->error) == 0 &&
         run_write_description(&run->options, &demo->error) == 0 &&
@@ -530,17 +513,6 @@ static void run_all(struct demo *demo)
 
 /* ---- the result ---- */
 
-static enum demo_outcome outcome_of_cell(const struct matrix_cell *cell, bool keeps, bool breaks)
-{
-    if (!keeps && !breaks) {
-        return DEMO_AS_PROMISED;
-    }
-    if (cell->outcome == CELL_UNKNOWN) {
-        return DEMO_CANNOT_TELL;
-    }
-    return (cell->outcome == CELL_VIOLATED) == breaks ? DEMO_AS_PROMISED : DEMO_NOT_AS_PROMISED;
-}
-
 static enum demo_outcome outcome_of(const struct demo *demo)
 {
     enum demo_outcome outcome = DEMO_AS_PROMISED;
@@ -549,9 +521,15 @@ static enum demo_outcome outcome_of(const struct demo *demo)
         const struct matrix_row *row = &demo->matrix.rows[i];
         const struct part_plan *plan = part_plan_find(row->part);
         for (enum promise p = 0; row->is_measured && p < PROMISE_COUNT; p++) {
-            enum demo_outcome here =
-                outcome_of_cell(&row->cells[p], (plan->keeps >> p & 1) != 0, (plan->breaks >> p & 1) != 0);
-            outcome = here == DEMO_NOT_AS_PROMISED || outcome == DEMO_AS_PROMISED ? here : outcome;
+            bool breaks = (plan->breaks >> p & 1) != 0;
+            if (!breaks && (plan->keeps >> p & 1) == 0) {
+                continue;
+            }
+            if (row->cells[p].outcome == CELL_UNKNOWN) {
+                outcome = DEMO_CANNOT_TELL;
+            } else if ((row->cells[p].outcome == CELL_VIOLATED) != breaks) {
+                return DEMO_NOT_AS_PROMISED;
+            }
         }
     }
     return outcome;
@@ -589,7 +567,7 @@ static int print_result(const struct demo *demo, struct error *error)
 
     if (demo->host.interrupts > 0) {
         if (demo->live) {
-            print_table(demo, &page);
+            matrix_print(&page, &demo->matrix);
         }
         return EXIT_INTERRUPTED;
     }

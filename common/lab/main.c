@@ -19,11 +19,8 @@
 #include "common/version.h"
 #include "common/words.h"
 
-#include <limits.h>
+#include <libgen.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 static int refuse(const struct error *error)
 {
@@ -66,8 +63,9 @@ static int print_judgement(const struct lab_options *options, const struct repor
         error_set(&error, ERROR_FILE, "cannot write to standard output");
         return refuse(&error);
     }
-    return statuses[options->expects ? judgement_expected_outcome(report->judgement, options->expected)
-                                     : judgement_outcome(report->judgement)];
+    return statuses[lab_options_has(options, "expect")
+                        ? judgement_expected_outcome(report->judgement, options->expected)
+                        : judgement_outcome(report->judgement)];
 }
 
 /* `page` is the path of the HTML report to write, or NULL. */
@@ -99,12 +97,6 @@ static void print_heading(const struct history *history, size_t run, size_t coun
     printf(_("\n  Run %zu of %zu that these files hold, from %.19s on\n"), run + 1, count, time);
 }
 
-/* 1 is worse than 2, which is worse than 0. */
-static bool is_worse(int status, int than)
-{
-    return status != than && (status == 1 || than == 0);
-}
-
 static int judge_runs(const struct lab_options *options, struct log_sources *sources,
                       const struct history_runs *runs)
 {
@@ -122,8 +114,10 @@ static int judge_runs(const struct lab_options *options, struct log_sources *sou
             }
             here = judge_history(options, sources, &history, NULL, documents);
         }
-        worst = is_worse(here, status) ? run : worst;
-        status = is_worse(here, status) ? here : status;
+        if (here != status && (here == 1 || status == 0)) { /* 1 is worse than 2, which is worse than 0 */
+            worst = run;
+            status = here;
+        }
         history_free(&history);
     }
     if ((size_t)cJSON_GetArraySize(documents) < runs->count) { /* no --json, or a run could not be read */
@@ -203,16 +197,15 @@ static bool make_program(const char *part)
 static int run_command(const struct lab_options *options, struct error *error)
 {
     struct log_sources sources = {0};
-    bool interrupted = false;
-    int code = run_part(&options->run, &interrupted, error);
+    char page[4200];
+    int code = run_part(&options->run, error);
 
-    if (interrupted) {
+    if (code == RUN_INTERRUPTED) {
         return EXIT_INTERRUPTED;
     }
     if (code == 0) {
         code = run_add_logs(&options->run, &sources, error);
     }
-    char page[4200];
     snprintf(page, sizeof page, "%s/report.html", options->run.directory);
     int status = code != 0 ? error->code : judge_sources(options, &sources, page);
     log_sources_free(&sources);
@@ -225,24 +218,13 @@ static int run_command(const struct lab_options *options, struct error *error)
 
 /* ---- lab report ---- */
 
-/* Creates the folder of a file. */
-static int make_folder(const char *path, struct error *error)
-{
-    char folder[PATH_MAX];
-    const char *slash = strrchr(path, '/');
-
-    if (slash == NULL || slash == path || (size_t)(slash - path) >= sizeof folder) {
-        return 0; /* opening the file reports any problem */
-    }
-    snprintf(folder, sizeof folder, "%.*s", (int)(slash - path), path);
-    return directory_make(folder, "--out", error);
-}
-
 static int report_command(const struct lab_options *options, struct error *error)
 {
     const char *path = options->run.directory[0] != '\0' ? options->run.directory : "report.html";
+    char folder[sizeof options->run.directory];
 
-    if (make_folder(path, error) != 0 ||
+    snprintf(folder, sizeof folder, "%s", path);
+    if (directory_make(dirname(folder), "--out", error) != 0 ||
         report_html_write_logs(path, options->files, options->file_count, error) != 0) {
         return error->code;
     }
@@ -260,6 +242,7 @@ static int version_command(int argc, char **argv)
     return 0;
 }
 
+#define PLAIN_STATUSES N_("Exit status: 0, or 2 after an error.")
 #define JUDGE_STATUSES N_("Exit status: 0 all guarantees hold, 1 one is violated, 2 cannot tell, or error.")
 
 /* A command either reads its own arguments (`main`), or gets them from options.c (`run`). */
@@ -280,7 +263,7 @@ static const struct lab_command commands[] = {
     {"play", "PART", N_("start a part, with a prompt for commands and failures"), NULL, play_command,
      N_("Starts the members of a part in the background, and shows their logs above a prompt. "
         "Type help there. Ctrl-C stops everything."),
-     N_("Exit status: 0, or 2 after an error.")},
+     PLAIN_STATUSES},
     {"run", "PART", N_("start a part, send it commands, and judge its logs"), NULL, run_command,
      N_("Starts the members of a part, sends them commands, and judges their logs. Parts 2 to 4 "
         "use the RabbitMQ in AMQP_URL, or else a private one."),
@@ -288,8 +271,7 @@ static const struct lab_command commands[] = {
     {"compare", "FILE…", N_("judge logs from anywhere"), NULL, compare_command,
      N_("Judges logs: files, folders, patterns, or - for standard input."), JUDGE_STATUSES},
     {"report", "DIR…", N_("draw runs on one HTML page"), NULL, report_command,
-     N_("Writes one HTML page with the diagrams and verdicts of these runs."),
-     N_("Exit status: 0, or 2 after an error.")},
+     N_("Writes one HTML page with the diagrams and verdicts of these runs."), PLAIN_STATUSES},
     {"try", "TASK", N_("test a rule, and show the smallest run that breaks it"), try_command},
     {"handout", "TASK", N_("write a task without its solution, for students"), handout_command},
     {"grade", "TASK DIR", N_("grade the rules that a class handed in"), grade_command},
@@ -297,7 +279,7 @@ static const struct lab_command commands[] = {
      N_("Runs a private RabbitMQ until Ctrl-C, and prints its AMQP_URL. Other commands start one "
         "by themselves, and keep it for LAB_BROKER_IDLE seconds (300; 0 if CI is set). "
         "LAB_RABBITMQ is the full path of rabbitmq-server, if the lab does not find it."),
-     N_("Exit status: 0, or 2 after an error.")},
+     PLAIN_STATUSES},
     {"version", "", N_("print the version"), version_command},
     {"guard", .main = guard_command},
     {"keep", .main = keeper_command},

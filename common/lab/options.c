@@ -2,18 +2,14 @@
 
 #include "common/config.h"
 #include "common/lab/children/broker.h"
-#include "common/lab/plan/part_plan.h"
 #include "common/lab/report/report_page.h"
 #include "common/words.h"
 
 #include <getopt.h>
-#include <stddef.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #define MEMBERS_MAX 31 /* of one role of Paxos */
-#define NOT_ASKED   UINT32_MAX
 
 /* ---- the table of options ---- */
 
@@ -116,13 +112,11 @@ static int read_program(void *field, const struct option_kind *kind, const char 
 
 static int read_expected(void *field, const struct option_kind *kind, const char *text, struct error *error)
 {
-    struct lab_options *options = field;
+    bool *expected = field;
 
-    options->expects = true;
     for (const char *name = text; name != NULL;) {
         const char *comma = strchr(name, ',');
-        struct text wanted =
-            text_trim((struct text){name, comma != NULL ? (size_t)(comma - name) : strlen(name)});
+        struct text wanted = text_trim((struct text){name, strcspn(name, ",")});
         enum guarantee guarantee = guarantee_find(wanted);
         if (guarantee == GUARANTEE_COUNT) {
             return error_set(error, ERROR_CONFIG,
@@ -130,7 +124,7 @@ static int read_expected(void *field, const struct option_kind *kind, const char
                              "them, with commas between them",
                              kind->name, wanted.length < 60 ? (int)wanted.length : 60, wanted.bytes);
         }
-        options->expected[guarantee] = true;
+        expected[guarantee] = true;
         name = comma != NULL ? comma + 1 : NULL;
     }
     return 0;
@@ -152,12 +146,12 @@ static const struct option_kind kinds[] = {
     {"writers", "N", "run demo", FOR_ALL, N_("clients that send commands (3)"), read_number,
      FIELD(run.writers), 1, 50},
     {"ops", "N", "run demo", FOR_ALL, N_("commands of all clients together (300; chat 600; demo 120)"),
-     read_number, FIELD(pace.operations), 1, 10000000},
+     read_number, FIELD(run.operations), 1, 10000000},
     {"keys", "N", "run demo", FOR_ALL, N_("different keys; fewer keys cause more conflicts (5; demo 8)"),
      read_number, FIELD(run.keys), 1, 1000000},
     {"rate", "N", "run demo", FOR_ALL,
      N_("commands a second of each client, 0 for full speed (200; chat 20; demo 120)"), read_number,
-     FIELD(pace.rate), 0, 1000000},
+     FIELD(run.rate), 0, 1000000},
     {"reads", "P", "run demo", FOR_ALL, N_("the share of reads, from 0 to 1 (0.1; demo 0.25)"), read_share,
      FIELD(run.reads)},
     {"wait", "", "run play demo", FOR_BROKER,
@@ -166,7 +160,7 @@ static const struct option_kind kinds[] = {
      read_number, FIELD(run.in_flight), 1, 1000},
     {"timeout", "5s", "run demo", FOR_CLIENTS,
      N_("a request without an answer after this time counts as unknown (5s; chat 20s)"), read_time,
-     FIELD(pace.timeout_ms)},
+     FIELD(run.timeout_ms)},
     {"delay", "0-30ms", "run play demo", FOR_ALL, N_("delay each message by a random time in this range"),
      read_network, FIELD(run.network), .setting = "NET_DELAY_MS"},
     {"loss", "P", "run play demo", FOR_ALL, N_("probability that a message is lost"), read_network,
@@ -203,7 +197,7 @@ static const struct option_kind kinds[] = {
         "order, seq; @FILE has one pattern on each line"),
      read_text, FIELD(lines)},
     {"expect", "NAMES", "run compare", FOR_ALL,
-     N_("only these guarantees decide the exit status: delivery,fifo"), read_expected, 0},
+     N_("only these guarantees decide the exit status: delivery,fifo"), read_expected, FIELD(expected)},
     {"json", "", "run demo compare", FOR_ALL, N_("print one JSON object, for scripts"), NULL, FIELD(json)},
     {"shiviz", "FILE", "run compare", FOR_ALL, N_("also write a log that ShiViz can draw"), read_text,
      FIELD(shiviz)},
@@ -228,9 +222,9 @@ static const struct option_kind kinds[] = {
 
 _Static_assert(KIND_COUNT <= 64, "lab_options.given has one bit for each option");
 
-static bool is_for(const struct option_kind *kind, const char *command)
+static bool is_command(const struct lab_options *options, const char *names)
 {
-    return text_is_one_of(text_of(command), kind->commands);
+    return text_is_one_of(text_of(options->command), names);
 }
 
 static bool is_in_scope(enum option_scope scope, const struct part_plan *plan)
@@ -261,25 +255,35 @@ void lab_options_print(const char *command, FILE *out)
     char term[40];
 
     for (size_t i = 0; i < KIND_COUNT; i++) {
-        if (is_for(&kinds[i], command)) {
+        if (text_is_one_of(text_of(command), kinds[i].commands)) {
             snprintf(term, sizeof term, "  --%s %s  ", kinds[i].name, kinds[i].value);
             lab_print_entry(term, _(kinds[i].help), 22, out);
         }
     }
 }
 
-/* Of the rows with the name of row `index`: the one for this command, or else the first. */
+/* Several rows may have the name of row `index`. Returns the one for this command, or else the first. */
 static size_t row_for(size_t index, const char *command)
 {
     size_t row = KIND_COUNT;
 
     for (size_t i = 0; i < KIND_COUNT; i++) {
         if (strcmp(kinds[i].name, kinds[index].name) == 0 &&
-            (row == KIND_COUNT || is_for(&kinds[i], command))) {
+            (row == KIND_COUNT || text_is_one_of(text_of(command), kinds[i].commands))) {
             row = i;
         }
     }
     return row;
+}
+
+bool lab_options_has(const struct lab_options *options, const char *name)
+{
+    for (size_t i = 0; i < KIND_COUNT; i++) {
+        if ((options->given >> i & 1) != 0 && strcmp(kinds[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Afterwards optind is the index of the first other argument. */
@@ -324,10 +328,9 @@ static void warn_if_ignored(const struct lab_options *options, const struct opti
     const struct run_options *run = &options->run;
     const char *name = kind->name;
 
-    if (!is_for(kind, options->command)) {
+    if (!is_command(options, kind->commands)) {
         fprintf(stderr, _("lab: --%s has no effect on lab %s\n"), name, options->command);
-    } else if (strcmp(options->command, "demo") != 0 &&
-               !is_in_scope(kind->scope, part_plan_find(run->part))) {
+    } else if (!is_command(options, "demo") && !is_in_scope(kind->scope, part_plan_find(run->part))) {
         fprintf(stderr, _("lab: --%s has no effect on %s: see lab %s --help\n"), name, run->part,
                 options->command);
     } else if (options->again != NULL &&
@@ -343,11 +346,6 @@ static void warn_if_ignored(const struct lab_options *options, const struct opti
 }
 
 /* ---- the command ---- */
-
-static bool is_command(const struct lab_options *options, const char *names)
-{
-    return text_is_one_of(text_of(options->command), names);
-}
 
 static void set_defaults(struct lab_options *options)
 {
@@ -365,22 +363,6 @@ static void set_defaults(struct lab_options *options)
     }
 }
 
-/* Options override the part's own pace, which overrides the default. */
-static void complete_pace(struct lab_options *options, const struct pace *own)
-{
-    struct run_options *run = &options->run;
-    const struct pace *asked = &options->pace;
-
-    if (own->operations > 0) {
-        run->operations = own->operations;
-        run->rate = own->rate;
-        run->timeout_ms = own->timeout_ms;
-    }
-    run->operations = asked->operations != NOT_ASKED ? asked->operations : run->operations;
-    run->rate = asked->rate != NOT_ASKED ? asked->rate : run->rate;
-    run->timeout_ms = asked->timeout_ms != NOT_ASKED ? asked->timeout_ms : run->timeout_ms;
-}
-
 /* Sets the part, and completes the options that depend on it. */
 static int complete_run(struct lab_options *options, const char *part, struct error *error)
 {
@@ -396,17 +378,18 @@ static int complete_run(struct lab_options *options, const char *part, struct er
         return error_set(error, ERROR_CONFIG, "--program is for parte1 to parte4, whose rule is one file");
     }
     run->part = plan->name;
-    if (options->again == NULL) {
-        complete_pace(options, &plan->pace);
+    if (options->again == NULL && plan->pace.operations > 0) { /* the part has defaults of its own */
+        run->operations = lab_options_has(options, "ops") ? run->operations : plan->pace.operations;
+        run->rate = lab_options_has(options, "rate") ? run->rate : plan->pace.rate;
+        run->timeout_ms = lab_options_has(options, "timeout") ? run->timeout_ms : plan->pace.timeout_ms;
     }
-    if (plan->users == USERS_TYPE &&
-        run->writers > run->members[MEMBER_NODE]) { /* each node has one prompt */
-        run->writers = run->members[MEMBER_NODE];
+    if (plan->users == USERS_TYPE && run->writers > run->members[MEMBER_NODE]) {
+        run->writers = run->members[MEMBER_NODE]; /* each node has one prompt */
     }
     for (size_t i = 0; i < run->schedule.count; i++) {
         options->uses_for |= run->schedule.events[i].open;
     }
-    if (options->restart_after_ms != NOT_ASKED &&
+    if (lab_options_has(options, "restart-after") &&
         schedule_add_restarts(&run->schedule, options->restart_after_ms, error) != 0) {
         return error->code;
     }
@@ -469,10 +452,7 @@ static int read_arguments(struct lab_options *options, struct error *error)
 
 int lab_options_read(struct lab_options *options, int argc, char **argv, struct error *error)
 {
-    *options = (struct lab_options){.command = argv[0],
-                                    .run = run_options_standard("parte1"),
-                                    .pace = {NOT_ASKED, NOT_ASKED, NOT_ASKED},
-                                    .restart_after_ms = NOT_ASKED};
+    *options = (struct lab_options){.command = argv[0], .run = run_options_standard("parte1")};
     options->colour = isatty(STDOUT_FILENO) && config_text("NO_COLOR", NULL) == NULL;
     set_defaults(options);
     int code = read_options(options, argc, argv, error);

@@ -14,14 +14,12 @@ struct lab_options {
     const char *command;
     bool help, json, colour;
     const char *shiviz, *lines, *again; /* NULL if not given */
-    bool expects;                       /* only the `expected` guarantees decide the exit status */
-    bool expected[GUARANTEE_COUNT];
+    bool expected[GUARANTEE_COUNT];     /* --expect */
     struct run_options run;
     unsigned seeds; /* 0: the default */
     bool quick;
     uint32_t restart_after_ms, for_ms;
     bool uses_for; /* an event had no end of its own */
-    struct pace pace;
     const char *host;
     unsigned port;
     bool stop;
@@ -32,6 +30,9 @@ struct lab_options {
 
 /* Reads a command line; argv[0] is the command. Warns of options that have no effect. */
 int lab_options_read(struct lab_options *options, int argc, char **argv, struct error *error);
+
+/* Returns true if the command line has that option ("ops"). */
+bool lab_options_has(const struct lab_options *options, const char *name);
 
 /* Lists the options of a command, for --help. */
 void lab_options_print(const char *command, FILE *out);

@@ -1,6 +1,6 @@
 /* `lab play`: the members of a part in the background, and one prompt in front.
  *
- * The lab carries out lines such as "kill node2" itself. It passes all other lines to the part's own client,
+ * The lab executes lines such as "kill node2" itself. It passes all other lines to the part's own client,
  * or in Parte 1 to a node. These answer into a pseudo-terminal, so that they use the form that is meant for
  * people. The lab shows their answers and the members' log lines above the prompt. */
 #include "common/config.h"
@@ -18,8 +18,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <strings.h>
-#include <sys/ioctl.h>
-#include <termios.h>
 #include <unistd.h>
 
 #define TURN_MS      20
@@ -31,21 +29,15 @@
 #define SETTLE_MS 300
 #define ANSWER_MS 15000
 
-/* A pseudo-terminal that processes write to. */
-struct outlet {
-    int master, slave; /* 0: not open */
-    char path[64];
-    struct buffer unshown;
-};
-
 /* A place to type commands: a client process or, in Parte 1, a node. */
 struct seat {
     char name[32];
-    struct guard *reader;
-    const struct member *member; /* its node; NULL in Paxos and the chat */
-    struct guard client;         /* started by the first line */
+    struct member *member; /* its node; NULL in Paxos and the chat */
+    struct guard client;   /* started by the first line */
     bool has_client;
-    struct outlet outlet;
+    int master, slave; /* of the pseudo-terminal that gets the answers; 0: not open */
+    char terminal[64];
+    struct buffer unshown;
 };
 
 struct log_entry {
@@ -73,54 +65,44 @@ struct play {
 
 /* ---- output ---- */
 
-static int outlet_open(struct outlet *outlet, struct error *error)
+static int open_terminal(struct seat *seat, struct error *error)
 {
     struct winsize size = {.ws_row = 24, .ws_col = 80};
     struct termios raw = {0};
 
     (void)ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
     cfmakeraw(&raw);
-    if (openpty(&outlet->master, &outlet->slave, outlet->path, &raw, &size) != 0) {
+    if (openpty(&seat->master, &seat->slave, seat->terminal, &raw, &size) != 0) {
         return error_set_errno(error, ERROR_FILE, errno, "%.200s", "/dev/ptmx");
     }
-    fcntl(outlet->master, F_SETFL, O_NONBLOCK);
-    fcntl(outlet->master, F_SETFD, FD_CLOEXEC);
-    fcntl(outlet->slave, F_SETFD, FD_CLOEXEC);
+    fcntl(seat->master, F_SETFL, O_NONBLOCK);
+    fcntl(seat->master, F_SETFD, FD_CLOEXEC);
+    fcntl(seat->slave, F_SETFD, FD_CLOEXEC);
     return 0;
 }
 
-static void outlet_close(struct outlet *outlet)
+/* Shows the complete lines of a seat. They begin with its name, unless it is the current one. */
+static void show_answers(struct play *play, struct seat *seat)
 {
-    if (outlet->master > 0) {
-        close(outlet->master);
-        close(outlet->slave);
-    }
-    buffer_free(&outlet->unshown);
-}
-
-/* Shows the complete lines, each after `name` if that is not empty. Returns true if there were any. */
-static bool show_lines(struct play *play, struct outlet *outlet, const char *name)
-{
-    bool shown = false;
+    const char *name = seat == play->seat ? "" : seat->name;
     char bytes[4096];
     ssize_t length;
 
-    while ((length = read(outlet->master, bytes, sizeof bytes)) > 0) {
-        buffer_add(&outlet->unshown, bytes, (size_t)length);
+    while ((length = read(seat->master, bytes, sizeof bytes)) > 0) {
+        buffer_add(&seat->unshown, bytes, (size_t)length);
     }
-    struct text rest = buffer_text(&outlet->unshown);
+    struct text rest = buffer_text(&seat->unshown);
     while (rest.length > 0 && memchr(rest.bytes, '\n', rest.length) != NULL) {
         struct text line = text_take(&rest, '\n');
         prompt_answer(&play->prompt, "%s%s%.*s\n", name, name[0] != '\0' ? ": " : "", (int)line.length,
                       line.bytes);
-        shown = true;
     }
-    if (shown) {
-        memmove(outlet->unshown.bytes, rest.bytes, rest.length);
-        outlet->unshown.length = rest.length;
+    if (rest.length < seat->unshown.length) {
+        memmove(seat->unshown.bytes, rest.bytes, rest.length);
+        seat->unshown.length = rest.length;
         play->silent_ms = 0;
+        play->awaited = play->awaited == seat ? NULL : play->awaited;
     }
-    return shown;
 }
 
 static bool contains(struct text text, const char *part)
@@ -185,11 +167,11 @@ static void show_members(struct play *play)
         if (play->group.plan->users != USERS_TYPE && part_plan_settings(member->kind)->port != NULL) {
             snprintf(address, sizeof address, "127.0.0.1:%u", member->port);
         }
-        prompt_answer(&play->prompt, "%-12s %-16s %s\n", member->name, address,
-                      member->exited     ? _("down")
-                      : member->paused   ? _("paused")
-                      : member == leader ? _("leader")
-                                         : _("running"));
+        const char *state = member == leader ? _("leader") : _("running");
+        if (member->exited || member->paused) {
+            state = member->exited ? _("down") : _("paused");
+        }
+        prompt_answer(&play->prompt, "%-12s %-16s %s\n", member->name, address, state);
     }
 }
 
@@ -207,22 +189,20 @@ static int add_seats(struct play *play, struct error *error)
     struct group *group = &play->group;
     enum part_users users = group->plan->users;
     bool at_nodes = group->plan->asked == MEMBER_NODE;
+    size_t clients = users == USERS_ZMQ ? CHAT_CLIENTS : 1;
 
-    play->seat_count = at_nodes             ? group->options->members[MEMBER_NODE]
-                       : users == USERS_ZMQ ? CHAT_CLIENTS
-                                            : 1;
+    play->seat_count = at_nodes ? group->options->members[MEMBER_NODE] : clients;
     play->seat = play->seats = memory_new_zeroed(play->seat_count, sizeof *play->seats);
     for (size_t i = 0; i < play->seat_count; i++) {
         struct seat *seat = &play->seats[i];
         snprintf(seat->name, sizeof seat->name, "%s%zu", at_nodes ? "node" : "client", i + 1);
         seat->member = at_nodes ? &group->members[i] : NULL;
-        seat->reader = users == USERS_TYPE ? &group->members[i].guard : &seat->client;
         seat->client.on_end = on_client_exit;
-        if (outlet_open(&seat->outlet, error) != 0) {
+        if (open_terminal(seat, error) != 0) {
             return error->code;
         }
         if (users == USERS_TYPE) {
-            group->members[i].answers_path = seat->outlet.path;
+            group->members[i].answers_path = seat->terminal;
         }
     }
     return 0;
@@ -230,7 +210,7 @@ static int add_seats(struct play *play, struct error *error)
 
 static int start_client(struct play *play, struct seat *seat, struct error *error)
 {
-    static const char *const without[] = {"NODE_ID=", "LOG_", "NET_", NULL};
+    static const char *const withheld[] = {"NODE_ID=", "LOG_", "NET_", NULL};
     const struct group *group = &play->group;
     const char *words[] = {group->program, "client",
                            group->options->wait && group->plan->has_broker ? "--wait" : NULL, NULL};
@@ -242,17 +222,18 @@ static int start_client(struct play *play, struct seat *seat, struct error *erro
         const struct member_settings *settings = part_plan_settings(member->kind);
         if (member->kind == MEMBER_PROPOSER) {
             buffer_add_format(&proposers, "%s127.0.0.1:%u", proposers.length > 0 ? "," : "", member->port);
-        } else if (member == seat->member || settings->only_passes_on) {
+        } else if (member == seat->member || settings->only_forwards) {
             environment_add(&environment, "%s=127.0.0.1:%u",
                             member == seat->member ? "TARGET" : settings->addresses, member->port);
         }
     }
     buffer_add_char(&proposers, '\0');
     environment_add(&environment, "PROPOSERS=%s", proposers.bytes);
-    environment_inherit(&environment, without);
-    int code =
-        guard_start(&seat->client, &play->host.loop, words,
-                    &(struct guard_options){.environment = &environment, .output = seat->outlet.path}, error);
+    int code = guard_start(&seat->client, &play->host.loop, words,
+                           &(struct guard_options){.environment = &environment,
+                                                   .withheld = withheld,
+                                                   .output = seat->terminal},
+                           error);
     seat->has_client = code == 0;
     environment_free(&environment);
     buffer_free(&proposers);
@@ -261,7 +242,8 @@ static int start_client(struct play *play, struct seat *seat, struct error *erro
 
 static int type_at(struct play *play, struct seat *seat, struct text line, struct error *error)
 {
-    bool is_client = seat->reader == &seat->client;
+    bool is_client = play->group.plan->users != USERS_TYPE;
+    struct guard *reader = is_client ? &seat->client : &seat->member->guard;
 
     if (seat->member != NULL && seat->member->exited) {
         return error_set(error, ERROR_COMMAND, "%s is down: type restart %s", seat->name, seat->name);
@@ -269,8 +251,8 @@ static int type_at(struct play *play, struct seat *seat, struct text line, struc
     if (is_client && !seat->has_client && start_client(play, seat, error) != 0) {
         return error->code;
     }
-    guard_type(seat->reader, line);
-    guard_type(seat->reader, text_of("\n"));
+    guard_type(reader, line);
+    guard_type(reader, text_of("\n"));
     play->awaited = is_client ? seat : NULL;
     return 0;
 }
@@ -286,7 +268,7 @@ static int check_member(struct play *play, enum schedule_action action, const ch
                          name);
     }
     if (action == SCHEDULE_PARTITION) {
-        return part_plan_settings(member->kind)->only_passes_on
+        return part_plan_settings(member->kind)->only_forwards
                    ? error_set(error, ERROR_COMMAND, "%s only forwards messages and cannot be cut off", name)
                    : 0;
     }
@@ -296,29 +278,22 @@ static int check_member(struct play *play, enum schedule_action action, const ch
     return member->exited ? error_set(error, ERROR_COMMAND, "%s is down: type restart %s", name, name) : 0;
 }
 
-/* Turns "a, b" into "a,b". */
-static void join_names(struct text names, char out[SCHEDULE_TARGET_MAX])
-{
-    out[0] = '\0';
-    while (names.length > 0) {
-        struct text name = text_trim(text_take(&names, ','));
-        size_t used = strlen(out);
-        snprintf(out + used, SCHEDULE_TARGET_MAX - used, "%s%.*s", used > 0 && name.length > 0 ? "," : "",
-                 (int)name.length, name.bytes);
-    }
-}
-
 static int act(struct play *play, enum schedule_action action, struct text names, struct error *error)
 {
     struct group *group = &play->group;
-    char name[SCHEDULE_TARGET_MAX];
+    char name[SCHEDULE_TARGET_MAX] = "";
     char target[SCHEDULE_TARGET_MAX];
     int code = 0;
 
     if (action == SCHEDULE_HEAL) {
         names = (struct text){group->partition, strcspn(group->partition, "|")};
     }
-    join_names(names, name);
+    while (names.length > 0) { /* turns "a, b" into "a,b" */
+        struct text one = text_trim(text_take(&names, ','));
+        if (one.length > 0) {
+            schedule_add_name(name, one);
+        }
+    }
     if (name[0] == '\0') {
         return action == SCHEDULE_HEAL
                    ? error_set(error, ERROR_COMMAND, "the network is not partitioned")
@@ -482,8 +457,7 @@ static void on_turn(uv_timer_t *timer)
         return;
     }
     if (!play->prompts) {
-        progress_draw(&play->host.progress, _("starting the nodes"),
-                      (unsigned)group_ready_count(&play->group), (unsigned)play->group.count);
+        group_draw_progress(&play->group);
         if (is_ready) {
             open_prompt(play);
         } else if (play->line_ms > READY_MS) {
@@ -494,10 +468,7 @@ static void on_turn(uv_timer_t *timer)
     }
     show_log_lines(play);
     for (size_t i = 0; i < play->seat_count; i++) {
-        struct seat *seat = &play->seats[i];
-        if (show_lines(play, &seat->outlet, seat == play->seat ? "" : seat->name) && seat == play->awaited) {
-            play->awaited = NULL;
-        }
+        show_answers(play, &play->seats[i]);
     }
     if (play->prompt.held && has_settled(play)) {
         prompt_hold(&play->prompt, false);
@@ -550,7 +521,11 @@ static void finish(struct play *play)
     group_close(&play->group);
     run_host_close(&play->host);
     for (size_t i = 0; i < play->seat_count; i++) {
-        outlet_close(&play->seats[i].outlet);
+        if (play->seats[i].master > 0) {
+            close(play->seats[i].master);
+            close(play->seats[i].slave);
+        }
+        buffer_free(&play->seats[i].unshown);
     }
     free(play->lines);
     buffer_free(&play->login);

@@ -87,10 +87,11 @@ static void test_a_time_without_unit_has_that_of_the_other(void **state)
     assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_PAUSE, "node1@200-500ms", &error), 0);
     assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_PAUSE, "node2@2-4s", &error), 0);
     assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_PAUSE, "node3@300ms-1.5s", &error), 0);
+    assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_PAUSE, "node1@90000-95000ms", &error), 0);
     assert_int_equal(complete(&schedule, &error), 0);
     assert_story(&schedule,
                  "pause node1 at 200, pause node3 at 300, resume node1 at 500, resume node3 at 1500, "
-                 "pause node2 at 2000, resume node2 at 4000");
+                 "pause node2 at 2000, resume node2 at 4000, pause node1 at 90000, resume node1 at 95000");
 }
 
 static void test_what_is_no_kill_or_pause_is_refused(void **state)

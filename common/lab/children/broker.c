@@ -13,6 +13,7 @@
 #include <inttypes.h>
 #include <netdb.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -134,11 +135,10 @@ __attribute__((format(printf, 5, 6))) static int write_file(const struct rabbitm
     return failed == 0 ? 0 : error_set_errno(error, ERROR_FILE, failed, "%.200s", path);
 }
 
-/* The Erlang script that starts a node. It replaces rabbitmq.conf and the usual boot, which need twice the processor
- * time:
+/* The Erlang script that starts a node. rabbitmq.conf and the usual boot would need twice the processor time:
  * - With any configuration file, RabbitMQ compiles the schema of all its settings.
  * - RabbitMQ 3 searches the modules of every library for boot steps, and so loads them all. The script hides the
- *   modules of libraries that have no boot step. Erlang still loads one when it is called.
+ *   modules of libraries that have no boot step. Erlang still loads such a module when it is called.
  * - Erlang searches the code path and copies its export table for each module that it loads on demand. The script
  *   loads the large libraries in one batch, which also uses all processors. */
 #define BOOT_SCRIPT                                                                                          \
@@ -233,7 +233,6 @@ static void make_environment(const struct broker_node *node, struct environment 
     /* These flags also reach the peer discovery helper (RabbitMQ 3.12 and later), which must not start epmd
      * or listen. For the node itself, "-dist_listen true" above wins. */
     environment_add(environment, "ERL_ZFLAGS=-start_epmd false -erl_epmd_port %u -dist_listen false", port);
-    environment_inherit(environment, foreign_settings);
 }
 
 /* ---- the log ---- */
@@ -408,6 +407,7 @@ static int start_node(struct broker_node *node, struct error *error)
     make_environment(node, &environment);
     int code = guard_start(&node->guard, broker->loop, words,
                            &(struct guard_options){.environment = &environment,
+                                                   .withheld = foreign_settings,
                                                    .folder = broker->scratch, /* for crash dumps */
                                                    .output = output,
                                                    .flags = O_APPEND},
@@ -613,9 +613,9 @@ int broker_evaluate(const struct rabbitmq *broker, struct guard *child, const ch
 
     environment_add(&environment, "HOME=%s", broker->scratch);
     environment_add(&environment, "ADDRESS=127.0.0.1:%u", broker->erlang_port);
-    environment_inherit(&environment, foreign_settings);
     int code = guard_start(child, broker->loop, words,
                            &(struct guard_options){.environment = &environment,
+                                                   .withheld = foreign_settings,
                                                    .folder = broker->scratch,
                                                    .output = "/dev/null"},
                            error);

@@ -7,19 +7,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdbool.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 /* ---- the environment ---- */
-
-static void append(struct environment *environment, char *variable)
-{
-    *memory_add(environment->variables, environment->count, environment->capacity) = variable;
-}
 
 static bool is_set(const struct environment *environment, const char *variable)
 {
@@ -33,47 +27,21 @@ static bool is_set(const struct environment *environment, const char *variable)
     return false;
 }
 
-static bool begins_with_one_of(const char *variable, const char *const *beginnings)
-{
-    for (; beginnings != NULL && *beginnings != NULL; beginnings++) {
-        if (strncmp(variable, *beginnings, strlen(*beginnings)) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void environment_add_list(struct environment *environment, const char *format, va_list arguments)
-{
-    char *variable;
-
-    if (vasprintf(&variable, format, arguments) < 0) {
-        abort();
-    }
-    if (is_set(environment, variable)) {
-        free(variable);
-    } else {
-        append(environment, variable);
-    }
-}
-
 void environment_add(struct environment *environment, const char *format, ...)
 {
     va_list arguments;
+    char *variable;
 
     va_start(arguments, format);
-    environment_add_list(environment, format, arguments);
-    va_end(arguments);
-}
-
-void environment_inherit(struct environment *environment, const char *const *without)
-{
-    for (char **variable = environ; *variable != NULL; variable++) {
-        if (!begins_with_one_of(*variable, without) && !is_set(environment, *variable)) {
-            append(environment, memory_copy_text(*variable, strlen(*variable)));
-        }
+    if (vasprintf(&variable, format, arguments) < 0) {
+        abort();
     }
-    append(environment, NULL);
+    va_end(arguments);
+    if (is_set(environment, variable)) {
+        free(variable);
+    } else {
+        *memory_add(environment->variables, environment->count, environment->capacity) = variable;
+    }
 }
 
 void environment_free(struct environment *environment)
@@ -82,7 +50,30 @@ void environment_free(struct environment *environment)
         free(environment->variables[i]);
     }
     free(environment->variables);
-    *environment = (struct environment){0};
+}
+
+/* Returns all variables of a child, with NULL at the end. The caller frees only the array. */
+static char **list_variables(const struct guard_options *options)
+{
+    const struct environment *own = options->environment;
+    char **all = NULL;
+    size_t count = 0;
+    size_t capacity = 0;
+
+    for (size_t i = 0; i < own->count; i++) {
+        *memory_add(all, count, capacity) = own->variables[i];
+    }
+    for (char **variable = environ; *variable != NULL; variable++) {
+        bool is_inherited = !is_set(own, *variable);
+        for (const char *const *prefix = options->withheld; prefix != NULL && *prefix != NULL; prefix++) {
+            is_inherited &= strncmp(*variable, *prefix, strlen(*prefix)) != 0;
+        }
+        if (is_inherited) {
+            *memory_add(all, count, capacity) = *variable;
+        }
+    }
+    *memory_add(all, count, capacity) = NULL;
+    return all;
 }
 
 /* ---- processes ---- */
@@ -134,13 +125,14 @@ int guard_start(struct guard *guard, uv_loop_t *loop, const char *const *words,
     uv_pipe_init(loop, &guard->input, 0);
     const uv_process_options_t process = {.file = "/proc/self/exe",
                                           .args = all,
-                                          .env = options->environment->variables,
+                                          .env = list_variables(options),
                                           .cwd = options->folder,
                                           .stdio = streams,
                                           .stdio_count = 3,
                                           .exit_cb = on_exit_of,
                                           .flags = UV_PROCESS_DETACHED};
     int status = uv_spawn(loop, &guard->process, &process);
+    free(process.env);
     close(output);
     if (answers >= 0) {
         close(answers);
@@ -154,15 +146,10 @@ int guard_start(struct guard *guard, uv_loop_t *loop, const char *const *words,
     return 0;
 }
 
-struct typing {
-    uv_write_t request;
-    char bytes[];
-};
-
 static void on_typed(uv_write_t *request, int status)
 {
     (void)status; /* on_end reports a process that has exited */
-    free(container_of(request, struct typing, request));
+    free(request);
 }
 
 void guard_type(struct guard *guard, struct text text)
@@ -170,11 +157,10 @@ void guard_type(struct guard *guard, struct text text)
     if (!guard->running || text.length == 0) {
         return;
     }
-    struct typing *typing = memory_new(sizeof *typing + text.length);
-    memcpy(typing->bytes, text.bytes, text.length);
-    uv_buf_t piece = uv_buf_init(typing->bytes, (unsigned)text.length);
-    if (uv_write(&typing->request, (uv_stream_t *)&guard->input, &piece, 1, on_typed) != 0) {
-        free(typing);
+    uv_write_t *request = memory_new(sizeof *request + text.length); /* the copy follows the request */
+    uv_buf_t piece = uv_buf_init(memcpy(request + 1, text.bytes, text.length), (unsigned)text.length);
+    if (uv_write(request, (uv_stream_t *)&guard->input, &piece, 1, on_typed) != 0) {
+        free(request);
     }
 }
 
@@ -198,8 +184,7 @@ int guard_command(int argc, char **argv)
         return EXIT_NOT_STARTED;
     }
     execvp(argv[2], argv + 2);
-    error_set(&error, ERROR_PROCESS, "%s cannot be started", argv[2]);
-    error_because_errno(&error, errno);
+    error_set_errno(&error, ERROR_PROCESS, errno, "%s cannot be started", argv[2]);
     fprintf(stderr, "%s\n", error.words);
     return EXIT_NOT_STARTED;
 }

@@ -9,25 +9,17 @@
 #include "common/error.h"
 #include "common/text.h"
 
-#include <stdarg.h>
-#include <stdbool.h>
-#include <stddef.h>
 #include <uv.h>
 
+/* The variables that a child gets in addition to the lab's own. */
 struct environment {
-    char **variables; /* "NAME=value", owned; environment_inherit appends NULL */
+    char **variables; /* "NAME=value", owned */
     size_t count, capacity;
 };
 
 /* Adds "NAME=value", unless NAME is already set. */
 void environment_add(struct environment *environment, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-void environment_add_list(struct environment *environment, const char *format, va_list arguments)
-    __attribute__((format(printf, 2, 0)));
-
-/* Adds this process's variables, except those that start with a prefix in `without` (NULL-terminated, or
- * NULL). */
-void environment_inherit(struct environment *environment, const char *const *without);
 
 void environment_free(struct environment *environment);
 
@@ -47,11 +39,13 @@ struct guard {
 };
 
 struct guard_options {
-    const struct environment *environment; /* complete */
-    const char *folder;                    /* the working directory; NULL: the lab's */
-    const char *answers;                   /* a terminal for standard output, in place of `output`; or NULL */
-    const char *output;                    /* the file for standard output and error */
-    int flags;                             /* O_APPEND or O_TRUNC */
+    const struct environment *environment;
+    const char *const
+        *withheld;       /* prefixes of the lab's variables that it does not inherit; ends with NULL */
+    const char *folder;  /* the working directory; NULL: the lab's */
+    const char *answers; /* a terminal that gets standard output instead; or NULL */
+    const char *output;  /* the file for standard output and error */
+    int flags;           /* O_APPEND or O_TRUNC */
 };
 
 /* Starts a program (`words` ends with NULL) in a new session, so that Ctrl-C reaches only the lab. Set on_end

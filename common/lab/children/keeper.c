@@ -10,7 +10,6 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -166,17 +165,15 @@ bool keeper_stop(void)
 
 /* A connection, and the virtual host that belongs to it. */
 struct tenant {
+    uv_pipe_t pipe; /* first, for free_handle */
     struct tenant *next;
-    uv_pipe_t pipe;
     char request;
     unsigned number; /* of its virtual host; 0: it has none yet */
     bool gone;
 };
 
 static struct {
-    uv_loop_t *loop;
     uv_pipe_t listener;
-    uv_signal_t terminate;
     uv_timer_t idle;
     int64_t idle_seconds;
     struct rabbitmq broker;
@@ -207,23 +204,11 @@ static void on_idle(uv_timer_t *timer)
     stop();
 }
 
-static void on_terminate(uv_signal_t *handle, int number)
-{
-    (void)handle;
-    (void)number;
-    stop();
-}
-
 static void on_failed(struct rabbitmq *broker, const struct error *error)
 {
     (void)broker;
     (void)error; /* a waiting run then starts a broker of its own, and shows why that fails */
     stop();
-}
-
-static void free_tenant(uv_handle_t *handle)
-{
-    free(container_of((uv_pipe_t *)handle, struct tenant, pipe));
 }
 
 /* Creates the virtual host of a new tenant, or deletes that of one that is gone. */
@@ -249,7 +234,7 @@ static void change_virtual_host(struct tenant *tenant)
     }
 }
 
-/* Does the next thing that is due. Called after every change. */
+/* Starts the next change of a virtual host, or the idle timer. Called after every event. */
 static void serve(struct rabbitmq *broker)
 {
     struct tenant **link = &keeper.tenants;
@@ -261,7 +246,7 @@ static void serve(struct rabbitmq *broker)
         struct tenant *tenant = *link;
         if (tenant->gone && tenant->number == 0) {
             *link = tenant->next;
-            uv_close((uv_handle_t *)&tenant->pipe, free_tenant);
+            uv_close((uv_handle_t *)&tenant->pipe, free_handle);
         } else if (tenant->gone || (tenant->request == REQUEST_LEASE && tenant->number == 0)) {
             change_virtual_host(tenant);
         } else {
@@ -310,10 +295,10 @@ static void on_connection(uv_stream_t *listener, int status)
     struct tenant *tenant = memory_new_zeroed(1, sizeof *tenant);
     int connection;
 
-    uv_pipe_init(keeper.loop, &tenant->pipe, 0);
+    uv_pipe_init(listener->loop, &tenant->pipe, 0);
     if (status != 0 || uv_accept(listener, (uv_stream_t *)&tenant->pipe) != 0 ||
         uv_fileno((uv_handle_t *)&tenant->pipe, &connection) != 0 || !is_same_user(connection)) {
-        uv_close((uv_handle_t *)&tenant->pipe, free_tenant);
+        uv_close((uv_handle_t *)&tenant->pipe, free_handle);
         return;
     }
     tenant->next = keeper.tenants;
@@ -336,21 +321,18 @@ int keeper_command(int argc, char **argv)
     const struct broker_options options = {.nodes = 1,
                                            .directory = is_writable ? folder : "",
                                            .host = "127.0.0.1"};
-    keeper.loop = uv_default_loop();
+    uv_loop_t *loop = uv_default_loop();
     keeper.broker.on_ready = serve;
     keeper.broker.on_failed = on_failed;
     keeper.child.on_end = on_changed;
-    uv_timer_init(keeper.loop, &keeper.idle);
-    uv_pipe_init(keeper.loop, &keeper.listener, 0);
+    uv_timer_init(loop, &keeper.idle);
+    uv_pipe_init(loop, &keeper.listener, 0);
     if (!is_same_user(STDIN_FILENO) || keeper_idle_seconds(&keeper.idle_seconds, &error) != 0 ||
         uv_pipe_open(&keeper.listener, STDIN_FILENO) != 0 ||
         uv_listen((uv_stream_t *)&keeper.listener, BACKLOG, on_connection) != 0 ||
-        broker_start(&keeper.broker, keeper.loop, &options, &error) != 0) {
+        broker_start(&keeper.broker, loop, &options, &error) != 0) {
         return EXIT_FAILURE;
     }
-    uv_signal_init(keeper.loop, &keeper.terminate);
-    uv_signal_start(&keeper.terminate, on_terminate, SIGTERM);
-    uv_unref((uv_handle_t *)&keeper.terminate);
-    uv_run(keeper.loop, UV_RUN_DEFAULT);
+    uv_run(loop, UV_RUN_DEFAULT);
     return EXIT_SUCCESS;
 }

@@ -4,12 +4,10 @@
 #include "common/random.h"
 #include "common/uuid.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #define PORT_LOWEST   10000
@@ -23,44 +21,32 @@ static unsigned outgoing_from(void)
     FILE *file = fopen("/proc/sys/net/ipv4/ip_local_port_range", "re");
 
     if (file != NULL) {
-        if (fscanf(file, "%u", &first) != 1) {
-            first = PORT_STANDARD;
-        }
+        (void)fscanf(file, "%u", &first);
         fclose(file);
     }
     /* Ignore a range that leaves too few ports below it. */
     return first > PORT_LOWEST + 5000 && first < 65536 ? first : PORT_STANDARD;
 }
 
-/* A socket that holds the port, or -1 with errno. */
-static int hold(unsigned host, uint16_t port)
-{
-    struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons(port),
-                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK - 1 + host)};
-    const int on = 1;
-    int holder = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    /* SO_REUSEADDR is set after the bind: the bind needs a free port, but a server may share it later. */
-    if (holder >= 0 && (bind(holder, (struct sockaddr *)&address, sizeof address) != 0 ||
-                        setsockopt(holder, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0)) {
-        int reason = errno;
-        close(holder);
-        errno = reason;
-        return -1;
-    }
-    return holder;
-}
-
-/* 0, or the error number of the first port that is not free. */
+/* Returns 0, or the errno of the first port that is not free. */
 static int hold_all(struct ports *ports, unsigned count, unsigned hosts)
 {
+    const int on = 1;
+
     for (unsigned i = 0; i < count * hosts; i++) {
-        int holder = hold(1 + i % hosts, (uint16_t)(ports->first + i / hosts));
+        const struct sockaddr_in address = {.sin_family = AF_INET,
+                                            .sin_port = htons((uint16_t)(ports->first + i / hosts)),
+                                            .sin_addr.s_addr = htonl(INADDR_LOOPBACK + i % hosts)};
+        int holder = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
         if (holder < 0) {
             return errno;
         }
         ports->holders[ports->held++] = holder;
+        /* SO_REUSEADDR is set after the bind: the bind needs a free port, but a server may share it later. */
+        if (bind(holder, (const struct sockaddr *)&address, sizeof address) != 0 ||
+            setsockopt(holder, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0) {
+            return errno;
+        }
     }
     return 0;
 }

@@ -7,377 +7,132 @@
 #include "common/net/grpc/grpc_status.h"
 #include "common/net/http/http_status.h"
 
-#include <stdio.h>
+#include <errno.h>
 #include <stdlib.h>
+#include <unistd.h>
 
-/* ---- reading answers ---- */
+/* ---- the log ---- */
 
-static struct text member_text(const struct json_object *object, const char *name)
+#define REASON_MAX 150 /* bytes of a member's explanation */
+
+static int open_log(struct clients *clients, struct error *error)
 {
-    const struct json_member *member = json_object_get(object, name);
-    return member != NULL && member->kind == JSON_STRING ? member->text : (struct text){0};
-}
+    const struct log_options options = {.node = "lab",
+                                        .level = LOG_DEBUG,
+                                        .screen = -1,
+                                        .file = clients->log_path};
 
-/* Returns the canonical form of JSON text that a reply carries in a string, or no text if it is invalid. */
-static struct text read_value(struct client_replies *replies, struct text text)
-{
-    buffer_clear(&replies->json);
-    json_add_value(&replies->json, "{\"value\":", text);
-    buffer_add_char(&replies->json, '}');
-    if (json_object_read(&replies->value, buffer_text(&replies->json), NULL) != 0 ||
-        replies->value.count != 1) {
-        return (struct text){0};
+    snprintf(clients->log_path, sizeof clients->log_path, "%s/clients.jsonl", clients->options->directory);
+    if (unlink(clients->log_path) != 0 && errno != ENOENT) {
+        return error_set_errno(error, ERROR_FILE, errno, "%.200s", clients->log_path);
     }
-    buffer_clear(&replies->json);
-    json_write_member(&replies->json, &replies->value.members[0]);
-    return buffer_text(&replies->json);
-}
-
-static void read_reply(struct client_replies *replies, const struct workload_command *command,
-                       struct text reply, struct client_outcome *outcome)
-{
-    struct error error;
-
-    if (json_object_read(&replies->reply, reply, &error) != 0) {
-        client_outcome_set(outcome, CLIENT_UNKNOWN, "the reply is no JSON object: ", text_of(error.text));
-        return;
-    }
-    struct text status = member_text(&replies->reply, "status");
-    (void)json_object_int(&replies->reply, "seq", INT64_MIN, INT64_MAX, &outcome->seq);
-    (void)json_object_int(&replies->reply, "epoch", INT64_MIN, INT64_MAX, &outcome->epoch);
-    if (text_equal(status, text_of("error"))) {
-        client_outcome_set(outcome, CLIENT_ERROR, "", member_text(&replies->reply, "message"));
-        return;
-    }
-    if (!command->is_set) {
-        outcome->value = read_value(replies, member_text(&replies->reply, "local_value"));
-    }
-    if (!text_equal(status, text_of("ok"))) {
-        client_outcome_set(outcome, CLIENT_UNKNOWN, "the reply's status is neither ok nor error",
-                           (struct text){0});
-    } else if (!command->is_set && outcome->value.bytes == NULL) {
-        client_outcome_set(outcome, CLIENT_UNKNOWN, "the reply's local_value is no JSON", (struct text){0});
-    }
-}
-
-/* These statuses mean that the server did not execute the request. */
-static bool is_refusal(int grpc_status)
-{
-    return grpc_status == GRPC_INVALID_ARGUMENT || grpc_status == GRPC_RESOURCE_EXHAUSTED ||
-           grpc_status == GRPC_UNIMPLEMENTED;
-}
-
-static void read_failure(int grpc_status, struct text sentence, bool sent, struct client_outcome *outcome)
-{
-    char prefix[64];
-
-    snprintf(prefix, sizeof prefix, "%s%s: ", sent ? "" : "not sent: ", grpc_status_name(grpc_status));
-    client_outcome_set(outcome, !sent || is_refusal(grpc_status) ? CLIENT_ERROR : CLIENT_UNKNOWN, prefix,
-                       sentence);
-}
-
-static void read_decision(struct client_replies *replies, const struct workload_command *command,
-                          struct text body, struct client_outcome *outcome)
-{
-    const struct json_member *value;
-    struct error error;
-
-    *outcome = (struct client_outcome){.status = CLIENT_OK};
-    if (json_object_read(&replies->reply, body, &error) != 0) {
-        client_outcome_set(outcome, CLIENT_UNKNOWN, "the answer is no JSON object: ", text_of(error.text));
-        return;
-    }
-    if (!text_equal(member_text(&replies->reply, "status"), text_of("decided"))) {
-        client_outcome_set(outcome, CLIENT_UNKNOWN, "the answer's status is not decided", (struct text){0});
-        return;
-    }
-    if (command->is_set) {
-        return;
-    }
-    value = json_object_get(&replies->reply, "value");
-    if (value == NULL) {
-        client_outcome_set(outcome, CLIENT_UNKNOWN, "the answer has no value", (struct text){0});
-        return;
-    }
-    buffer_clear(&replies->json);
-    json_write_member(&replies->json, value);
-    outcome->value = buffer_text(&replies->json);
-}
-
-/* ---- gRPC: parts 2 to 4 ---- */
-
-static void on_done_grpc(struct grpc_request *request, int status, struct text reply, bool sent)
-{
-    struct client_slot *slot = container_of(request, struct client_slot, request);
-    struct client_outcome outcome = {.status = CLIENT_OK};
-
-    if (status == GRPC_OK) {
-        read_reply(&slot->client->clients->replies, &slot->invocation.command, reply, &outcome);
-    } else {
-        read_failure(status, reply, sent, &outcome);
-    }
-    clients_end_slot(slot, &outcome, status == GRPC_DEADLINE_EXCEEDED);
-}
-
-static void write_request(struct clients *clients, const struct invocation *invocation)
-{
-    struct buffer *out = &clients->message;
-
-    buffer_clear(out);
-    buffer_add_format(out, "{\"key\":\"%s\",\"message_uuid\":\"%s\"", invocation->command.key,
-                      invocation->uuid.text);
-    if (invocation->command.is_set) {
-        buffer_add_format(out, ",\"value\":\"%s\"", invocation->command.value);
-    }
-    if (clients->options.wait) {
-        buffer_add_string(out, ",\"wait\":true");
-    }
-    buffer_add_char(out, '}');
-}
-
-static unsigned choose_grpc(const struct lab_client *client, const struct workload_command *command)
-{
-    const struct clients *clients = client->clients;
-    unsigned node = command->is_set && clients->options.first_takes_sets ? 0 : client->node;
-
-    return clients->lost[node] ? CLIENTS_NO_NODE : node;
-}
-
-static void send_slot_grpc(struct client_slot *slot)
-{
-    struct lab_client *client = slot->client;
-    struct clients *clients = client->clients;
-
-    write_request(clients, &slot->invocation);
-    slot->request.on_done = on_done_grpc;
-    grpc_client_call(&client->connections[slot->asked != client->node], &slot->request,
-                     slot->invocation.command.is_set ? "/kv.KvService/Set" : "/kv.KvService/Get",
-                     buffer_text(&clients->message), clients->options.timeout_ms);
-}
-
-/* Connects in advance, so that the first latency does not include the handshake. */
-static bool greet_grpc(struct clients *clients)
-{
-    bool done = true;
-
-    for (unsigned i = 0; i < clients->options.workload->writers; i++) {
-        struct lab_client *client = &clients->items[i];
-        for (unsigned c = 0; c < client->connection_count; c++) {
-            done &= grpc_client_connect(&client->connections[c]);
-        }
-    }
-    return done;
-}
-
-static int open_client_grpc(struct lab_client *client, uv_loop_t *loop, struct error *error)
-{
-    const struct clients_options *options = &client->clients->options;
-    const unsigned nodes[] = {client->node, 0};
-    unsigned count = options->first_takes_sets && client->node != 0 ? 2 : 1;
-
-    while (client->connection_count < count) {
-        char target[32];
-        snprintf(target, sizeof target, "127.0.0.1:%u", options->port + nodes[client->connection_count]);
-        if (grpc_client_init(&client->connections[client->connection_count], loop, target, error) != 0) {
-            return error->code;
-        }
-        client->connection_count++;
-    }
-    return 0;
-}
-
-static void close_client_grpc(struct lab_client *client)
-{
-    for (unsigned i = 0; i < client->connection_count; i++) {
-        grpc_client_close(&client->connections[i]);
-    }
-}
-
-static const struct clients_protocol clients_grpc = {.open = open_client_grpc,
-                                                     .choose = choose_grpc,
-                                                     .send = send_slot_grpc,
-                                                     .greet = greet_grpc,
-                                                     .close = close_client_grpc};
-
-/* ---- HTTP: Paxos ---- */
-
-#define PAUSE_MS 20 /* after a failed attempt */
-#define ATTEMPTS 4  /* each attempt gets this fraction of the timeout */
-
-static void on_done_http(struct cluster_ask *ask, const struct cluster_answer *answer)
-{
-    struct client_slot *slot = container_of(ask, struct client_slot, ask);
-    struct client_outcome outcome = {0};
-    char prefix[TARGET_HOST_MAX + 20] = "";
-
-    if (answer->status == HTTP_OK) {
-        read_decision(&slot->client->clients->replies, &slot->invocation.command, answer->body, &outcome);
-    } else {
-        if (answer->error == NULL) {
-            snprintf(prefix, sizeof prefix, "%s, %d: ", answer->proposer, answer->status);
-        }
-        client_outcome_set(&outcome, ask->maybe_done ? CLIENT_UNKNOWN : CLIENT_ERROR, prefix,
-                           answer->error != NULL ? text_of(answer->error->text) : answer->body);
-    }
-    clients_end_slot(slot, &outcome, answer->error != NULL);
-}
-
-/* Uses the message format of parts 1 to 4. */
-static void write_command(const struct invocation *invocation, struct buffer *out)
-{
-    char value[sizeof invocation->command.value + 2];
-    char timestamp[CLOCK_EPOCH_LENGTH + 1];
-
-    snprintf(value, sizeof value, "\"%s\"", invocation->command.value);
-    clock_format_epoch(clock_wall_us(), timestamp);
-    const struct message message = {
-        .command_type = invocation->command.is_set ? COMMAND_SET : COMMAND_GET,
-        .key = text_of(invocation->command.key),
-        .value = text_of(invocation->command.is_set ? value : "null"),
-        .sender_id = text_of(invocation->sender),
-        .message_uuid = text_of(invocation->uuid.text),
-        .timestamp = text_of(timestamp),
-        .seq = MESSAGE_NO_SEQ,
-        .epoch = MESSAGE_NO_EPOCH,
-    };
-    buffer_clear(out);
-    message_encode(&message, out);
-}
-
-static void send_slot_http(struct client_slot *slot)
-{
-    struct clients *clients = slot->client->clients;
-
-    write_command(&slot->invocation, &clients->message);
-    slot->ask.on_done = on_done_http;
-    http_cluster_ask(&slot->client->cluster, &slot->ask, "/propose?wait=decided",
-                     buffer_text(&clients->message), clients->options.timeout_ms);
-}
-
-/* Each client begins with a proposer of its own. */
-static int open_client_http(struct lab_client *client, uv_loop_t *loop, struct error *error)
-{
-    const struct clients_options *options = &client->clients->options;
-    struct buffer targets = {0};
-
-    for (unsigned i = 0; i < options->node_count; i++) {
-        buffer_add_format(&targets, "%s127.0.0.1:%u", i > 0 ? "," : "",
-                          options->port + (client->node + i) % options->node_count);
-    }
-    buffer_add_char(&targets, '\0');
-    int code = http_cluster_open(&client->cluster, loop, targets.bytes, "PROPOSERS", error);
-    client->cluster.try_ms = options->timeout_ms / ATTEMPTS + 1;
-    client->cluster.pause_max_ms = PAUSE_MS;
-    buffer_free(&targets);
+    int code = log_open(&clients->log, &options, error);
+    clients->has_log = code == 0;
     return code;
 }
 
-static void close_client_http(struct lab_client *client)
+static void flush_log(struct clients *clients)
 {
-    if (client->cluster.given > 0) {
-        http_cluster_close(&client->cluster);
+    if (clients->has_log) {
+        log_flush(&clients->log);
     }
 }
 
-static void free_client_http(struct lab_client *client)
+bool clients_log_begin(struct clients *clients, enum log_level level, const char *client, const char *event)
 {
-    for (unsigned i = 0; client->slots != NULL && i < client->clients->options.in_flight; i++) {
-        cluster_ask_free(&client->slots[i].ask);
-    }
-    http_cluster_free(&client->cluster);
+    clients->log.options.node = client;
+    return log_begin(&clients->log, level, event);
 }
 
-static const struct clients_protocol clients_http = {.open = open_client_http,
-                                                     .send = send_slot_http,
-                                                     .close = close_client_http,
-                                                     .free = free_client_http,
-                                                     .own_name = true};
-
-/* ---- one request ---- */
-
-#define TIMEOUTS_MAX 3 /* a client gives up after this many in a row */
-
-static void send_due(struct lab_client *client);
-
-/* The client skips its remaining commands. */
-static void give_up(struct lab_client *client, const char *reason)
+static void log_command(struct log *log, const struct invocation *invocation)
 {
-    struct client_log *log = &client->clients->log;
-    unsigned left = workload_share(client->clients->options.workload, client->number) - client->begun;
-    char name[40];
-
-    snprintf(name, sizeof name, "client%u", client->number + 1);
-    if (!client->gave_up && client_log_begin(log, LOG_WARNING, name, "give_up")) {
-        log_int(&log->log, "count", left);
-        log_text(&log->log, "reason", text_of(reason));
-        log_end(&log->log);
-    }
-    client->gave_up = true;
-}
-
-/* Counts only requests that began after the last scheduled event. Overlapping requests count once. */
-static void count_timeout(struct lab_client *client, const struct invocation *invocation)
-{
-    uint64_t settled_ns = client->clients->settled_ns;
-
-    if (settled_ns != 0 && invocation->started_ns >= settled_ns &&
-        invocation->started_ns >= client->timed_out_ns) {
-        client->timeouts++;
-        client->timed_out_ns = uv_hrtime();
+    log_text(log, "command_type", text_of(invocation->type));
+    if (invocation->command.key[0] != '\0') {
+        log_text(log, "key", text_of(invocation->command.key));
     }
 }
 
-void clients_end_slot(struct client_slot *slot, const struct client_outcome *outcome, bool timed_out)
+void clients_log_invoke(struct clients *clients, struct invocation *invocation, const char *sender)
 {
-    struct lab_client *client = slot->client;
+    struct log *log = &clients->log;
 
-    client_log_complete(&client->clients->log, &slot->invocation, outcome);
-    slot->busy = false;
-    client->ended++;
-    client->clients->sets_done += slot->invocation.command.is_set && outcome->status == CLIENT_OK;
-    if (timed_out) {
-        count_timeout(client, &slot->invocation);
-    } else {
-        client->timeouts = 0;
+    if (clients_log_begin(clients, LOG_INFO, invocation->client, "invoke")) {
+        log_id(log, "message_uuid", text_of(invocation->uuid.text));
+        log_text(log, "sender_id", text_of(sender));
+        log_command(log, invocation);
+        if (invocation->command.is_set) {
+            log_text(log, "value", text_of(invocation->command.value));
+        }
+        log_end(log);
     }
-    send_due(client);
-}
-
-static void begin(struct client_slot *slot, const struct workload_command *command, unsigned node)
-{
-    struct lab_client *client = slot->client;
-    struct clients *clients = client->clients;
-    struct invocation *invocation = &slot->invocation;
-
-    invocation->command = *command;
-    invocation->sender = clients->protocol->own_name ? invocation->client : clients->options.nodes[node];
-    invocation->uuid = uuid_new();
-    slot->asked = node;
-    slot->busy = true;
-    client->begun++;
-    if (clients->protocol->prepare != NULL) {
-        clients->protocol->prepare(slot);
-    }
-    client_log_invoke(&clients->log, invocation);
     invocation->started_ns = uv_hrtime();
-    clients->protocol->send(slot);
+}
+
+void clients_log_complete(struct clients *clients, const struct invocation *invocation,
+                          const struct client_outcome *outcome)
+{
+    static const char *const names[] = {"ok", "error", "unknown"};
+    uint64_t latency_us = (uv_hrtime() - invocation->started_ns) / 1000;
+    struct log *log = &clients->log;
+
+    if (!clients_log_begin(clients, LOG_INFO, invocation->client, "complete")) {
+        return;
+    }
+    log_id(log, "message_uuid", text_of(invocation->uuid.text));
+    log_text(log, "status", text_of(names[outcome->status]));
+    if (outcome->seq > 0) {
+        log_int(log, "seq", outcome->seq);
+    }
+    if (outcome->epoch > 0) {
+        log_int(log, "epoch", outcome->epoch);
+    }
+    if (outcome->value.bytes != NULL) {
+        log_json(log, "value", outcome->value);
+    }
+    log_command(log, invocation);
+    log_int(log, "latency_us", (int64_t)latency_us);
+    if (outcome->status != CLIENT_OK) {
+        char reason[200];
+        size_t length = outcome->reason.length < REASON_MAX ? outcome->reason.length : REASON_MAX;
+        snprintf(reason, sizeof reason, "%s%.*s", outcome->prefix != NULL ? outcome->prefix : "", (int)length,
+                 length > 0 ? outcome->reason.bytes : "");
+        text_make_printable(reason);
+        log_text(log, "reason", text_of(reason));
+    }
+    log_end(log);
 }
 
 /* ---- one client ---- */
 
+#define TIMEOUTS_MAX 3 /* a client gives up after this many in a row */
+
+/* The client skips its remaining commands. */
+static void give_up(struct lab_client *client, const char *reason)
+{
+    struct clients *clients = client->clients;
+    unsigned left = client->share - client->begun;
+
+    if (clients_log_begin(clients, LOG_WARNING, client->name, "give_up")) {
+        log_int(&clients->log, "count", left);
+        log_text(&clients->log, "reason", text_of(reason));
+        log_end(&clients->log);
+    }
+    clients->done += left;
+    client->gave_up = true;
+}
+
+/* The number of commands that the client should have begun by now. */
 static unsigned due(const struct lab_client *client)
 {
-    const struct clients *clients = client->clients;
-    unsigned share = workload_share(clients->options.workload, client->number);
-    uint64_t number =
-        clients->options.rate == 0 ? share : 1 + clients->elapsed_ms * clients->options.rate / 1000;
+    uint64_t rate = client->clients->options->rate;
+    uint64_t number = rate == 0 ? client->share : 1 + client->clients->elapsed_ms * rate / 1000;
 
-    return number < share ? (unsigned)number : share;
+    return number < client->share ? (unsigned)number : client->share;
 }
 
 static struct client_slot *free_slot(const struct lab_client *client)
 {
-    for (unsigned i = 0; i < client->clients->options.in_flight; i++) {
+    for (unsigned i = 0; i < client->clients->slot_count; i++) {
         if (!client->slots[i].busy) {
             return &client->slots[i];
         }
@@ -385,104 +140,412 @@ static struct client_slot *free_slot(const struct lab_client *client)
     return NULL;
 }
 
-static unsigned choose(const struct lab_client *client, const struct workload_command *command)
+/* The index of the node that a gRPC client calls. */
+static unsigned node_for(const struct lab_client *client, const struct workload_command *command)
 {
-    const struct clients *clients = client->clients;
-    unsigned node = 0;
-
-    if (clients->protocol->choose != NULL) {
-        return clients->protocol->choose(client, command);
-    }
-    while (node < clients->options.node_count && clients->lost[node]) {
-        node++;
-    }
-    return node < clients->options.node_count ? node : CLIENTS_NO_NODE;
+    return command->is_set && client->clients->group->plan->first_takes_sets ? 0 : client->node;
 }
 
-static void send_due(struct lab_client *client)
+/* Returns false if all members that the client may ask are down for good. */
+static bool can_ask(const struct lab_client *client, const struct workload_command *command)
+{
+    const struct clients *clients = client->clients;
+
+    if (clients->group->plan->users == USERS_GRPC) {
+        return !clients->nodes[node_for(client, command)].lost;
+    }
+    for (unsigned i = 0; i < clients->node_count; i++) {
+        if (!clients->nodes[i].lost) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void clients_send_due(struct lab_client *client)
 {
     const struct clients *clients = client->clients;
     struct client_slot *slot;
 
-    if (clients->closing) {
+    if (clients->closing || client->gave_up) {
         return;
     }
     if (client->timeouts >= TIMEOUTS_MAX) {
         give_up(client, "nothing answers any more");
+        return;
     }
-    while (!client->gave_up && client->begun < due(client) && (slot = free_slot(client)) != NULL) {
-        struct workload_command command =
-            workload_command(clients->options.workload, client->number, client->begun + 1);
-        unsigned node = choose(client, &command);
-        if (node == CLIENTS_NO_NODE) {
+    while (client->begun < due(client) && (slot = free_slot(client)) != NULL) {
+        struct invocation *invocation = &slot->invocation;
+        invocation->command = workload_command(&clients->workload, client->number, client->begun + 1);
+        if (!can_ask(client, &invocation->command)) {
             give_up(client, "its node is down and will not return");
-        } else {
-            begin(slot, &command, node);
+            return;
         }
+        invocation->type = invocation->command.is_set ? "SET" : "GET";
+        invocation->uuid = uuid_new();
+        slot->busy = true;
+        client->begun++;
+        clients->protocol->send(slot);
     }
 }
+
+void clients_end_slot(struct client_slot *slot, const struct client_outcome *outcome, bool timed_out)
+{
+    struct lab_client *client = slot->client;
+    struct clients *clients = client->clients;
+    uint64_t started_ns = slot->invocation.started_ns;
+
+    clients_log_complete(clients, &slot->invocation, outcome);
+    slot->busy = false;
+    clients->done++;
+    clients->sets_done += slot->invocation.command.is_set && outcome->status == CLIENT_OK;
+    /* Only requests that began after the last scheduled event count as timeouts. Overlapping ones count once. */
+    if (!timed_out) {
+        client->timeouts = 0;
+    } else if (clients->settled_ns != 0 && started_ns >= clients->settled_ns &&
+               started_ns >= client->timed_out_ns) {
+        client->timeouts++;
+        client->timed_out_ns = uv_hrtime();
+    }
+    clients_send_due(client);
+}
+
+/* ---- typing: Parte 1 ---- */
+
+/* At full speed all clients type this many lines in every turn. So they race, and none is done before the next starts. */
+#define FULL_SPEED_BURST 50
+
+static void type_due(struct lab_client *client)
+{
+    struct clients *clients = client->clients;
+    unsigned last = due(client);
+
+    if (clients->options->rate == 0 && last > client->begun + FULL_SPEED_BURST) {
+        last = client->begun + FULL_SPEED_BURST;
+    }
+    buffer_clear(&clients->message);
+    for (; client->begun < last; clients->done++) {
+        workload_line(&clients->workload, client->number, ++client->begun, &clients->message);
+    }
+    group_type(&clients->nodes[client->node], buffer_text(&clients->message));
+}
+
+static const struct clients_protocol clients_typing = {.turn = type_due};
+
+/* ---- gRPC: parts 2 to 4 ---- */
+
+/* A string in the latest answer, or no text. */
+static struct text answer_text(const struct clients *clients, const char *name)
+{
+    const struct json_member *member = json_object_get(&clients->answer, name);
+
+    return member != NULL && member->kind == JSON_STRING ? member->text : (struct text){0};
+}
+
+/* Returns the canonical form of JSON text that a reply carries in a string, or no text if it is invalid. */
+static struct text read_value(struct clients *clients, struct text text)
+{
+    buffer_clear(&clients->json);
+    json_add_value(&clients->json, "{\"value\":", text);
+    buffer_add_char(&clients->json, '}');
+    if (json_object_read(&clients->value, buffer_text(&clients->json), NULL) != 0 ||
+        clients->value.count != 1) {
+        return (struct text){0};
+    }
+    buffer_clear(&clients->json);
+    json_write_member(&clients->json, &clients->value.members[0]);
+    return buffer_text(&clients->json);
+}
+
+static struct client_outcome read_reply(struct clients *clients, bool is_set, struct text reply,
+                                        struct error *error)
+{
+    struct client_outcome outcome = {.status = CLIENT_UNKNOWN};
+
+    if (json_object_read(&clients->answer, reply, error) != 0) {
+        return (struct client_outcome){CLIENT_UNKNOWN, "the reply is no JSON object: ", text_of(error->text)};
+    }
+    struct text status = answer_text(clients, "status");
+    (void)json_object_int(&clients->answer, "seq", INT64_MIN, INT64_MAX, &outcome.seq);
+    (void)json_object_int(&clients->answer, "epoch", INT64_MIN, INT64_MAX, &outcome.epoch);
+    if (text_equal(status, text_of("error"))) {
+        outcome.status = CLIENT_ERROR;
+        outcome.reason = answer_text(clients, "message");
+        return outcome;
+    }
+    if (!is_set) {
+        outcome.value = read_value(clients, answer_text(clients, "local_value"));
+    }
+    if (!text_equal(status, text_of("ok"))) {
+        outcome.prefix = "the reply's status is neither ok nor error";
+    } else if (!is_set && outcome.value.bytes == NULL) {
+        outcome.prefix = "the reply's local_value is no JSON";
+    } else {
+        outcome.status = CLIENT_OK;
+    }
+    return outcome;
+}
+
+static void on_done_grpc(struct grpc_request *request, int status, struct text reply, bool sent)
+{
+    struct client_slot *slot = container_of(request, struct client_slot, request);
+    /* These statuses mean that the server did not execute the request. */
+    bool is_refused =
+        status == GRPC_INVALID_ARGUMENT || status == GRPC_RESOURCE_EXHAUSTED || status == GRPC_UNIMPLEMENTED;
+    struct client_outcome outcome;
+    struct error error;
+    char prefix[64];
+
+    if (status == GRPC_OK) {
+        outcome = read_reply(slot->client->clients, slot->invocation.command.is_set, reply, &error);
+    } else {
+        snprintf(prefix, sizeof prefix, "%s%s: ", sent ? "" : "not sent: ", grpc_status_name(status));
+        outcome = (struct client_outcome){!sent || is_refused ? CLIENT_ERROR : CLIENT_UNKNOWN, prefix, reply};
+    }
+    clients_end_slot(slot, &outcome, status == GRPC_DEADLINE_EXCEEDED);
+}
+
+static void send_grpc(struct client_slot *slot)
+{
+    struct lab_client *client = slot->client;
+    struct clients *clients = client->clients;
+    const struct workload_command *command = &slot->invocation.command;
+    unsigned node = node_for(client, command);
+    struct buffer *out = &clients->message;
+
+    clients_log_invoke(clients, &slot->invocation, clients->nodes[node].name);
+    buffer_clear(out);
+    buffer_add_format(out, "{\"key\":\"%s\",\"message_uuid\":\"%s\"", command->key,
+                      slot->invocation.uuid.text);
+    if (command->is_set) {
+        buffer_add_format(out, ",\"value\":\"%s\"", command->value);
+    }
+    buffer_add_string(out, clients->options->wait ? ",\"wait\":true}" : "}");
+    slot->request.on_done = on_done_grpc;
+    grpc_client_call(&client->connections[node != client->node], &slot->request,
+                     command->is_set ? "/kv.KvService/Set" : "/kv.KvService/Get", buffer_text(out),
+                     clients->options->timeout_ms);
+}
+
+/* Connects in advance, so that the first latency does not include the handshake. */
+static bool greet_grpc(struct lab_client *client)
+{
+    bool done = true;
+
+    for (unsigned i = 0; i < client->connection_count; i++) {
+        done &= grpc_client_connect(&client->connections[i]);
+    }
+    return done;
+}
+
+static int open_grpc(struct lab_client *client, uv_loop_t *loop, struct error *error)
+{
+    const struct clients *clients = client->clients;
+    unsigned count = clients->group->plan->first_takes_sets && client->node != 0 ? 2 : 1;
+
+    for (unsigned i = 0; i < count; i++) {
+        char target[32];
+        snprintf(target, sizeof target, "127.0.0.1:%u", clients->nodes[i == 0 ? client->node : 0].port);
+        if (grpc_client_init(&client->connections[i], loop, target, error) != 0) {
+            return error->code;
+        }
+        client->connection_count++;
+    }
+    return 0;
+}
+
+static void close_grpc(struct lab_client *client)
+{
+    for (unsigned i = 0; i < client->connection_count; i++) {
+        grpc_client_close(&client->connections[i]);
+    }
+}
+
+static const struct clients_protocol clients_grpc = {
+    .open = open_grpc, .greet = greet_grpc, .turn = clients_send_due, .send = send_grpc, .close = close_grpc};
+
+/* ---- HTTP: Paxos ---- */
+
+#define PAUSE_MS 20 /* after a failed attempt */
+#define ATTEMPTS 4  /* each attempt gets this fraction of the timeout */
+
+static struct client_outcome read_decision(struct clients *clients, bool is_set, struct text body,
+                                           struct error *error)
+{
+    if (json_object_read(&clients->answer, body, error) != 0) {
+        return (struct client_outcome){CLIENT_UNKNOWN,
+                                       "the answer is no JSON object: ", text_of(error->text)};
+    }
+    if (!text_equal(answer_text(clients, "status"), text_of("decided"))) {
+        return (struct client_outcome){CLIENT_UNKNOWN, "the answer's status is not decided"};
+    }
+    if (is_set) {
+        return (struct client_outcome){CLIENT_OK};
+    }
+    const struct json_member *value = json_object_get(&clients->answer, "value");
+    if (value == NULL) {
+        return (struct client_outcome){CLIENT_UNKNOWN, "the answer has no value"};
+    }
+    buffer_clear(&clients->json);
+    json_write_member(&clients->json, value);
+    return (struct client_outcome){CLIENT_OK, .value = buffer_text(&clients->json)};
+}
+
+static void on_done_http(struct cluster_ask *ask, const struct cluster_answer *answer)
+{
+    struct client_slot *slot = container_of(ask, struct client_slot, ask);
+    struct client_outcome outcome = {ask->maybe_done ? CLIENT_UNKNOWN : CLIENT_ERROR, .reason = answer->body};
+    char prefix[TARGET_HOST_MAX + 20];
+    struct error error;
+
+    if (answer->status == HTTP_OK) {
+        outcome = read_decision(slot->client->clients, slot->invocation.command.is_set, answer->body, &error);
+    } else if (answer->error != NULL) {
+        outcome.reason = text_of(answer->error->text);
+    } else {
+        snprintf(prefix, sizeof prefix, "%s, %d: ", answer->proposer, answer->status);
+        outcome.prefix = prefix;
+    }
+    clients_end_slot(slot, &outcome, answer->error != NULL);
+}
+
+/* Uses the message format of parts 1 to 4. */
+static void send_http(struct client_slot *slot)
+{
+    struct clients *clients = slot->client->clients;
+    struct invocation *invocation = &slot->invocation;
+    char value[sizeof invocation->command.value + 2];
+    char timestamp[CLOCK_EPOCH_LENGTH + 1];
+
+    clients_log_invoke(clients, invocation, invocation->client);
+    snprintf(value, sizeof value, "\"%s\"", invocation->command.value);
+    clock_format_epoch(clock_wall_us(), timestamp);
+    const struct message message = {
+        .command_type = invocation->command.is_set ? COMMAND_SET : COMMAND_GET,
+        .key = text_of(invocation->command.key),
+        .value = text_of(invocation->command.is_set ? value : "null"),
+        .sender_id = text_of(invocation->client),
+        .message_uuid = text_of(invocation->uuid.text),
+        .timestamp = text_of(timestamp),
+        .seq = MESSAGE_NO_SEQ,
+        .epoch = MESSAGE_NO_EPOCH,
+    };
+    buffer_clear(&clients->message);
+    message_encode(&message, &clients->message);
+    slot->ask.on_done = on_done_http;
+    http_cluster_ask(&slot->client->cluster, &slot->ask, "/propose?wait=decided",
+                     buffer_text(&clients->message), clients->options->timeout_ms);
+}
+
+/* Each client begins with a proposer of its own. */
+static int open_http(struct lab_client *client, uv_loop_t *loop, struct error *error)
+{
+    const struct clients *clients = client->clients;
+    struct buffer targets = {0};
+
+    for (unsigned i = 0; i < clients->node_count; i++) {
+        buffer_add_format(&targets, "%s127.0.0.1:%u", i > 0 ? "," : "",
+                          clients->nodes[(client->node + i) % clients->node_count].port);
+    }
+    buffer_add_char(&targets, '\0');
+    int code = http_cluster_open(&client->cluster, loop, targets.bytes, "PROPOSERS", error);
+    client->cluster.try_ms = clients->options->timeout_ms / ATTEMPTS + 1;
+    client->cluster.pause_max_ms = PAUSE_MS;
+    buffer_free(&targets);
+    return code;
+}
+
+static void close_http(struct lab_client *client)
+{
+    if (client->cluster.given > 0) {
+        http_cluster_close(&client->cluster);
+    }
+}
+
+static void free_http(struct lab_client *client)
+{
+    for (unsigned i = 0; i < client->clients->slot_count; i++) {
+        cluster_ask_free(&client->slots[i].ask);
+    }
+    http_cluster_free(&client->cluster);
+}
+
+static const struct clients_protocol clients_http = {
+    .open = open_http, .turn = clients_send_due, .send = send_http, .close = close_http, .free = free_http};
 
 /* ---- all clients ---- */
 
-static void prepare(struct lab_client *client)
-{
-    const struct clients_options *options = &client->clients->options;
+#define FULL_SPEED_SLOTS 32
 
-    client->node = client->number % options->node_count;
-    client->slots = memory_new_zeroed(options->in_flight, sizeof *client->slots);
-    for (unsigned i = 0; i < options->in_flight; i++) {
+static int add_client(struct clients *clients, struct error *error)
+{
+    unsigned number = clients->count++;
+    struct lab_client *client = &clients->items[number];
+
+    client->clients = clients;
+    client->number = number;
+    client->node = number % clients->node_count;
+    client->share = workload_share(&clients->workload, number);
+    snprintf(client->name, sizeof client->name, "client%u", number + 1);
+    client->slots = memory_new_zeroed(clients->slot_count, sizeof *client->slots);
+    for (unsigned i = 0; i < clients->slot_count; i++) {
         struct client_slot *slot = &client->slots[i];
         slot->client = client;
         snprintf(slot->invocation.client, sizeof slot->invocation.client,
-                 options->in_flight > 1 ? "client%u.%u" : "client%u", client->number + 1, i + 1);
+                 clients->slot_count > 1 ? "%s.%u" : "%s", client->name, i + 1);
     }
+    return clients->protocol->open != NULL
+               ? clients->protocol->open(client, &clients->group->host->loop, error)
+               : 0;
 }
 
-int clients_open(struct clients *clients, uv_loop_t *loop, const struct clients_options *options,
-                 struct error *error)
+int clients_open(struct clients *clients, struct group *group, struct error *error)
 {
-    static const struct clients_protocol *const protocols[] = {
-        [USERS_GRPC] = &clients_grpc, [USERS_HTTP] = &clients_http, [USERS_ZMQ] = &clients_chat};
-    unsigned writers = options->workload->writers;
-    int code = client_log_open(&clients->log, options->log_path, error);
+    static const struct clients_protocol *const protocols[] = {[USERS_TYPE] = &clients_typing,
+                                                               [USERS_GRPC] = &clients_grpc,
+                                                               [USERS_HTTP] = &clients_http,
+                                                               [USERS_ZMQ] = &clients_chat};
+    const struct run_options *options = group->options;
+    unsigned standard_slots = options->rate > 0 ? 1 : FULL_SPEED_SLOTS;
 
-    if (code != 0) {
-        return code;
+    clients->group = group;
+    clients->options = options;
+    clients->protocol = protocols[group->plan->users];
+    workload_init(&clients->workload, options->writers, options->operations, options->keys,
+                  options->network.seed);
+    clients->workload.reads = options->reads;
+    clients->nodes = group->members; /* the members that serve clients come first */
+    while (clients->node_count < group->count &&
+           clients->nodes[clients->node_count].kind == group->plan->asked) {
+        clients->node_count++;
     }
-    clients->options = *options;
-    clients->protocol = protocols[options->users];
-    clients->items = memory_new_zeroed(writers, sizeof *clients->items);
-    clients->lost = memory_new_zeroed(options->node_count, sizeof *clients->lost);
-    for (unsigned i = 0; code == 0 && i < writers; i++) {
-        clients->items[i].clients = clients;
-        clients->items[i].number = i;
-        prepare(&clients->items[i]);
-        code = clients->protocol->open(&clients->items[i], loop, error);
+    clients->slot_count = options->in_flight > 0 ? options->in_flight : standard_slots;
+    clients->items = memory_new_zeroed(options->writers, sizeof *clients->items);
+    int code = group->plan->users != USERS_TYPE ? open_log(clients, error) : 0;
+    while (code == 0 && clients->count < options->writers) {
+        code = add_client(clients, error);
     }
     return code;
 }
 
 bool clients_greet(struct clients *clients)
 {
-    bool done = clients->protocol->greet == NULL || clients->protocol->greet(clients);
+    bool done = true;
 
-    log_flush(&clients->log.log);
+    for (unsigned i = 0; clients->protocol->greet != NULL && i < clients->count; i++) {
+        done &= clients->protocol->greet(&clients->items[i]);
+    }
+    flush_log(clients);
     return done;
 }
 
 void clients_turn(struct clients *clients, uint64_t elapsed_ms)
 {
     clients->elapsed_ms = elapsed_ms;
-    for (unsigned i = 0; i < clients->options.workload->writers; i++) {
-        struct lab_client *client = &clients->items[i];
-        for (unsigned slot = 0; slot < clients->options.in_flight; slot++) {
-            if (client->slots[slot].busy && clients->protocol->turn != NULL) {
-                clients->protocol->turn(&client->slots[slot]);
-            }
-        }
-        send_due(client);
+    for (unsigned i = 0; i < clients->count; i++) {
+        clients->protocol->turn(&clients->items[i]);
     }
-    log_flush(&clients->log.log);
+    flush_log(clients);
 }
 
 void clients_settle(struct clients *clients)
@@ -492,38 +555,17 @@ void clients_settle(struct clients *clients)
     }
 }
 
-void clients_lose(struct clients *clients, unsigned node)
-{
-    if (clients->lost != NULL) {
-        clients->lost[node] = true;
-    }
-}
-
-unsigned clients_done(const struct clients *clients)
-{
-    unsigned done = 0;
-
-    for (unsigned i = 0; i < clients->options.workload->writers; i++) {
-        const struct lab_client *client = &clients->items[i];
-        done += client->ended;
-        if (client->gave_up) {
-            done += workload_share(clients->options.workload, i) - client->begun;
-        }
-    }
-    return done;
-}
-
 void clients_close(struct clients *clients)
 {
     clients->closing = true;
-    for (unsigned i = 0; clients->items != NULL && i < clients->options.workload->writers; i++) {
+    for (unsigned i = 0; i < clients->count && clients->protocol->close != NULL; i++) {
         clients->protocol->close(&clients->items[i]);
     }
 }
 
 void clients_free(struct clients *clients)
 {
-    for (unsigned i = 0; clients->items != NULL && i < clients->options.workload->writers; i++) {
+    for (unsigned i = 0; i < clients->count; i++) {
         if (clients->protocol->free != NULL) {
             clients->protocol->free(&clients->items[i]);
         }
@@ -532,13 +574,13 @@ void clients_free(struct clients *clients)
     if (clients->hub.context != NULL) {
         zmq_hub_close(&clients->hub);
     }
-    if (clients->items != NULL) {
-        client_log_close(&clients->log);
+    if (clients->has_log) {
+        clients->log.options.node = "lab";
+        log_close(&clients->log);
     }
     free(clients->items);
-    free(clients->lost);
-    json_object_free(&clients->replies.reply);
-    json_object_free(&clients->replies.value);
-    buffer_free(&clients->replies.json);
+    json_object_free(&clients->answer);
+    json_object_free(&clients->value);
     buffer_free(&clients->message);
+    buffer_free(&clients->json);
 }

@@ -1,95 +1,90 @@
-/* The clients of a run. Each sends its share of the workload and logs the results (client_log.h).
+/* The clients of a run. Each sends its share of the workload.
  *
- * In parts 2 to 4 a client calls one node by gRPC and never repeats a request. In Paxos it tries the
- * proposers in turn by HTTP, with the same message_uuid, until one answers or the time is up. For the chat,
- * see clients_chat.c. */
+ * In Parte 1 a client types at a node's prompt, and gets no answers. In parts 2 to 4 it calls one node by gRPC and
+ * never repeats a request. In Paxos it tries the proposers in turn by HTTP, with the same message_uuid, until one
+ * answers or the time is up. For the chat, see clients_chat.c.
+ *
+ * All clients share one log, clients.jsonl. Each request has one line before it is sent and one when it ends:
+ *
+ *   invoke    message_uuid sender_id command_type key value
+ *   complete  message_uuid status seq epoch value command_type key latency_us reason
+ *
+ * sender_id is the node that was asked, or the client if it may ask any member. The status is "ok", "error" if the
+ * request certainly had no effect, or "unknown". `value` in `complete` is the result of a GET. */
 #ifndef ORDEM_CLIENTS_H
 #define ORDEM_CLIENTS_H
 
 #include "common/json.h"
-#include "common/lab/clients/client_log.h"
-#include "common/lab/plan/part_plan.h"
 #include "common/lab/plan/workload.h"
+#include "common/lab/run/group.h"
 #include "common/net/grpc/grpc_client.h"
 #include "common/net/http/http_cluster.h"
 #include "common/net/zmq/zmq_socket.h"
+#include "common/uuid.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-#include <uv.h>
-
-struct clients_options {
-    const struct workload *workload;
-    enum part_users users;
-    const char *const *nodes; /* names of the members to ask; not owned */
-    unsigned node_count;
-    uint16_t port;      /* of the first node; the others are consecutive */
-    unsigned rate;      /* commands a second of each writer; 0: as fast as they are answered */
-    unsigned in_flight; /* the limit of open requests for each client */
-    uint32_t timeout_ms;
-    bool wait;             /* gRPC: ask to be answered after the apply */
-    bool first_takes_sets; /* gRPC: SETs go to the first node, else to the writer's own */
-    const char *log_path;
-    const char *part;    /* chat: the part's name */
-    uint16_t proxy_port; /* chat: the proxy's port */
-};
-
-/* Reused memory for parsing answers. */
-struct client_replies {
-    struct json_object reply, value;
-    struct buffer json;
+struct invocation {
+    char client[40];  /* the slot's name: client1, or client1.7 */
+    const char *type; /* "SET", "GET", or the chat's service */
+    struct uuid uuid;
+    struct workload_command command;
+    uint64_t started_ns; /* uv_hrtime */
 };
 
 /* A slot has at most one open request. The log shows each slot as a separate client. */
 struct client_slot {
     struct lab_client *client;
     struct invocation invocation;
-    unsigned asked; /* the node's index */
     bool busy;
-
-    struct grpc_request request; /* by gRPC */
-
-    struct cluster_ask ask; /* by HTTP */
-
-    struct chat_talk *talk; /* of the chat; owned */
+    struct grpc_request request;
+    struct cluster_ask ask;
 };
 
 struct lab_client {
     struct clients *clients;
+    char name[24];             /* client1 */
     unsigned number;           /* from 0 */
     unsigned node;             /* the index of its own node */
     struct client_slot *slots; /* owned */
-    unsigned begun, ended;     /* commands */
+    unsigned share;            /* its number of commands */
+    unsigned begun;            /* of these */
     unsigned timeouts;         /* in a row, since clients_settle */
     uint64_t timed_out_ns;     /* the time of the latest one */
     bool gave_up;
 
-    struct grpc_client connections[2]; /* by gRPC: to its own node and, if SETs go elsewhere, to the first */
+    struct grpc_client connections[2]; /* to its own node and, if SETs go elsewhere, to the first */
     unsigned connection_count;
-
-    struct chat_listener *listener; /* of the chat; owned */
-
-    struct http_cluster cluster; /* by HTTP */
+    struct http_cluster cluster;
+    struct chat_links *chat; /* owned */
 };
 
 struct clients {
-    struct clients_options options;
+    struct group *group;
+    const struct run_options *options;
     const struct clients_protocol *protocol;
+    struct workload workload;
+    struct member *nodes; /* the members that serve the clients */
+    unsigned node_count;
     struct lab_client *items; /* owned */
-    bool *lost;               /* by node; owned */
-    struct client_log log;
-    struct client_replies replies;
-    struct zmq_hub hub; /* of the chat; open if it has a context */
-    struct buffer message;
+    unsigned count;
+    unsigned slot_count; /* of each client */
+    struct log log;
+    char log_path[4200];
+    bool has_log;
+    struct zmq_hub hub; /* open if it has a context */
+
+    /* Reused memory for requests and answers: */
+    struct json_object answer, value;
+    struct buffer message, json;
+
     uint64_t elapsed_ms;
-    unsigned sets_done; /* answered ok */
-    bool closing;
+    unsigned done;       /* commands that have ended or were given up */
+    unsigned sets_done;  /* answered ok */
     uint64_t settled_ns; /* the time of clients_settle, or 0 */
+    bool closing;
 };
 
 /* Opens the log and prepares the connections. `clients` must be zeroed. Close it after an error, too. */
-int clients_open(struct clients *clients, uv_loop_t *loop, const struct clients_options *options,
-                 struct error *error);
+int clients_open(struct clients *clients, struct group *group, struct error *error);
 
 /* Connects and logs in. Call it until it returns true. */
 bool clients_greet(struct clients *clients);
@@ -100,12 +95,6 @@ void clients_turn(struct clients *clients, uint64_t elapsed_ms);
 /* Marks the end of the schedule. From now on, repeated timeouts make a client give up. */
 void clients_settle(struct clients *clients);
 
-/* Marks a node as down for good. Clients that depend on it give up. */
-void clients_lose(struct clients *clients, unsigned node);
-
-/* Commands that have ended or were given up. */
-unsigned clients_done(const struct clients *clients);
-
 /* Cancels open requests and closes the connections. */
 void clients_close(struct clients *clients);
 
@@ -114,35 +103,42 @@ void clients_free(struct clients *clients);
 
 /* ---- for the protocols ---- */
 
-#define CLIENTS_NO_NODE UINT32_MAX
-
-/* The operations of a protocol. Only open, send and close are required. */
+/* The operations of a protocol. Only `turn` is required. */
 struct clients_protocol {
     int (*open)(struct lab_client *client, uv_loop_t *loop, struct error *error);
+    bool (*greet)(struct lab_client *client);
+    void (*turn)(struct lab_client *client);
 
-    /* Returns the node to ask, or CLIENTS_NO_NODE. The default is the first node that is not lost. */
-    unsigned (*choose)(const struct lab_client *client, const struct workload_command *command);
-
-    /* Converts the slot's command into a request of this part. */
-    void (*prepare)(struct client_slot *slot);
-
-    /* Sends the slot's invocation; clients_end_slot is called later, never during this call. */
+    /* Logs and sends the slot's invocation. It calls clients_end_slot later, never during this call. */
     void (*send)(struct client_slot *slot);
 
-    /* Checks a busy slot for retries and timeouts. */
-    void (*turn)(struct client_slot *slot);
-
-    /* See clients_greet. */
-    bool (*greet)(struct clients *clients);
-
     void (*close)(struct lab_client *client);
-
     void (*free)(struct lab_client *client);
-
-    bool own_name; /* sender_id is the client, not the node */
 };
 
 extern const struct clients_protocol clients_chat;
+
+enum client_status { CLIENT_OK, CLIENT_ERROR, CLIENT_UNKNOWN };
+
+struct client_outcome {
+    enum client_status status;
+    const char *prefix; /* of the reason; may be NULL */
+    struct text reason; /* unless the status is ok */
+    int64_t seq, epoch; /* 0 where the answer has none */
+    struct text value;  /* the result of a GET as canonical JSON, if any */
+};
+
+/* As log_begin, in the name of a client. */
+bool clients_log_begin(struct clients *clients, enum log_level level, const char *client, const char *event);
+
+/* Also starts the clock of the invocation. */
+void clients_log_invoke(struct clients *clients, struct invocation *invocation, const char *sender);
+
+void clients_log_complete(struct clients *clients, const struct invocation *invocation,
+                          const struct client_outcome *outcome);
+
+/* Begins the client's commands that are due, as far as it has free slots. */
+void clients_send_due(struct lab_client *client);
 
 /* Logs the outcome, and sends the next command. */
 void clients_end_slot(struct client_slot *slot, const struct client_outcome *outcome, bool timed_out);

@@ -4,7 +4,12 @@
  * its key names, or, every fifth time, sends a private message. A GET asks for a history. A user repeats a
  * request with the same id until it is answered or the time is up.
  *
- * After a primary has died, a listener may receive a publication twice. It logs the second as repeated. */
+ * After a primary has died, a listener may receive a publication twice. It logs the second as repeated.
+ *
+ * Users and listeners add these lines to the clients' log:
+ *
+ *   send, receive     message_id service clock
+ *   deliver, discard  message_uuid sender_id command_type key value seq epoch ordem_local */
 #include "common/clock.h"
 #include "common/container_of.h"
 #include "common/lab/clients/clients.h"
@@ -15,133 +20,150 @@
 #include "parte5-chat/wire/refusal.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
-/* One user's connection. */
-struct chat_talk {
-    struct client_slot *slot;
-    struct zmq_socket socket; /* ZMQ_DEALER at the broker: [][question], [][answer] */
+/* The connection of a user or a listener. */
+struct chat_link {
+    struct clients *clients; /* NULL until the socket is open */
+    char name[40];
+    struct zmq_socket socket;
     struct lamport clock;
+    struct chat_message heard;
+};
+
+struct chat_user {
+    struct chat_link link; /* ZMQ_DEALER at the broker: [][question], [][answer] */
+    struct client_slot *slot;
     struct invocation greeting; /* a login, or the creation of a channel */
     unsigned greeted;           /* answered greetings */
     struct invocation *asking;  /* the open request, or NULL */
     struct buffer question;     /* encoded, for retries */
     uint64_t again_ms, deadline_ms;
     unsigned tries;
-    struct chat_message heard;
 };
 
-struct chat_listener {
-    struct lab_client *client;
-    struct zmq_socket socket; /* ZMQ_SUB at the proxy: [topic][publication] */
-    struct lamport clock;
-    char name[40];
-    int64_t last_seq; /* the highest one received */
+/* The connections of one client. */
+struct chat_links {
+    const struct lab_client *client;
+    struct chat_link listener; /* ZMQ_SUB at the proxy: [topic][publication] */
+    int64_t last_seq;          /* the highest one that the listener received */
     int64_t deliveries;
-    struct chat_message heard;
+    struct chat_user users[]; /* one for each slot */
 };
+
+/* ---- connections ---- */
+
+static int link_open(struct chat_link *link, struct clients *clients, int type, const char *member,
+                     struct error *error)
+{
+    char endpoint[ZMQ_ENDPOINT_LENGTH];
+
+    if (zmq_socket_open(&link->socket, &clients->hub, &(struct zmq_options){.type = type}, error) != 0) {
+        return error->code;
+    }
+    link->clients = clients;
+    snprintf(endpoint, sizeof endpoint, "tcp://127.0.0.1:%u", group_find(clients->group, member)->port);
+    return zmq_socket_connect(&link->socket, endpoint, error);
+}
+
+static void link_close(struct chat_link *link)
+{
+    if (link->clients != NULL) {
+        zmq_socket_close(&link->socket);
+    }
+}
 
 /* Logs a message with its Lamport time. `event` is "send" or "receive". */
-static void client_log_message(struct client_log *log, const char *event, const char *client,
-                               const char *service, struct text bytes, int64_t clock)
+static void log_message(const struct chat_link *link, const char *event, const char *service,
+                        struct text bytes, int64_t clock)
 {
+    struct log *log = &link->clients->log;
     char digest[17];
 
-    if (client_log_begin(log, LOG_DEBUG, client, event)) {
+    if (clients_log_begin(link->clients, LOG_DEBUG, link->name, event)) {
         snprintf(digest, sizeof digest, "%016" PRIx64, random_hash(bytes));
-        log_text(&log->log, "message_id", text_of(digest));
-        log_text(&log->log, "service", text_of(service));
-        log_int(&log->log, "clock", clock);
-        log_end(&log->log);
+        log_text(log, "message_id", text_of(digest));
+        log_text(log, "service", text_of(service));
+        log_int(log, "clock", clock);
+        log_end(log);
     }
+}
+
+/* Decodes a message into `heard`, and logs it. Returns false if it is invalid. */
+static bool link_receive(struct chat_link *link, enum chat_direction direction, struct text bytes)
+{
+    int64_t when;
+
+    if (chat_message_decode(&link->heard, direction, bytes, CHAT_MESSAGE_MAX, NULL) != 0 ||
+        !lamport_receive(&link->clock, link->heard.clock, &when)) {
+        return false;
+    }
+    log_message(link, "receive", chat_service_name(link->heard.service), bytes, when);
+    return true;
 }
 
 /* ---- the listener ---- */
 
 #define CHANNELS "k" /* the prefix of all channel names */
 
-static bool is_ours(const struct chat_listener *listener, struct text topic)
+static void log_publication(struct chat_links *chat)
 {
-    const struct lab_client *client = listener->client;
-    char name[32];
-
-    snprintf(name, sizeof name, "client%u", client->number + 1);
-    return (topic.length > 0 && topic.bytes[0] == CHANNELS[0]) || text_equal(topic, text_of(name));
-}
-
-static void log_publication(struct chat_listener *listener)
-{
-    struct client_log *log = &listener->client->clients->log;
-    const struct chat_message *heard = &listener->heard;
+    struct log *log = &chat->listener.clients->log;
+    const struct chat_message *heard = &chat->listener.heard;
     bool is_private = heard->service == SERVICE_PRIVATE_MESSAGE;
-    bool repeated = heard->seq <= listener->last_seq;
+    bool repeated = heard->seq <= chat->last_seq;
 
-    listener->last_seq = repeated ? listener->last_seq : heard->seq;
-    if (client_log_begin(log, LOG_INFO, listener->name, repeated ? "discard" : "deliver")) {
+    chat->last_seq = repeated ? chat->last_seq : heard->seq;
+    if (clients_log_begin(chat->listener.clients, LOG_INFO, chat->listener.name,
+                          repeated ? "discard" : "deliver")) {
         if (repeated) {
-            log_text(&log->log, "reason", text_of("repeated"));
+            log_text(log, "reason", text_of("repeated"));
         }
-        log_id(&log->log, "message_uuid", heard->request_id);
-        log_text(&log->log, "sender_id", is_private ? heard->source : heard->user);
-        log_text(&log->log, "command_type", text_of(is_private ? "message" : "publish"));
-        log_text(&log->log, "key", is_private ? heard->receiver : heard->channel);
-        log_text(&log->log, "value", heard->message);
-        log_int(&log->log, "seq", heard->seq);
-        log_int(&log->log, "epoch", heard->epoch);
+        log_id(log, "message_uuid", heard->request_id);
+        log_text(log, "sender_id", is_private ? heard->source : heard->user);
+        log_text(log, "command_type", text_of(is_private ? "message" : "publish"));
+        log_text(log, "key", is_private ? heard->receiver : heard->channel);
+        log_text(log, "value", heard->message);
+        log_int(log, "seq", heard->seq);
+        log_int(log, "epoch", heard->epoch);
         if (!repeated) {
-            log_int(&log->log, "ordem_local", ++listener->deliveries);
+            log_int(log, "ordem_local", ++chat->deliveries);
         }
-        log_end(&log->log);
+        log_end(log);
     }
 }
 
 static void on_publication(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
-    struct chat_listener *listener = container_of(socket, struct chat_listener, socket);
-    int64_t when;
+    struct chat_links *chat = container_of(socket, struct chat_links, listener.socket);
+    const struct chat_message *heard = &chat->listener.heard;
+    /* A subscription matches as a prefix, so client1 also receives the messages for client10. */
+    bool is_ours = (frames[0].length > 0 && frames[0].bytes[0] == CHANNELS[0]) ||
+                   text_equal(frames[0], text_of(chat->client->name));
 
-    if (!is_ours(listener, frames[0]) ||
-        chat_message_decode(&listener->heard, CHAT_REQUEST, frames[count - 1], CHAT_MESSAGE_MAX, NULL) != 0 ||
-        !lamport_receive(&listener->clock, listener->heard.clock, &when)) {
-        return;
-    }
-    client_log_message(&listener->client->clients->log, "receive", listener->name,
-                       chat_service_name(listener->heard.service), frames[count - 1], when);
-    if (listener->heard.service == SERVICE_PUBLICATION ||
-        listener->heard.service == SERVICE_PRIVATE_MESSAGE) {
-        log_publication(listener);
+    if (is_ours && link_receive(&chat->listener, CHAT_REQUEST, frames[count - 1]) &&
+        (heard->service == SERVICE_PUBLICATION || heard->service == SERVICE_PRIVATE_MESSAGE)) {
+        log_publication(chat);
     }
 }
 
-static int chat_listener_open(struct lab_client *client, struct error *error)
+static int open_listener(struct lab_client *client, struct error *error)
 {
     struct clients *clients = client->clients;
-    const struct zmq_options options = {.type = ZMQ_SUB};
-    struct chat_listener *listener = memory_new_zeroed(1, sizeof *listener);
-    char endpoint[ZMQ_ENDPOINT_LENGTH];
+    struct chat_link *listener = &client->chat->listener;
 
-    listener->client = client;
     listener->socket.on_message = on_publication;
     snprintf(listener->name, sizeof listener->name, "listener%u", client->number + 1);
-    int code = zmq_socket_open(&listener->socket, &clients->hub, &options, error);
-    if (code != 0) {
-        free(listener);
-        return code;
+    if (clients_log_begin(clients, LOG_INFO, listener->name, "start")) {
+        log_text(&clients->log, "part", text_of(clients->options->part));
+        log_text(&clients->log, "role", text_of("listener"));
+        log_end(&clients->log);
     }
-    client->listener = listener;
-    if (client_log_begin(&clients->log, LOG_INFO, listener->name, "start")) {
-        log_text(&clients->log.log, "part", text_of(clients->options.part));
-        log_text(&clients->log.log, "role", text_of("listener"));
-        log_end(&clients->log.log);
+    if (link_open(listener, clients, ZMQ_SUB, "proxy", error) != 0 ||
+        zmq_socket_subscribe(&listener->socket, text_of(CHANNELS), error) != 0) {
+        return error->code;
     }
-    snprintf(endpoint, sizeof endpoint, "tcp://127.0.0.1:%u", clients->options.proxy_port);
-    code = zmq_socket_subscribe(&listener->socket, text_of(CHANNELS), error);
-    code = code == 0
-               ? zmq_socket_subscribe(&listener->socket, text_of(client->slots[0].invocation.client), error)
-               : code;
-    return code == 0 ? zmq_socket_connect(&listener->socket, endpoint, error) : code;
+    return zmq_socket_subscribe(&listener->socket, text_of(client->slots[0].invocation.client), error);
 }
 
 /* ---- requests ---- */
@@ -152,9 +174,9 @@ static int chat_listener_open(struct lab_client *client, struct error *error)
 #define PRIVATE_EACH   5 /* every fifth message is private */
 #define NO_SERVER_WORD "no server takes questions now"
 
-static uint64_t now_of(const struct chat_talk *talk)
+static uint64_t now_of(const struct chat_user *user)
 {
-    return uv_now(talk->slot->client->clients->hub.loop);
+    return uv_now(user->link.clients->hub.loop);
 }
 
 /* Fills the fields of all services; the encoder picks those that it needs. The texts point into the
@@ -177,246 +199,183 @@ static struct chat_message question_of(const struct invocation *invocation)
     return question;
 }
 
-static void send_question(struct chat_talk *talk)
+static void send_question(struct chat_user *user)
 {
-    struct text frames[] = {text_of(""), buffer_text(&talk->question)};
+    struct text frames[] = {text_of(""), buffer_text(&user->question)};
 
-    talk->tries++;
-    talk->again_ms = now_of(talk) + ATTEMPT_MS;
-    (void)zmq_socket_send(&talk->socket, frames, 2, NULL); /* a retry covers a failure */
+    user->tries++;
+    user->again_ms = now_of(user) + ATTEMPT_MS;
+    (void)zmq_socket_send(&user->link.socket, frames, 2, NULL); /* a retry covers a failure */
 }
 
-static void ask(struct chat_talk *talk, struct invocation *invocation, uint64_t timeout_ms)
+static void ask(struct chat_user *user, struct invocation *invocation, uint64_t timeout_ms)
 {
     struct chat_message question = question_of(invocation);
 
+    clients_log_invoke(user->link.clients, invocation, invocation->client);
     question.timestamp_ms = clock_wall_us() / 1000;
-    question.clock = lamport_send(&talk->clock);
-    buffer_clear(&talk->question);
-    if (chat_message_encode(&question, CHAT_REQUEST, CHAT_MESSAGEPACK, CHAT_MESSAGE_MAX, &talk->question,
+    question.clock = lamport_send(&user->link.clock);
+    buffer_clear(&user->question);
+    if (chat_message_encode(&question, CHAT_REQUEST, CHAT_MESSAGEPACK, CHAT_MESSAGE_MAX, &user->question,
                             NULL) != 0) {
         abort(); /* the lab's messages always fit */
     }
-    client_log_message(&talk->slot->client->clients->log, "send", invocation->client, invocation->type,
-                       buffer_text(&talk->question), question.clock);
-    talk->asking = invocation;
-    talk->deadline_ms = now_of(talk) + timeout_ms;
-    talk->tries = 0;
-    send_question(talk);
+    log_message(&user->link, "send", invocation->type, buffer_text(&user->question), question.clock);
+    user->asking = invocation;
+    user->deadline_ms = now_of(user) + timeout_ms;
+    user->tries = 0;
+    send_question(user);
 }
 
-/* ---- logins and channels ---- */
-
-/* Each user logs in. The first user also creates every channel. */
-static unsigned greetings(const struct chat_talk *talk)
+static void end(struct chat_user *user, enum client_status status, struct text reason)
 {
-    const struct lab_client *client = talk->slot->client;
-    bool first = client->number == 0 && talk->slot == client->slots;
+    const struct client_outcome outcome = {status, .reason = reason};
+    struct invocation *invocation = user->asking;
 
-    return 1 + (first ? client->clients->options.workload->keys : 0);
-}
-
-static void greet_next(struct chat_talk *talk)
-{
-    struct invocation *greeting = &talk->greeting;
-
-    if (talk->asking != NULL || talk->greeted >= greetings(talk)) {
-        return;
-    }
-    *greeting = (struct invocation){.type = talk->greeted == 0 ? "login" : "channel", .uuid = uuid_new()};
-    memcpy(greeting->client, talk->slot->invocation.client, sizeof greeting->client);
-    greeting->sender = talk->slot->invocation.client;
-    if (talk->greeted > 0) {
-        snprintf(greeting->command.key, sizeof greeting->command.key, "k%u", talk->greeted);
-    }
-    client_log_invoke(&talk->slot->client->clients->log, greeting);
-    greeting->started_ns = uv_hrtime();
-    ask(talk, greeting, GREETING_MS);
-}
-
-/* ---- answers ---- */
-
-static void end(struct chat_talk *talk, const struct client_outcome *outcome)
-{
-    struct invocation *invocation = talk->asking;
-
-    talk->asking = NULL;
-    if (invocation == &talk->greeting) {
-        client_log_complete(&talk->slot->client->clients->log, invocation, outcome);
-        talk->greeted += outcome->status == CLIENT_OK; /* otherwise it is repeated */
+    user->asking = NULL;
+    if (invocation == &user->greeting) {
+        clients_log_complete(user->link.clients, invocation, &outcome);
+        user->greeted += status == CLIENT_OK; /* otherwise it is repeated */
     } else {
-        clients_end_slot(talk->slot, outcome, outcome->status == CLIENT_UNKNOWN);
-    }
-}
-
-static void end_with(struct chat_talk *talk, enum client_status status, const char *prefix, struct text why)
-{
-    struct client_outcome outcome = {0};
-
-    client_outcome_set(&outcome, status, prefix, why);
-    end(talk, &outcome);
-}
-
-static bool is_too_early(const struct chat_message *answer)
-{
-    struct text why = refusal_reason(answer);
-
-    return answer->status == STATUS_ERROR &&
-           (text_equal(why, text_of(CHAT_NO_PRIMARY)) || text_equal(why, text_of(NO_SERVER_WORD)));
-}
-
-static void take_answer(struct chat_talk *talk, const struct chat_message *answer)
-{
-    if (is_too_early(answer)) {
-        talk->again_ms = now_of(talk) + TOO_EARLY_MS;
-    } else if (answer->status == STATUS_ERROR) { /* an earlier attempt may still succeed */
-        end_with(talk, talk->tries > 1 || refusal_is_possibly_done(answer) ? CLIENT_UNKNOWN : CLIENT_ERROR,
-                 "", refusal_reason(answer));
-    } else {
-        end(talk, &(struct client_outcome){.status = CLIENT_OK});
+        clients_end_slot(user->slot, &outcome, status == CLIENT_UNKNOWN);
     }
 }
 
 static void on_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
-    struct chat_talk *talk = container_of(socket, struct chat_talk, socket);
-    struct clients *clients = talk->slot->client->clients;
-    int64_t when;
+    struct chat_user *user = container_of(socket, struct chat_user, link.socket);
+    const struct chat_message *answer = &user->link.heard;
 
-    if (chat_message_decode(&talk->heard, CHAT_ANSWER, frames[count - 1], CHAT_MESSAGE_MAX, NULL) != 0 ||
-        !lamport_receive(&talk->clock, talk->heard.clock, &when)) {
-        return; /* the request will be repeated */
+    if (!link_receive(&user->link, CHAT_ANSWER, frames[count - 1]) || user->asking == NULL ||
+        !text_equal(answer->request_id, text_of(user->asking->uuid.text))) {
+        return; /* the answer is invalid or stale */
     }
-    client_log_message(&clients->log, "receive", talk->slot->invocation.client,
-                       chat_service_name(talk->heard.service), frames[count - 1], when);
-    if (talk->asking != NULL &&
-        text_equal(talk->heard.request_id, text_of(talk->asking->uuid.text))) { /* else it is stale */
-        take_answer(talk, &talk->heard);
-    }
-}
-
-/* ---- a slot ---- */
-
-static void prepare(struct client_slot *slot)
-{
-    struct invocation *invocation = &slot->invocation;
-    const struct lab_client *client = slot->client;
-    unsigned writers = client->clients->options.workload->writers;
-
-    if (!invocation->command.is_set) {
-        invocation->type = "history";
-    } else if (client->begun % PRIVATE_EACH == 0 && client->clients->options.in_flight == 1) {
-        invocation->type = "message";
-        snprintf(invocation->command.key, sizeof invocation->command.key, "client%u",
-                 (client->number + 1) % writers + 1);
-    } else {
-        invocation->type = "publish";
-    }
-}
-
-static void send_slot(struct client_slot *slot)
-{
-    ask(slot->talk, &slot->invocation, slot->client->clients->options.timeout_ms);
-}
-
-static void turn(struct client_slot *slot)
-{
-    struct chat_talk *talk = slot->talk;
-
-    if (talk->asking == NULL || now_of(talk) < talk->again_ms) {
+    if (answer->status != STATUS_ERROR) {
+        end(user, CLIENT_OK, (struct text){0});
         return;
     }
-    if (now_of(talk) >= talk->deadline_ms) {
-        end_with(talk, CLIENT_UNKNOWN, "no answer", (struct text){0});
+    struct text reason = refusal_reason(answer);
+    if (text_equal(reason, text_of(CHAT_NO_PRIMARY)) || text_equal(reason, text_of(NO_SERVER_WORD))) {
+        user->again_ms = now_of(user) + TOO_EARLY_MS;
+    } else { /* an earlier attempt may still succeed */
+        end(user, user->tries > 1 || refusal_is_possibly_done(answer) ? CLIENT_UNKNOWN : CLIENT_ERROR,
+            reason);
+    }
+}
+
+/* Repeats the open request, or ends it if its time is up. */
+static void retry(struct chat_user *user)
+{
+    if (user->asking == NULL || now_of(user) < user->again_ms) {
+        return;
+    }
+    if (now_of(user) >= user->deadline_ms) {
+        end(user, CLIENT_UNKNOWN, text_of("no answer"));
     } else {
-        send_question(talk);
+        send_question(user);
     }
 }
 
-static bool greet(struct clients *clients)
-{
-    bool done = true;
-
-    for (unsigned i = 0; i < clients->options.workload->writers; i++) {
-        for (unsigned s = 0; s < clients->options.in_flight; s++) {
-            struct chat_talk *talk = clients->items[i].slots[s].talk;
-            turn(talk->slot);
-            greet_next(talk);
-            done &= talk->greeted == greetings(talk);
-        }
-    }
-    return done;
-}
-
-/* ---- opening and closing ---- */
-
-static int open_talk(struct client_slot *slot, struct error *error)
-{
-    struct clients *clients = slot->client->clients;
-    const struct zmq_options options = {.type = ZMQ_DEALER};
-    struct chat_talk *talk = memory_new_zeroed(1, sizeof *talk);
-    char endpoint[ZMQ_ENDPOINT_LENGTH];
-
-    talk->slot = slot;
-    talk->socket.on_message = on_answer;
-    int code = zmq_socket_open(&talk->socket, &clients->hub, &options, error);
-    if (code != 0) {
-        free(talk);
-        return code;
-    }
-    slot->talk = talk;
-    snprintf(endpoint, sizeof endpoint, "tcp://127.0.0.1:%u", clients->options.port);
-    return zmq_socket_connect(&talk->socket, endpoint, error);
-}
+/* ---- the protocol ---- */
 
 static int open_client(struct lab_client *client, uv_loop_t *loop, struct error *error)
 {
     struct clients *clients = client->clients;
     int code = clients->hub.context == NULL ? zmq_hub_open(&clients->hub, loop, error) : 0;
 
-    for (unsigned i = 0; code == 0 && i < clients->options.in_flight; i++) {
-        code = open_talk(&client->slots[i], error);
+    client->chat =
+        memory_new_zeroed(1, sizeof *client->chat + clients->slot_count * sizeof *client->chat->users);
+    client->chat->client = client;
+    for (unsigned i = 0; code == 0 && i < clients->slot_count; i++) {
+        struct chat_user *user = &client->chat->users[i];
+        user->slot = &client->slots[i];
+        user->link.socket.on_message = on_answer;
+        memcpy(user->link.name, user->slot->invocation.client, sizeof user->link.name);
+        code = link_open(&user->link, clients, ZMQ_DEALER, "broker", error);
     }
-    return code == 0 ? chat_listener_open(client, error) : code;
+    return code == 0 ? open_listener(client, error) : code;
+}
+
+static void send_greeting(struct chat_user *user)
+{
+    struct invocation *greeting = &user->greeting;
+
+    *greeting = (struct invocation){.type = user->greeted == 0 ? "login" : "channel", .uuid = uuid_new()};
+    memcpy(greeting->client, user->link.name, sizeof greeting->client);
+    if (user->greeted > 0) {
+        snprintf(greeting->command.key, sizeof greeting->command.key, CHANNELS "%u", user->greeted);
+    }
+    ask(user, greeting, GREETING_MS);
+}
+
+/* Each user logs in. The first user also creates every channel. */
+static bool greet(struct lab_client *client)
+{
+    bool done = true;
+
+    for (unsigned i = 0; i < client->clients->slot_count; i++) {
+        struct chat_user *user = &client->chat->users[i];
+        unsigned greetings = 1 + (client->number == 0 && i == 0 ? client->clients->options->keys : 0);
+        retry(user);
+        if (user->asking == NULL && user->greeted < greetings) {
+            send_greeting(user);
+        }
+        done &= user->greeted == greetings;
+    }
+    return done;
+}
+
+static void turn(struct lab_client *client)
+{
+    for (unsigned i = 0; i < client->clients->slot_count; i++) {
+        retry(&client->chat->users[i]);
+    }
+    clients_send_due(client);
+}
+
+static void send_command(struct client_slot *slot)
+{
+    struct invocation *invocation = &slot->invocation;
+    const struct lab_client *client = slot->client;
+    const struct clients *clients = client->clients;
+
+    if (!invocation->command.is_set) {
+        invocation->type = "history";
+    } else if (client->begun % PRIVATE_EACH == 0 && clients->slot_count == 1) {
+        invocation->type = "message";
+        snprintf(invocation->command.key, sizeof invocation->command.key, "client%u",
+                 (client->number + 1) % clients->count + 1);
+    } else {
+        invocation->type = "publish";
+    }
+    ask(&client->chat->users[slot - client->slots], invocation, clients->options->timeout_ms);
 }
 
 static void close_client(struct lab_client *client)
 {
-    for (unsigned i = 0; client->slots != NULL && i < client->clients->options.in_flight; i++) {
-        struct chat_talk *talk = client->slots[i].talk;
-        if (talk != NULL && talk->asking != NULL) {
-            end_with(talk, CLIENT_UNKNOWN, "the run was ended", (struct text){0});
+    for (unsigned i = 0; i < client->clients->slot_count; i++) {
+        struct chat_user *user = &client->chat->users[i];
+        if (user->asking != NULL) {
+            end(user, CLIENT_UNKNOWN, text_of("the run was ended"));
         }
-        if (talk != NULL) {
-            zmq_socket_close(&talk->socket);
-        }
+        link_close(&user->link);
     }
-    if (client->listener != NULL) {
-        zmq_socket_close(&client->listener->socket);
-    }
+    link_close(&client->chat->listener);
 }
 
 static void free_client(struct lab_client *client)
 {
-    for (unsigned i = 0; client->slots != NULL && i < client->clients->options.in_flight; i++) {
-        struct chat_talk *talk = client->slots[i].talk;
-        if (talk != NULL) {
-            buffer_free(&talk->question);
-            chat_message_free(&talk->heard);
-            free(talk);
-        }
+    for (unsigned i = 0; i < client->clients->slot_count; i++) {
+        buffer_free(&client->chat->users[i].question);
+        chat_message_free(&client->chat->users[i].link.heard);
     }
-    if (client->listener != NULL) {
-        chat_message_free(&client->listener->heard);
-        free(client->listener);
-    }
+    chat_message_free(&client->chat->listener.heard);
+    free(client->chat);
 }
 
 const struct clients_protocol clients_chat = {.open = open_client,
-                                              .prepare = prepare,
-                                              .send = send_slot,
-                                              .turn = turn,
                                               .greet = greet,
+                                              .turn = turn,
+                                              .send = send_command,
                                               .close = close_client,
-                                              .free = free_client,
-                                              .own_name = true};
+                                              .free = free_client};

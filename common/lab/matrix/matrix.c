@@ -1,14 +1,11 @@
 #include "common/lab/matrix/matrix.h"
 
 #include "common/lab/history/tell.h"
-#include "common/lab/plan/part_plan.h"
 #include "common/memory.h"
 #include "common/words.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* ---- columns ---- */
 
@@ -67,9 +64,11 @@ static void cell_add_outcome(struct matrix_cell *cell, enum outcome outcome, uin
     cell->violated_runs += outcome == OUTCOME_VIOLATED;
     cell->unknown_runs += outcome == OUTCOME_UNKNOWN;
     cell->count += count;
-    cell->outcome = cell->violated_runs > 0  ? CELL_VIOLATED
-                    : cell->unknown_runs > 0 ? CELL_UNKNOWN
-                                             : CELL_HOLDS;
+    if (cell->violated_runs > 0) {
+        cell->outcome = CELL_VIOLATED;
+    } else {
+        cell->outcome = cell->unknown_runs > 0 ? CELL_UNKNOWN : CELL_HOLDS;
+    }
 }
 
 static void set_text(struct buffer *buffer, const struct buffer *text)
@@ -78,33 +77,26 @@ static void set_text(struct buffer *buffer, const struct buffer *text)
     buffer_add(buffer, text->bytes, text->length);
 }
 
-static void make_printable(struct buffer *buffer)
-{
-    buffer_add_char(buffer, '\0');
-    text_make_printable(buffer->bytes);
-    buffer->length = strlen(buffer->bytes);
-}
-
+/* Adds the line of an event, unless the proof has it already. */
 static void proof_quote_line(struct proof *proof, const struct report *report, uint32_t event)
 {
+    if (event == HISTORY_NONE || proof->line_count == EVIDENCE_MAX) {
+        return;
+    }
     struct line_place place = report->history->events[event].place;
-    struct proof_line *line;
-
+    const char *file = log_sources_name(report->sources, place.source);
     for (size_t i = 0; i < proof->line_count; i++) {
-        line = &proof->lines[i];
-        if (line->number == place.number &&
-            strcmp(line->file, log_sources_name(report->sources, place.source)) == 0) {
+        if (proof->lines[i].number == place.number && strcmp(proof->lines[i].file, file) == 0) {
             return;
         }
     }
-    if (proof->line_count == EVIDENCE_MAX) {
-        return;
-    }
-    line = &proof->lines[proof->line_count++];
-    snprintf(line->file, sizeof line->file, "%.63s", log_sources_name(report->sources, place.source));
+    struct proof_line *line = &proof->lines[proof->line_count++];
+    snprintf(line->file, sizeof line->file, "%.63s", file);
     line->number = place.number;
     log_sources_line(report->sources, place, &line->text);
-    make_printable(&line->text);
+    buffer_add_char(&line->text, '\0');
+    text_make_printable(line->text.bytes);
+    line->text.length = strlen(line->text.bytes);
 }
 
 static void proof_begin(struct proof *proof, const struct run_options *run, const struct buffer *story)
@@ -122,7 +114,7 @@ static void proof_quote_verdict(struct proof *proof, const struct report *report
     }
 }
 
-static void cells_add_failure(struct matrix_cell *cell, const char *reason)
+static void cell_add_failure(struct matrix_cell *cell, const char *reason)
 {
     buffer_clear(&cell->why);
     buffer_add_string(&cell->why, reason);
@@ -146,365 +138,234 @@ static void add_verdict(struct matrix_cell *cell, const struct run_options *run,
     cell_add_outcome(cell, verdict->outcome, verdict->outcome == OUTCOME_VIOLATED ? verdict->count : 0);
 }
 
-static void cells_add_guarantees(struct matrix_row *row, const struct run_options *run,
-                                 const struct report *report)
-{
-    for (enum promise column = 0; column < PROMISE_COUNT; column++) {
-        if (matrix_columns[column].guarantee != GUARANTEE_COUNT) {
-            add_verdict(&row->cells[column], run, report,
-                        &report->judgement->verdicts[matrix_columns[column].guarantee]);
-        }
-    }
-}
+/* ---- drills: the service while the member was down ---- */
 
-/* ---- drills: were commands answered while the member was down? ---- */
-
-struct timed_request {
-    uint32_t sent, ended; /* events; `ended` may be HISTORY_NONE */
-    bool answered;        /* with ok, before the restart */
-};
-
-struct service {
+/* The first kill of a run, and its consequences. */
+struct drill {
+    const struct report *report;
     const struct history *history;
-    bool whole;             /* all clients depend on the killed process, so requests to it count too */
-    int64_t from_us, to_us; /* from the kill to the restart */
-    struct timed_request *requests; /* sorted by send time */
-    uint32_t kill, restart;         /* events, or HISTORY_NONE */
-    uint32_t process;               /* the killed one; HISTORY_NONE for a broker */
+    bool coordinator;       /* all clients depend on the killed process, so requests to it count too */
+    uint32_t kill, restart; /* events, or HISTORY_NONE */
+    int64_t from_us, to_us; /* their times */
+    uint32_t process;       /* the killed one; HISTORY_NONE for a broker */
     struct text target;
-    bool was_answering;  /* a command succeeded before the kill */
-    uint64_t sent;       /* commands between kill and restart */
-    uint64_t answered;   /* before the restart */
+    struct buffer others; /* killed before the restart: " (and acceptor-2)" */
+
+    /* The commands that were sent between the kill and the restart: */
+    uint64_t sent, answered;
     int64_t back_us;     /* from the kill until all commands succeed; -1: never */
-    int64_t silence_us;  /* the longest time without an answer; -1: unknown */
     uint32_t unanswered; /* the invocation of the first failed command */
     uint32_t refusal;    /* its completion, or HISTORY_NONE */
+    bool was_answering;  /* a command succeeded before the kill */
+    bool served;
+
+    /* The state in the end: */
+    uint64_t missing; /* acknowledged commands that live replicas lack */
+    const struct operation *first_missing;
+    uint64_t losses;              /* these, and the violations of convergence and delivery */
+    const struct verdict *broken; /* convergence or delivery, if it counts and is violated */
+    const struct verdict *doubt;  /* the same, if it is unknown */
 };
 
 /* A command sent this shortly before the restart may be answered after it, as on a busy machine. */
 #define ON_ITS_WAY_US 600000
 
-static int64_t time_of(const struct service *service, uint32_t event)
+static int64_t time_of(const struct drill *drill, uint32_t event)
 {
-    return service->history->events[event].wall_us;
+    return drill->history->events[event].wall_us;
 }
 
-static void add_request(struct service *service, uint32_t sent, uint32_t ended, bool succeeded)
+static void find_kill(struct drill *drill)
 {
-    int64_t sent_us = time_of(service, sent);
-    bool in_time = ended != HISTORY_NONE && time_of(service, ended) <= service->to_us;
+    const struct history *history = drill->history;
 
-    service->was_answering |= succeeded && in_time && time_of(service, ended) <= service->from_us;
-    if (sent_us <= service->from_us || sent_us >= service->to_us ||
-        (!in_time && sent_us + ON_ITS_WAY_US > service->to_us)) {
-        return;
-    }
-    service->requests[service->sent++] = (struct timed_request){sent, ended, succeeded && in_time};
-}
-
-/* Takes the requests from the clients' log. */
-static void add_operations(struct service *service)
-{
-    const struct history *history = service->history;
-
-    for (size_t i = 0; i < history->operation_count; i++) {
-        const struct operation *operation = &history->operations[i];
-        struct text asked = names_text(&history->texts, history->commands[operation->command].sender);
-        if (service->whole || !text_equal(asked, service->target)) {
-            add_request(service, operation->invoke, operation->complete, operation->status == OPERATION_OK);
+    for (size_t i = 0; drill->restart == HISTORY_NONE && i < history->intervention_count; i++) {
+        const struct intervention *intervention = &history->interventions[i];
+        enum event_kind kind = history->events[intervention->event].kind;
+        struct text name = names_text(&history->texts, intervention->target);
+        if (kind == EVENT_KILL && drill->kill == HISTORY_NONE) {
+            drill->kill = intervention->event;
+            drill->from_us = time_of(drill, drill->kill);
+            drill->process = intervention->process;
+            drill->target = name;
+        } else if (kind == EVENT_KILL) {
+            buffer_add_format(&drill->others, _(" (and %.*s)"), (int)name.length, name.bytes);
+        } else if (kind == EVENT_RESTART && text_equal(name, drill->target)) {
+            drill->restart = intervention->event;
+            drill->to_us = time_of(drill, drill->restart);
         }
     }
 }
 
-/* Without clients, a command counts as answered when its sender delivers it. */
-static void add_typed(struct service *service)
+/* `sent` and `ended` are events. back_us is correct only if the requests come in the order of their times. */
+static void add_request(struct drill *drill, uint32_t sent, uint32_t ended, bool succeeded)
 {
-    const struct history *history = service->history;
+    int64_t sent_us = time_of(drill, sent);
+    bool in_time = ended != HISTORY_NONE && time_of(drill, ended) <= drill->to_us;
+
+    drill->was_answering |= succeeded && in_time && time_of(drill, ended) <= drill->from_us;
+    if (sent_us <= drill->from_us || sent_us >= drill->to_us ||
+        (!in_time && sent_us + ON_ITS_WAY_US > drill->to_us)) {
+        return;
+    }
+    drill->sent++;
+    if (succeeded && in_time) {
+        drill->answered++;
+        drill->back_us = drill->back_us < 0 ? sent_us - drill->from_us : drill->back_us;
+        return;
+    }
+    drill->back_us = -1;
+    if (drill->unanswered == HISTORY_NONE || sent_us < time_of(drill, drill->unanswered)) {
+        drill->unanswered = sent;
+        drill->refusal = ended;
+    }
+}
+
+/* Takes the requests from the clients' log. */
+static void add_operations(struct drill *drill)
+{
+    const struct history *history = drill->history;
+
+    for (size_t i = 0; i < history->operation_count; i++) {
+        const struct operation *operation = &history->operations[i];
+        struct text asked = names_text(&history->texts, history->commands[operation->command].sender);
+        if (drill->coordinator || !text_equal(asked, drill->target)) {
+            add_request(drill, operation->invoke, operation->complete, operation->status == OPERATION_OK);
+        }
+    }
+}
+
+/* Parte 1 has no clients and no coordinator. A command counts as answered when its sender delivers it. */
+static void add_typed(struct drill *drill)
+{
+    const struct history *history = drill->history;
     uint32_t *deliveries = history_own_deliveries(history);
 
     for (size_t c = 0; c < history->command_count; c++) {
         uint32_t sent = history->commands[c].send_event;
-        if (sent != HISTORY_NONE && (service->whole || history->events[sent].process != service->process)) {
-            add_request(service, sent, deliveries[c], true);
+        if (sent != HISTORY_NONE && history->events[sent].process != drill->process) {
+            add_request(drill, sent, deliveries[c], true);
         }
     }
     free(deliveries);
 }
 
-static void find_interventions(struct service *service)
+/* ---- drills: the losses in the end ---- */
+
+/* Counts the acknowledged commands that a replica has neither delivered nor received in a snapshot. */
+static void count_missing(struct drill *drill, uint32_t process)
 {
-    const struct history *history = service->history;
-    uint32_t target = NAMES_NONE;
-
-    for (size_t i = 0; i < history->intervention_count; i++) {
-        const struct intervention *intervention = &history->interventions[i];
-        enum event_kind kind = history->events[intervention->event].kind;
-        if (kind == EVENT_KILL && service->kill == HISTORY_NONE) {
-            service->kill = intervention->event;
-            service->process = intervention->process;
-            target = intervention->target;
-            service->target = names_text(&history->texts, target);
-        } else if (kind == EVENT_RESTART && service->restart == HISTORY_NONE &&
-                   intervention->target == target) {
-            service->restart = intervention->event;
-        }
-    }
-}
-
-static void sum_up(struct service *service)
-{
-    for (size_t i = 0; i < service->sent; i++) {
-        const struct timed_request *request = &service->requests[i];
-        if (request->answered) {
-            service->answered++;
-            service->back_us =
-                service->back_us < 0 ? time_of(service, request->sent) - service->from_us : service->back_us;
-        } else {
-            service->back_us = -1;
-            if (service->unanswered == HISTORY_NONE) {
-                service->unanswered = request->sent;
-                service->refusal = request->ended;
-            }
-        }
-    }
-}
-
-static int compare_requests(const void *a, const void *b, void *history)
-{
-    const struct timed_request *first = a;
-    const struct timed_request *second = b;
-    const struct event *events = ((const struct history *)history)->events;
-    int64_t apart = events[first->sent].wall_us - events[second->sent].wall_us;
-
-    return apart != 0 ? (apart > 0) - (apart < 0)
-                      : (first->sent > second->sent) - (first->sent < second->sent);
-}
-
-/* Examines the first kill. */
-static void service_measure(const struct history *history, bool whole, struct service *service)
-{
-    *service = (struct service){.history = history,
-                                .whole = whole,
-                                .to_us = INT64_MAX,
-                                .kill = HISTORY_NONE,
-                                .restart = HISTORY_NONE,
-                                .process = HISTORY_NONE,
-                                .unanswered = HISTORY_NONE,
-                                .refusal = HISTORY_NONE,
-                                .back_us = -1,
-                                .silence_us = -1};
-    find_interventions(service);
-    if (service->kill == HISTORY_NONE) {
-        return;
-    }
-    service->from_us = time_of(service, service->kill);
-    if (service->restart != HISTORY_NONE) {
-        service->to_us = time_of(service, service->restart);
-    }
-    service->requests =
-        memory_new((history->operation_count + history->command_count) * sizeof *service->requests);
-    if (history->operation_count > 0) {
-        add_operations(service);
-    } else {
-        add_typed(service);
-    }
-    qsort_r(service->requests, service->sent, sizeof *service->requests, compare_requests, (void *)history);
-    sum_up(service);
-    if (history->operation_count > 0 && service->restart != HISTORY_NONE) {
-        service->silence_us = history_find_silence(history, service->from_us, service->to_us).longest_us;
-    }
-    free(service->requests);
-}
-
-/* ---- drills: does every replica have all acknowledged commands in the end? ---- */
-
-struct loss {
-    uint64_t count;     /* acknowledged commands that live replicas lack */
-    uint32_t operation; /* the first one, or HISTORY_NONE */
-    uint32_t process;   /* the replica that lacks it */
-};
-
-/* Returns a table by process and command: delivered in any incarnation. */
-static bool *find_delivered(const struct history *history)
-{
-    bool *delivered = memory_new_zeroed(history->process_count * history->command_count, sizeof *delivered);
+    const struct history *history = drill->history;
+    bool *delivered = memory_new_zeroed(history->command_count, sizeof *delivered);
+    int64_t installed = history_installed(history, process);
 
     for (size_t e = 0; e < history->event_count; e++) {
-        const struct event *event = &history->events[e];
-        if (event->kind == EVENT_DELIVER) {
-            delivered[event->process * history->command_count + event->command] = true;
+        if (history->events[e].kind == EVENT_DELIVER && history->events[e].process == process) {
+            delivered[history->events[e].command] = true;
         }
     }
-    return delivered;
-}
-
-/* Only replicas that are up at the end and have a complete log are checked. */
-static bool is_up(const struct history *history, uint32_t process)
-{
-    return history->processes[process].role == ROLE_REPLICA && !history->processes[process].cut &&
-           !history_last_incarnation(history, process)->crashed;
-}
-
-static struct loss loss_measure(const struct history *history)
-{
-    struct loss loss = {.operation = HISTORY_NONE};
-    bool *delivered = find_delivered(history);
-
-    for (uint32_t p = 0; p < history->process_count; p++) {
-        int64_t installed = history_installed(history, p);
-        for (uint32_t i = 0; is_up(history, p) && i < history->operation_count; i++) {
-            uint32_t number = history->operations[i].command;
-            const struct command_record *command = &history->commands[number];
-            bool acknowledged = history->operations[i].status == OPERATION_OK && command->type == COMMAND_SET;
-            bool covered = command->seq != LOG_RECORD_NO_NUMBER && command->seq <= installed;
-            if (acknowledged && !covered && !delivered[p * history->command_count + number] &&
-                loss.count++ == 0) {
-                loss.operation = i;
-                loss.process = p;
-            }
+    for (size_t i = 0; i < history->operation_count; i++) {
+        const struct operation *operation = &history->operations[i];
+        const struct command_record *command = &history->commands[operation->command];
+        bool acknowledged = operation->status == OPERATION_OK && command->type == COMMAND_SET;
+        bool covered = command->seq != LOG_RECORD_NO_NUMBER && command->seq <= installed;
+        if (acknowledged && !covered && !delivered[operation->command] && drill->missing++ == 0) {
+            drill->first_missing = operation;
         }
     }
     free(delivered);
-    return loss;
+}
+
+static void consider(struct drill *drill, const struct verdict *verdict)
+{
+    if (verdict->outcome == OUTCOME_VIOLATED) {
+        drill->losses += verdict->count;
+        drill->broken = verdict;
+    } else if (verdict->outcome == OUTCOME_UNKNOWN) {
+        drill->doubt = verdict;
+    }
+}
+
+static void find_losses(struct drill *drill)
+{
+    const struct history *history = drill->history;
+    const struct verdict *verdicts = drill->report->judgement->verdicts;
+    bool is_cut = false;
+
+    for (uint32_t p = 0; p < history->process_count; p++) {
+        const struct process *process = &history->processes[p];
+        is_cut |= process->cut;
+        if (process->role == ROLE_REPLICA && !process->cut &&
+            !history_last_incarnation(history, p)->crashed) {
+            count_missing(drill, p);
+        }
+    }
+    drill->losses = drill->missing;
+    /* Delivery matters only if there are no acknowledgements, or if a cut log may hide a loss. */
+    if (history->operation_count == 0 ||
+        (is_cut && verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN)) {
+        consider(drill, &verdicts[GUARANTEE_DELIVERY]);
+    }
+    if (drill->process != HISTORY_NONE && history->processes[drill->process].role == ROLE_REPLICA) {
+        consider(drill, &verdicts[GUARANTEE_CONVERGENCE]);
+    }
 }
 
 /* ---- drills: the verdict ---- */
 
-struct drill {
-    const struct report *report;
-    bool coordinator;
-    const char *role;     /* " (the leader)", or "" */
-    struct buffer others; /* other killed members: " (and acceptor-2)" */
-    struct service service;
-    bool served;
-    struct loss loss;
-    const struct verdict *missing; /* delivery, if violated in a run without clients */
-    const struct verdict *unequal; /* convergence, if violated */
-    const struct verdict *doubt;   /* the verdict that makes the result unknown */
-};
-
-static bool is_cut(const struct history *history)
+static void describe_service(const struct drill *drill, const struct part_plan *plan, struct buffer *story)
 {
-    for (uint32_t p = 0; p < history->process_count; p++) {
-        if (history->processes[p].cut) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Convergence matters only if the killed process has a replica. */
-static void judge_drill(struct drill *drill)
-{
-    const struct history *history = drill->report->history;
-    const struct verdict *delivery = &drill->report->judgement->verdicts[GUARANTEE_DELIVERY];
-    const struct verdict *convergence = &drill->report->judgement->verdicts[GUARANTEE_CONVERGENCE];
-    const struct service *service = &drill->service;
-    bool typed = history->operation_count == 0;
-    bool has_replica =
-        service->process != HISTORY_NONE && history->processes[service->process].role == ROLE_REPLICA;
-
-    drill->served = drill->coordinator ? service->back_us >= 0 : service->answered == service->sent;
-    drill->loss = loss_measure(history);
-    drill->missing = typed && delivery->outcome == OUTCOME_VIOLATED ? delivery : NULL;
-    drill->unequal = has_replica && convergence->outcome == OUTCOME_VIOLATED ? convergence : NULL;
-    drill->doubt = has_replica && convergence->outcome == OUTCOME_UNKNOWN ? convergence : NULL;
-    if (drill->doubt == NULL) {
-        drill->doubt = (typed || is_cut(history)) && delivery->outcome == OUTCOME_UNKNOWN ? delivery : NULL;
-    }
-}
-
-/* Names the other members that were killed before the restart. */
-static void name_others(struct drill *drill)
-{
-    const struct history *history = drill->report->history;
-
-    for (size_t i = 0; i < history->intervention_count; i++) {
-        const struct intervention *intervention = &history->interventions[i];
-        if (history->events[intervention->event].kind != EVENT_KILL ||
-            (drill->service.restart != HISTORY_NONE && intervention->event > drill->service.restart)) {
-            break;
-        }
-        if (intervention->event != drill->service.kill) {
-            struct text name = names_text(&history->texts, intervention->target);
-            buffer_add_format(&drill->others, _(" (and %.*s)"), (int)name.length, name.bytes);
-        }
-    }
-}
-
-static uint64_t count_losses(const struct drill *drill)
-{
-    return drill->loss.count + (drill->missing != NULL ? drill->missing->count : 0) +
-           (drill->unequal != NULL ? drill->unequal->count : 0);
-}
-
-static void describe_service(const struct drill *drill, struct buffer *story)
-{
-    const struct service *service = &drill->service;
-    const struct event *events = drill->report->history->events;
-    int target = (int)service->target.length;
+    bool is_first = plan->first_alias != NULL && text_equal(drill->target, text_of("node1"));
+    const char *role =
+        is_first || (plan->leader_alias != NULL && drill->coordinator) ? _(" (the leader)") : "";
+    int target = (int)drill->target.length;
     int others = (int)drill->others.length;
     const char *others_text = others > 0 ? drill->others.bytes : "";
 
-    if (service->restart != HISTORY_NONE) {
+    if (drill->restart != HISTORY_NONE) {
         char seconds[WORDS_NUMBER_MAX];
-        int64_t down_us = events[service->restart].wall_us - events[service->kill].wall_us;
         buffer_add_format(story,
                           drill->coordinator
                               ? _("%.*s%.*s%s was killed, and started again after %s s: of %" PRIu64
                                   " commands sent in between %" PRIu64 " were answered until then")
                               : _("%.*s%.*s%s was killed, and started again after %s s: of %" PRIu64
                                   " commands that others were sent in between %" PRIu64 " were answered"),
-                          target, service->target.bytes, others, others_text, drill->role,
-                          words_number(seconds, (double)down_us / 1e6, 1), service->sent, service->answered);
+                          target, drill->target.bytes, others, others_text, role,
+                          words_number(seconds, (double)(drill->to_us - drill->from_us) / 1e6, 1),
+                          drill->sent, drill->answered);
     } else {
         buffer_add_format(story,
                           _("%.*s%.*s%s was killed for good: of %" PRIu64 " commands sent since %" PRIu64
                             " were answered"),
-                          target, service->target.bytes, others, others_text, drill->role, service->sent,
-                          service->answered);
+                          target, drill->target.bytes, others, others_text, role, drill->sent,
+                          drill->answered);
     }
     if (drill->coordinator && drill->served) {
         buffer_add_format(story, _(", all of them from %.0f ms after the kill on"),
-                          (double)service->back_us / 1000);
-        if (service->silence_us >= 0) {
+                          (double)drill->back_us / 1000);
+        int64_t silence_us = history_find_silence(drill->history, drill->from_us, drill->to_us).longest_us;
+        if (drill->restart != HISTORY_NONE && silence_us >= 0) {
             buffer_add_format(story, _(", and the longest time without an answer was %.0f ms"),
-                              (double)service->silence_us / 1000);
+                              (double)silence_us / 1000);
         }
     }
 }
 
-static void describe_verdict(const struct verdict *verdict, struct buffer *story)
-{
-    buffer_add_string(story, "; ");
-    buffer_add(story, verdict->finding.bytes, verdict->finding.length);
-    if (verdict->story.length > 0) {
-        buffer_add_string(story, ": ");
-        buffer_add(story, verdict->story.bytes, verdict->story.length);
-    }
-}
-
-static void describe_missing(const struct drill *drill, struct buffer *story)
-{
-    const struct history *history = drill->report->history;
-
-    buffer_add_format(story,
-                      _("; acknowledged, but missing at some node in the end: %" PRIu64 ", among them "),
-                      drill->loss.count);
-    tell_command(story, history, history->operations[drill->loss.operation].command);
-}
-
 static void describe_losses(const struct drill *drill, struct buffer *story)
 {
-    if (drill->loss.count > 0) {
-        describe_missing(drill, story);
-    } else if (drill->unequal != NULL) {
-        describe_verdict(drill->unequal, story);
-    } else if (drill->missing != NULL) {
-        describe_verdict(drill->missing, story);
-    } else if (drill->doubt != NULL) {
-        describe_verdict(drill->doubt, story);
-    } else if (drill->report->history->operation_count > 0) {
+    const struct verdict *verdict = drill->broken != NULL ? drill->broken : drill->doubt;
+
+    if (drill->missing > 0) {
+        buffer_add_format(story,
+                          _("; acknowledged, but missing at some node in the end: %" PRIu64 ", among them "),
+                          drill->missing);
+        tell_command(story, drill->history, drill->first_missing->command);
+    } else if (verdict != NULL) {
+        buffer_add_string(story, "; ");
+        buffer_add(story, verdict->finding.bytes, verdict->finding.length);
+        buffer_add_string(story, verdict->story.length > 0 ? ": " : "");
+        buffer_add(story, verdict->story.bytes, verdict->story.length);
+    } else if (drill->history->operation_count > 0) {
         buffer_add_string(story, _("; in the end nothing acknowledged was missing anywhere"));
     } else {
         buffer_add_string(story, _("; in the end nothing was missing anywhere"));
@@ -513,79 +374,70 @@ static void describe_losses(const struct drill *drill, struct buffer *story)
 
 static void quote_drill(struct proof *proof, const struct drill *drill)
 {
-    const struct service *service = &drill->service;
-    const uint32_t lines[] = {service->kill, service->unanswered, service->refusal, service->restart};
-
-    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
-        bool is_evidence = i == 0 || i == 3 || !drill->served;
-        if (lines[i] != HISTORY_NONE && is_evidence) {
-            proof_quote_line(proof, drill->report, lines[i]);
-        }
+    proof_quote_line(proof, drill->report, drill->kill);
+    if (!drill->served) {
+        proof_quote_line(proof, drill->report, drill->unanswered);
+        proof_quote_line(proof, drill->report, drill->refusal);
     }
-    if (drill->loss.count > 0) {
-        const struct history *history = drill->report->history;
-        proof_quote_line(proof, drill->report, history->operations[drill->loss.operation].complete);
-    } else if (drill->unequal != NULL) {
-        proof_quote_verdict(proof, drill->report, drill->unequal);
-    } else if (drill->missing != NULL) {
-        proof_quote_verdict(proof, drill->report, drill->missing);
+    proof_quote_line(proof, drill->report, drill->restart);
+    if (drill->missing > 0) {
+        proof_quote_line(proof, drill->report, drill->first_missing->complete);
+    } else if (drill->broken != NULL) {
+        proof_quote_verdict(proof, drill->report, drill->broken);
     }
 }
 
-static const char *reason_for_doubt(const struct drill *drill)
+/* Returns the reason why the drill shows nothing, or NULL. */
+static const char *measure_drill(struct drill *drill)
 {
-    const struct service *service = &drill->service;
-
-    if (service->kill == HISTORY_NONE) {
+    find_kill(drill);
+    if (drill->kill == HISTORY_NONE) {
         return _("the lab logged no kill");
     }
-    if (!drill->coordinator && service->restart == HISTORY_NONE) {
+    if (!drill->coordinator && drill->restart == HISTORY_NONE) {
         return _("the member was not restarted");
     }
-    if (!drill->coordinator && !drill->served && !service->was_answering && count_losses(drill) == 0) {
+    if (drill->history->operation_count > 0) {
+        add_operations(drill);
+    } else {
+        add_typed(drill);
+    }
+    drill->served = drill->coordinator ? drill->back_us >= 0 : drill->answered == drill->sent;
+    find_losses(drill);
+    if (!drill->coordinator && !drill->served && !drill->was_answering && drill->losses == 0) {
         return _("no command was answered before the kill either: the machine may be overloaded");
     }
-    return service->sent == 0 ? _("no command was sent while the member was down") : NULL;
+    return drill->sent == 0 ? _("no command was sent while the member was down") : NULL;
 }
 
-static const char *role_of(const struct run_options *run, const struct service *service, bool coordinator)
+static void add_drill(struct matrix_cell *cell, const struct run_options *run, const struct report *report)
 {
-    const struct part_plan *plan = part_plan_find(run->part);
-    bool is_first = plan->first_alias != NULL && text_equal(service->target, text_of("node1"));
+    struct drill drill = {.report = report,
+                          .history = report->history,
+                          .coordinator = run_kind_of(run) == RUN_COORDINATOR,
+                          .kill = HISTORY_NONE,
+                          .restart = HISTORY_NONE,
+                          .to_us = INT64_MAX,
+                          .back_us = -1,
+                          .unanswered = HISTORY_NONE,
+                          .refusal = HISTORY_NONE};
+    const char *reason = measure_drill(&drill);
 
-    return is_first || (plan->leader_alias != NULL && coordinator) ? _(" (the leader)") : "";
-}
-
-static void cells_add_survival(struct matrix_cell *cell, const struct run_options *run,
-                               const struct report *report, bool coordinator)
-{
-    struct drill drill = {.report = report, .coordinator = coordinator};
-    struct buffer story = {0};
-
-    service_measure(report->history, coordinator, &drill.service);
-    judge_drill(&drill);
-    drill.role = role_of(run, &drill.service, coordinator);
-    const char *reason = reason_for_doubt(&drill);
     if (reason != NULL) {
-        cells_add_failure(cell, reason);
-        return;
+        cell_add_failure(cell, reason);
+    } else {
+        enum outcome outcome = drill.doubt != NULL ? OUTCOME_UNKNOWN : OUTCOME_HOLDS;
+        bool violated = !drill.served || drill.losses > 0;
+        buffer_clear(&cell->why);
+        describe_service(&drill, part_plan_find(run->part), &cell->why);
+        describe_losses(&drill, &cell->why);
+        if (violated && cell->violated_runs == 0) {
+            proof_begin(&cell->proof, run, &cell->why);
+            quote_drill(&cell->proof, &drill);
+        }
+        cell_add_outcome(cell, violated ? OUTCOME_VIOLATED : outcome,
+                         drill.losses + (drill.served ? 0 : drill.sent - drill.answered));
     }
-    name_others(&drill);
-    describe_service(&drill, &story);
-    describe_losses(&drill, &story);
-    uint64_t count = count_losses(&drill) + (drill.served ? 0 : drill.service.sent - drill.service.answered);
-    bool violated = !drill.served || count > 0;
-    if (violated && cell->violated_runs == 0) {
-        proof_begin(&cell->proof, run, &story);
-        quote_drill(&cell->proof, &drill);
-    }
-    set_text(&cell->why, &story);
-    cell_add_outcome(cell,
-                     violated              ? OUTCOME_VIOLATED
-                     : drill.doubt != NULL ? OUTCOME_UNKNOWN
-                                           : OUTCOME_HOLDS,
-                     count);
-    buffer_free(&story);
     buffer_free(&drill.others);
 }
 
@@ -615,27 +467,24 @@ static double count_messages(const struct history *history, bool has_broker)
     return commands > 0 ? (double)messages / (double)commands : -1;
 }
 
-struct span {
+/* The commands that succeeded in a run, and the time from the first call to the last effect. */
+struct throughput {
+    size_t count;
     int64_t first_us, last_us;
 };
 
-static void widen(struct span *span, int64_t from_us, int64_t to_us)
+static void add_success(struct throughput *throughput, int64_t from_us, int64_t to_us)
 {
-    span->first_us = from_us < span->first_us ? from_us : span->first_us;
-    span->last_us = to_us > span->last_us ? to_us : span->last_us;
+    throughput->count++;
+    throughput->first_us = from_us < throughput->first_us ? from_us : throughput->first_us;
+    throughput->last_us = to_us > throughput->last_us ? to_us : throughput->last_us;
 }
 
-static double rate_of(const struct span *span, size_t count)
-{
-    return span->last_us > span->first_us ? (double)count * 1e6 / (double)(span->last_us - span->first_us)
-                                          : -1;
-}
-
-static void time_typed(const struct history *history, struct matrix_price *price)
+/* Without clients, the latency runs from the send to the sender's own delivery. */
+static void time_typed(const struct history *history, struct throughput *throughput, int64_t *p50_us,
+                       int64_t *p99_us)
 {
     int64_t *times = memory_new(history->event_count * sizeof *times);
-    struct span span = {INT64_MAX, INT64_MIN};
-    size_t count = 0;
 
     for (size_t e = 0; e < history->event_count; e++) {
         const struct event *event = &history->events[e];
@@ -644,30 +493,42 @@ static void time_typed(const struct history *history, struct matrix_price *price
         if (command != NULL && command->send_event != HISTORY_NONE &&
             command->sender_process == event->process) {
             int64_t sent_us = history->events[command->send_event].wall_us;
-            widen(&span, sent_us, event->wall_us);
-            times[count++] = event->wall_us - sent_us;
+            times[throughput->count] = event->wall_us - sent_us;
+            add_success(throughput, sent_us, event->wall_us);
         }
     }
-    find_percentiles(times, count, &price->p50_us, &price->p99_us);
-    price->rate = count > 0 ? rate_of(&span, count) : -1;
+    find_percentiles(times, throughput->count, p50_us, p99_us);
     free(times);
 }
 
-static void time_operations(const struct history *history, const struct clients_summary *clients,
-                            struct matrix_price *price)
+/* Keeps the lowest latency, with the message count of that run, and the highest rate. */
+static void add_price(struct matrix_row *row, const struct report *report)
 {
-    struct span span = {INT64_MAX, INT64_MIN};
+    const struct history *history = report->history;
+    struct matrix_price *price = &row->price;
+    struct throughput throughput = {0, INT64_MAX, INT64_MIN};
+    int64_t p50_us = report->judgement->clients.p50_us;
+    int64_t p99_us = report->judgement->clients.p99_us;
 
     for (size_t i = 0; i < history->operation_count; i++) {
         const struct operation *operation = &history->operations[i];
         if (operation->status == OPERATION_OK && operation->complete != HISTORY_NONE) {
-            widen(&span, history->events[operation->invoke].wall_us,
-                  history->events[operation->complete].wall_us);
+            add_success(&throughput, history->events[operation->invoke].wall_us,
+                        history->events[operation->complete].wall_us);
         }
     }
-    price->p50_us = clients->p50_us;
-    price->p99_us = clients->p99_us;
-    price->rate = rate_of(&span, clients->ok);
+    if (history->operation_count == 0) {
+        time_typed(history, &throughput, &p50_us, &p99_us);
+    }
+    if (p50_us >= 0 && (price->p50_us < 0 || p50_us < price->p50_us)) {
+        price->p50_us = p50_us;
+        price->p99_us = p99_us;
+        price->messages = count_messages(history, part_plan_find(row->part)->has_broker);
+    }
+    if (throughput.last_us > throughput.first_us) {
+        double rate = (double)throughput.count * 1e6 / (double)(throughput.last_us - throughput.first_us);
+        price->rate = rate > price->rate ? rate : price->rate;
+    }
 }
 
 /* ---- rows ---- */
@@ -704,56 +565,41 @@ static struct matrix_row *find_row(struct matrix *matrix, const char *part)
     return NULL;
 }
 
-/* Keeps the lowest latency, with the message count of that run, and the highest rate. */
-static void add_price(struct matrix_row *row, const struct report *report)
+/* The kind of run that measures a column. */
+static enum run_kind kind_of_column(enum promise column)
 {
-    struct matrix_price *price = &row->price;
-    struct matrix_price more = {-1, -1, -1, -1};
-
-    if (report->history->operation_count > 0) {
-        time_operations(report->history, &report->judgement->clients, &more);
-    } else {
-        time_typed(report->history, &more);
+    if (column == PROMISE_NODE) {
+        return RUN_NODE;
     }
-    if (more.p50_us >= 0 && (price->p50_us < 0 || more.p50_us < price->p50_us)) {
-        price->p50_us = more.p50_us;
-        price->p99_us = more.p99_us;
-        price->messages = count_messages(report->history, part_plan_find(row->part)->has_broker);
-    }
-    price->rate = more.rate > price->rate ? more.rate : price->rate;
+    return column == PROMISE_COORDINATOR ? RUN_COORDINATOR : RUN_NETWORK;
 }
 
 static void add(struct matrix_row *row, const struct run_options *run, const struct report *report)
 {
+    enum run_kind kind = run_kind_of(run);
+
     *memory_add(row->directories, row->runs, row->capacity) =
         memory_copy_text(run->directory, strlen(run->directory));
-    switch (run_kind_of(run)) {
-    case RUN_CLEAN:
+    if (kind == RUN_CLEAN) {
         add_price(row, report);
-        break;
-    case RUN_NETWORK:
-        cells_add_guarantees(row, run, report);
-        break;
-    case RUN_NODE:
-        cells_add_survival(&row->cells[PROMISE_NODE], run, report, false);
-        break;
-    case RUN_COORDINATOR:
-        cells_add_survival(&row->cells[PROMISE_COORDINATOR], run, report, true);
-        break;
+    }
+    for (enum promise column = 0; column < PROMISE_COUNT; column++) {
+        if (kind_of_column(column) == kind && kind == RUN_NETWORK) {
+            add_verdict(&row->cells[column], run, report,
+                        &report->judgement->verdicts[matrix_columns[column].guarantee]);
+        } else if (kind_of_column(column) == kind) {
+            add_drill(&row->cells[column], run, report);
+        }
     }
 }
 
 void matrix_add_failure(struct matrix *matrix, const struct run_options *run, const char *reason)
 {
     struct matrix_row *row = find_row(matrix, run->part);
-    enum run_kind kind = run_kind_of(run);
 
     for (enum promise column = 0; row != NULL && column < PROMISE_COUNT; column++) {
-        bool is_affected = column == PROMISE_NODE          ? kind == RUN_NODE
-                           : column == PROMISE_COORDINATOR ? kind == RUN_COORDINATOR
-                                                           : kind == RUN_NETWORK;
-        if (is_affected) {
-            cells_add_failure(&row->cells[column], reason);
+        if (kind_of_column(column) == run_kind_of(run)) {
+            cell_add_failure(&row->cells[column], reason);
         }
     }
 }

@@ -13,15 +13,11 @@
 #ifndef ORDEM_MATRIX_H
 #define ORDEM_MATRIX_H
 
-#include "common/error.h"
 #include "common/lab/judge/judge.h"
 #include "common/lab/plan/part_plan.h"
 #include "common/lab/report/report.h"
 #include "common/lab/report/report_page.h"
 #include "common/lab/run/run.h"
-
-#include <stdbool.h>
-#include <stdint.h>
 
 enum cell_outcome {
     CELL_UNKNOWN, /* see `why` */
@@ -104,7 +100,7 @@ bool part_promises(const struct part_plan *plan, enum guarantee guarantee);
 /* The array "rows" of --json. */
 cJSON *matrix_document(const struct matrix *matrix);
 
-/* Prints the table, split in two on a narrow terminal, and a short legend. */
+/* Prints an empty line and the table, split in two on a narrow terminal, and a short legend. */
 void matrix_print(const struct page *page, const struct matrix *matrix);
 
 /* Print the table row by row, for redirected output. */

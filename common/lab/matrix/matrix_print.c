@@ -3,7 +3,6 @@
 #include "common/words.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 /* ---- the table ---- */
 
@@ -27,12 +26,6 @@ static struct text line_of(const char *head, int line)
     const char *upper = _(head);
     size_t length = strcspn(upper, "\n");
     return line == 0 ? (struct text){upper, length} : text_of(upper + length + (upper[length] != '\0'));
-}
-
-static void print_left(struct text text, int width, FILE *out)
-{
-    int used = (int)text_width(text);
-    fprintf(out, "%.*s%*s", (int)text.length, text.bytes, used < width ? width - used : 0, "");
 }
 
 static void print_right(struct text text, int width, FILE *out)
@@ -67,7 +60,9 @@ static void print_heads(const struct page *page, unsigned columns)
         page_set_style(page, STYLE_FAINT);
         fprintf(page->out, "  %*s", columns & TITLES ? NAME_WIDTH : PART_WIDTH, "");
         for (enum promise column = 0; columns & CELLS && column < PROMISE_TABLE_COUNT; column++) {
-            print_left(line_of(promise_head(column), line), cell_width(page, column), page->out);
+            struct text head = line_of(promise_head(column), line);
+            int padding = cell_width(page, column) - (int)text_width(head);
+            fprintf(page->out, "%.*s%*s", (int)head.length, head.bytes, padding > 0 ? padding : 0, "");
         }
         for (size_t i = 0; columns & PRICES && i < PRICE_COUNT; i++) {
             print_right(line_of(price_heads[i].text, line), price_heads[i].width, page->out);
@@ -85,32 +80,26 @@ static const struct {
              [CELL_VIOLATED] = {"✗", STYLE_BAD},
              [CELL_NOT_APPLICABLE] = {"–", STYLE_FAINT}};
 
-/* The number after a sign: " 12", " 57k", or nothing. */
-static void write_count(const struct matrix_cell *cell, char *out, size_t size)
-{
-    out[0] = '\0';
-    if (cell->outcome == CELL_HOLDS) {
-        snprintf(out, size, " %u", cell->runs);
-    } else if (cell->outcome == CELL_VIOLATED && cell->count > COUNT_MAX) {
-        snprintf(out, size, " %" PRIu64 "k", cell->count / 1000);
-    } else if (cell->outcome == CELL_VIOLATED) {
-        snprintf(out, size, " %" PRIu64, cell->count);
-    }
-}
-
 static bool cell_is_open(const struct matrix_cell *cell)
 {
     return cell->outcome == CELL_UNKNOWN && cell->unknown_runs == 0 && cell->why.length == 0;
 }
 
+/* Prints the mark and its number. Returns their width. */
 static int cell_print(const struct page *page, const struct matrix_cell *cell)
 {
-    char count[32];
+    char count[32] = "";
 
-    write_count(cell, count, sizeof count);
     if (cell_is_open(cell)) {
         page_print(page, STYLE_FAINT, "·");
         return 1;
+    }
+    if (cell->outcome == CELL_HOLDS) {
+        snprintf(count, sizeof count, " %u", cell->runs);
+    } else if (cell->outcome == CELL_VIOLATED && cell->count > COUNT_MAX) {
+        snprintf(count, sizeof count, " %" PRIu64 "k", cell->count / 1000);
+    } else if (cell->outcome == CELL_VIOLATED) {
+        snprintf(count, sizeof count, " %" PRIu64, cell->count);
     }
     page_print(page, marks[cell->outcome].style, marks[cell->outcome].mark);
     page_print(page, cell->outcome == CELL_VIOLATED ? STYLE_BAD : STYLE_FAINT, count);
@@ -137,8 +126,8 @@ static void print_price(const struct page *page, const struct matrix_row *row)
     const struct matrix_price *price = &row->price;
 
     print_figure(price->messages, 1, price_heads[0].width, page->out);
-    print_figure(price->p50_us < 0 ? -1 : (double)price->p50_us / 1000, 2, price_heads[1].width, page->out);
-    print_figure(price->p99_us < 0 ? -1 : (double)price->p99_us / 1000, 1, price_heads[2].width, page->out);
+    print_figure((double)price->p50_us / 1000, 2, price_heads[1].width, page->out);
+    print_figure((double)price->p99_us / 1000, 1, price_heads[2].width, page->out);
     print_figure(price->rate, 0, price_heads[3].width, page->out);
 }
 
@@ -146,10 +135,10 @@ static void print_row(const struct page *page, const struct matrix_row *row, uns
 {
     fputs("  ", page->out);
     page_set_style(page, STYLE_STRONG);
-    print_left(text_of(row->part), PART_WIDTH, page->out);
+    page_print_padded(page, row->part, PART_WIDTH);
     page_set_style(page, STYLE_PLAIN);
     if (columns & TITLES) {
-        print_left(text_of(_(row->title)), NAME_WIDTH - PART_WIDTH, page->out);
+        page_print_padded(page, _(row->title), NAME_WIDTH - PART_WIDTH);
     }
     if (columns & CELLS && !row->is_measured) {
         page_print(page, STYLE_FAINT, row->lacks_broker ? _("needs RabbitMQ") : _("not built"));
@@ -184,6 +173,7 @@ void matrix_print_row(const struct page *page, const struct matrix_row *row)
 
 void matrix_print(const struct page *page, const struct matrix *matrix)
 {
+    fputc('\n', page->out);
     if (is_wide(page)) {
         print_table(page, matrix, ALL);
     } else {
@@ -262,13 +252,13 @@ static void print_places(const struct page *page, const struct proof *proof)
 }
 
 /* "✗ total order: " and the words, as a sentence. */
-static void print_reason(const struct page *page, enum style style, const char *mark, enum promise column,
+static void print_reason(const struct page *page, enum cell_outcome outcome, enum promise column,
                          struct text words)
 {
     const char *title = _(promise_title(column));
 
     fputs("  ", page->out);
-    page_print(page, style, mark);
+    page_print(page, marks[outcome].style, outcome == CELL_VIOLATED ? "✗ " : "? ");
     page_print(page, STYLE_STRONG, title);
     fputs(": ", page->out);
     page_print_wrapped(page, words, text_width(text_of(title)) + 6, 4);
@@ -293,10 +283,10 @@ void matrix_print_foot(const struct page *page, const struct matrix *matrix)
                 first = false;
             }
             if (cell->outcome == CELL_VIOLATED) {
-                print_reason(page, STYLE_BAD, "✗ ", column, buffer_text(&cell->proof.story));
+                print_reason(page, cell->outcome, column, buffer_text(&cell->proof.story));
                 print_places(page, &cell->proof);
             } else {
-                print_reason(page, STYLE_DOUBT, "? ", column,
+                print_reason(page, cell->outcome, column,
                              cell->why.length > 0 ? buffer_text(&cell->why)
                                                   : text_of(_("no run measured it")));
             }

@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 static const struct {
     const char *prefix;
@@ -21,11 +20,11 @@ static const struct {
     [MEMBER_BROKER] = {.prefix = "broker",
                        .is_one = true,
                        .settings = {"BIND_HOST", "CLIENTS_PORT", "BROKER", .inner_port = "SERVERS_PORT",
-                                    .only_passes_on = true}},
+                                    .only_forwards = true}},
     [MEMBER_PROXY] = {.prefix = "proxy",
                       .is_one = true,
                       .settings = {"BIND_HOST", "CLIENTS_PORT", "PROXY", .inner_port = "SERVERS_PORT",
-                                   .only_passes_on = true}},
+                                   .only_forwards = true}},
     [MEMBER_REFERENCE] = {.prefix = "reference",
                           .is_one = true,
                           .settings = {"BIND_HOST", "REFERENCE_PORT", "REFERENCE"}},
@@ -43,12 +42,12 @@ const struct member_settings *part_plan_settings(enum member_kind kind)
 
 const struct part_plan *part_plan_find(const char *name)
 {
-    const struct part_plan *plan = part_plans;
-
-    while (plan->name != NULL && strcmp(plan->name, name) != 0) {
-        plan++;
+    for (const struct part_plan *plan = part_plans; plan->name != NULL; plan++) {
+        if (strcmp(plan->name, name) == 0) {
+            return plan;
+        }
     }
-    return plan->name != NULL ? plan : NULL;
+    return NULL;
 }
 
 const char *part_plan_names(void)
@@ -67,11 +66,7 @@ const char *part_plan_names(void)
 
 void part_plan_name(enum member_kind kind, unsigned number, char *out, size_t size)
 {
-    int length = snprintf(out, size, "%s", kinds[kind].prefix);
-
-    if (!kinds[kind].is_one) {
-        snprintf(out + length, size - (size_t)length, "%u", number);
-    }
+    snprintf(out, size, kinds[kind].is_one ? "%s" : "%s%u", kinds[kind].prefix, number);
 }
 
 bool part_plan_member(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS], size_t index,
@@ -91,17 +86,6 @@ bool part_plan_member(const struct part_plan *plan, const unsigned counts[MEMBER
         index -= count;
     }
     return false;
-}
-
-size_t part_plan_member_count(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS])
-{
-    struct part_member member;
-    size_t count = 0;
-
-    while (part_plan_member(plan, counts, count, &member)) {
-        count++;
-    }
-    return count;
 }
 
 /* ---- schedules ---- */
@@ -126,53 +110,36 @@ static const char *resolve(const struct part_plan *plan, unsigned brokers, const
     return brokers > 1 && strcmp(name, "broker") == 0 ? "broker1" : name;
 }
 
-static void resolve_aliases(const struct part_plan *plan, unsigned brokers, struct schedule *schedule)
+static void resolve_aliases(const struct part_plan *plan, unsigned brokers, char *target)
 {
-    for (size_t i = 0; i < schedule->count; i++) {
-        char resolved[SCHEDULE_TARGET_MAX] = "";
-        char name[SCHEDULE_TARGET_MAX];
-        const char *rest = schedule->events[i].target;
-        size_t length = 0;
-        while (length < sizeof resolved && schedule_next_name(&rest, name, sizeof name)) {
-            length += (size_t)snprintf(resolved + length, sizeof resolved - length, "%s%s",
-                                       length > 0 ? "," : "", resolve(plan, brokers, name));
-        }
-        memcpy(schedule->events[i].target, resolved, sizeof resolved);
-    }
-}
+    char resolved[SCHEDULE_TARGET_MAX] = "";
+    char name[SCHEDULE_TARGET_MAX];
 
-/* The lab does not kill a broker that others may use. */
-static int refuse_foreign_broker(const struct part_plan *plan, unsigned brokers,
-                                 const struct schedule *schedule, struct error *error)
-{
-    for (size_t i = 0; plan->has_broker && brokers == 0 && i < schedule->count; i++) {
-        if (part_plan_broker(schedule->events[i].target) > 0) {
-            return error_set(error, ERROR_CONFIG, "--%s: this works only on a private broker; unset AMQP_URL",
-                             schedule_action_name(schedule->events[i].action));
-        }
+    for (const char *rest = target; schedule_next_name(&rest, name, sizeof name);) {
+        schedule_add_name(resolved, text_of(resolve(plan, brokers, name)));
     }
-    return 0;
+    memcpy(target, resolved, sizeof resolved);
 }
 
 /* Processes that only forward messages (RabbitMQ, the chat's broker and proxy) cannot be partitioned. */
-static bool only_passes_on(const char *name)
+static bool only_forwards(const char *name)
 {
     bool found = part_plan_broker(name) > 0;
 
     for (enum member_kind kind = 0; kind < MEMBER_KINDS; kind++) {
-        found |= kinds[kind].settings.only_passes_on && strcmp(kinds[kind].prefix, name) == 0;
+        found |= kinds[kind].settings.only_forwards && strcmp(kinds[kind].prefix, name) == 0;
     }
     return found;
 }
 
-static int refuse_futile_cuts(const struct schedule *schedule, struct error *error)
+static int check_partitions(const struct schedule *schedule, struct error *error)
 {
     for (size_t i = 0; i < schedule->count; i++) {
         const struct schedule_event *event = &schedule->events[i];
         char name[SCHEDULE_TARGET_MAX];
         const char *rest = event->action == SCHEDULE_PARTITION ? event->target : "";
         while (schedule_next_name(&rest, name, sizeof name)) {
-            if (only_passes_on(name)) {
+            if (only_forwards(name)) {
                 return error_set(error, ERROR_CONFIG,
                                  "--%s: %s only forwards messages: cut off a member that uses it",
                                  schedule_action_name(event->action), name);
@@ -184,16 +151,25 @@ static int refuse_futile_cuts(const struct schedule *schedule, struct error *err
 
 static void add_name(struct buffer *names, const char *name)
 {
-    buffer_add_format(names, "%s%s", names->length > 0 ? ", " : "", name);
+    if (name != NULL) {
+        buffer_add_format(names, "%s%s", names->length > 0 ? ", " : "", name);
+    }
 }
 
 int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS], unsigned brokers,
                        struct schedule *schedule, struct error *error)
 {
-    const char *const aliases[] = {plan->leader_alias, plan->follower_alias};
     struct buffer names = {0};
     struct part_member member;
 
+    for (size_t i = 0; i < schedule->count; i++) {
+        struct schedule_event *event = &schedule->events[i];
+        resolve_aliases(plan, brokers, event->target);
+        if (plan->has_broker && brokers == 0 && part_plan_broker(event->target) > 0) { /* others may use it */
+            return error_set(error, ERROR_CONFIG, "--%s: this works only on a private broker; unset AMQP_URL",
+                             schedule_action_name(event->action));
+        }
+    }
     for (size_t i = 0; part_plan_member(plan, counts, i, &member); i++) {
         add_name(&names, member.name);
     }
@@ -201,16 +177,10 @@ int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBE
         snprintf(member.name, sizeof member.name, brokers > 1 ? "broker%u" : "broker", i);
         add_name(&names, member.name);
     }
-    for (size_t i = 0; i < 2; i++) {
-        if (aliases[i] != NULL) {
-            add_name(&names, aliases[i]);
-        }
-    }
+    add_name(&names, plan->leader_alias);
+    add_name(&names, plan->follower_alias);
     buffer_add_char(&names, '\0');
-    resolve_aliases(plan, brokers, schedule);
-    int code = refuse_foreign_broker(plan, brokers, schedule, error);
-    code = code != 0 ? code : schedule_complete(schedule, names.bytes, error);
-    code = code != 0 ? code : refuse_futile_cuts(schedule, error);
+    int code = schedule_complete(schedule, names.bytes, error);
     buffer_free(&names);
-    return code;
+    return code == 0 ? check_partitions(schedule, error) : code;
 }

@@ -4,9 +4,6 @@
 
 #include "common/lab/plan/schedule.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-
 /* The columns of the guarantee matrix. */
 enum promise {
     PROMISE_DELIVERY,
@@ -42,7 +39,7 @@ enum member_kind {
 enum part_users {
     USERS_TYPE, /* at the nodes' prompts */
     USERS_GRPC, /* as clients of a node */
-    USERS_HTTP, /* as clients of whichever member answers */
+    USERS_HTTP, /* as clients of any proposer */
     USERS_ZMQ   /* through the chat's broker and proxy */
 };
 
@@ -67,7 +64,7 @@ struct part_plan {
     const char *program; /* NULL: the same as `name` */
     struct part_group groups[5];
     enum part_users users;
-    enum member_kind asked;   /* the members that clients call */
+    enum member_kind asked;   /* the members that clients call: the first of `groups` */
     enum member_kind elects;  /* the members that elect a leader */
     enum member_kind applies; /* the replicas */
     bool shares;              /* replicas share one data folder */
@@ -76,7 +73,7 @@ struct part_plan {
     bool has_broker;          /* needs RabbitMQ */
     bool first_takes_sets;    /* only node1 accepts SET */
     unsigned hush_ms;         /* the longest pause before peers retry a returned member */
-    struct pace {
+    struct {
         unsigned operations, rate;
         uint32_t timeout_ms;
     } pace;                        /* of the clients; zero for the default */
@@ -106,7 +103,7 @@ struct member_settings {
     const char *inner_port;  /* a separate port for other members */
     const char *clock_drift; /* the offset of its clock */
     bool named;              /* each of `addresses` has its name before it: "server1=127.0.0.1:5560" */
-    bool only_passes_on;     /* it only forwards messages */
+    bool only_forwards;      /* it cannot be partitioned */
 };
 
 /* All parts, from weak to strong. An entry without a name ends the list. */
@@ -121,7 +118,6 @@ const char *part_plan_names(void);
 /* Describes member `index` (from 0). Returns false after the last one. */
 bool part_plan_member(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS], size_t index,
                       struct part_member *member);
-size_t part_plan_member_count(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS]);
 
 /* Writes a name such as "node2" or "acceptor-1". */
 void part_plan_name(enum member_kind kind, unsigned number, char *out, size_t size);

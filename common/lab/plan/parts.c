@@ -87,7 +87,6 @@ const struct part_plan part_plans[] = {
      .in_epochs = true,
      .agrees = true,
      .pace = {.operations = 600, .rate = 20, .timeout_ms = 20000}, /* outlasts a takeover */
-     .drill_node = "backup",
      .drill_coordinator = "primary"},
     {.name = "parte5-ha",
      .program = "parte5",
@@ -105,7 +104,6 @@ const struct part_plan part_plans[] = {
      .shares = true,
      .settings = leased,
      .pace = {.operations = 600, .rate = 20, .timeout_ms = 20000},
-     .drill_node = "backup",
      .drill_coordinator = "leader"},
     {.name = NULL},
 };

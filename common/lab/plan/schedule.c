@@ -1,11 +1,9 @@
 #include "common/lab/plan/schedule.h"
 
-#include "common/text.h"
 #include "common/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 const char *schedule_action_name(enum schedule_action action)
 {
@@ -17,9 +15,10 @@ const char *schedule_action_name(enum schedule_action action)
 
 enum schedule_action schedule_end_of(enum schedule_action action)
 {
-    return action == SCHEDULE_KILL    ? SCHEDULE_RESTART
-           : action == SCHEDULE_PAUSE ? SCHEDULE_RESUME
-                                      : SCHEDULE_HEAL;
+    static const enum schedule_action ends[SCHEDULE_PARTITION + 1] = {[SCHEDULE_KILL] = SCHEDULE_RESTART,
+                                                                      [SCHEDULE_PAUSE] = SCHEDULE_RESUME,
+                                                                      [SCHEDULE_PARTITION] = SCHEDULE_HEAL};
+    return ends[action];
 }
 
 bool schedule_has(const struct schedule *schedule, enum schedule_action action)
@@ -34,46 +33,30 @@ bool schedule_has(const struct schedule *schedule, enum schedule_action action)
 
 /* ---- reading ---- */
 
-/* Parses a number with an optional "ms" or "s", and advances `*text`. `*unit` is 0 without a unit. */
-static bool read_span(const char **text, uint32_t *number_ms, uint32_t *unit)
+/* Parses "1.5s" or "500ms". A bare number has the unit `unit_ms`; if that is 0, it is refused. A hyphen or a NUL
+ * must follow the text. */
+static bool read_time(struct text time, unsigned unit_ms, uint32_t *ms)
 {
-    const char *end = *text + strspn(*text, "0123456789.");
-    char digits[16];
-    char *behind;
-    size_t length = (size_t)(end - *text);
+    size_t length = strspn(time.bytes, "0123456789.");
+    struct text unit = {time.bytes + length, time.length - length};
+    char *end;
 
-    if (length == 0 || length >= sizeof digits || **text == '.') {
+    if (text_is_one_of(unit, "s ms")) {
+        unit_ms = unit.length == 1 ? 1000 : 1;
+    } else if (unit.length > 0 || unit_ms == 0) {
         return false;
     }
-    memcpy(digits, *text, length);
-    digits[length] = '\0';
-    double number = strtod(digits, &behind);
-    if (*behind != '\0') {
+    double number = strtod(time.bytes, &end) * unit_ms;
+    if (length == 0 || time.bytes[0] == '.' || end != unit.bytes || number > SCHEDULE_LIMIT_MS) {
         return false;
     }
-    *unit = 0;
-    if (strncmp(end, "ms", 2) == 0) {
-        *unit = 1;
-        end += 2;
-    } else if (*end == 's') {
-        *unit = 1000;
-        end += 1;
-    }
-    double ms = number * (*unit > 0 ? *unit : 1000);
-    if (ms > SCHEDULE_LIMIT_MS) {
-        return false;
-    }
-    *number_ms = (uint32_t)(ms + 0.5);
-    *text = end;
+    *ms = (uint32_t)(number + 0.5);
     return true;
 }
 
 int schedule_read_time(const char *option, const char *text, uint32_t *ms, struct error *error)
 {
-    const char *rest = text;
-    uint32_t unit = 0;
-
-    if (!read_span(&rest, ms, &unit) || *rest != '\0' || unit == 0) {
+    if (!read_time(text_of(text), 0, ms)) {
         return error_set(error, ERROR_CONFIG,
                          "--%s is \"%.60s\": a time as in 3s, 1.5s or 500ms is allowed, up to a day", option,
                          text);
@@ -81,84 +64,73 @@ int schedule_read_time(const char *option, const char *text, uint32_t *ms, struc
     return 0;
 }
 
-static int add(struct schedule *schedule, enum schedule_action action, const char *target, uint32_t at_ms,
-               struct error *error)
+static int add(struct schedule *schedule, const struct schedule_event *event, struct error *error)
 {
     if (schedule->count == SCHEDULE_EVENTS_MAX) {
         return error_set(error, ERROR_CONFIG, "a run can have at most %d events", SCHEDULE_EVENTS_MAX);
     }
-    struct schedule_event *event = &schedule->events[schedule->count++];
-    event->action = action;
-    snprintf(event->target, sizeof event->target, "%s", target);
-    event->at_ms = at_ms;
-    event->open = false;
+    schedule->events[schedule->count++] = *event;
     return 0;
 }
 
-/* Copies the name before the @. Returns the text after it, or NULL. */
-static const char *read_target(const char *text, char target[SCHEDULE_TARGET_MAX])
+/* Adds the event that ends `event`. */
+static int add_end(struct schedule *schedule, struct schedule_event event, uint32_t after_ms,
+                   struct error *error)
+{
+    event.action = schedule_end_of(event.action);
+    event.at_ms += after_ms;
+    return add(schedule, &event, error);
+}
+
+/* Copies the name before the @ into the event. Returns the text after it, or "". */
+static struct text read_target(const char *text, struct schedule_event *event)
 {
     size_t length = strcspn(text, "@");
 
     if (length == 0 || length >= SCHEDULE_TARGET_MAX || text[length] != '@') {
-        return NULL;
+        return text_of("");
     }
-    memcpy(target, text, length);
-    target[length] = '\0';
-    return text + length + 1;
+    snprintf(event->target, sizeof event->target, "%.*s", (int)length, text);
+    return text_of(text + length + 1);
 }
 
 int schedule_add_asked(struct schedule *schedule, enum schedule_action action, const char *text,
                        struct error *error)
 {
-    char target[SCHEDULE_TARGET_MAX];
-    const char *rest = read_target(text, target);
-    const char *start = rest;
-    uint32_t from_ms = 0;
-    uint32_t to_ms = 0;
-    uint32_t from_unit = 0;
-    uint32_t to_unit = 0;
-    int code;
+    struct schedule_event event = {.action = action};
+    struct text rest = read_target(text, &event);
+    uint32_t end_ms;
 
-    bool is_begun = rest != NULL && read_span(&rest, &from_ms, &from_unit);
-    if (is_begun && *rest == '\0' && from_unit > 0) {
-        code = add(schedule, action, target, from_ms, error);
-        if (code == 0) { /* --for gives the end */
-            schedule->events[schedule->count - 1].open = action != SCHEDULE_KILL;
-        }
-        return code;
+    if (read_time(rest, 0, &event.at_ms)) {
+        event.open = action != SCHEDULE_KILL; /* --for gives the end */
+        return add(schedule, &event, error);
     }
     if (action == SCHEDULE_KILL) {
         return error_set(error, ERROR_CONFIG,
                          "--kill is \"%.60s\": a member and a time are expected, as in node2@5s", text);
     }
-    bool is_one =
-        is_begun && *rest++ == '-' && read_span(&rest, &to_ms, &to_unit) && *rest == '\0' && to_unit > 0;
-    if (is_one && from_unit == 0 && to_unit == 1) { /* "200-500ms": one unit for both */
-        from_ms = (uint32_t)(strtod(start, NULL) + 0.5);
-    }
-    if (!is_one || from_ms >= to_ms) {
+    struct text start = text_take(&rest, '-');
+    if (rest.length == 0 || !read_time(rest, 0, &end_ms) ||
+        !read_time(start, strstr(rest.bytes, "ms") != NULL ? 1 : 1000, &event.at_ms) || /* "200-500ms" */
+        event.at_ms >= end_ms) {
         return error_set(error, ERROR_CONFIG,
                          "--%s is \"%.60s\": a member and two times are expected, as in node2@2s-4s",
                          schedule_action_name(action), text);
     }
-    code = add(schedule, action, target, from_ms, error);
-    return code == 0 ? add(schedule, schedule_end_of(action), target, to_ms, error) : code;
+    return add(schedule, &event, error) == 0 ? add_end(schedule, event, end_ms - event.at_ms, error)
+                                             : ERROR_CONFIG;
 }
 
 int schedule_add_event(struct schedule *schedule, const char *text, struct error *error)
 {
-    char target[SCHEDULE_TARGET_MAX];
-    size_t length = strcspn(text, " ");
-    uint32_t at_ms = 0;
-    uint32_t unit = 0;
+    struct text rest = text_of(text);
+    struct text name = text_take(&rest, ' ');
+    struct schedule_event event = {0};
 
-    for (enum schedule_action action = SCHEDULE_RESUME; action <= SCHEDULE_PARTITION; action++) {
-        const char *name = schedule_action_name(action);
-        bool is_named = strlen(name) == length && strncmp(text, name, length) == 0 && text[length] == ' ';
-        const char *rest = is_named ? read_target(text + length + 1, target) : NULL;
-        if (rest != NULL && read_span(&rest, &at_ms, &unit) && *rest == '\0' && unit > 0) {
-            return add(schedule, action, target, at_ms, error);
+    for (; rest.length > 0 && event.action <= SCHEDULE_PARTITION; event.action++) {
+        if (text_equal(name, text_of(schedule_action_name(event.action))) &&
+            read_time(read_target(rest.bytes, &event), 0, &event.at_ms)) {
+            return add(schedule, &event, error);
         }
     }
     return error_set(error, ERROR_CONFIG,
@@ -168,13 +140,11 @@ int schedule_add_event(struct schedule *schedule, const char *text, struct error
 
 int schedule_add_restarts(struct schedule *schedule, uint32_t after_ms, struct error *error)
 {
-    size_t count = schedule->count;
     int code = 0;
 
-    for (size_t i = 0; code == 0 && i < count; i++) {
-        const struct schedule_event *event = &schedule->events[i];
-        if (event->action == SCHEDULE_KILL) {
-            code = add(schedule, SCHEDULE_RESTART, event->target, event->at_ms + after_ms, error);
+    for (size_t i = 0; code == 0 && i < schedule->count; i++) {
+        if (schedule->events[i].action == SCHEDULE_KILL) {
+            code = add_end(schedule, schedule->events[i], after_ms, error);
         }
     }
     return code;
@@ -182,43 +152,23 @@ int schedule_add_restarts(struct schedule *schedule, uint32_t after_ms, struct e
 
 int schedule_add_ends(struct schedule *schedule, uint32_t after_ms, struct error *error)
 {
-    size_t count = schedule->count;
     int code = 0;
 
-    for (size_t i = 0; code == 0 && i < count; i++) {
+    for (size_t i = 0; code == 0 && i < schedule->count; i++) {
         struct schedule_event *event = &schedule->events[i];
-        if (!event->open) {
-            continue;
-        }
-        if (after_ms == 0) {
+        if (event->open && after_ms == 0) {
             return error_set(error, ERROR_CONFIG, "--%s of %s has no end: write node2@2s-4s, or add --for 2s",
                              schedule_action_name(event->action), event->target);
         }
-        event->open = false;
-        code = add(schedule, schedule_end_of(event->action), event->target, event->at_ms + after_ms, error);
+        if (event->open) {
+            event->open = false;
+            code = add_end(schedule, *event, after_ms, error);
+        }
     }
     return code;
 }
 
-/* ---- checking ---- */
-
-static bool stands_before(const struct schedule_event *a, const struct schedule_event *b)
-{
-    return a->at_ms != b->at_ms ? a->at_ms < b->at_ms : a->action < b->action;
-}
-
-/* Insertion sort, because it is stable. */
-static void sort(struct schedule *schedule)
-{
-    for (size_t i = 1; i < schedule->count; i++) {
-        struct schedule_event event = schedule->events[i];
-        size_t place = i;
-        for (; place > 0 && stands_before(&event, &schedule->events[place - 1]); place--) {
-            schedule->events[place] = schedule->events[place - 1];
-        }
-        schedule->events[place] = event;
-    }
-}
+/* ---- lists of names ---- */
 
 bool schedule_next_name(const char **rest, char *name, size_t size)
 {
@@ -232,15 +182,42 @@ bool schedule_next_name(const char **rest, char *name, size_t size)
     return true;
 }
 
-static int check_name(enum schedule_action action, const char *name, const char *members, struct error *error)
+void schedule_add_name(char list[SCHEDULE_TARGET_MAX], struct text name)
 {
-    for (struct text rest = text_of(members); rest.length > 0;) {
+    size_t used = strlen(list);
+
+    snprintf(list + used, SCHEDULE_TARGET_MAX - used, "%s%.*s", used > 0 ? "," : "", (int)name.length,
+             name.bytes);
+}
+
+bool schedule_is_named(const char *list, const char *name)
+{
+    for (struct text rest = text_of(list); rest.length > 0;) {
         if (text_equal(text_trim(text_take(&rest, ',')), text_of(name))) {
-            return 0;
+            return true;
         }
     }
-    return error_set(error, ERROR_CONFIG, "--%s: there is no \"%s\" in this run; it has %.199s",
-                     schedule_action_name(action), name, members);
+    return false;
+}
+
+/* ---- checking ---- */
+
+static bool comes_before(const struct schedule_event *a, const struct schedule_event *b)
+{
+    return a->at_ms != b->at_ms ? a->at_ms < b->at_ms : a->action < b->action;
+}
+
+/* Insertion sort, because it is stable. */
+static void sort(struct schedule *schedule)
+{
+    for (size_t i = 1; i < schedule->count; i++) {
+        struct schedule_event event = schedule->events[i];
+        size_t place = i;
+        for (; place > 0 && comes_before(&event, &schedule->events[place - 1]); place--) {
+            schedule->events[place] = schedule->events[place - 1];
+        }
+        schedule->events[place] = event;
+    }
 }
 
 static bool is_about_network(enum schedule_action action)
@@ -254,20 +231,26 @@ bool schedule_concern_same(const struct schedule_event *a, const struct schedule
                                        : !is_about_network(b->action) && strcmp(a->target, b->target) == 0;
 }
 
+static int check_name(enum schedule_action action, const char *name, const char *members, struct error *error)
+{
+    return schedule_is_named(members, name)
+               ? 0
+               : error_set(error, ERROR_CONFIG, "--%s: there is no \"%s\" in this run; it has %.199s",
+                           schedule_action_name(action), name, members);
+}
+
 static int check_target(const struct schedule_event *event, const char *members, struct error *error)
 {
     char name[SCHEDULE_TARGET_MAX];
-    const char *rest = event->target;
+    int code = 0;
 
     if (!is_about_network(event->action)) {
         return check_name(event->action, event->target, members, error);
     }
-    while (schedule_next_name(&rest, name, sizeof name)) {
-        if (check_name(event->action, name, members, error) != 0) {
-            return ERROR_CONFIG;
-        }
+    for (const char *rest = event->target; code == 0 && schedule_next_name(&rest, name, sizeof name);) {
+        code = check_name(event->action, name, members, error);
     }
-    return 0;
+    return code;
 }
 
 /* Checks that an event is possible after the earlier ones. There is at most one partition at a time. */
@@ -288,13 +271,14 @@ static int check_state(const struct schedule *schedule, size_t index, struct err
     if (is_about_network(event->action)) {
         state =
             held ? N_("the network is already partitioned then") : N_("the network is not partitioned then");
+    } else if (dead) {
+        state = N_("it is dead then");
     } else {
-        state = dead ? N_("it is dead then") : held ? N_("it is paused then") : N_("it is running then");
+        state = held ? N_("it is paused then") : N_("it is running then");
     }
     bool ends_hold = event->action == SCHEDULE_RESUME || event->action == SCHEDULE_HEAL;
-    bool possible = event->action == SCHEDULE_RESTART ? dead
-                    : event->action == SCHEDULE_KILL  ? !dead
-                                                      : !dead && held == ends_hold;
+    bool needs_dead = event->action == SCHEDULE_RESTART;
+    bool possible = dead == needs_dead && (needs_dead || event->action == SCHEDULE_KILL || held == ends_hold);
     return possible ? 0
                     : error_set_because(error, ERROR_CONFIG, state, "%s of %s at %u ms",
                                         schedule_action_name(event->action), event->target, event->at_ms);

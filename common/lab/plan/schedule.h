@@ -3,10 +3,7 @@
 #define ORDEM_SCHEDULE_H
 
 #include "common/error.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "common/text.h"
 
 #define SCHEDULE_EVENTS_MAX 100
 #define SCHEDULE_LIMIT_MS   (24 * 3600 * 1000u)
@@ -56,6 +53,11 @@ int schedule_complete(struct schedule *schedule, const char *members, struct err
 
 /* Takes the next name from a list "a,b", truncated to fit. Returns false at the end. */
 bool schedule_next_name(const char **rest, char *name, size_t size);
+
+/* Appends a name to such a list, truncated to fit. */
+void schedule_add_name(char list[SCHEDULE_TARGET_MAX], struct text name);
+
+bool schedule_is_named(const char *list, const char *name);
 
 /* Returns true if both events concern the same member, or both the network. */
 bool schedule_concern_same(const struct schedule_event *a, const struct schedule_event *b);

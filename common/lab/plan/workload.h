@@ -4,9 +4,6 @@
 
 #include "common/buffer.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 struct workload {
     unsigned writers;
     unsigned operations; /* of all writers together */

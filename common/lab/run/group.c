@@ -10,21 +10,16 @@
 #include "common/net/amqp/amqp_url.h"
 #include "common/random.h"
 #include "common/rule_program.h"
-#include "common/text.h"
 #include "common/uuid.h"
 #include "common/words.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <stdio.h>
+#include <stdarg.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #define STOP_MS 10000 /* a member that has not exited by then is killed */
@@ -35,12 +30,18 @@
 
 void group_tell(struct group *group, const char *format, ...)
 {
-    for (size_t i = 0; i < group->count; i++) {
-        va_list arguments;
-        va_start(arguments, format);
-        environment_add_list(&group->members[i].environment, format, arguments);
-        va_end(arguments);
+    va_list arguments;
+    char *variable;
+
+    va_start(arguments, format);
+    if (vasprintf(&variable, format, arguments) < 0) {
+        abort();
     }
+    va_end(arguments);
+    for (size_t i = 0; i < group->count; i++) {
+        environment_add(&group->members[i].environment, "%s", variable);
+    }
+    free(variable);
 }
 
 static void data_path(const struct group *group, const struct member *member, char *out, size_t size)
@@ -55,9 +56,6 @@ static bool is_udp_port_taken(uint16_t port)
     const struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port)};
     int probe = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
-    if (probe < 0) {
-        return false;
-    }
     bool taken = bind(probe, (const struct sockaddr *)&address, sizeof address) != 0 && errno == EADDRINUSE;
     close(probe);
     return taken;
@@ -79,11 +77,11 @@ static void add_multicast(struct group *group)
     group_tell(group, "MULTICAST_INTERFACE=%s", config_text("MULTICAST_INTERFACE", "lo"));
 }
 
+/* The port on which other members call it. */
 static uint16_t inner_port_of(const struct group *group, const struct member *member)
 {
-    bool elsewhere = part_plan_settings(member->kind)->inner_port != NULL;
-
-    return (uint16_t)(member->port + (elsewhere ? group->count : 0));
+    return (uint16_t)(member->port +
+                      (part_plan_settings(member->kind)->inner_port != NULL ? group->count : 0));
 }
 
 /* Sets each member's ports, clock offset and data folder. */
@@ -134,19 +132,40 @@ static void add_addresses(struct group *group, enum member_kind kind)
     buffer_free(&list);
 }
 
-static void add_names(struct group *group)
+/* Returns the --program of a node, or NULL. */
+static const char *find_rule(const struct run_options *options, const char *node)
 {
-    struct buffer list = {0};
+    const char *found = NULL;
 
-    for (size_t i = 0; i < group->count; i++) {
-        if (group->members[i].kind == MEMBER_NODE) {
-            buffer_add_format(&list, "%s%s", list.length > 0 ? "," : "", group->members[i].name);
+    for (unsigned i = 0; i < options->program_count; i++) {
+        const char *program = options->programs[i];
+        size_t name = strspn(program, "abcdefghijklmnopqrstuvwxyz0123456789");
+        if (strncmp(program, "node", 4) != 0 || program[name] != '=') {
+            found = program;
+        } else if (strlen(node) == name && strncmp(program, node, name) == 0) {
+            found = program + name + 1;
         }
     }
-    buffer_add_char(&list, '\0');
-    for (size_t i = 0; i < group->count; i++) {
-        if (group->members[i].kind == MEMBER_NODE) {
-            environment_add(&group->members[i].environment, "MEMBERS=%s", list.bytes);
+    return found;
+}
+
+/* Gives the nodes of parts 1 to 4 each other's names, and their --program. */
+static void add_node_settings(struct group *group)
+{
+    struct buffer list = {0};
+    size_t count = 0;
+
+    for (; count < group->count && group->members[count].kind == MEMBER_NODE; count++) {
+        buffer_add_format(&list, "%s%s", count > 0 ? "," : "", group->members[count].name);
+    }
+    for (struct member *node = group->members; node < group->members + count; node++) {
+        const char *rule = find_rule(group->options, node->name);
+        environment_add(&node->environment, "MEMBERS=%.*s", (int)list.length, list.bytes);
+        if (rule != NULL && node->program == NULL) { /* build/PART-program calls that program */
+            char path[sizeof group->program + 10];
+            snprintf(path, sizeof path, "%s-program", group->program);
+            node->program = memory_copy_text(path, strlen(path));
+            environment_add(&node->environment, RULE_PROGRAM_VARIABLE "=%s", rule);
         }
     }
     buffer_free(&list);
@@ -176,7 +195,7 @@ static int add_settings(struct group *group, struct error *error)
     group_tell(group, "LOG_LEVEL=debug");
     group_tell(group, "LOG_FORMAT=text");
     add_network(group);
-    add_names(group);
+    add_node_settings(group);
     if (plan->users == USERS_TYPE) {
         add_multicast(group);
         return 0;
@@ -196,38 +215,6 @@ static int add_settings(struct group *group, struct error *error)
         group_tell(group, "%s", *setting);
     }
     return 0;
-}
-
-/* Returns the --program of a node, or NULL. */
-static const char *find_rule(const struct run_options *options, const char *node)
-{
-    const char *found = NULL;
-
-    for (unsigned i = 0; i < options->program_count; i++) {
-        const char *program = options->programs[i];
-        size_t name = strspn(program, "abcdefghijklmnopqrstuvwxyz0123456789");
-        if (strncmp(program, "node", 4) != 0 || program[name] != '=') {
-            found = program;
-        } else if (strlen(node) == name && strncmp(program, node, name) == 0) {
-            found = program + name + 1;
-        }
-    }
-    return found;
-}
-
-/* A node with --program runs build/PART-program, which calls that program. */
-static void add_programs(struct group *group)
-{
-    for (size_t i = 0; i < group->count; i++) {
-        struct member *member = &group->members[i];
-        const char *rule = member->kind == MEMBER_NODE ? find_rule(group->options, member->name) : NULL;
-        if (rule != NULL && member->program == NULL) {
-            char path[sizeof group->program + 10];
-            snprintf(path, sizeof path, "%s-program", group->program);
-            member->program = memory_copy_text(path, strlen(path));
-            environment_add(&member->environment, RULE_PROGRAM_VARIABLE "=%s", rule);
-        }
-    }
 }
 
 /* Prints a setting, and hides the passwords in AMQP_URL. */
@@ -255,7 +242,7 @@ static void print_setting(const char *setting, FILE *out)
 void member_print_environment(const struct member *member, FILE *out)
 {
     fprintf(out, _("%s was started with:\n"), member->name);
-    for (size_t i = 0; i < member->own_settings; i++) {
+    for (size_t i = 0; i < member->environment.count; i++) {
         print_setting(member->environment.variables[i], out);
     }
 }
@@ -310,9 +297,12 @@ int group_open(struct group *group, struct run_host *host, const struct run_opti
                struct error *error)
 {
     const struct part_plan *plan = part_plan_find(options->part);
-    size_t count = part_plan_member_count(plan, options->members);
     struct part_member what;
+    size_t count = 0;
 
+    while (part_plan_member(plan, options->members, count, &what)) {
+        count++;
+    }
     group->host = host;
     group->options = options;
     group->plan = plan;
@@ -350,7 +340,7 @@ static int start(struct member *member, int flags, struct error *error)
     return code;
 }
 
-static int member_restart(struct member *member, struct error *error)
+static int restart(struct member *member, struct error *error)
 {
     struct stat status;
 
@@ -364,13 +354,9 @@ int group_start(struct group *group, struct error *error)
 {
     int code = add_settings(group, error);
 
-    add_programs(group);
     for (size_t i = 0; code == 0 && i < group->count; i++) {
-        struct member *member = &group->members[i];
-        member->own_settings = member->environment.count;
-        environment_inherit(&member->environment, NULL);
-        unlink(member->log_path); /* members append to their logs */
-        code = start(member, O_TRUNC, error);
+        unlink(group->members[i].log_path); /* members append to their logs */
+        code = start(&group->members[i], O_TRUNC, error);
     }
     return code;
 }
@@ -424,10 +410,8 @@ static void read_new_lines(struct member *member)
     size_t capacity = 0;
     ssize_t length;
 
-    if (stat(member->log_path, &status) != 0 || (uint64_t)status.st_size <= member->read_to) {
-        return;
-    }
-    FILE *log = fopen(member->log_path, "re");
+    bool has_grown = stat(member->log_path, &status) == 0 && (uint64_t)status.st_size > member->read_to;
+    FILE *log = has_grown ? fopen(member->log_path, "re") : NULL;
     if (log == NULL) {
         return;
     }
@@ -462,32 +446,36 @@ bool group_is_busy(struct group *group)
     return busy;
 }
 
-size_t group_ready_count(const struct group *group)
+static unsigned count_ready(const struct group *group)
 {
-    size_t count = 0;
+    unsigned count = 0;
+
     for (size_t i = 0; i < group->count; i++) {
         count += group->members[i].ready;
     }
     return count;
 }
 
-static bool may_lead(const struct member *member, enum member_kind kind)
+void group_draw_progress(const struct group *group)
 {
-    return member->kind == kind && member->ready && !member->killed && !member->exited;
+    progress_draw(&group->host->progress, _("starting the nodes"), count_ready(group),
+                  (unsigned)group->count);
+}
+
+/* Returns true if the member takes part in elections now. */
+static bool may_lead(const struct member *member)
+{
+    return member->kind == member->group->plan->elects && member->ready && !member->killed && !member->exited;
 }
 
 const struct member *group_leader(struct group *group)
 {
-    enum member_kind kind = group->plan->elects;
     const struct member *leader = NULL;
 
+    group_look(group);
     for (size_t i = 0; i < group->count; i++) {
-        struct member *member = &group->members[i];
-        if (member->kind == kind) {
-            read_new_lines(member);
-        }
-        if (may_lead(member, kind) && member->reign > 0 &&
-            (leader == NULL || member->reign > leader->reign)) {
+        const struct member *member = &group->members[i];
+        if (may_lead(member) && member->reign > 0 && (leader == NULL || member->reign > leader->reign)) {
             leader = member;
         }
     }
@@ -500,7 +488,7 @@ static const struct member *first_follower(struct group *group)
 
     for (size_t i = 0; leader != NULL && i < group->count; i++) {
         const struct member *member = &group->members[i];
-        if (member != leader && may_lead(member, leader->kind)) {
+        if (member != leader && may_lead(member)) {
             return member;
         }
     }
@@ -510,7 +498,7 @@ static const struct member *first_follower(struct group *group)
 bool group_is_ready(struct group *group)
 {
     group_look(group);
-    return group_ready_count(group) == group->count &&
+    return count_ready(group) == group->count &&
            (group->plan->leader_alias == NULL || group_leader(group) != NULL);
 }
 
@@ -579,30 +567,17 @@ static const char *resolve_name(struct group *group, const char *name)
 bool group_resolve(struct group *group, const char *names, char out[SCHEDULE_TARGET_MAX])
 {
     char name[SCHEDULE_TARGET_MAX];
-    size_t length = 0;
 
     out[0] = '\0';
-    while (length < SCHEDULE_TARGET_MAX && schedule_next_name(&names, name, sizeof name)) {
+    while (schedule_next_name(&names, name, sizeof name)) {
         const char *resolved = resolve_name(group, name);
         if (resolved == NULL) {
             out[0] = '\0';
             return false;
         }
-        length += (size_t)snprintf(out + length, SCHEDULE_TARGET_MAX - length, "%s%s", length > 0 ? "," : "",
-                                   resolved);
+        schedule_add_name(out, text_of(resolved));
     }
     return true;
-}
-
-static bool is_named(const char *list, const char *wanted)
-{
-    char name[SCHEDULE_TARGET_MAX];
-    bool found = false;
-
-    while (schedule_next_name(&list, name, sizeof name)) {
-        found |= strcmp(name, wanted) == 0;
-    }
-    return found;
 }
 
 /* Members read this file again when it changes. */
@@ -610,12 +585,15 @@ static int write_faults(const struct group *group, struct error *error)
 {
     cJSON *faults = cJSON_CreateObject();
     struct buffer json = {0};
+    int number = 0;
 
     cJSON_AddStringToObject(faults, "NET_PARTITION", group->partition);
     document_write(&json, faults);
-    int number = group->partition[0] != '\0' ? file_replace(group->faults_path, buffer_text(&json), 0644)
-                 : unlink(group->faults_path) == 0 || errno == ENOENT ? 0
-                                                                      : errno;
+    if (group->partition[0] != '\0') {
+        number = file_replace(group->faults_path, buffer_text(&json), 0644);
+    } else if (unlink(group->faults_path) != 0 && errno != ENOENT) {
+        number = errno;
+    }
     buffer_free(&json);
     return number == 0 ? 0 : error_set_errno(error, ERROR_FILE, number, "%.200s", group->faults_path);
 }
@@ -628,7 +606,7 @@ static int set_partition(struct group *group, const char *side, struct error *er
 
     for (size_t i = 0; length > 0 && length < sizeof group->partition && i < group->count; i++) {
         const struct member *member = &group->members[i];
-        if (!is_named(side, member->name) && !part_plan_settings(member->kind)->only_passes_on) {
+        if (!schedule_is_named(side, member->name) && !part_plan_settings(member->kind)->only_forwards) {
             length += (size_t)snprintf(group->partition + length, sizeof group->partition - length, "%c%s",
                                        separator, member->name);
             separator = ',';
@@ -679,7 +657,7 @@ int group_act(struct group *group, enum schedule_action action, const char *targ
                                           : broker_signal(broker, number, signals[action], error);
     }
     if (action == SCHEDULE_RESTART) {
-        return member_restart(member, error);
+        return restart(member, error);
     }
     member->killed |= action == SCHEDULE_KILL;
     member->paused = action == SCHEDULE_PAUSE;
@@ -693,7 +671,7 @@ int group_act(struct group *group, enum schedule_action action, const char *targ
 
 static const struct timeval broker_timeout = {.tv_sec = 10}; /* deleting a quorum queue can take seconds */
 
-static int open_socket(amqp_connection_state_t connection, const struct amqp_url *url, struct error *error)
+static int log_in(amqp_connection_state_t connection, const struct amqp_url *url, struct error *error)
 {
     amqp_socket_t *socket = url->tls ? amqp_ssl_socket_new(connection) : amqp_tcp_socket_new(connection);
     const char *ca_file = config_text("AMQP_CA_FILE", "/etc/ssl/certs/ca-certificates.crt");
@@ -705,13 +683,8 @@ static int open_socket(amqp_connection_state_t connection, const struct amqp_url
     if (status == AMQP_STATUS_OK) {
         status = amqp_socket_open_noblock(socket, url->host, url->port, &broker_timeout);
     }
-    return status == AMQP_STATUS_OK ? 0 : amqp_reason_status(error, "no connection", status);
-}
-
-static int log_in(amqp_connection_state_t connection, const struct amqp_url *url, struct error *error)
-{
-    if (open_socket(connection, url, error) != 0) {
-        return error->code;
+    if (status != AMQP_STATUS_OK) {
+        return amqp_reason_status(error, "no connection", status);
     }
     amqp_set_handshake_timeout(connection, &broker_timeout);
     amqp_set_rpc_timeout(connection, &broker_timeout);
@@ -836,10 +809,9 @@ int group_stop(struct group *group, bool types_exit, struct error *error)
 
 void group_close(struct group *group)
 {
-    struct error ignored;
     char path[4200];
 
-    group_stop(group, false, &ignored);
+    group_stop(group, false, NULL);
     if (group->count > 0) {
         uv_run(&group->host->loop, UV_RUN_NOWAIT); /* closes the handles of a member that failed to start */
     }
@@ -850,7 +822,7 @@ void group_close(struct group *group)
         struct member *member = &group->members[i];
         if (!group->keeps_data) {
             data_path(group, member, path, sizeof path);
-            directory_remove(path, &ignored);
+            directory_remove(path, NULL);
         }
         environment_free(&member->environment);
         free(member->program);

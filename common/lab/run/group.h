@@ -16,11 +16,11 @@ struct member {
     const char *role; /* the program's first argument */
     uint16_t port;    /* on which it serves clients */
     struct environment environment;
-    size_t own_settings; /* the variables after these are inherited */
     char log_path[4200], screen_path[4200];
     const char *answers_path;    /* see guard_options.answers */
     char *program;               /* replaces the group's; owned, or NULL */
     bool killed, exited, paused; /* since its latest start */
+    bool lost;                   /* killed, and no restart is planned */
 
     /* From its log: */
     uint64_t read_to;
@@ -96,7 +96,8 @@ bool group_is_busy(struct group *group);
 /* Returns true if a member is not asleep: it computes, waits for a processor or a disk, or is paused. */
 bool group_is_held_up(const struct group *group);
 
-size_t group_ready_count(const struct group *group);
+/* Draws a bar with the number of members that are ready. */
+void group_draw_progress(const struct group *group);
 
 /* All members are ready and, if the part elects a leader, one leads. */
 bool group_is_ready(struct group *group);

@@ -6,9 +6,7 @@
 #include "common/lab/children/keeper.h"
 #include "common/term/progress.h"
 
-#include <limits.h>
-
-/* In place of a number of nodes: the caller will not kill or pause the broker, so the kept one will do. */
+/* Replaces a number of nodes: the caller will not kill or pause the broker, so the kept one will do. */
 #define RUN_HOST_ANY_BROKER UINT_MAX
 
 struct run_host {
@@ -25,8 +23,8 @@ struct run_host {
     unsigned interrupts;
     struct error error; /* why the broker failed */
 
-    void (*on_broker_failed)(struct run_host *,
-                             const struct error *); /* optional; set after run_host_begin */
+    /* Optional; set it after run_host_begin. */
+    void (*on_broker_failed)(struct run_host *, const struct error *);
 };
 
 /* Opens the loop. If `brokers` is above 0, uses the broker in AMQP_URL, or else starts a private one with that many nodes

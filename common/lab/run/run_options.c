@@ -4,19 +4,16 @@
 #include "common/document.h"
 #include "common/file.h"
 #include "common/json.h"
-#include "common/lab/plan/part_plan.h"
 #include "common/lab/plan/workload.h"
+#include "common/memory.h"
 #include "common/words.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <glob.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <string.h>
+#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -63,7 +60,7 @@ enum run_kind run_kind_of(const struct run_options *options)
 static const struct {
     const char *name;
     size_t offset;
-    uint32_t low, high;
+    unsigned low, high;
 } numbers[] = {
     {"nodes", offsetof(struct run_options, members[MEMBER_NODE]), 1, 1000},
     {"proposers", offsetof(struct run_options, members[MEMBER_PROPOSER]), 1, 31},
@@ -112,9 +109,8 @@ static cJSON *describe(const struct run_options *options)
     cJSON_AddStringToObject(run, "kind", kinds[run_kind_of(options)]);
     document_add_unsigned(run, "seed", options->network.seed);
     for (size_t i = 0; i < NUMBER_COUNT; i++) {
-        uint32_t number;
-        memcpy(&number, (const char *)options + numbers[i].offset, sizeof number);
-        cJSON_AddNumberToObject(run, numbers[i].name, number);
+        cJSON_AddNumberToObject(run, numbers[i].name,
+                                *(const unsigned *)((const char *)options + numbers[i].offset));
     }
     cJSON_AddBoolToObject(run, "wait", options->wait);
     document_add(run, "network", describe_network(&options->network));
@@ -146,90 +142,72 @@ int run_write_description(const struct run_options *options, struct error *error
     return number == 0 ? 0 : error_set_errno(error, ERROR_FILE, number, "%.250s", path);
 }
 
-/* ---- reading run.json, with json.h because cJSON would round a 64-bit seed ---- */
+/* ---- reading run.json ----
+ *
+ * It is read with common/json.h. The seed has 64 bits, and cJSON keeps only a double of each number, not its digits. */
 
-/* Copies a member as a printable string; "" if it is missing, of another kind, or too long. */
-static void copy_member(const struct json_object *object, const char *name, enum json_kind kind, char *out,
-                        size_t size)
+/* A printable copy of a string member, which the caller frees; "" if there is none. */
+static char *copy_string(const struct json_member *member)
 {
-    const struct json_member *member = json_object_get(object, name);
+    struct text text = member != NULL && member->kind == JSON_STRING ? member->text : text_of("");
+    char *copy = memory_copy_text(text.bytes, text.length);
 
-    out[0] = '\0';
-    if (member != NULL && member->kind == kind && member->text.length < size) {
-        memcpy(out, member->text.bytes, member->text.length);
-        out[member->text.length] = '\0';
-        text_make_printable(out);
-    }
+    text_make_printable(copy);
+    return copy;
 }
 
-static int read_number(const struct json_object *object, size_t which, struct run_options *options,
-                       struct error *error)
+static int read_events(const struct json_member *member, struct schedule *schedule, struct error *error)
 {
-    int64_t number;
-
-    if (!json_object_int(object, numbers[which].name, numbers[which].low, numbers[which].high, &number)) {
-        return error_set(error, ERROR_CONFIG,
-                         "\"%s\": a whole number from %" PRIu32 " to %" PRIu32 " is expected",
-                         numbers[which].name, numbers[which].low, numbers[which].high);
-    }
-    uint32_t small = (uint32_t)number;
-    memcpy((char *)options + numbers[which].offset, &small, sizeof small);
-    return 0;
-}
-
-static int read_network(const struct json_object *object, struct run_options *options, struct error *error)
-{
-    const struct json_member *network = json_object_get(object, "network");
-
-    if (network == NULL || network->kind != JSON_OBJECT) {
-        return error_set(error, ERROR_CONFIG, "\"network\": an object is expected");
-    }
-    return fault_settings_read_json(&options->network, network->text, error);
-}
-
-static int read_events(const struct json_object *object, struct run_options *options, struct error *error)
-{
-    char events[SCHEDULE_EVENTS_MAX * (SCHEDULE_TARGET_MAX + 24)];
-    const struct json_member *member = json_object_get(object, "events");
-    char *rest = events;
-    int code = 0;
-
-    if (member == NULL || member->kind != JSON_STRING || member->text.length >= sizeof events) {
+    if (member == NULL || member->kind != JSON_STRING) {
         return error_set(error, ERROR_CONFIG, "\"events\": a text is expected");
     }
-    copy_member(object, "events", JSON_STRING, events, sizeof events);
-    while (code == 0 && *rest != '\0') {
+    char *events = copy_string(member);
+    int code = 0;
+    for (char *rest = events; code == 0 && *rest != '\0';) {
         char *end = strstr(rest, ", ");
         if (end != NULL) {
             *end = '\0';
         }
-        code = schedule_add_event(&options->schedule, rest, error);
+        code = schedule_add_event(schedule, rest, error);
         rest = end != NULL ? end + 2 : rest + strlen(rest);
     }
+    free(events);
     return code;
 }
 
 static int read_members(const struct json_object *object, struct run_options *options, struct error *error)
 {
     const struct json_member *wait = json_object_get(object, "wait");
-    char part[32];
-    int code = 0;
-
-    copy_member(object, "part", JSON_STRING, part, sizeof part);
+    const struct json_member *network = json_object_get(object, "network");
+    char *part = copy_string(json_object_get(object, "part"));
     const struct part_plan *plan = part_plan_find(part);
+    int code =
+        plan != NULL ? 0 : error_set(error, ERROR_CONFIG, "\"part\": \"%s\" is none of the parts", part);
+
+    free(part);
     if (plan == NULL) {
-        return error_set(error, ERROR_CONFIG, "\"part\": \"%s\" is none of the parts", part);
+        return code;
     }
     *options = run_options_standard(plan->name);
     options->wait = wait != NULL && wait->kind == JSON_BOOLEAN && text_equal(wait->text, text_of("true"));
     options->had_programs = json_object_get(object, "programs") != NULL;
-    for (size_t i = 0; code == 0 && i < NUMBER_COUNT; i++) {
-        code = read_number(object, i, options, error);
+    for (size_t i = 0; i < NUMBER_COUNT; i++) {
+        int64_t number;
+        if (!json_object_int(object, numbers[i].name, numbers[i].low, numbers[i].high, &number)) {
+            return error_set(error, ERROR_CONFIG,
+                             "\"%s\": a whole number from %" PRIu32 " to %" PRIu32 " is expected",
+                             numbers[i].name, numbers[i].low, numbers[i].high);
+        }
+        *(unsigned *)((char *)options + numbers[i].offset) = (unsigned)number;
     }
-    code = code == 0 ? read_network(object, options, error) : code;
-    code = code == 0 ? read_events(object, options, error) : code;
-    return code == 0 ? part_plan_complete(plan, options->members, options->brokers, &options->schedule, error)
-                     : code;
+    if (network == NULL || network->kind != JSON_OBJECT) {
+        return error_set(error, ERROR_CONFIG, "\"network\": an object is expected");
+    }
+    if (fault_settings_read_json(&options->network, network->text, error) != 0 ||
+        read_events(json_object_get(object, "events"), &options->schedule, error) != 0) {
+        return error->code;
+    }
+    return part_plan_complete(plan, options->members, options->brokers, &options->schedule, error);
 }
 
 int run_read_description(const char *directory, struct run_options *options, struct error *error)
@@ -270,13 +248,10 @@ static int hold(const char *path, struct error *error)
         return ERROR_FILE;
     }
     int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (folder < 0 || flock(folder, LOCK_EX | LOCK_NB) != 0) {
-        int reason = errno;
-        if (folder >= 0) {
-            close(folder);
-        }
-        /* A file system without locks is no error. */
-        return reason == EWOULDBLOCK ? EWOULDBLOCK : 0;
+    if (flock(folder, LOCK_EX | LOCK_NB) != 0 &&
+        errno == EWOULDBLOCK) { /* a file system without locks is no error */
+        close(folder);
+        return EWOULDBLOCK;
     }
     return 0;
 }
@@ -310,7 +285,7 @@ int run_choose_directory(struct run_options *options, const char *name, struct e
     /* Use a relative path if possible. An installed lab writes below the current folder. */
     size_t above = getcwd(here, sizeof here) != NULL ? strlen(here) : 0;
     bool inside = above > 0 && strncmp(folder, here, above) == 0 && folder[above] == '/';
-    bool installed = strcmp(strrchr(folder, '/') != NULL ? strrchr(folder, '/') : "", "/bin") == 0;
+    bool installed = strcmp(basename(folder), "bin") == 0;
     snprintf(options->directory, sizeof options->directory, "%s%sruns/%s-seed%llu",
              installed ? "" : folder + (inside ? above + 1 : 0), installed ? "" : "/", name,
              (unsigned long long)options->network.seed);
@@ -349,23 +324,16 @@ static bool remove_file(const struct run_options *options, const char *name, con
     return unlink(path) == 0;
 }
 
-/* Removes the files of one kind of member, up to the first missing number. */
-static void remove_members(const struct run_options *options, enum member_kind kind)
-{
-    struct part_member member;
-    bool was_there = true;
-
-    for (unsigned number = 1; was_there && number <= MEMBERS_REMOVED_MAX; number++) {
-        part_plan_name(kind, number, member.name, sizeof member.name);
-        was_there = remove_file(options, member.name, ".jsonl");
-        remove_file(options, member.name, ".screen.txt");
-    }
-}
-
 void run_remove_old_logs(const struct run_options *options)
 {
     for (enum member_kind kind = 0; kind < MEMBER_KINDS; kind++) {
-        remove_members(options, kind);
+        bool was_there = true; /* the first missing number ends a kind */
+        for (unsigned number = 1; was_there && number <= MEMBERS_REMOVED_MAX; number++) {
+            char name[32];
+            part_plan_name(kind, number, name, sizeof name);
+            was_there = remove_file(options, name, ".jsonl");
+            remove_file(options, name, ".screen.txt");
+        }
     }
     remove_file(options, "run", ".json");
     remove_file(options, "clients", ".jsonl");
@@ -386,6 +354,11 @@ int run_program_folder(char *out, size_t size, struct error *error)
     return 0;
 }
 
+static const char *program_of(const struct part_plan *plan)
+{
+    return plan->program != NULL ? plan->program : plan->name;
+}
+
 int run_find_program(const struct part_plan *plan, char *out, size_t size, struct error *error)
 {
     char folder[4000];
@@ -393,7 +366,7 @@ int run_find_program(const struct part_plan *plan, char *out, size_t size, struc
     if (run_program_folder(folder, sizeof folder, error) != 0) {
         return ERROR_FILE;
     }
-    snprintf(out, size, "%s/%s", folder, plan->program != NULL ? plan->program : plan->name);
+    snprintf(out, size, "%s/%s", folder, program_of(plan));
     return access(out, X_OK) == 0
                ? 0
                : error_set(error, ERROR_PROCESS,
@@ -440,67 +413,34 @@ static const char *find_newer_source(const char *path, char *list)
     return NULL;
 }
 
-/* Checks one dependency file, and copies the name of a newer source. */
-static bool is_outdated(const char *path, char *source, size_t size)
-{
-    struct buffer list = {0};
-    const char *found = NULL;
-
-    if (file_read(path, LIST_MAX, &list) == 0) {
-        buffer_add_char(&list, '\0');
-        found = find_newer_source(path, list.bytes);
-    }
-    if (found != NULL) {
-        snprintf(source, size, "%s", found);
-    }
-    buffer_free(&list);
-    return found != NULL;
-}
-
-/* Checks the objects of the part and the shared ones, but not the lab's. */
-static bool find_outdated(char *const *folders, char *source, size_t size)
-{
-    FTS *tree = fts_open(folders, FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT, NULL);
-    bool found = false;
-
-    for (FTSENT *entry; tree != NULL && !found && (entry = fts_read(tree)) != NULL;) {
-        if (entry->fts_info == FTS_D && strcmp(entry->fts_name, "lab") == 0) {
-            fts_set(tree, entry, FTS_SKIP);
-        }
-        if (entry->fts_namelen > 2 && strcmp(entry->fts_name + entry->fts_namelen - 2, ".d") == 0) {
-            found = is_outdated(entry->fts_path, source, size);
-        }
-    }
-    if (tree != NULL) {
-        fts_close(tree);
-    }
-    return found;
-}
-
 void run_warn_of_old_program(const struct run_options *options)
 {
-    const struct part_plan *plan = part_plan_find(options->part);
-    char folder[PATH_MAX - 100];
+    const char *program = program_of(part_plan_find(options->part));
+    const char *source = NULL;
+    struct buffer list = {0};
+    char folder[PATH_MAX - 200];
     char pattern[PATH_MAX];
-    char common[PATH_MAX];
-    char source[PATH_MAX];
-    struct error ignored;
-    glob_t found;
+    glob_t found = {0};
 
-    if (run_program_folder(folder, sizeof folder, &ignored) != 0) {
+    if (run_program_folder(folder, sizeof folder, NULL) != 0) {
         return;
     }
-    snprintf(pattern, sizeof pattern, "%s/obj/%s*", folder,
-             plan->program != NULL ? plan->program : plan->name);
-    snprintf(common, sizeof common, "%s/obj/common", folder);
-    if (glob(pattern, 0, NULL, &found) == 0) {
-        char *const folders[] = {found.gl_pathv[0], common, NULL};
-        if (find_outdated(folders, source, sizeof source)) {
-            fprintf(stderr,
-                    _("lab: %s is newer than the program that ran: that was built before it. Does `make all` "
-                      "succeed?\n"),
-                    source);
+    /* The objects of the part and the shared ones, but not the lab's. */
+    snprintf(pattern, sizeof pattern, "%s/obj/{%s*,%s*/*,common,common/term,common/net,common/net/*}/*.d",
+             folder, program, program);
+    (void)glob(pattern, GLOB_BRACE, NULL, &found);
+    for (size_t i = 0; source == NULL && i < found.gl_pathc; i++) {
+        if (file_read(found.gl_pathv[i], LIST_MAX, &list) == 0) {
+            buffer_add_char(&list, '\0');
+            source = find_newer_source(found.gl_pathv[i], list.bytes);
         }
     }
+    if (source != NULL) {
+        fprintf(stderr,
+                _("lab: %s is newer than the program that ran: that was built before it. Does `make all` "
+                  "succeed?\n"),
+                source);
+    }
     globfree(&found);
+    buffer_free(&list);
 }

@@ -2,13 +2,9 @@
 #ifndef ORDEM_RUN_OPTIONS_H
 #define ORDEM_RUN_OPTIONS_H
 
-#include "common/error.h"
 #include "common/faults.h"
 #include "common/lab/history/log_source.h"
 #include "common/lab/plan/part_plan.h"
-
-#include <stdbool.h>
-#include <stdint.h>
 
 #define RUN_PROGRAMS_MAX 16
 
