@@ -4,7 +4,6 @@
 #include "tests/unit/unit.h"
 
 #include <errno.h>
-#include <malloc.h>
 #include <stdlib.h>
 
 #define SEEDS_OF_BUG 5000 /* at most */
@@ -13,7 +12,6 @@
 /* Options without servers select the simulation of clocks. A split must fail by having two primaries. */
 static bool fails(struct chat_options options, uint64_t seed)
 {
-    mallopt(M_MMAP_THRESHOLD, 1024 * 1024); /* the kernel zeroes only the touched pages of large tables */
     trace.echo = stderr;
     trace_begin(getenv("SIM_SHOW") != NULL);
     options.seed = seed;
@@ -90,7 +88,7 @@ static void known_bugs_are_caught(void **state)
     EXPECT_CAUGHT(CHAT_FORGETS_REQUESTS, .servers = 3);
     EXPECT_CAUGHT(CHAT_CLOCK_STAYS, .servers = 3);
     EXPECT_CAUGHT(CHAT_SKIPS_FETCH, .servers = 3);
-    EXPECT_CAUGHT(CHAT_FORGETS_WHO_COUNTS, .servers = 3);
+    EXPECT_CAUGHT(CHAT_IGNORES_IN_SYNC, .servers = 3);
     EXPECT_CAUGHT(CHAT_TRUSTS_PINGS, .servers = 3);
     EXPECT_CAUGHT(CHAT_NO_FENCING, .servers = 3, .leased = true);
     EXPECT_CAUGHT(CHAT_CHECKS_LEASE_LATE, .servers = 3, .leased = true);

@@ -49,7 +49,7 @@ static void tell_story(struct world_options options)
     print_error("the shortest schedule found has %u of %u steps, with %u acceptors and %u stores;\n"
                 "2.1 is round 2 of proposer 1, and [3: x=7] is that write in instance 3:\n",
                 left, options.steps, options.acceptors, options.stores);
-    options.tell = true;
+    options.traced = true;
     trace.echo = stderr;
     options.brief = trace.property == PAXOS_LIVENESS;
     world_run(&world, &options);
@@ -98,7 +98,7 @@ static struct share run_share(uint64_t first, _Atomic uint64_t *end, unsigned wo
             while (seed < before && !atomic_compare_exchange_weak(end, &before, seed)) {
             }
         }
-        share.applied += world.applied_count;
+        share.applied += world.writes_count;
         share.leaders += world.leaders;
         share.most_leaders = world.leaders > share.most_leaders ? world.leaders : share.most_leaders;
         share.snapshots += world.snapshots;

@@ -12,7 +12,7 @@
 #define BROKEN_MS  1000000
 
 struct clock_world {
-    struct chat_schedule schedule;
+    struct random random;
     enum chat_variant variant;
     double now_ms; /* the true time */
     double rate[SERVERS + 1], offset_ms[SERVERS + 1];
@@ -21,32 +21,30 @@ struct clock_world {
 };
 
 /* A server's corrected clock at that moment. */
-static int64_t show(const struct clock_world *world, unsigned server, double now_ms)
+static int64_t clock_of(const struct clock_world *world, unsigned server, double now_ms)
 {
     return (int64_t)(now_ms * world->rate[server] + world->offset_ms[server]) +
            world->members[server].correction_ms;
 }
 
-/* A message takes some time, and now and then far too long. */
-static double take_time(struct clock_world *world)
+/* One message in twenty takes far too long. */
+static double message_delay(struct clock_world *world)
 {
-    return schedule_once_in(&world->schedule, 20) ? 500
-                                                  : 0.1 + schedule_below(&world->schedule, RTT_MAX_MS / 2);
+    return random_below(&world->random, 20) == 0 ? 500 : 0.1 + random_below(&world->random, RTT_MAX_MS / 2);
 }
 
 static void begin(struct clock_world *world, uint64_t seed, enum chat_variant variant)
 {
     struct berkeley_options options = {.self = 1, .rtt_max_ms = RTT_MAX_MS, .spread_max_ms = SPREAD_MS};
 
-    *world = (struct clock_world){.variant = variant, .now_ms = 1e6};
-    schedule_init(&world->schedule, seed);
+    *world = (struct clock_world){.variant = variant, .random = {random_mix(seed, 0)}, .now_ms = 1e6};
     options.spread_max_ms = variant == CHAT_TRUSTS_ALL_CLOCKS ? 2 * BROKEN_MS : SPREAD_MS;
     options.rtt_max_ms = variant == CHAT_TRUSTS_SLOW ? 100 * RTT_MAX_MS : RTT_MAX_MS;
     for (unsigned i = 1; i <= SERVERS; i++) {
-        world->rate[i] = 1 + ((double)schedule_below(&world->schedule, 2 * DRIFT_PPM + 1) - DRIFT_PPM) * 1e-6;
-        world->offset_ms[i] = schedule_below(&world->schedule, SPREAD_MS) - 1e6 * world->rate[i];
+        world->rate[i] = 1 + ((double)random_below(&world->random, 2 * DRIFT_PPM + 1) - DRIFT_PPM) * 1e-6;
+        world->offset_ms[i] = random_below(&world->random, SPREAD_MS) - 1e6 * world->rate[i];
     }
-    world->offset_ms[SERVERS] += schedule_once_in(&world->schedule, 2) ? BROKEN_MS : 0;
+    world->offset_ms[SERVERS] += random_below(&world->random, 2) == 0 ? BROKEN_MS : 0;
     berkeley_init(&world->berkeley, &options, 1);
 }
 
@@ -54,14 +52,15 @@ static void poll(struct clock_world *world)
 {
     double latest_ms = 0;
 
-    berkeley_poll(&world->berkeley, SERVER_BIT(SERVERS + 1) - 2, show(world, 1, world->now_ms));
+    berkeley_poll(&world->berkeley, SERVER_BIT(SERVERS + 1) - 2, clock_of(world, 1, world->now_ms));
     berkeley_asked(&world->members[1], 1, world->berkeley.round);
     for (unsigned i = 2; i <= SERVERS; i++) {
-        double there_ms = take_time(world);
-        double back_ms = there_ms + take_time(world);
+        double there_ms = message_delay(world);
+        double back_ms = there_ms + message_delay(world);
         berkeley_asked(&world->members[i], 1, world->berkeley.round);
-        berkeley_hear(&world->berkeley, i, world->berkeley.round, show(world, i, world->now_ms + there_ms),
-                      show(world, 1, world->now_ms + back_ms));
+        berkeley_hear(&world->berkeley, i, world->berkeley.round,
+                      clock_of(world, i, world->now_ms + there_ms),
+                      clock_of(world, 1, world->now_ms + back_ms));
         TRACE(TRACE_MAIN, _("server%u reports its time; the round trip takes %.0f ms"), i, back_ms);
         latest_ms = back_ms > latest_ms ? back_ms : latest_ms;
     }
@@ -70,7 +69,7 @@ static void poll(struct clock_world *world)
 
 static void correct(struct clock_world *world, const struct berkeley_clock *by)
 {
-    unsigned times = schedule_once_in(&world->schedule, 3) ? 2 : 1; /* a duplicate */
+    unsigned times = random_below(&world->random, 3) == 0 ? 2 : 1; /* a duplicate */
     int64_t round = world->berkeley.round;
 
     while (times-- > 0) {
@@ -92,7 +91,7 @@ static void check(struct clock_world *world, const struct berkeley_corrections *
     int64_t last = INT64_MIN;
 
     for (unsigned i = 0; i < corrections->count; i++) {
-        int64_t shown = show(world, corrections->by[i].server, world->now_ms);
+        int64_t shown = clock_of(world, corrections->by[i].server, world->now_ms);
         first = shown < first ? shown : first;
         last = shown > last ? shown : last;
     }
@@ -107,21 +106,21 @@ static void check(struct clock_world *world, const struct berkeley_corrections *
 
 void chat_clocks_run(uint64_t seed, enum chat_variant variant)
 {
-    static struct clock_world world;
+    struct clock_world world;
     struct berkeley_corrections corrections = {0};
 
     begin(&world, seed, variant);
     for (unsigned round = 0; round < ROUNDS && !trace.failed; round++) {
         double began_ms = world.now_ms;
         poll(&world);
-        if (!berkeley_finish(&world.berkeley, show(&world, 1, world.now_ms + 5000), &corrections)) {
+        if (!berkeley_finish(&world.berkeley, clock_of(&world, 1, world.now_ms + 5000), &corrections)) {
             trace_violation(CHAT_CLOCKS, _("a round of clock synchronization does not end"));
         }
         for (unsigned i = 0; i < corrections.count; i++) {
             correct(&world, &corrections.by[i]);
         }
         check(&world, &corrections, (uint64_t)(world.now_ms - began_ms));
-        world.now_ms += schedule_below(&world.schedule, 10000);
+        world.now_ms += random_below(&world.random, 10000);
         check(&world, &corrections, (uint64_t)(world.now_ms - began_ms));
     }
 }

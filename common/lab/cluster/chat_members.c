@@ -2,48 +2,65 @@
  * rules. */
 #include "common/lab/cluster/chat_world.h"
 
+#define RETRY_MS 400
+#define HOPS_MAX 2
+
+static uint64_t local_ms(const struct chat_world *world, const struct chat_server *server)
+{
+    int64_t now_ms = (int64_t)world->now_ms;
+
+    return (uint64_t)(now_ms + now_ms * server->drift_ppm / 1000000);
+}
+
+/* True if the server runs, and by its own clock holds the lease or has won the election. */
+static bool may_serve(const struct chat_world *world, const struct chat_server *server)
+{
+    uint64_t now_ms = local_ms(world, server);
+
+    return server->up && (world->options.leased ? lease_may_serve(&server->lease, now_ms)
+                                                : bully_may_serve(&server->bully, now_ms));
+}
+
+static bool accepts_writes(const struct chat_world *world, const struct chat_server *server)
+{
+    return may_serve(world, server) && replication_leads(&server->replication);
+}
+
+static uint64_t all_servers(const struct chat_world *world)
+{
+    return SERVER_BIT(world->options.servers + 1) - SERVER_BIT(1);
+}
+
 /* ---- clients: each logs in, creates the channel and posts; after a time-out it retries at another server ---- */
 
+/* The body is two ASCII characters: the numbers of the client and of its request. */
 struct change *chat_request_change(const struct chat_world *world, const struct chat_request *request)
 {
-    bool forgets = world->options->variant == CHAT_FORGETS_REQUESTS;
+    static const enum change_type types[] = {CHANGE_LOGIN, CHANGE_CHANNEL, CHANGE_PUBLISH};
+    bool forgets = world->options.variant == CHAT_FORGETS_REQUESTS;
+    const char body[] = {(char)('0' + request->client), (char)('0' + request->number), '\0'};
     char id[40];
     char user[16];
-    char body[24];
 
     snprintf(id, sizeof id, "%08x-%04x-4000-8000-%012x", request->client,
              forgets ? request->attempt & 0xFFFF : 0, request->number);
     snprintf(user, sizeof user, "client%u", request->client);
-    snprintf(body, sizeof body, "%u %u", request->client, request->number);
-    return change_new(&(struct change){.type = request->number == 0   ? CHANGE_LOGIN
-                                               : request->number == 1 ? CHANGE_CHANNEL
-                                                                      : CHANGE_PUBLISH,
+    return change_new(&(struct change){.type = types[request->number < 2 ? request->number : 2],
                                        .request_id = text_of(id),
                                        .user = text_of(user),
                                        .target = text_of(request->number == 0 ? "" : "geral"),
                                        .body = text_of(body)});
 }
 
-static bool chat_request_of(const struct change *change, unsigned *client, unsigned *number)
+/* Returns false if no client has requested the change. */
+static bool request_of(const struct change *change, struct chat_request *request)
 {
-    char body[24] = "";
-
-    if (change->type == CHANGE_REIGN || change->body.length >= sizeof body) {
+    if (change->type == CHANGE_REIGN || change->body.length != 2) {
         return false;
     }
-    memcpy(body, change->body.bytes, change->body.length);
-    return sscanf(body, "%u %u", client, number) == 2;
-}
-
-static void send_request(struct chat_world *world, const struct chat_request *request, unsigned server)
-{
-    chat_send(world,
-              (struct chat_event){.kind = EVENT_REQUEST,
-                                  .from = CHAT_CLIENT + request->client,
-                                  .to = server,
-                                  .life = world->servers[server].life,
-                                  .request = *request},
-              chat_delay(world));
+    *request =
+        (struct chat_request){.client = change->body.bytes[0] - '0', .number = change->body.bytes[1] - '0'};
+    return true;
 }
 
 void chat_client_ask(struct chat_world *world, unsigned number)
@@ -53,115 +70,103 @@ void chat_client_ask(struct chat_world *world, unsigned number)
     if (client->number >= client->requests) {
         return;
     }
-    struct chat_request request = {.client = number, .number = client->number, .attempt = client->attempt++};
-    client->server = client->server % world->options->servers + 1;
-    send_request(world, &request, client->server);
-    if (world->repeats_requests ||
-        (world->chaos && !world->options->calm && schedule_once_in(&world->schedule, 10))) {
-        send_request(world, &request, client->server % world->options->servers + 1); /* a duplicate */
+    struct chat_event event = {.kind = EVENT_REQUEST, .request = {number, client->number, client->attempt++}};
+    client->server = client->server % world->options.servers + 1;
+    chat_send(world, CHAT_CLIENT + number, client->server, &event);
+    if (world->repeats_requests || chat_fails(world, 10)) {
+        chat_send(world, CHAT_CLIENT + number, client->server % world->options.servers + 1, &event);
     }
-    chat_later(world, (struct chat_event){.kind = EVENT_CLIENT, .to = number, .request = request},
-               CHAT_RETRY_MS);
+    chat_later(world, RETRY_MS,
+               &(struct chat_event){.kind = EVENT_RETRY,
+                                    .to = CHAT_CLIENT + number,
+                                    .request = event.request});
 }
 
-static void go_on(struct chat_world *world, unsigned number)
-{
-    world->clients[number].number++;
-    world->clients[number].attempt = 0;
-    chat_client_ask(world, number);
-}
-
-void chat_client_handle(struct chat_world *world, const struct chat_event *event)
+static void handle_at_client(struct chat_world *world, const struct chat_event *event)
 {
     const struct chat_request *request = &event->request;
-    const struct chat_client *client = &world->clients[request->client];
+    struct chat_client *client = &world->clients[request->client];
 
     if (request->number != client->number) {
         return; /* answered already */
     }
     if (event->kind == EVENT_ANSWER) {
-        go_on(world, request->client);
-    } else if (request->attempt + 1 == client->attempt) {
+        client->number++;
+        client->attempt = 0;
+    }
+    if (event->kind == EVENT_ANSWER || request->attempt + 1 == client->attempt) {
         chat_client_ask(world, request->client);
     }
 }
 
 /* Like a real client, the subscriber drops publications that are repeated or late. */
-void chat_subscriber_handle(struct chat_world *world, const struct chat_event *event)
+static void handle_publication(struct chat_world *world, const struct change *change)
 {
-    unsigned client;
-    unsigned number;
+    struct chat_request request;
 
-    if (event->change->seq <= world->heard_seq || !chat_request_of(event->change, &client, &number) ||
-        world->refused[client][number]) {
+    if (change->seq <= world->heard_seq || !request_of(change, &request) ||
+        world->refused[request.client][request.number]) {
         return;
     }
-    world->heard_seq = event->change->seq;
-    if (number + 1 <= world->heard[client]) {
+    world->heard_seq = change->seq;
+    if (request.number < world->heard[request.client]) {
         trace_violation(CHAT_IN_ORDER, _("the subscriber got request %u of client%u after request %u"),
-                        number, client, world->heard[client] - 1);
+                        request.number, request.client, world->heard[request.client] - 1);
     }
-    world->heard[client] = number + 1;
+    world->heard[request.client] = request.number + 1;
 }
 
 /* ---- checks ---- */
 
-static void count_requests(const struct chat *chat, unsigned counts[CHAT_CLIENTS][CHAT_REQUESTS])
-{
-    unsigned client;
-    unsigned number;
-
-    for (size_t i = 0; i < chat->changes.count; i++) {
-        if (chat_request_of(chat->changes.items[i], &client, &number)) {
-            counts[client][number]++;
-        }
-    }
-}
-
-static void chat_check_acknowledged(struct chat_world *world, const struct chat *chat, const char *whose)
+/* The server has each acknowledged request, and no request twice. */
+static void check_requests(const struct chat_world *world, const struct chat_server *server)
 {
     unsigned counts[CHAT_CLIENTS][CHAT_REQUESTS] = {0};
+    struct chat_request request;
 
-    count_requests(chat, counts);
+    for (size_t i = 0; i < server->chat.changes.count; i++) {
+        if (request_of(server->chat.changes.items[i], &request)) {
+            counts[request.client][request.number]++;
+        }
+    }
     for (unsigned client = 0; client < CHAT_CLIENTS; client++) {
         for (unsigned number = 0; number < CHAT_REQUESTS; number++) {
             if (world->acknowledged[client][number] && counts[client][number] == 0) {
                 trace_violation(CHAT_KEPT, _("%s lacks request %u of client%u, which was acknowledged"),
-                                whose, number, client);
+                                server->name, number, client);
             }
             if (counts[client][number] > 1) {
                 trace_violation(CHAT_ONCE, _("request %u of client%u took effect %u times at %s"), number,
-                                client, counts[client][number], whose);
+                                client, counts[client][number], server->name);
             }
         }
     }
 }
 
-static void check_order(struct chat_world *world, const struct chat *chat, const char *whose)
+static void check_order(const struct chat_world *world, const struct chat_server *server)
 {
     unsigned next[CHAT_CLIENTS] = {0};
-    unsigned client;
-    unsigned number;
+    struct chat_request request;
 
-    for (size_t i = 0; i < chat->changes.count; i++) {
-        if (chat_request_of(chat->changes.items[i], &client, &number) && !world->refused[client][number]) {
-            if (number < next[client]) {
-                trace_violation(CHAT_IN_ORDER, _("%s has request %u of client%u after a later one"), whose,
-                                number, client);
+    for (size_t i = 0; i < server->chat.changes.count; i++) {
+        if (request_of(server->chat.changes.items[i], &request) &&
+            !world->refused[request.client][request.number]) {
+            if (request.number < next[request.client]) {
+                trace_violation(CHAT_IN_ORDER, _("%s has request %u of client%u after a later one"),
+                                server->name, request.number, request.client);
             }
-            next[client] = number + 1;
+            next[request.client] = request.number + 1;
         }
     }
 }
 
 /* By their own clocks, at most one server holds the lease at any instant. */
-void chat_check_instant(struct chat_world *world)
+void chat_check_lease(const struct chat_world *world)
 {
     unsigned serving = NO_SERVER;
 
-    for (unsigned i = 1; i <= world->options->servers && world->options->leased; i++) {
-        const struct chat_server *server = &world->servers[i];
-        if (server->up && chat_serves(world, server)) {
+    for (unsigned i = 1; i <= world->options.servers && world->options.leased; i++) {
+        if (may_serve(world, &world->servers[i])) {
             if (serving != NO_SERVER) {
                 trace_violation(CHAT_ONE_LEADER, _("server%u and server%u both hold the lease"), serving, i);
             }
@@ -171,12 +176,12 @@ void chat_check_instant(struct chat_world *world)
 }
 
 /* Every server that considers itself current must show an acknowledged change. A split gives no such guarantee. */
-static void chat_check_readers(struct chat_world *world, const struct change *acknowledged)
+static void check_readers(const struct chat_world *world, const struct change *acknowledged)
 {
-    for (unsigned i = 1; i <= world->options->servers && !world->options->split; i++) {
+    for (unsigned i = 1; i <= world->options.servers && !world->options.split; i++) {
         const struct chat_server *server = &world->servers[i];
         if (server->up && !server->paused && chat_last_seq(&server->chat) < acknowledged->seq &&
-            replication_is_current(&server->replication, chat_local_ms(world, server))) {
+            replication_is_current(&server->replication, local_ms(world, server))) {
             trace_violation(CHAT_FRESH_READS,
                             _("server%u serves reads without change %lld, which was acknowledged"), i,
                             (long long)acknowledged->seq);
@@ -184,25 +189,27 @@ static void chat_check_readers(struct chat_world *world, const struct change *ac
     }
 }
 
-static void check_equal(const struct chat *a, const struct chat *b, const char *whose)
+static void check_equal(const struct chat *a, const struct chat_server *server)
 {
+    const struct chat *b = &server->chat;
+
     if (a->changes.count != b->changes.count) {
-        trace_violation(CHAT_EQUAL, _("%s has %zu changes, another server has %zu"), whose, b->changes.count,
-                        a->changes.count);
+        trace_violation(CHAT_EQUAL, _("%s has %zu changes, another server has %zu"), server->name,
+                        b->changes.count, a->changes.count);
         return;
     }
     for (size_t i = 0; i < a->changes.count; i++) {
         const struct change *x = a->changes.items[i];
         const struct change *y = b->changes.items[i];
         if (x->seq != y->seq || x->epoch != y->epoch || !text_equal(x->request_id, y->request_id)) {
-            trace_violation(CHAT_EQUAL, _("%s has a different change in position %lld"), whose,
+            trace_violation(CHAT_EQUAL, _("%s has a different change in position %lld"), server->name,
                             (long long)y->seq);
             return;
         }
     }
 }
 
-static void check_disk(const struct chat_server *server, const char *whose)
+static void check_disk(const struct chat_server *server)
 {
     bool same = server->disk.count == server->chat.changes.count;
 
@@ -210,17 +217,16 @@ static void check_disk(const struct chat_server *server, const char *whose)
         same = server->disk.items[i] == server->chat.changes.items[i];
     }
     if (!same) {
-        trace_violation(CHAT_EQUAL, _("the disk of %s differs from its memory"), whose);
+        trace_violation(CHAT_EQUAL, _("the disk of %s differs from its memory"), server->name);
     }
 }
 
-static void check_service(struct chat_world *world)
+static void check_service(const struct chat_world *world)
 {
     unsigned leaders = 0;
 
-    for (unsigned i = 1; i <= world->options->servers; i++) {
-        const struct chat_server *server = &world->servers[i];
-        leaders += server->up && replication_leads(&server->replication) && chat_serves(world, server);
+    for (unsigned i = 1; i <= world->options.servers; i++) {
+        leaders += accepts_writes(world, &world->servers[i]);
     }
     if (leaders != 1) {
         trace_violation(CHAT_LIVENESS, _("the faults have stopped, but %u servers lead"), leaders);
@@ -234,59 +240,53 @@ static void check_service(struct chat_world *world)
     }
 }
 
-void chat_check_end(struct chat_world *world)
+void chat_check_end(const struct chat_world *world)
 {
-    const struct chat *expected = world->options->leased ? &world->volume.chat : NULL;
-    char name[16];
+    const struct chat *expected = world->options.leased ? &world->volume.chat : NULL;
 
     check_service(world);
-    for (unsigned i = 1; i <= world->options->servers; i++) {
+    for (unsigned i = 1; i <= world->options.servers; i++) {
         const struct chat_server *server = &world->servers[i];
-        snprintf(name, sizeof name, "server%u", i);
-        if (!server->up || (world->options->leased && !replication_leads(&server->replication))) {
+        if (!server->up || (world->options.leased && !replication_leads(&server->replication))) {
             continue; /* a follower reads the volume when it takes over */
         }
         expected = expected != NULL ? expected : &server->chat;
-        chat_check_acknowledged(world, &server->chat, name);
-        check_order(world, &server->chat, name);
-        check_disk(server, name);
-        check_equal(expected, &server->chat, name);
+        check_requests(world, server);
+        check_order(world, server);
+        check_disk(server);
+        check_equal(expected, server);
     }
 }
 
 /* ---- the reference server, and the volume with leader.lock ---- */
 
 /* A heartbeat is answered with the list, as if the server had asked for both at once. */
-void chat_reference_handle(struct chat_world *world, const struct chat_event *event)
+static void handle_heartbeat(struct chat_world *world, const struct chat_server *server)
 {
-    char name[16];
-
-    if (world->reference_down) {
-        return;
+    if (!world->reference_down) {
+        reference_tick(&world->reference, world->now_ms);
+        reference_heartbeat(&world->reference, text_of(server->name));
+        const struct notice list = {.type = NOTICE_LIST, .servers = reference_list(&world->reference)};
+        chat_send(world, CHAT_REFERENCE, server->number,
+                  &(struct chat_event){.kind = EVENT_NOTICE, .notice = list});
     }
-    snprintf(name, sizeof name, "server%u", event->from);
-    reference_tick(&world->reference, world->schedule.now_ms);
-    reference_heartbeat(&world->reference, text_of(name));
-    chat_send(world,
-              (struct chat_event){.kind = EVENT_NOTICE,
-                                  .from = CHAT_REFERENCE,
-                                  .to = event->from,
-                                  .life = world->servers[event->from].life,
-                                  .notice = {.type = NOTICE_LIST,
-                                             .servers = reference_list(&world->reference)}},
-              chat_delay(world));
+}
+
+static void send_note(struct chat_world *world, unsigned from, struct replication_action *action)
+{
+    chat_send(world, from, action->to, &(struct chat_event){.kind = EVENT_NOTE, .note = action->note});
+    action->note = (struct replication_note){0}; /* the event owns it now */
 }
 
 void chat_volume_start(struct chat_world *world)
 {
     struct chat_volume *volume = &world->volume;
-    struct replication_options options = {.self = VOLUME, .patience_ms = CHAT_PATIENCE_MS};
+    struct replication_options options = {.self = VOLUME,
+                                          .peers = all_servers(world),
+                                          .patience_ms = CHAT_PATIENCE_MS};
 
-    for (unsigned i = 1; i <= world->options->servers; i++) {
-        options.peers |= SERVER_BIT(i);
-    }
     chat_init(&volume->chat);
-    replication_init(&volume->replication, &options, &volume->chat, world->schedule.now_ms);
+    replication_init(&volume->replication, &options, &volume->chat, world->now_ms);
 }
 
 static void handle_lock(struct chat_world *world, const struct chat_event *event)
@@ -303,99 +303,55 @@ static void handle_lock(struct chat_world *world, const struct chat_event *event
         *lock = event->wanted;
         lease_admits(&volume->fence, lock->fence);
     }
-    chat_send(world,
-              (struct chat_event){.kind = EVENT_NOTICE,
-                                  .from = VOLUME,
-                                  .to = event->from,
-                                  .life = event->life,
-                                  .notice = {.type = NOTICE_LOCK, .lock = *lock}},
-              chat_delay(world));
+    const struct chat_event answer = {.kind = EVENT_NOTICE, .notice = {.type = NOTICE_LOCK, .lock = *lock}};
+    chat_send(world, VOLUME, event->from, &answer)->life =
+        event->life; /* lost if the server has crashed since */
 }
 
-static void handle_note(struct chat_world *world, const struct chat_event *event)
+static void handle_note_at_volume(struct chat_world *world, const struct chat_event *event)
 {
     struct chat_volume *volume = &world->volume;
     struct replication_actions actions = {0};
     struct replication_note note = event->note;
     size_t before = volume->chat.changes.count;
 
-    if (world->options->variant == CHAT_NO_FENCING) {
+    replication_tick(&volume->replication, world->now_ms, &(struct replication_actions){0});
+    if (world->options.variant == CHAT_NO_FENCING) {
         note.epoch = note.epoch > volume->replication.epoch ? note.epoch : volume->replication.epoch;
         volume->replication.primary = event->from;
     } else if (!lease_admits(&volume->fence, note.epoch)) {
         note.epoch = -1; /* is refused */
     }
-    replication_hear(&volume->replication, &note, world->schedule.now_ms, &actions);
+    replication_hear(&volume->replication, &note, world->now_ms, &actions);
     if (volume->chat.changes.count != before && event->note.epoch < volume->lock.fence) {
         trace_violation(CHAT_ONE_LEADER, _("server%u wrote with fencing number %lld after %lld was issued"),
                         event->from, (long long)event->note.epoch, (long long)volume->lock.fence);
     }
     for (size_t i = 0; i < actions.count; i++) {
         if (actions.items[i].type == REPLICATION_SEND && actions.items[i].to != VOLUME) {
-            unsigned to = actions.items[i].to;
-            chat_send(world,
-                      (struct chat_event){.kind = EVENT_NOTE,
-                                          .from = VOLUME,
-                                          .to = to,
-                                          .life = world->servers[to].life,
-                                          .note = actions.items[i].note},
-                      chat_delay(world));
-            actions.items[i].note = (struct replication_note){0}; /* the event owns it now */
+            send_note(world, VOLUME, &actions.items[i]);
         }
     }
     replication_actions_free(&actions);
 }
 
-void chat_volume_handle(struct chat_world *world, const struct chat_event *event)
-{
-    if (event->kind == EVENT_NOTE) {
-        replication_tick(&world->volume.replication, world->schedule.now_ms,
-                         &(struct replication_actions){0});
-        handle_note(world, event);
-    } else {
-        handle_lock(world, event);
-    }
-}
-
-/* ---- servers ---- */
-
-#define HOPS_MAX 2
+/* ---- servers: the election or the lease ---- */
 
 static void do_coordination(struct chat_world *world, struct chat_server *server, struct coordinations *list);
 static void do_replication(struct chat_world *world, struct chat_server *server,
                            struct replication_actions *list);
 
-static bool leased(const struct chat_world *world)
-{
-    return world->options->leased;
-}
-
-/* ---- the coordination: both rules have the same functions ---- */
-
 static void hear_notice(struct chat_world *world, struct chat_server *server, const struct notice *notice)
 {
     struct coordinations list = {0};
-    uint64_t now_ms = chat_local_ms(world, server);
+    uint64_t now_ms = local_ms(world, server);
 
-    if (leased(world)) {
+    if (world->options.leased) {
         lease_hear(&server->lease, notice, now_ms, &list);
     } else {
         bully_hear(&server->bully, notice, now_ms, &list);
     }
     do_coordination(world, server, &list);
-}
-
-static void ask_volume(struct chat_world *world, struct chat_server *server, enum chat_event_kind kind,
-                       const struct coordination *action)
-{
-    chat_send(world,
-              (struct chat_event){.kind = kind,
-                                  .from = server->number,
-                                  .to = VOLUME,
-                                  .life = server->life,
-                                  .found = action->found,
-                                  .wanted = action->wanted},
-              chat_delay(world));
 }
 
 static void do_coordination(struct chat_world *world, struct chat_server *server, struct coordinations *list)
@@ -405,19 +361,17 @@ static void do_coordination(struct chat_world *world, struct chat_server *server
         struct replication_actions actions = {0};
         switch (action->type) {
         case COORDINATION_SEND:
-            chat_send(world,
-                      (struct chat_event){.kind = EVENT_NOTICE,
-                                          .from = server->number,
-                                          .to = action->to,
-                                          .life = world->servers[action->to].life,
-                                          .notice = action->notice},
-                      chat_delay(world));
+            chat_send(world, server->number, action->to,
+                      &(struct chat_event){.kind = EVENT_NOTICE, .notice = action->notice});
             break;
         case COORDINATION_READ_LOCK:
-            ask_volume(world, server, EVENT_READ_LOCK, action);
+            chat_send(world, server->number, VOLUME, &(struct chat_event){.kind = EVENT_READ_LOCK});
             break;
         case COORDINATION_SWAP_LOCK:
-            ask_volume(world, server, EVENT_SWAP_LOCK, action);
+            chat_send(world, server->number, VOLUME,
+                      &(struct chat_event){.kind = EVENT_SWAP_LOCK,
+                                           .found = action->found,
+                                           .wanted = action->wanted});
             break;
         case COORDINATION_LEAD:
             TRACE(TRACE_MESSAGE, _("server%u starts to take over, in epoch %lld"), server->number,
@@ -434,67 +388,46 @@ static void do_coordination(struct chat_world *world, struct chat_server *server
     coordination_free(list);
 }
 
-/* ---- the replication ---- */
+/* ---- servers: the replication ---- */
 
 static void answer(struct chat_world *world, const struct chat_server *server, const struct change *change,
                    bool refused)
 {
-    struct chat_request request = {.refused = refused};
+    struct chat_request request;
 
-    if (!chat_request_of(change, &request.client, &request.number)) {
+    if (!request_of(change, &request)) {
         return;
     }
     if (!refused && !world->acknowledged[request.client][request.number]) {
         TRACE(TRACE_MAIN, _("server%u acknowledges request %u of client%u"), server->number, request.number,
               request.client);
         world->acknowledged[request.client][request.number] = true;
-        chat_check_readers(world, change);
+        check_readers(world, change);
     }
     world->refused[request.client][request.number] |= refused;
-    chat_send(world,
-              (struct chat_event){.kind = EVENT_ANSWER,
-                                  .from = server->number,
-                                  .to = CHAT_CLIENT + request.client,
-                                  .request = request},
-              chat_delay(world));
-}
-
-static void send_note(struct chat_world *world, struct chat_server *server, struct replication_action *action)
-{
-    /* A write to the volume can take longer than a lease. */
-    bool slow =
-        leased(world) && world->chaos && !world->options->calm && schedule_once_in(&world->schedule, 50);
-
-    chat_send(world,
-              (struct chat_event){.kind = EVENT_NOTE,
-                                  .from = server->number,
-                                  .to = action->to,
-                                  .life = action->to == VOLUME ? 0 : world->servers[action->to].life,
-                                  .note = action->note},
-              chat_delay(world) + (slow ? schedule_below(&world->schedule, 3 * CHAT_LEASE_MS) : 0));
-    action->note = (struct replication_note){0}; /* the event owns it now */
+    chat_send(world, server->number, CHAT_CLIENT + request.client,
+              &(struct chat_event){.kind = EVENT_ANSWER, .request = request});
 }
 
 /* A server that was paused during its takeover may lead after its successor has started. It will be refused. */
-static void begin_reign(struct chat_world *world, const struct chat_server *server, const char *name)
+static void begin_leading(struct chat_world *world, const struct chat_server *server)
 {
-    TRACE(TRACE_MAIN, _("%s is the primary"), name);
-    if (server->replication.epoch > world->last_reign && chat_serves(world, server)) {
-        world->last_reign = server->replication.epoch;
-        if (!world->options->split) { /* a split continues until two primaries accept writes */
-            chat_check_acknowledged(world, &server->chat, name);
+    TRACE(TRACE_MAIN, _("%s is the primary"), server->name);
+    if (server->replication.epoch > world->last_epoch && may_serve(world, server)) {
+        world->last_epoch = server->replication.epoch;
+        if (!world->options.split) { /* a split continues until two primaries accept writes */
+            check_requests(world, server);
         }
     }
 }
 
 static void do_action(struct chat_world *world, struct chat_server *server, struct replication_action *action)
 {
-    char name[16];
+    const char *name = server->name;
 
-    snprintf(name, sizeof name, "server%u", server->number);
     switch (action->type) {
     case REPLICATION_SEND:
-        send_note(world, server, action);
+        send_note(world, server->number, action);
         break;
     case REPLICATION_CUT:
         TRACE(TRACE_MAIN, _("%s discards its changes after number %lld"), name, (long long)action->note.seq);
@@ -515,15 +448,11 @@ static void do_action(struct chat_world *world, struct chat_server *server, stru
         answer(world, server, action->change, false);
         break;
     case REPLICATION_PUBLISH:
-        chat_send(world,
-                  (struct chat_event){.kind = EVENT_PUBLICATION,
-                                      .from = server->number,
-                                      .to = CHAT_SUBSCRIBER,
-                                      .change = change_ref(action->change)},
-                  chat_delay(world));
+        chat_send(world, server->number, CHAT_SUBSCRIBER,
+                  &(struct chat_event){.kind = EVENT_PUBLICATION, .change = change_ref(action->change)});
         break;
     case REPLICATION_LEADING:
-        begin_reign(world, server, name);
+        begin_leading(world, server);
         break;
     case REPLICATION_DEPOSED:
         TRACE(TRACE_DETAIL, _("%s learns of epoch %lld"), name, (long long)action->note.epoch);
@@ -544,82 +473,71 @@ static void do_replication(struct chat_world *world, struct chat_server *server,
                            struct replication_actions *list)
 {
     for (size_t i = 0; i < list->count && server->up && !server->full; i++) {
-        bool fails = world->chaos && !world->options->calm && schedule_once_in(&world->schedule, 1000) &&
-                     chat_tolerates(world);
-        if (fails && !leased(world) && schedule_once_in(&world->schedule, 2)) {
+        if (!chat_fails(world, 1000) || !chat_tolerates_crash(world)) {
+            do_action(world, server, &list->items[i]);
+        } else if (!world->options.leased && chat_fails(world, 2)) {
             server->full = true;
-            break;
+        } else {
+            chat_server_crash(server);
+            chat_return_later(world, server, 700);
         }
-        if (fails) {
-            chat_server_crash(world, server);
-            chat_later(world, (struct chat_event){.kind = EVENT_RETURN, .to = server->number}, 700);
-            break;
-        }
-        do_action(world, server, &list->items[i]);
     }
     replication_actions_free(list);
 }
 
-static void trace_copy(const struct chat_server *server, const struct replication_note *note)
+static void trace_copy(const struct chat_world *world, const struct chat_server *server,
+                       const struct replication_note *note)
 {
-    unsigned client;
-    unsigned number;
-    char from[16];
-    char to[16];
+    struct chat_request request;
     char text[80];
 
     if (trace.on && note->from != VOLUME &&
-        chat_request_of(note->changes.items[note->changes.count - 1], &client, &number)) {
-        snprintf(from, sizeof from, "server%u", note->from);
-        snprintf(to, sizeof to, "server%u", server->number);
-        snprintf(text, sizeof text, _("copy of request %u of client%u"), number, client);
-        trace_message(TRACE_MESSAGE, from, to, text_of(text));
+        request_of(note->changes.items[note->changes.count - 1], &request)) {
+        snprintf(text, sizeof text, _("copy of request %u of client%u"), request.number, request.client);
+        trace_message(TRACE_MESSAGE, world->servers[note->from].name, server->name, text_of(text));
     }
 }
 
 static void hear_note(struct chat_world *world, struct chat_server *server, const struct chat_event *event)
 {
     struct replication_actions actions = {0};
-    struct replication_note trusted = event->note; /* the event still owns the changes */
-    const struct replication_note *note = &trusted;
+    struct replication_note note = event->note; /* the event still owns the changes */
 
-    if (world->options->variant == CHAT_SKIPS_FETCH && note->type == NOTE_ANSWER) {
+    if (world->options.variant == CHAT_SKIPS_FETCH && note.type == NOTE_ANSWER) {
         return;
     }
-    if (world->options->variant == CHAT_TRUSTS_PINGS && note->type == NOTE_PING && note->counted) {
-        trusted.said_ms = (int64_t)server->replication.last_tick_ms;
+    if (world->options.variant == CHAT_TRUSTS_PINGS && note.type == NOTE_PING && note.counted) {
+        note.said_ms = (int64_t)server->replication.last_tick_ms;
     }
-    if (note->changes.count > 0) {
+    if (note.changes.count > 0) {
         if (world->loses_copies) {
             return;
         }
-        trace_copy(server, note);
+        trace_copy(world, server, &note);
     }
-    replication_hear(&server->replication, note, chat_local_ms(world, server), &actions);
+    replication_hear(&server->replication, &note, local_ms(world, server), &actions);
     do_replication(world, server, &actions);
-    if (server->up && note->type == NOTE_PING && !leased(world)) {
+    if (server->up && note.type == NOTE_PING && !world->options.leased) {
         hear_notice(world, server,
-                    &(struct notice){.type = NOTICE_COORDINATOR, .from = note->from, .epoch = note->epoch});
+                    &(struct notice){.type = NOTICE_COORDINATOR, .from = note.from, .epoch = note.epoch});
     }
 }
 
-/* ---- clients ---- */
+/* ---- servers: requests ---- */
 
-static void note_who_takes_writes(struct chat_world *world, const struct chat_server *server)
+static void check_sole_writer(struct chat_world *world, const struct chat_server *server)
 {
-    for (unsigned i = 1; i <= world->options->servers; i++) {
+    for (unsigned i = 1; i <= world->options.servers; i++) {
         const struct chat_server *other = &world->servers[i];
-        if (other != server && other->up && chat_serves(world, other) && leased(world)) {
+        if (other != server && world->options.leased && may_serve(world, other)) {
             trace_violation(CHAT_ONE_LEADER, _("server%u accepted a write while server%u held the lease"),
                             server->number, i);
         }
-        world->two_primaries |= other != server && other->up && !other->paused && chat_serves(world, other) &&
-                                replication_leads(&other->replication);
+        world->two_primaries |= other != server && !other->paused && accepts_writes(world, other);
     }
 }
 
-static void take_request(struct chat_world *world, struct chat_server *server,
-                         const struct chat_request *request)
+static void submit(struct chat_world *world, struct chat_server *server, const struct chat_request *request)
 {
     struct replication_actions actions = {0};
     struct change *change = chat_request_change(world, request);
@@ -627,11 +545,9 @@ static void take_request(struct chat_world *world, struct chat_server *server,
 
     TRACE(TRACE_MESSAGE, _("server%u gets request %u of client%u"), server->number, request->number,
           request->client);
-    note_who_takes_writes(world, server);
-    if (code != 0) {
-        answer(world, server, change, true);
-    } else if (world->options->variant == CHAT_ANSWERS_EARLY) {
-        answer(world, server, change, false);
+    check_sole_writer(world, server);
+    if (code != 0 || world->options.variant == CHAT_ANSWERS_EARLY) {
+        answer(world, server, change, code != 0);
     }
     do_replication(world, server, &actions);
     change_unref(change);
@@ -641,56 +557,58 @@ static void take_request(struct chat_world *world, struct chat_server *server,
 static void hear_request(struct chat_world *world, struct chat_server *server,
                          const struct chat_request *request)
 {
-    bool serves = chat_serves(world, server) || world->options->variant == CHAT_CHECKS_LEASE_LATE;
-    unsigned leader = leased(world) ? server->lease.lock.owner : server->bully.coordinator;
-    struct chat_request passed_on = *request;
+    bool serves = may_serve(world, server) || world->options.variant == CHAT_CHECKS_LEASE_LATE;
+    unsigned leader = world->options.leased ? server->lease.lock.owner : server->bully.coordinator;
+    struct chat_request forwarded = *request;
 
     if (serves && replication_leads(&server->replication)) {
-        take_request(world, server, request);
-    } else if (leader != NO_SERVER && leader != server->number && passed_on.hops++ < HOPS_MAX) {
-        chat_send(world,
-                  (struct chat_event){.kind = EVENT_REQUEST,
-                                      .from = server->number,
-                                      .to = leader,
-                                      .life = world->servers[leader].life,
-                                      .request = passed_on},
-                  chat_delay(world));
+        submit(world, server, request);
+    } else if (leader != NO_SERVER && leader != server->number && forwarded.hops++ < HOPS_MAX) {
+        chat_send(world, server->number, leader,
+                  &(struct chat_event){.kind = EVENT_REQUEST, .request = forwarded});
     }
 }
 
-/* ---- ticks, starts and crashes ---- */
+/* ---- servers: ticks, starts and crashes ---- */
+
+static void tick_later(struct chat_world *world, const struct chat_server *server, uint64_t delay_ms)
+{
+    chat_later(world, delay_ms,
+               &(struct chat_event){.kind = EVENT_TICK, .to = server->number, .life = server->life});
+}
 
 static void tick(struct chat_world *world, struct chat_server *server)
 {
     struct coordinations list = {0};
     struct replication_actions actions = {0};
-    uint64_t now_ms = chat_local_ms(world, server);
+    uint64_t now_ms = local_ms(world, server);
 
-    if (leased(world)) {
+    if (world->options.leased) {
         lease_tick(&server->lease, now_ms, &list);
     } else {
         bully_tick(&server->bully, now_ms, &list);
-        chat_send(world,
-                  (struct chat_event){.kind = EVENT_HEARTBEAT, .from = server->number, .to = CHAT_REFERENCE},
-                  chat_delay(world));
+        chat_send(world, server->number, CHAT_REFERENCE, &(struct chat_event){.kind = EVENT_HEARTBEAT});
     }
     do_coordination(world, server, &list);
     if (server->up && !server->full) {
         replication_tick(&server->replication, now_ms, &actions);
         do_replication(world, server, &actions);
     }
+    if (server->up) {
+        tick_later(world, server, CHAT_TICK_MS);
+    }
 }
 
 /* Starts the rules from the state on the disk. */
-static void begin_anew(struct chat_world *world, struct chat_server *server)
+static void start_rules(struct chat_world *world, struct chat_server *server)
 {
     static const struct text names[SERVERS_MAX + 1] = {{"", 0},        {"server1", 7}, {"server2", 7},
                                                        {"server3", 7}, {"server4", 7}, {"server5", 7}};
-    uint64_t now_ms = chat_local_ms(world, server);
-    uint64_t all = SERVER_BIT(world->options->servers + 1) - 2;
-    uint64_t drift_ppm = world->options->variant == CHAT_IMPATIENT_LEASE ? 0 : CHAT_DRIFT_PPM;
-    bool forgets_who_counts = leased(world) || world->options->variant == CHAT_FORGETS_WHO_COUNTS ||
-                              world->options->variant == CHAT_SKIPS_FETCH;
+    uint64_t now_ms = local_ms(world, server);
+    uint64_t all = all_servers(world);
+    uint64_t drift_ppm = world->options.variant == CHAT_IMPATIENT_LEASE ? 0 : CHAT_DRIFT_PPM;
+    bool ignores_in_sync = world->options.leased || world->options.variant == CHAT_IGNORES_IN_SYNC ||
+                           world->options.variant == CHAT_SKIPS_FETCH;
 
     chat_init(&server->chat);
     for (size_t i = 0; i < server->disk.count; i++) {
@@ -709,28 +627,27 @@ static void begin_anew(struct chat_world *world, struct chat_server *server)
                now_ms);
     replication_init(&server->replication,
                      &(struct replication_options){.self = server->number,
-                                                   .peers = leased(world) ? SERVER_BIT(VOLUME)
-                                                                          : all & ~SERVER_BIT(server->number),
+                                                   .peers = world->options.leased
+                                                                ? SERVER_BIT(VOLUME)
+                                                                : all & ~SERVER_BIT(server->number),
                                                    .patience_ms = CHAT_PATIENCE_MS,
-                                                   .never_drops = leased(world),
-                                                   .majority = world->options->majority,
-                                                   .names = forgets_who_counts ? NULL : names,
-                                                   .promised = leased(world) ? 0 : server->promised},
+                                                   .never_drops = world->options.leased,
+                                                   .majority = world->options.majority,
+                                                   .names = ignores_in_sync ? NULL : names,
+                                                   .promised = world->options.leased ? 0 : server->promised},
                      &server->chat, now_ms);
 }
 
 void chat_server_start(struct chat_world *world, struct chat_server *server)
 {
     server->up = true;
-    server->tick_due = server->full = false;
-    begin_anew(world, server);
-    chat_later(world, (struct chat_event){.kind = EVENT_TICK, .to = server->number, .life = server->life},
-               schedule_below(&world->schedule, CHAT_TICK_MS));
+    server->full = false;
+    start_rules(world, server);
+    tick_later(world, server, random_below(&world->random, CHAT_TICK_MS));
 }
 
-void chat_server_crash(struct chat_world *world, struct chat_server *server)
+void chat_server_crash(struct chat_server *server)
 {
-    (void)world;
     if (server->up) {
         TRACE(TRACE_MAIN, _("server%u crashes"), server->number);
         server->up = server->paused = false;
@@ -739,25 +656,41 @@ void chat_server_crash(struct chat_world *world, struct chat_server *server)
     }
 }
 
-void chat_server_handle(struct chat_world *world, struct chat_server *server, const struct chat_event *event)
+/* ---- events ---- */
+
+static void handle_at_server(struct chat_world *world, struct chat_server *server,
+                             const struct chat_event *event)
 {
-    switch (event->kind) {
-    case EVENT_TICK:
+    if (event->kind == EVENT_TICK) {
         tick(world, server);
-        break;
-    case EVENT_NOTE:
+    } else if (event->kind == EVENT_NOTE) {
         hear_note(world, server, event);
-        break;
-    case EVENT_NOTICE:
+    } else if (event->kind == EVENT_NOTICE) {
         hear_notice(world, server, &event->notice);
-        break;
-    default:
+    } else {
         hear_request(world, server, &event->request);
     }
     if (server->up && server->full) { /* like the real server, it reloads its state from the disk */
         TRACE(TRACE_MAIN, _("server%u has a full disk for a moment"), server->number);
         server->full = false;
         chat_free(&server->chat);
-        begin_anew(world, server);
+        start_rules(world, server);
+    }
+}
+
+void chat_handle(struct chat_world *world, const struct chat_event *event)
+{
+    if (event->to >= CHAT_CLIENT) {
+        handle_at_client(world, event);
+    } else if (event->to == CHAT_SUBSCRIBER) {
+        handle_publication(world, event->change);
+    } else if (event->to == CHAT_REFERENCE) {
+        handle_heartbeat(world, &world->servers[event->from]);
+    } else if (event->to != VOLUME) {
+        handle_at_server(world, &world->servers[event->to], event);
+    } else if (event->kind == EVENT_NOTE) {
+        handle_note_at_volume(world, event);
+    } else {
+        handle_lock(world, event);
     }
 }

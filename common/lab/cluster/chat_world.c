@@ -4,131 +4,81 @@
 #include "common/memory.h"
 
 #include <stdlib.h>
+#include <utlist.h>
 
-void schedule_init(struct chat_schedule *schedule, uint64_t seed)
+#define DELAY_MS  40  /* the longest normal delay, one way */
+#define STALL_MS  150 /* the shortest stall */
+#define FAULTY_MS 8000
+#define HEALED_MS 40000 /* the time allowed for recovery */
+
+static bool once_in(struct chat_world *world, unsigned times)
 {
-    *schedule = (struct chat_schedule){.random = {random_mix(seed, 0xB40CE4)}, .now_ms = 1000};
-    schedule->calm = 1U << 2 * schedule_below(schedule, 3);
+    return random_below(&world->random, times) == 0;
 }
 
-unsigned schedule_below(struct chat_schedule *schedule, unsigned bound)
+bool chat_fails(struct chat_world *world, unsigned times)
 {
-    return (unsigned)random_below(&schedule->random, bound);
+    return world->faulty && once_in(world, times);
 }
 
-bool schedule_once_in(struct chat_schedule *schedule, unsigned times)
-{
-    return schedule_below(schedule, times) == 0;
-}
-
-/* ---- the event queue ---- */
-
-static bool is_before(const struct chat_event *a, const struct chat_event *b)
-{
-    return a->at_ms < b->at_ms || (a->at_ms == b->at_ms && a->order < b->order);
-}
-
-static void exchange(struct chat_events *events, size_t a, size_t b)
-{
-    struct chat_event *item = events->items[a];
-
-    events->items[a] = events->items[b];
-    events->items[b] = item;
-}
-
-static void chat_events_add(struct chat_events *events, const struct chat_event *event)
-{
-    struct chat_event *copy = memory_new(sizeof *copy);
-    size_t place = events->count;
-
-    *copy = *event;
-    copy->order = events->added++;
-    events->items =
-        memory_grow(events->items, &events->capacity, events->count + 1, sizeof(struct chat_event *));
-    events->items[events->count++] = copy;
-    while (place > 0 && is_before(events->items[place], events->items[(place - 1) / 2])) {
-        exchange(events, place, (place - 1) / 2);
-        place = (place - 1) / 2;
-    }
-}
-
-static void sink(struct chat_events *events)
-{
-    size_t place = 0;
-
-    for (;;) {
-        size_t first = place;
-        for (size_t child = 2 * place + 1; child <= 2 * place + 2 && child < events->count; child++) {
-            first = is_before(events->items[child], events->items[first]) ? child : first;
-        }
-        if (first == place) {
-            return;
-        }
-        exchange(events, place, first);
-        place = first;
-    }
-}
-
-static struct chat_event *chat_events_take(struct chat_events *events)
-{
-    if (events->count == 0) {
-        return NULL;
-    }
-    struct chat_event *event = events->items[0];
-    events->items[0] = events->items[--events->count];
-    sink(events);
-    return event;
-}
-
-static void chat_event_free(struct chat_event *event)
-{
-    if (event != NULL) {
-        replication_note_free(&event->note);
-        change_unref(event->change);
-        free(event);
-    }
-}
-
-static void chat_events_free(struct chat_events *events)
-{
-    while (events->count > 0) {
-        chat_event_free(events->items[--events->count]);
-    }
-    free(events->items);
-    *events = (struct chat_events){0};
-}
-
-/* ---- time and messages ---- */
+/* ---- events and messages ---- */
 
 static bool is_server(unsigned process)
 {
     return process >= 1 && process <= CHAT_SERVERS_MAX;
 }
 
-uint64_t chat_delay(struct chat_world *world)
+static int compare_times(const struct chat_event *queued, const struct chat_event *added)
 {
-    return 1 + schedule_below(&world->schedule, CHAT_DELAY_MS);
+    return queued->at_ms <= added->at_ms ? -1 : 1;
 }
 
-uint64_t chat_local_ms(const struct chat_world *world, const struct chat_server *server)
+static void enqueue(struct chat_world *world, struct chat_event *event, uint64_t delay_ms)
 {
-    int64_t now_ms = (int64_t)world->schedule.now_ms;
-
-    return (uint64_t)(now_ms + now_ms * server->drift_ppm / 1000000);
+    event->at_ms = world->now_ms + delay_ms;
+    DL_INSERT_INORDER(world->events, event, compare_times);
 }
 
-bool chat_serves(const struct chat_world *world, const struct chat_server *server)
+static void free_events(struct chat_event *events)
 {
-    uint64_t now_ms = chat_local_ms(world, server);
-
-    return world->options->leased ? lease_may_serve(&server->lease, now_ms)
-                                  : bully_may_serve(&server->bully, now_ms);
+    for (struct chat_event *event = events, *next; event != NULL; event = next) {
+        next = event->next;
+        replication_note_free(&event->note);
+        change_unref(event->change);
+        free(event);
+    }
 }
 
-void chat_later(struct chat_world *world, struct chat_event event, uint64_t delay_ms)
+struct chat_event *chat_later(struct chat_world *world, uint64_t delay_ms, const struct chat_event *event)
 {
-    event.at_ms = world->schedule.now_ms + delay_ms;
-    chat_events_add(&world->events, &event);
+    struct chat_event *copy = memory_new(sizeof *copy);
+
+    *copy = *event;
+    enqueue(world, copy, delay_ms);
+    return copy;
+}
+
+void chat_return_later(struct chat_world *world, const struct chat_server *server, uint64_t delay_ms)
+{
+    chat_later(world, delay_ms, &(struct chat_event){.kind = EVENT_RETURN, .from = server->number});
+}
+
+struct chat_event *chat_send(struct chat_world *world, unsigned from, unsigned to,
+                             const struct chat_event *event)
+{
+    /* A write to the volume can take longer than a lease. */
+    bool is_slow = event->kind == EVENT_NOTE && to == VOLUME && chat_fails(world, 50);
+    uint64_t at_ms = world->now_ms + 1 + random_below(&world->random, DELAY_MS);
+    uint64_t *last_ms = &world->last_ms[from][to];
+
+    at_ms += is_slow ? random_below(&world->random, 3 * CHAT_LEASE_MS) : 0;
+    *last_ms = at_ms > *last_ms ? at_ms : *last_ms;
+    struct chat_event *sent = chat_later(world, *last_ms - world->now_ms, event);
+    sent->from = from;
+    sent->to = to;
+    sent->life = world->servers[is_server(to) ? to : from].life;
+    sent->clock = lamport_send(&world->clocks[from]);
+    return sent;
 }
 
 /* A cut blocks messages between servers. A split also blocks those of the reference server. */
@@ -139,36 +89,25 @@ static bool is_cut(const struct chat_world *world, unsigned from, unsigned to)
     bool between_servers = is_server(from) && is_server(to);
 
     return (a || b) &&
-           (between_servers || (world->options->split && (from == CHAT_REFERENCE || to == CHAT_REFERENCE)));
-}
-
-void chat_send(struct chat_world *world, struct chat_event event, uint64_t delay_ms)
-{
-    uint64_t *last_ms = &world->last_ms[event.from][event.to];
-    uint64_t at_ms = world->schedule.now_ms + delay_ms;
-
-    event.at_ms = at_ms > *last_ms ? at_ms : *last_ms;
-    *last_ms = event.at_ms;
-    event.clock = lamport_send(&world->clocks[event.from]);
-    chat_events_add(&world->events, &event);
+           (between_servers || (world->options.split && (from == CHAT_REFERENCE || to == CHAT_REFERENCE)));
 }
 
 /* Checks that a message is received at a later Lamport time than it was sent. */
-static void receive(struct chat_world *world, const struct chat_event *event)
+static void check_lamport(struct chat_world *world, const struct chat_event *event)
 {
     struct lamport *clock = &world->clocks[event->to];
-    struct lamport as_it_was = *clock;
+    struct lamport before = *clock;
     int64_t when = 0;
 
     if (!lamport_receive(clock, event->clock, &when)) {
         trace_violation(CHAT_LAMPORT, _("the valid Lamport time %lld is refused"), (long long)event->clock);
     }
-    if (world->options->variant == CHAT_CLOCK_STAYS) {
-        *clock = as_it_was;
+    if (world->options.variant == CHAT_CLOCK_STAYS) {
+        *clock = before;
         when = clock->time + 1;
     }
-    if (when <= event->clock || when <= as_it_was.time) {
-        TRACE(TRACE_MAIN, _("a process at Lamport time %lld receives a message"), (long long)as_it_was.time);
+    if (when <= event->clock || when <= before.time) {
+        TRACE(TRACE_MAIN, _("a process at Lamport time %lld receives a message"), (long long)before.time);
         trace_violation(CHAT_LAMPORT, _("a message sent at Lamport time %lld is received at time %lld"),
                         (long long)event->clock, (long long)when);
     }
@@ -185,22 +124,22 @@ static bool any_server_is_cut(const struct chat_world *world)
 {
     bool cut = false;
 
-    for (unsigned i = 1; i <= world->options->servers; i++) {
+    for (unsigned i = 1; i <= world->options.servers; i++) {
         cut |= world->servers[i].cut;
     }
     return cut;
 }
 
 /* The primary, unless another running server leads or is taking over. */
-static const struct chat_server *undisputed(const struct chat_world *world)
+static const struct chat_server *sole_primary(const struct chat_world *world)
 {
     const struct chat_server *leader = NULL;
 
-    for (unsigned i = 1; i <= world->options->servers; i++) {
+    for (unsigned i = 1; i <= world->options.servers; i++) {
         const struct chat_server *server = &world->servers[i];
         if (runs(server) && server->replication.role != ROLE_BACKUP) {
             if (leader != NULL || !replication_leads(&server->replication) ||
-                server->replication.epoch < world->last_reign) {
+                server->replication.epoch < world->last_epoch) {
                 return NULL;
             }
             leader = server;
@@ -210,140 +149,111 @@ static const struct chat_server *undisputed(const struct chat_world *world)
 }
 
 /* The rules survive any crash, except while a server is cut off and no majority is required (see bully.c). */
-bool chat_tolerates(const struct chat_world *world)
+bool chat_tolerates_crash(const struct chat_world *world)
 {
-    return world->options->leased || world->options->majority ||
-           (!any_server_is_cut(world) && world->schedule.now_ms >= world->cut_until_ms);
+    return world->options.leased || world->options.majority ||
+           (!any_server_is_cut(world) && world->now_ms >= world->cut_until_ms);
 }
 
-/* True if the reference server lists the leader, and `by` has received that list. */
-static bool is_listed(const struct chat_world *world, const struct chat_server *leader,
-                      const struct chat_server *by)
-{
-    return reference_list(&world->reference) & by->bully.alive & SERVER_BIT(leader->number);
-}
-
+/* Without a required majority, only a backup may be cut off, and only if it knows that the reference server lists
+ * the primary. */
 static bool may_be_cut(const struct chat_world *world, const struct chat_server *server)
 {
-    const struct chat_server *leader = undisputed(world);
+    const struct chat_server *primary = sole_primary(world);
 
-    if (world->options->majority) {
-        return runs(server);
-    }
-    return !world->options->leased && leader != NULL && leader->number < server->number && runs(server) &&
-           chat_tolerates(world) && !world->reference_down && is_listed(world, leader, server);
+    return world->options.majority ||
+           (!world->options.leased && primary != NULL && primary->number < server->number &&
+            !world->reference_down &&
+            (reference_list(&world->reference) & server->bully.alive & SERVER_BIT(primary->number)) != 0);
 }
 
-static void come_back_later(struct chat_world *world, unsigned server)
+enum server_fault { FAULT_CRASH, FAULT_PAUSE, FAULT_CUT, FAULT_KINDS };
+
+static void pause_server(struct chat_server *server)
 {
-    chat_later(world, (struct chat_event){.kind = EVENT_RETURN, .to = server},
-               100 + schedule_below(&world->schedule, 2500));
+    TRACE(TRACE_MAIN, _("server%u is paused"), server->number);
+    server->paused = true;
 }
 
-static void fail(struct chat_world *world, struct chat_server *server)
+static void fail(struct chat_world *world, struct chat_server *server, enum server_fault fault)
 {
-    switch (schedule_below(&world->schedule, 3)) {
-    case 0:
-        if (runs(server) && chat_tolerates(world)) {
-            chat_server_crash(world, server);
-            come_back_later(world, server->number);
-        }
-        break;
-    case 1:
-        if (runs(server) && chat_tolerates(world)) {
-            TRACE(TRACE_MAIN, _("server%u is paused"), server->number);
-            server->paused = true;
-            come_back_later(world, server->number);
-        }
-        break;
-    default:
-        if (may_be_cut(world, server)) {
-            TRACE(TRACE_MAIN, _("server%u is cut off from the other servers"), server->number);
-            server->cut = true;
-            come_back_later(world, server->number);
-        }
+    if (!runs(server) || !chat_tolerates_crash(world) || (fault == FAULT_CUT && !may_be_cut(world, server))) {
+        return;
     }
-}
-
-/* All servers crash and return one by one, so that one may be alone for long. */
-static void fail_together(struct chat_world *world)
-{
-    for (unsigned i = 1; i <= world->options->servers; i++) {
-        if (runs(&world->servers[i])) {
-            chat_server_crash(world, &world->servers[i]);
-            come_back_later(world, i);
-        }
+    if (fault == FAULT_CRASH) {
+        chat_server_crash(server);
+    } else if (fault == FAULT_PAUSE) {
+        pause_server(server);
+    } else {
+        TRACE(TRACE_MAIN, _("server%u is cut off from the other servers"), server->number);
+        server->cut = true;
     }
+    chat_return_later(world, server, 100 + random_below(&world->random, 2500));
 }
 
 /* The one fault that the replicated chat does not promise to survive: see bully.c. */
 static void split(struct chat_world *world)
 {
-    for (unsigned i = 1; i <= world->options->servers; i++) {
+    for (unsigned i = 1; i <= world->options.servers; i++) {
         struct chat_server *server = &world->servers[i];
         if (server->up && replication_leads(&server->replication)) {
             TRACE(TRACE_MAIN, _("server%u is cut off, also from the reference server"), i);
             server->cut = true;
-            chat_later(world, (struct chat_event){.kind = EVENT_RETURN, .to = i}, 3000);
+            chat_return_later(world, server, 3000);
             return;
         }
     }
 }
 
-static void chat_fault(struct chat_world *world)
+static void cause_fault(struct chat_world *world)
 {
-    unsigned number = 1 + schedule_below(&world->schedule, world->options->servers);
+    struct chat_server *victim = &world->servers[1 + random_below(&world->random, world->options.servers)];
 
-    if (world->options->split) {
+    if (world->options.split) {
         split(world);
         return; /* once */
     }
-    if (!world->options->leased && schedule_once_in(&world->schedule, 6)) {
+    if (!world->options.leased && once_in(world, 6)) {
         if (world->reference_down || !any_server_is_cut(world)) {
             world->reference_down = !world->reference_down;
             TRACE(TRACE_MAIN, world->reference_down ? _("the reference server crashes")
                                                     : _("the reference server restarts"));
         }
-    } else if (!world->options->leased && schedule_once_in(&world->schedule, 12) && chat_tolerates(world)) {
-        fail_together(world);
+    } else if (!world->options.leased && once_in(world, 12) && chat_tolerates_crash(world)) {
+        /* All servers crash and return one by one, so that one may be alone for long. */
+        for (unsigned i = 1; i <= world->options.servers; i++) {
+            fail(world, &world->servers[i], FAULT_CRASH);
+        }
     } else {
-        fail(world, &world->servers[number]);
+        fail(world, victim, random_below(&world->random, FAULT_KINDS));
     }
-    chat_later(world, (struct chat_event){.kind = EVENT_FAULT},
-               50 + schedule_below(&world->schedule, 200 * world->schedule.calm));
+    chat_later(world, 50 + random_below(&world->random, world->fault_gap_ms),
+               &(struct chat_event){.kind = EVENT_FAULT});
 }
 
 /* Time passes while no process runs, as on an overloaded host. A stall is longer than a tick and shorter than the
  * servers' patience. Stalls continue after healing. */
-static void chat_stall(struct chat_world *world)
+static void stall(struct chat_world *world)
 {
-    world->schedule.now_ms +=
-        CHAT_STALL_MS + schedule_below(&world->schedule, CHAT_PATIENCE_MS - CHAT_STALL_MS);
-    chat_later(world, (struct chat_event){.kind = EVENT_STALL},
-               CHAT_PATIENCE_MS / 2 + schedule_below(&world->schedule, CHAT_PATIENCE_MS / 2));
+    world->now_ms += STALL_MS + random_below(&world->random, CHAT_PATIENCE_MS - STALL_MS);
+    chat_later(world, CHAT_PATIENCE_MS / 2 + random_below(&world->random, CHAT_PATIENCE_MS / 2),
+               &(struct chat_event){.kind = EVENT_STALL});
 }
 
+/* The overdue tick comes before or after the waiting messages. */
 static void wake(struct chat_world *world, struct chat_server *server)
 {
-    struct chat_inbox inbox = server->inbox;
-    bool tick_first = schedule_once_in(&world->schedule, 2);
+    bool tick_first = once_in(world, 2);
 
     server->paused = false;
-    server->inbox = (struct chat_inbox){0};
-    if (server->tick_due) {
-        server->tick_due = false;
-        chat_later(world, (struct chat_event){.kind = EVENT_TICK, .to = server->number, .life = server->life},
-                   tick_first ? 0 : 1);
+    while (server->inbox != NULL) {
+        struct chat_event *event = server->inbox;
+        DL_DELETE(server->inbox, event);
+        enqueue(world, event, event->kind == EVENT_TICK && !tick_first ? 1 : 0);
     }
-    for (size_t i = 0; i < inbox.count; i++) {
-        inbox.items[i]->clock = -inbox.items[i]->clock; /* its Lamport time was already checked */
-        chat_later(world, *inbox.items[i], 0);
-        free(inbox.items[i]);
-    }
-    free(inbox.items);
 }
 
-static void chat_return(struct chat_world *world, struct chat_server *server)
+static void bring_back(struct chat_world *world, struct chat_server *server)
 {
     if (!server->up) {
         TRACE(TRACE_MAIN, _("server%u restarts"), server->number);
@@ -355,154 +265,95 @@ static void chat_return(struct chat_world *world, struct chat_server *server)
     } else if (server->cut) {
         TRACE(TRACE_MAIN, _("server%u is reconnected"), server->number);
         server->cut = false;
-        world->cut_until_ms = world->schedule.now_ms + CHAT_PATIENCE_MS;
+        world->cut_until_ms = world->now_ms + CHAT_PATIENCE_MS;
     }
 }
 
 /* True if a backup is in sync, and both it and the primary know that. */
 static bool has_synced_backup(const struct chat_world *world, const struct chat_server *leader)
 {
-    bool vouches = false;
+    bool found = false;
 
-    for (unsigned i = 1; i <= world->options->servers; i++) {
+    for (unsigned i = 1; i <= world->options.servers; i++) {
         const struct chat_server *server = &world->servers[i];
-        vouches |= server != leader && runs(server) && server->replication.counts &&
-                   leader->replication.members[i].state == MEMBER_COUNTED &&
-                   server->replication.doubt_ms == 0;
+        found |= server != leader && runs(server) && server->replication.counts &&
+                 leader->replication.members[i].state == MEMBER_COUNTED && server->replication.doubt_ms == 0;
     }
-    return vouches;
+    return found;
 }
 
-/* The primary never returns, so the other servers must replace it. */
-static void lose_the_leader(struct chat_world *world)
-{
-    const struct chat_server *leader = undisputed(world);
-
-    if (leader != NULL &&
-        (world->options->leased || world->options->majority || has_synced_backup(world, leader))) {
-        chat_server_crash(world, &world->servers[leader->number]);
-    }
-}
-
-static void chat_heal(struct chat_world *world)
+/* In half of the runs the primary then crashes for good, so that another server must replace it. */
+static void heal(struct chat_world *world)
 {
     TRACE(TRACE_DETAIL, _("the faults stop"));
-    world->chaos = false;
+    world->faulty = false;
     world->reference_down = false;
-    for (unsigned i = 1; i <= world->options->servers; i++) {
-        chat_return(world, &world->servers[i]);
+    for (unsigned i = 1; i <= world->options.servers; i++) {
+        bring_back(world, &world->servers[i]);
         world->servers[i].cut = false;
     }
-    if (!world->options->calm && !world->options->split && schedule_once_in(&world->schedule, 2)) {
-        lose_the_leader(world);
+    const struct chat_server *primary = sole_primary(world);
+    if (!world->options.calm && !world->options.split && once_in(world, 2) && primary != NULL &&
+        (world->options.leased || world->options.majority || has_synced_backup(world, primary))) {
+        chat_server_crash(&world->servers[primary->number]);
     }
 }
 
 /* ---- dispatching events ---- */
 
-/* True if the server is paused or down, so that the event is queued or lost. ZeroMQ keeps the messages of other
- * servers until the restart. */
-static bool is_kept(struct chat_server *server, struct chat_event *event)
+/* Returns false if the event waits in the server's inbox. ZeroMQ keeps the messages of other servers until a restart. */
+static bool deliver(struct chat_world *world, struct chat_event *event)
 {
-    if (event->life != server->life || (!server->up && !is_server(event->from))) {
-        chat_event_free(event);
+    struct chat_server *server = is_server(event->to) ? &world->servers[event->to] : NULL;
+
+    if (event->clock > 0) {
+        if (is_cut(world, event->from, event->to)) {
+            return true;
+        }
+        check_lamport(world, event);
+        event->clock = 0;
+    }
+    if (server != NULL && (event->life != server->life || (!server->up && !is_server(event->from)))) {
         return true;
     }
-    if (server->up && !server->paused) {
-        return false;
+    if (server == NULL || (server->up && !server->paused)) {
+        chat_handle(world, event);
+        return true;
     }
     if (event->kind == EVENT_TICK) {
-        server->tick_due = true;
-        chat_event_free(event);
-        return true;
-    }
-    struct chat_inbox *inbox = &server->inbox;
-    inbox->items = memory_grow(inbox->items, &inbox->capacity, inbox->count + 1, sizeof(struct chat_event *));
-    inbox->items[inbox->count++] = event;
-    return true;
-}
-
-static void happen_at_server(struct chat_world *world, struct chat_event *event)
-{
-    struct chat_server *server = &world->servers[event->to];
-    unsigned life = server->life;
-    bool ticks = event->kind == EVENT_TICK;
-
-    if (is_kept(server, event)) {
-        return;
-    }
-    chat_server_handle(world, server, event);
-    if (ticks && server->up && server->life == life) {
-        chat_later(world, (struct chat_event){.kind = EVENT_TICK, .to = server->number, .life = life},
-                   CHAT_TICK_MS);
-    }
-    chat_event_free(event);
-}
-
-static void happen_elsewhere(struct chat_world *world, const struct chat_event *event)
-{
-    switch (event->kind) {
-    case EVENT_HEARTBEAT:
-        chat_reference_handle(world, event);
-        break;
-    case EVENT_NOTE:
-    case EVENT_READ_LOCK:
-    case EVENT_SWAP_LOCK:
-        chat_volume_handle(world, event);
-        break;
-    case EVENT_PUBLICATION:
-        chat_subscriber_handle(world, event);
-        break;
-    case EVENT_FAULT:
-        if (world->chaos) {
-            chat_fault(world);
-        }
-        break;
-    case EVENT_STALL:
-        chat_stall(world);
-        break;
-    case EVENT_RETURN:
-        if (world->chaos) {
-            chat_return(world, &world->servers[event->to]);
-        }
-        break;
-    default:
-        chat_client_handle(world, event);
-    }
-}
-
-static void happen(struct chat_world *world, struct chat_event *event)
-{
-    bool at_server = is_server(event->to) && event->kind != EVENT_RETURN && event->kind != EVENT_CLIENT;
-
-    if (event->clock > 0 && is_cut(world, event->from, event->to)) {
-        chat_event_free(event);
-        return;
-    }
-    if (event->clock > 0) {
-        receive(world, event);
-    }
-    if (at_server) {
-        happen_at_server(world, event);
+        DL_PREPEND(server->inbox, event);
     } else {
-        happen_elsewhere(world, event);
-        chat_event_free(event);
+        DL_APPEND(server->inbox, event);
     }
+    return false;
+}
+
+static void run_event(struct chat_world *world, struct chat_event *event)
+{
+    if (event->kind < EVENT_FAULT && !deliver(world, event)) {
+        return;
+    }
+    if (event->kind == EVENT_STALL) {
+        stall(world);
+    } else if (event->kind == EVENT_FAULT && world->faulty) {
+        cause_fault(world);
+    } else if (event->kind == EVENT_RETURN && world->faulty) {
+        bring_back(world, &world->servers[event->from]);
+    }
+    event->next = NULL;
+    free_events(event);
 }
 
 static void run_until(struct chat_world *world, uint64_t end_ms)
 {
-    struct chat_event *event;
-
-    while (!trace.failed && (event = chat_events_take(&world->events)) != NULL) {
-        if (event->at_ms > world->schedule.now_ms) { /* otherwise a stall has delayed it */
-            world->schedule.now_ms = event->at_ms;
+    while (!trace.failed && world->events != NULL && world->now_ms < end_ms) {
+        struct chat_event *event = world->events;
+        DL_DELETE(world->events, event);
+        if (event->at_ms > world->now_ms) { /* otherwise a stall has delayed it */
+            world->now_ms = event->at_ms;
         }
-        happen(world, event);
-        chat_check_instant(world);
-        if (world->schedule.now_ms >= end_ms) {
-            return;
-        }
+        run_event(world, event);
+        chat_check_lease(world);
     }
 }
 
@@ -515,7 +366,7 @@ static void record_old(struct chat_world *world, struct change *fields, int64_t 
 {
     struct change *change = change_number(fields, seq, OLD_EPOCH);
 
-    for (unsigned i = 2; i <= world->options->servers; i++) {
+    for (unsigned i = 2; i <= world->options.servers; i++) {
         change_list_add(&world->servers[i].disk, change);
     }
     change_unref(change);
@@ -523,7 +374,7 @@ static void record_old(struct chat_world *world, struct change *fields, int64_t 
 
 /* Starts from data in format 1, which does not name the in-sync servers. server1 has lost its disk and starts
  * first. */
-static void remember_earlier_times(struct chat_world *world)
+static void load_old_data(struct chat_world *world)
 {
     int64_t seq = 1;
 
@@ -542,26 +393,25 @@ static void remember_earlier_times(struct chat_world *world)
 
 static void begin(struct chat_world *world, const struct chat_options *options)
 {
-    char name[16];
-
-    *world = (struct chat_world){.options = options, .chaos = true};
-    schedule_init(&world->schedule, options->seed);
-    reference_init(&world->reference, CHAT_TIMEOUT_MS, world->schedule.now_ms);
+    *world = (struct chat_world){.options = *options,
+                                 .random = {random_mix(options->seed, 0xB40CE4)},
+                                 .now_ms = 1000,
+                                 .faulty = !options->calm};
+    world->fault_gap_ms = 200U << 2 * random_below(&world->random, 3);
+    reference_init(&world->reference, CHAT_TIMEOUT_MS, world->now_ms);
     chat_volume_start(world);
-    bool is_old =
-        !options->leased && !options->calm && !options->split && schedule_once_in(&world->schedule, 3);
+    bool is_old = !options->leased && !options->split && chat_fails(world, 3);
     if (is_old) {
-        remember_earlier_times(world);
+        load_old_data(world);
     }
     for (unsigned i = 1; i <= options->servers; i++) {
         struct chat_server *server = &world->servers[i];
         server->number = i;
-        server->drift_ppm = ((int64_t)schedule_below(&world->schedule, 3) - 1) * CHAT_DRIFT_PPM;
-        snprintf(name, sizeof name, "server%u", i);
-        reference_rank(&world->reference, text_of(name), NULL);
+        server->drift_ppm = ((int64_t)random_below(&world->random, 3) - 1) * CHAT_DRIFT_PPM;
+        snprintf(server->name, sizeof server->name, "server%u", i);
+        reference_rank(&world->reference, text_of(server->name), NULL);
         if (is_old && i > 1) {
-            chat_later(world, (struct chat_event){.kind = EVENT_RETURN, .to = i},
-                       schedule_below(&world->schedule, 5 * CHAT_PATIENCE_MS));
+            chat_return_later(world, server, random_below(&world->random, 5 * CHAT_PATIENCE_MS));
         } else {
             chat_server_start(world, server);
         }
@@ -571,38 +421,28 @@ static void begin(struct chat_world *world, const struct chat_options *options)
         chat_client_ask(world, i);
     }
     if (!options->calm) {
-        chat_later(world, (struct chat_event){.kind = EVENT_FAULT}, options->split ? 2500 : 1000);
+        chat_later(world, options->split ? 2500 : 1000, &(struct chat_event){.kind = EVENT_FAULT});
     }
-    if (!options->calm && schedule_once_in(&world->schedule, 3)) {
-        chat_later(world, (struct chat_event){.kind = EVENT_STALL}, 1000);
+    if (chat_fails(world, 3)) {
+        chat_later(world, 1000, &(struct chat_event){.kind = EVENT_STALL});
     }
 }
 
-static void end(struct chat_world *world)
-{
-    for (unsigned i = 1; i <= world->options->servers; i++) {
-        struct chat_server *server = &world->servers[i];
-        for (size_t k = 0; k < server->inbox.count; k++) {
-            chat_event_free(server->inbox.items[k]);
-        }
-        free(server->inbox.items);
-        chat_free(&server->chat);
-        change_list_free(&server->disk);
-    }
-    chat_free(&world->volume.chat);
-    chat_events_free(&world->events);
-}
-
+/* Heals the chat, checks it at `end_ms`, and frees it. */
 static void finish(struct chat_world *world, uint64_t end_ms)
 {
     if (!trace.failed) {
-        chat_heal(world);
+        heal(world);
         run_until(world, end_ms);
-    }
-    if (!trace.failed) {
         chat_check_end(world);
     }
-    end(world);
+    for (unsigned i = 1; i <= world->options.servers; i++) {
+        free_events(world->servers[i].inbox);
+        chat_free(&world->servers[i].chat);
+        change_list_free(&world->servers[i].disk);
+    }
+    chat_free(&world->volume.chat);
+    free_events(world->events);
 }
 
 bool chat_world_run(const struct chat_options *options)
@@ -610,8 +450,8 @@ bool chat_world_run(const struct chat_options *options)
     static struct chat_world world;
 
     begin(&world, options);
-    run_until(&world, CHAT_CHAOS_MS);
-    finish(&world, CHAT_CHAOS_MS + CHAT_HEALED_MS);
+    run_until(&world, FAULTY_MS);
+    finish(&world, FAULTY_MS + HEALED_MS);
     return world.two_primaries;
 }
 
@@ -625,7 +465,7 @@ enum { STAGE_SCENE, STAGE_SCRIPT, STAGE_LEASE_SCRIPT, STAGE_CLOCKS, STAGE_RANDOM
 
 static void wait_for(struct chat_world *world, uint64_t time_ms)
 {
-    run_until(world, world->schedule.now_ms + time_ms);
+    run_until(world, world->now_ms + time_ms);
 }
 
 static void post(struct chat_world *world, const struct chat_server *primary)
@@ -640,8 +480,8 @@ static void post(struct chat_world *world, const struct chat_server *primary)
 /* A step that is impossible in the current state does nothing. */
 static void take_step(struct chat_world *world, struct cluster_step step)
 {
-    struct chat_server *server = &world->servers[1 + step.to % world->options->servers];
-    const struct chat_server *primary = undisputed(world);
+    struct chat_server *server = &world->servers[1 + step.to % world->options.servers];
+    const struct chat_server *primary = sole_primary(world);
     bool can_post = primary != NULL && world->clients[0].number == world->clients[0].requests;
 
     if ((step.kind == DO_POST || step.kind == DO_POST_TWICE) && can_post) {
@@ -652,21 +492,20 @@ static void take_step(struct chat_world *world, struct cluster_step step)
         trace_scene("hold copy");
         world->loses_copies = true;
         post(world, primary);
-        wait_for(world, 3 * CHAT_DELAY_MS);
+        wait_for(world, 3 * DELAY_MS);
         world->loses_copies = false;
         trace_scene("kill server%u", primary->number);
         trace_scene("lose all copy");
         trace_scene("flow");
-        chat_server_crash(world, &world->servers[primary->number]);
+        chat_server_crash(&world->servers[primary->number]);
     } else if (step.kind == DO_CRASH && runs(server)) {
         trace_scene("kill server%u", server->number);
-        chat_server_crash(world, server);
+        chat_server_crash(server);
     } else if (step.kind == DO_PAUSE && runs(server)) {
-        TRACE(TRACE_MAIN, _("server%u is paused"), server->number);
-        server->paused = true;
+        pause_server(server);
     } else if (step.kind == DO_RETURN && !runs(server)) {
         trace_scene("start server%u", server->number);
-        chat_return(world, server);
+        bring_back(world, server);
     } else {
         return;
     }
@@ -677,7 +516,6 @@ static void take_step(struct chat_world *world, struct cluster_step step)
 static void run_script(struct cluster_run *run)
 {
     static struct chat_world world;
-    static struct chat_options options;
     struct random random = {run->seed};
     bool traced = trace.on;
 
@@ -686,11 +524,12 @@ static void run_script(struct cluster_run *run)
             (unsigned)random_below(&random, run->stage == STAGE_SCENE ? DO_POST_TWICE : DO_KINDS);
         run->steps[run->count].to = (unsigned)random_below(&random, 3);
     }
-    options = (struct chat_options){.seed = run->seed,
-                                    .servers = 3,
-                                    .calm = true,
-                                    .scripted = true,
-                                    .leased = run->stage == STAGE_LEASE_SCRIPT};
+    const struct chat_options options = {.seed = run->seed,
+                                         .variant = run->variant,
+                                         .servers = 3,
+                                         .calm = true,
+                                         .scripted = true,
+                                         .leased = run->stage == STAGE_LEASE_SCRIPT};
     begin(&world, &options);
     trace_scene("ana login");
     trace_scene("ana create sala");
@@ -707,17 +546,18 @@ static void run_script(struct cluster_run *run)
     for (unsigned i = 0; i < options.servers && !trace.failed; i++) {
         take_step(&world, (struct cluster_step){.kind = DO_RETURN, .to = i});
     }
-    finish(&world, world.schedule.now_ms + 2 * SETTLE_MS);
+    finish(&world, world.now_ms + 2 * SETTLE_MS);
 }
 
 static unsigned run_chat(struct cluster_run *run)
 {
     if (run->stage == STAGE_CLOCKS) {
-        chat_clocks_run(run->seed, CHAT_AS_IT_IS);
+        chat_clocks_run(run->seed, run->variant);
         return 1U << CHAT_CLOCKS;
     }
     if (run->stage == STAGE_RANDOM) {
         chat_world_run(&(struct chat_options){.seed = run->seed,
+                                              .variant = run->variant,
                                               .servers = run->seed % 4 == 0 ? 5 : 3,
                                               .leased = run->seed % 3 == 0,
                                               .majority = run->seed % 3 == 1});

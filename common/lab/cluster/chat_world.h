@@ -22,30 +22,26 @@
 #define CHAT_PROCESSES  (CHAT_CLIENT + CHAT_CLIENTS)
 
 #define CHAT_TICK_MS     50
-#define CHAT_DELAY_MS    40 /* the longest normal delay, one way */
 #define CHAT_PATIENCE_MS 250
-#define CHAT_STALL_MS    150 /* the shortest stall */
 #define CHAT_TIMEOUT_MS  600
 #define CHAT_LEASE_MS    600
 #define CHAT_DRIFT_PPM   100000
-#define CHAT_RETRY_MS    400
-#define CHAT_CHAOS_MS    8000
-#define CHAT_HEALED_MS   40000 /* the time allowed for recovery */
 
+/* Known bugs, which the tests must find. */
 enum chat_variant {
-    CHAT_AS_IT_IS,
-    CHAT_ANSWERS_EARLY,      /* OK before the backups */
-    CHAT_FORGETS_REQUESTS,   /* a retry bears another id */
-    CHAT_NO_FENCING,         /* the volume takes every write */
-    CHAT_CHECKS_LEASE_LATE,  /* a server accepts a write without checking its lease */
-    CHAT_IMPATIENT_LEASE,    /* a follower ignores clock drift */
-    CHAT_CLOCK_STAYS,        /* a receipt leaves Lamport's clock alone */
-    CHAT_SKIPS_FETCH,        /* a new primary does not fetch the changes that it lacks */
-    CHAT_TRUSTS_PINGS,       /* a backup measures its right to serve reads from a ping's arrival */
-    CHAT_FORGETS_WHO_COUNTS, /* a new primary does not wait for the last in-sync servers */
-    CHAT_TRUSTS_ALL_CLOCKS,  /* the average includes a broken clock */
-    CHAT_TRUSTS_SLOW,        /* an answer counts, however long it took */
-    CHAT_CORRECTS_TWICE,     /* a correction that comes again is added again */
+    CHAT_RIGHT,
+    CHAT_ANSWERS_EARLY,     /* the primary acknowledges before the backups have the change */
+    CHAT_FORGETS_REQUESTS,  /* a retry has a new request id */
+    CHAT_NO_FENCING,        /* the volume accepts every write */
+    CHAT_CHECKS_LEASE_LATE, /* a server accepts a write without checking its lease */
+    CHAT_IMPATIENT_LEASE,   /* a follower ignores clock drift */
+    CHAT_CLOCK_STAYS,       /* receiving does not advance the Lamport clock */
+    CHAT_SKIPS_FETCH,       /* a new primary does not fetch the changes that it lacks */
+    CHAT_TRUSTS_PINGS,      /* a backup measures its right to serve reads from a ping's arrival */
+    CHAT_IGNORES_IN_SYNC,   /* a new primary does not wait for the last in-sync servers */
+    CHAT_TRUSTS_ALL_CLOCKS, /* the average includes a broken clock */
+    CHAT_TRUSTS_SLOW,       /* an answer counts, however long it took */
+    CHAT_CORRECTS_TWICE,    /* a duplicated correction is added twice */
 };
 
 struct chat_options {
@@ -59,43 +55,36 @@ struct chat_options {
     enum chat_variant variant;
 };
 
-/* The virtual time and the random choices of one run. */
-struct chat_schedule {
-    struct random random;
-    uint64_t now_ms;
-    unsigned calm; /* scales the time between faults */
-};
-
 /* A client's request, or the answer to it. */
 struct chat_request {
     unsigned client, number;
     unsigned attempt; /* part of the request id only with CHAT_FORGETS_REQUESTS */
     unsigned hops;    /* how often it was forwarded */
-    bool refused;     /* of an answer */
 };
 
 enum chat_event_kind {
-    EVENT_TICK,        /* of server `to` */
-    EVENT_NOTE,        /* for server `to`, or the volume */
-    EVENT_NOTICE,      /* for server `to` */
+    EVENT_TICK,        /* at a server */
+    EVENT_NOTE,        /* at a server or the volume */
+    EVENT_NOTICE,      /* at a server */
+    EVENT_REQUEST,     /* at a server */
     EVENT_HEARTBEAT,   /* at the reference server */
     EVENT_READ_LOCK,   /* at the volume */
     EVENT_SWAP_LOCK,   /* at the volume */
-    EVENT_REQUEST,     /* at server `to` */
     EVENT_ANSWER,      /* at a client */
-    EVENT_CLIENT,      /* a client's time-out */
+    EVENT_RETRY,       /* a client's time-out */
     EVENT_PUBLICATION, /* at the subscriber */
     EVENT_FAULT,
     EVENT_STALL,  /* the whole machine pauses */
-    EVENT_RETURN, /* server `to` restarts, resumes or is reconnected */
+    EVENT_RETURN, /* server `from` restarts, resumes or is reconnected */
 };
 
 struct chat_event {
-    uint64_t at_ms, order;
+    struct chat_event *prev, *next;
+    uint64_t at_ms;
     enum chat_event_kind kind;
     unsigned from, to; /* processes */
-    unsigned life;     /* counts the receiver's crashes: an event for an earlier life is lost */
-    int64_t clock;     /* the Lamport time of a message; 0 for other events */
+    unsigned life;     /* of the server that it concerns; an event for an earlier life is lost */
+    int64_t clock;     /* the Lamport time of a message under way; otherwise 0 */
     struct notice notice;
     struct replication_note note; /* owned, with its changes */
     struct lock found, wanted;
@@ -103,25 +92,15 @@ struct chat_event {
     struct change *change; /* a reference, or NULL */
 };
 
-/* A heap, ordered by time and then by insertion. */
-struct chat_events {
-    struct chat_event **items; /* owned */
-    size_t count, capacity;
-    uint64_t added;
-};
-
-struct chat_inbox {
-    struct chat_event **items; /* owned */
-    size_t count, capacity;
-};
-
 struct chat_server {
-    unsigned number, life;
-    bool up, paused, cut; /* cut: from the other servers, and if `options.split` from the reference server */
-    bool tick_due;        /* while it was paused */
-    bool full;            /* the disk is full, so this event is undone */
-    int64_t drift_ppm;    /* of its clock */
-    struct chat_inbox inbox; /* events that arrived while it was paused */
+    unsigned number;
+    char name[16];
+    unsigned life; /* counts its crashes */
+    bool up, paused;
+    bool cut;                 /* from the other servers, and if `options.split` from the reference server */
+    bool full;                /* the disk is full, so the current event is undone */
+    int64_t drift_ppm;        /* of its clock */
+    struct chat_event *inbox; /* the events that wait until it runs again */
     struct change_list disk;
     int64_t promised; /* on the disk as well */
     struct chat chat;
@@ -145,12 +124,14 @@ struct chat_client {
 };
 
 struct chat_world {
-    const struct chat_options *options;
-    struct chat_schedule schedule;
-    struct chat_events events;
+    struct chat_options options;
+    struct random random;
+    uint64_t now_ms;
+    struct chat_event *events;                        /* ordered by time, then by insertion */
     uint64_t last_ms[CHAT_PROCESSES][CHAT_PROCESSES]; /* keeps each connection FIFO */
     struct lamport clocks[CHAT_PROCESSES];
-    bool chaos;
+    bool faulty;           /* random faults happen */
+    unsigned fault_gap_ms; /* the longest random time between them */
     bool reference_down;
     uint64_t cut_until_ms; /* until then, a reconnected server may still be catching up */
     struct reference reference;
@@ -163,7 +144,7 @@ struct chat_world {
     unsigned heard[CHAT_CLIENTS];                   /* for each client, its last published request plus 1 */
     bool after_fault; /* a scene must not hold messages now: that would also stop the election */
     bool loses_copies, repeats_requests; /* during one scripted step */
-    int64_t last_reign;                  /* the highest epoch that had a primary */
+    int64_t last_epoch;                  /* the highest epoch that had a primary */
     bool two_primaries;
 };
 
@@ -171,33 +152,27 @@ struct chat_world {
 bool chat_world_run(const struct chat_options *options);
 void chat_clocks_run(uint64_t seed, enum chat_variant variant);
 
-void schedule_init(struct chat_schedule *schedule, uint64_t seed);
-unsigned schedule_below(struct chat_schedule *schedule, unsigned bound);
-bool schedule_once_in(struct chat_schedule *schedule, unsigned times);
+/* ---- shared by the files chat_*.c ---- */
 
-/* chat_world.c. chat_send schedules a message, chat_later another event. Both take over the event's references. */
-void chat_send(struct chat_world *world, struct chat_event event, uint64_t delay_ms);
-void chat_later(struct chat_world *world, struct chat_event event, uint64_t delay_ms);
-uint64_t chat_delay(struct chat_world *world);
-bool chat_serves(const struct chat_world *world, const struct chat_server *server);
-uint64_t chat_local_ms(const struct chat_world *world, const struct chat_server *server);
-bool chat_tolerates(const struct chat_world *world);
+/* chat_world.c. chat_send schedules a message, chat_later another event. Both take over the event's references,
+ * and return the queued copy. */
+struct chat_event *chat_send(struct chat_world *world, unsigned from, unsigned to,
+                             const struct chat_event *event);
+struct chat_event *chat_later(struct chat_world *world, uint64_t delay_ms, const struct chat_event *event);
+void chat_return_later(struct chat_world *world, const struct chat_server *server, uint64_t delay_ms);
+
+/* True once in `times` calls, as long as random faults happen. */
+bool chat_fails(struct chat_world *world, unsigned times);
+bool chat_tolerates_crash(const struct chat_world *world);
 
 /* chat_members.c */
+void chat_handle(struct chat_world *world, const struct chat_event *event);
 void chat_server_start(struct chat_world *world, struct chat_server *server);
-void chat_server_crash(struct chat_world *world, struct chat_server *server);
-void chat_server_handle(struct chat_world *world, struct chat_server *server, const struct chat_event *event);
-
-void chat_reference_handle(struct chat_world *world, const struct chat_event *event);
+void chat_server_crash(struct chat_server *server);
 void chat_volume_start(struct chat_world *world);
-void chat_volume_handle(struct chat_world *world, const struct chat_event *event);
-
-struct change *chat_request_change(const struct chat_world *world, const struct chat_request *request);
 void chat_client_ask(struct chat_world *world, unsigned client);
-void chat_client_handle(struct chat_world *world, const struct chat_event *event);
-void chat_subscriber_handle(struct chat_world *world, const struct chat_event *event);
-
-void chat_check_instant(struct chat_world *world);
-void chat_check_end(struct chat_world *world);
+struct change *chat_request_change(const struct chat_world *world, const struct chat_request *request);
+void chat_check_lease(const struct chat_world *world);
+void chat_check_end(const struct chat_world *world);
 
 #endif

@@ -63,6 +63,7 @@ struct cluster_step {
 struct cluster_run {
     unsigned stage;
     uint64_t seed;
+    unsigned variant; /* one of the engine's known bugs, or 0 */
     bool replays; /* false: the engine chooses the steps and stores them */
     size_t count;
     struct cluster_step steps[CLUSTER_STEPS];

@@ -1,6 +1,8 @@
 /* The checks of the simulated Paxos cluster, and its clients. */
 #include "common/lab/cluster/paxos_world.h"
 
+#include "common/memory.h"
+
 static bool is_majority(const struct paxos_world *world, uint32_t set)
 {
     return members_count(set) >= members_majority(world->options.acceptors);
@@ -21,211 +23,164 @@ static bool value_equal(const struct value *a, const struct value *b)
     return equal || a == b;
 }
 
-static struct balloted *add_balloted(struct paxos_world *world, const struct proposal *proposal)
+/* Returns the record of a proposal, and checks that its ballot has only one value in its instance. */
+static struct sent_proposal *record_proposal(struct paxos_world *world, const struct proposal *proposal)
 {
-    unsigned *first = &world->balloted_first[proposal->instance % WORLD_INSTANCES];
-
-    if (world->balloted_count == WORLD_BALLOTS) {
-        return NULL;
-    }
-    struct balloted *item = &world->balloted[world->balloted_count++];
-    *item = (struct balloted){.instance = proposal->instance,
-                              .ballot = proposal->ballot,
-                              .value = value_keep(proposal->value),
-                              .next = *first};
-    *first = world->balloted_count;
-    return item;
-}
-
-/* At most one value per ballot and instance. */
-static struct balloted *note(struct paxos_world *world, const struct proposal *proposal)
-{
-    unsigned place = world->balloted_first[proposal->instance % WORLD_INSTANCES];
-
-    for (; place > 0; place = world->balloted[place - 1].next) {
-        struct balloted *item = &world->balloted[place - 1];
-        if (item->instance == proposal->instance && ballot_compare(item->ballot, proposal->ballot) == 0) {
-            if (!value_equal(item->value, proposal->value)) {
+    for (size_t i = world->sent_count; i-- > 0;) {
+        const struct proposal *known = &world->sent[i].proposal;
+        if (known->instance == proposal->instance && ballot_compare(known->ballot, proposal->ballot) == 0) {
+            if (!value_equal(known->value, proposal->value)) {
                 trace_violation(PAXOS_AGREEMENT, _("instance %llu has two values in ballot %llu.%u"),
                                 (unsigned long long)proposal->instance,
                                 (unsigned long long)proposal->ballot.round, proposal->ballot.proposer);
             }
-            return item;
+            return &world->sent[i];
         }
     }
-    return add_balloted(world, proposal);
+    struct sent_proposal *added = memory_add(world->sent, world->sent_count, world->sent_capacity);
+    *added = (struct sent_proposal){{proposal->instance, proposal->ballot, value_keep(proposal->value)}};
+    return added;
 }
 
-/* Agreement: all values that a majority accepted in one ballot are equal. */
-static void check_chosen(struct paxos_world *world, const struct balloted *chosen)
+/* True if a majority has accepted, in one ballot of the instance, a value that is equal to `value` or is not. */
+static bool is_chosen(const struct paxos_world *world, uint64_t instance, const struct value *value,
+                      bool equal)
 {
-    unsigned place = world->balloted_first[chosen->instance % WORLD_INSTANCES];
-
-    for (; place > 0; place = world->balloted[place - 1].next) {
-        const struct balloted *other = &world->balloted[place - 1];
-        if (other->instance == chosen->instance && is_majority(world, other->accepted) &&
-            !value_equal(other->value, chosen->value)) {
-            trace_violation(PAXOS_AGREEMENT,
-                            _("majorities have accepted two different values in instance %llu"),
-                            (unsigned long long)chosen->instance);
+    for (size_t i = world->sent_count; i-- > 0;) {
+        const struct sent_proposal *sent = &world->sent[i];
+        if (sent->proposal.instance == instance && is_majority(world, sent->accepted) &&
+            value_equal(sent->proposal.value, value) == equal) {
+            return true;
         }
     }
+    return false;
 }
 
 static void check_accepted(struct paxos_world *world, const struct paxos_member *member,
                            const struct paxos_message *message)
 {
     /* An answer to a Fetch carries the current promise, so this check holds for it too. */
-    if (ballot_compare(message->ballot, world->promised[world_place(world, member)]) < 0) {
+    if (ballot_compare(message->ballot, member->promised) < 0) {
         trace_violation(PAXOS_PROMISES_KEPT, _("%s accepts ballot %llu.%u after it promised a higher one"),
-                        world_name(member), (unsigned long long)message->ballot.round,
-                        message->ballot.proposer);
+                        member->name, (unsigned long long)message->ballot.round, message->ballot.proposer);
     }
     for (size_t i = 0; i < message->count; i++) {
         const struct proposal *proposal = &message->proposals[i];
-        struct balloted *item = note(world, proposal);
-        if (proposal->instance < WORLD_INSTANCES) {
-            struct ballot *accepted = &world->accepted[member->id][proposal->instance];
-            *accepted = ballot_compare(proposal->ballot, *accepted) > 0 ? proposal->ballot : *accepted;
-        }
-        if (item != NULL && (item->accepted & members_bit(member->id)) == 0) {
-            item->accepted |= members_bit(member->id);
-            if (is_majority(world, item->accepted)) {
-                check_chosen(world, item);
-            }
+        struct sent_proposal *sent = record_proposal(world, proposal);
+        sent->accepted |= members_bit(member->id);
+        sent->forgotten &= ~members_bit(member->id);
+        if (is_majority(world, sent->accepted) &&
+            is_chosen(world, proposal->instance, proposal->value, false)) {
+            trace_violation(PAXOS_AGREEMENT,
+                            _("majorities have accepted two different values in instance %llu"),
+                            (unsigned long long)proposal->instance);
         }
     }
+}
+
+/* True if the promise has the proposal, or one with a higher ballot in its instance. */
+static bool reports(const struct paxos_message *promise, const struct proposal *proposal)
+{
+    for (size_t i = 0; i < promise->count; i++) {
+        if (promise->proposals[i].instance == proposal->instance) {
+            return ballot_compare(promise->proposals[i].ballot, proposal->ballot) >= 0;
+        }
+    }
+    return false;
 }
 
 /* A promise reports each proposal that the acceptor has acknowledged, unless it was replaced or checkpointed. */
-static void check_promise(struct paxos_world *world, const struct paxos_member *member,
+static void check_promise(const struct paxos_world *world, struct paxos_member *member,
                           const struct paxos_message *message)
 {
-    struct ballot *promised = &world->promised[world_place(world, member)];
-    size_t next = 0;
-
-    if (ballot_compare(message->ballot, *promised) < 0) {
+    if (ballot_compare(message->ballot, member->promised) < 0) {
         trace_violation(PAXOS_PROMISES_KEPT, _("%s promises ballot %llu.%u after it promised a higher one"),
-                        world_name(member), (unsigned long long)message->ballot.round,
-                        message->ballot.proposer);
+                        member->name, (unsigned long long)message->ballot.round, message->ballot.proposer);
     }
-    *promised = message->ballot;
-    uint64_t first = message->instance + 1 > message->number ? message->instance + 1 : message->number;
-    for (uint64_t i = first; i < WORLD_INSTANCES; i++) {
-        struct ballot said = world->accepted[member->id][i];
-        struct ballot tells = {0};
-        while (next < message->count && message->proposals[next].instance < i) {
-            next++;
-        }
-        if (next < message->count && message->proposals[next].instance == i) {
-            tells = message->proposals[next].ballot;
-        }
-        if (ballot_compare(tells, said) < 0) {
+    member->promised = message->ballot;
+    for (size_t i = 0; i < world->sent_count; i++) {
+        const struct sent_proposal *sent = &world->sent[i];
+        uint64_t instance = sent->proposal.instance;
+        if (instance > message->instance && instance >= message->number &&
+            (sent->accepted & ~sent->forgotten & members_bit(member->id)) != 0 &&
+            !reports(message, &sent->proposal)) {
             trace_violation(PAXOS_VALUES_KEPT,
                             _("the promise of %s omits the value that it accepted in instance %llu"),
-                            world_name(member), (unsigned long long)i);
+                            member->name, (unsigned long long)instance);
         }
     }
 }
 
-void check_send(struct paxos_world *world, const struct paxos_member *member,
-                const struct paxos_message *message)
+void check_sent(struct paxos_world *world, struct paxos_member *member, const struct paxos_message *message)
 {
     if (message->type == PAXOS_ACCEPT) {
         for (size_t i = 0; i < message->count; i++) {
-            note(world, &message->proposals[i]);
+            record_proposal(world, &message->proposals[i]);
         }
     } else if (message->type == PAXOS_ACCEPTED && message->ballot.round > 0) {
         check_accepted(world, member, message);
     } else if (message->type == PAXOS_PROMISE) {
         check_promise(world, member, message);
     } else if (message->type == PAXOS_CHECKPOINT && world->options.stores > 0 &&
-               message->instance > member_with_latest_backup(world)->backup.instance) {
+               message->instance > stores_with_latest_backup(world)->saved.instance) {
         trace_violation(PAXOS_STORES, _("%s lets acceptors forget instance %llu, which is in no backup"),
-                        world_name(member), (unsigned long long)message->instance);
+                        member->name, (unsigned long long)message->instance);
     }
 }
 
-void check_free(struct paxos_world *world)
+/* ---- the operations of clients ---- */
+
+const struct world_operation *world_write(const struct paxos_world *world, uint64_t number)
 {
-    for (size_t i = 0; i < world->balloted_count; i++) {
-        value_release(world->balloted[i].value);
-    }
+    return &world->operations[world->writes[number - 1]];
 }
 
-/* ---- stores ---- */
-
-/* A store shows only written values, and has all writes that it claims to have. */
-void check_store(struct paxos_world *world, const struct paxos_member *member)
+uint64_t world_version(const struct paxos_world *world, unsigned resource, uint64_t writes)
 {
-    static const char *const names[WORLD_RESOURCES] = {"x", "y"};
-    const struct store *store = &member->store;
-    uint64_t versions[WORLD_RESOURCES] = {0};
-
-    for (unsigned i = 0; i < WORLD_RESOURCES; i++) {
-        const struct resource *resource = resources_find(&store->resources, text_of(names[i]));
-        if (resource != NULL) {
-            const struct world_operation *operation =
-                &world->operations[world->applied[resource->version - 1]];
-            versions[i] = resource->version;
-            if (operation->resource != i || resource->data.length != sizeof operation->judged.value ||
-                memcmp(resource->data.bytes, &operation->judged.value, sizeof operation->judged.value) != 0) {
-                trace_violation(PAXOS_STORES, _("%s has wrong data for write %llu"), world_name(member),
-                                (unsigned long long)resource->version);
-            }
-        }
+    while (writes > 0 && world_write(world, writes)->resource != resource) {
+        writes--;
     }
-    for (uint64_t i = 1; i <= store->complete && i <= world->applied_count; i++) {
-        if (versions[world->operations[world->applied[i - 1]].resource] < i) {
-            trace_violation(PAXOS_STORES, _("%s claims to have all writes up to %llu, but lacks write %llu"),
-                            world_name(member), (unsigned long long)store->complete, (unsigned long long)i);
-        }
-    }
+    return writes;
 }
 
-/* Every live store has all finished writes, unless it is still recovering from a lost disk. */
-void check_live(struct paxos_world *world)
+static unsigned token_of(const struct paxos_world *world, const struct world_operation *operation)
 {
-    for (uint32_t i = 1; i <= WORLD_LEARNERS; i++) {
-        const struct paxos_member *learner = world_member(world, TO_LEARNERS, i);
-        for (uint32_t j = 1; learner->up && j <= world->options.stores; j++) {
-            const struct paxos_member *member = world_member(world, STORE_ROLE, j);
-            if ((learner->coordinator.live & members_bit(j)) != 0 && member->up &&
-                member->store.complete < learner->coordinator.finished &&
-                member->store.complete >= member->saved.applied) {
-                trace_violation(
-                    PAXOS_STORES,
-                    _("%s counts as live with writes up to %llu, but %s has committed write %llu"),
-                    world_name(member), (unsigned long long)member->store.complete, world_name(learner),
-                    (unsigned long long)learner->coordinator.finished);
-            }
-        }
-    }
+    return (unsigned)(operation - world->operations);
 }
 
-/* ---- clients, at the end ---- */
+/* Returns NULL if the client has made no such write. */
+static struct world_operation *find_write(struct paxos_world *world, uint64_t client, uint64_t timestamp)
+{
+    struct world_operation *operation =
+        timestamp >= 1 && timestamp <= world->operations_count ? &world->operations[timestamp - 1] : NULL;
 
-void check_resource(struct paxos_world *world, unsigned resource)
+    return operation != NULL && operation->judged.is_write && operation->client + 1 == client ? operation
+                                                                                              : NULL;
+}
+
+void check_linearizable(const struct paxos_world *world)
 {
     static struct register_operation judged[WORLD_OPERATIONS];
-    static unsigned number[WORLD_OPERATIONS];
+    static unsigned clients[WORLD_OPERATIONS];
     struct register_verdict verdict;
-    size_t count = 0;
 
-    for (unsigned i = 0; i < world->operations_count; i++) {
-        if (world->operations[i].resource == resource) {
-            number[count] = i;
-            judged[count++] = world->operations[i].judged;
+    for (unsigned resource = 0; resource < world->mix.resources; resource++) {
+        size_t count = 0;
+        for (size_t i = 0; i < world->operations_count; i++) {
+            if (world->operations[i].resource == resource) {
+                clients[count] = world->operations[i].client;
+                judged[count++] = world->operations[i].judged;
+            }
         }
-    }
-    register_judge(judged, count, 0, REGISTER_CONFIGURATIONS_MAX, &verdict);
-    if (verdict.outcome == REGISTER_NOT_LINEARIZABLE) {
-        trace_violation(PAXOS_LINEARIZABLE, _("client-%u read %u, which fits no order of the writes"),
-                        world->operations[number[verdict.read]].client + 1, judged[verdict.read].value);
+        register_judge(judged, count, 0, REGISTER_CONFIGURATIONS_MAX, &verdict);
+        if (verdict.outcome == REGISTER_NOT_LINEARIZABLE) {
+            trace_violation(PAXOS_LINEARIZABLE, _("client-%u read %u, which fits no order of the writes"),
+                            clients[verdict.read] + 1, judged[verdict.read].value);
+        }
     }
 }
 
-void check_clients(struct paxos_world *world)
+void check_answers(const struct paxos_world *world)
 {
     for (unsigned i = 0; i < world->operations_count; i++) {
         const struct world_operation *operation = &world->operations[i];
@@ -238,136 +193,6 @@ void check_clients(struct paxos_world *world)
                             operation->client + 1, operation->judged.value);
         }
     }
-    for (unsigned i = 0; i < world->temper.resources; i++) {
-        check_resource(world, i);
-    }
-}
-
-/* ---- clients: each writes a unique number or reads, retries at other proposers, and finally gives up ---- */
-
-static struct paxos_member *some_proposer(struct paxos_world *world, uint64_t draw)
-{
-    for (unsigned i = 0; i < WORLD_PROPOSERS && draw % 4 != 0; i++) {
-        struct paxos_member *member = world_member(world, TO_PROPOSERS, i + 1);
-        if (member->up && member->proposer.phase == PROPOSER_LEADS && (draw >> (8 + i)) % 2 == 0) {
-            return member;
-        }
-    }
-    return world_member(world, TO_PROPOSERS, 1 + (uint32_t)(draw / 4 % WORLD_PROPOSERS));
-}
-
-static void ask_write(struct paxos_world *world, struct paxos_member *member, unsigned number)
-{
-    struct world_operation *operation = &world->operations[number];
-    uint32_t value = operation->judged.value;
-    const struct client_command command = {operation->client + 1, number + 1, (const char *)&value,
-                                           sizeof value};
-
-    TRACE(TRACE_MAIN, _("%s gets SET %c=%u from client-%u"), world_name(member),
-          'x' + (int)operation->resource, value, operation->client + 1);
-    operation->asked++;
-    operation->owing |= members_bit(member->id);
-    proposer_submit(&member->proposer, &command, &world->actions);
-    if (world->step % 4 != 0 || world->healing) { /* otherwise it shares an instance with the next one */
-        proposer_propose(&member->proposer, &world->actions);
-    }
-}
-
-static void ask_read(struct paxos_world *world, struct paxos_member *member, unsigned number)
-{
-    struct world_operation *operation = &world->operations[number];
-
-    TRACE(TRACE_MAIN, _("%s gets GET %c from client-%u"), world_name(member), 'x' + (int)operation->resource,
-          operation->client + 1);
-    operation->asked++;
-    operation->owing |= members_bit(member->id);
-    proposer_read(&member->proposer, number, &world->actions);
-    proposer_propose(&member->proposer, &world->actions);
-    if (world->options.variant == PAXOS_READS_AT_ONCE && member->proposer.phase == PROPOSER_LEADS) {
-        client_may_read(world,
-                        &(struct paxos_action){.token = number, .instance = member->proposer.first - 1});
-    }
-}
-
-static void ask(struct paxos_world *world, unsigned number, struct paxos_member *member)
-{
-
-    if (member->up) {
-        if (world->operations[number].judged.is_write) {
-            ask_write(world, member, number);
-        } else {
-            ask_read(world, member, number);
-        }
-        member_perform(world, member);
-    }
-}
-
-static void begin(struct paxos_world *world, unsigned client, uint64_t draw)
-{
-    unsigned number = world->operations_count;
-    bool is_write = draw % 2 == 0;
-
-    if (number < WORLD_OPERATIONS) {
-        world->operations_count++;
-        world->operations[number] =
-            (struct world_operation){.client = client,
-                                     .resource = (unsigned)(draw / 2 % world->temper.resources),
-                                     .judged = {.invoked = ++world->moment,
-                                                .completed = REGISTER_NEVER,
-                                                .seq = REGISTER_NO_SEQ,
-                                                .value = is_write ? number + 1 : 0,
-                                                .is_write = is_write}};
-        world->current[client] = number + 1;
-    }
-}
-
-void client_act(struct paxos_world *world, uint64_t draw)
-{
-    unsigned client = (unsigned)(draw % WORLD_CLIENTS);
-    uint64_t more = draw / WORLD_CLIENTS;
-
-    if (world->current[client] == 0 || (!world->healing && more % 8 == 0)) {
-        begin(world, client, more / 8);
-    }
-    if (world->current[client] > 0) {
-        ask(world, world->current[client] - 1, some_proposer(world, more / 64));
-    }
-}
-
-void client_ask(struct paxos_world *world, struct paxos_member *proposer, bool writes)
-{
-    begin(world, world->operations_count % WORLD_CLIENTS, writes ? 0 : 1);
-    ask(world, world->operations_count - 1, proposer);
-}
-
-static void complete(struct paxos_world *world, unsigned number)
-{
-    struct world_operation *operation = &world->operations[number];
-
-    operation->waits = false;
-    if (operation->judged.completed == REGISTER_NEVER) {
-        operation->judged.completed = ++world->moment;
-        if (operation->judged.is_write) {
-            TRACE(TRACE_MAIN, _("client-%u gets OK for value %u"), operation->client + 1,
-                  operation->judged.value);
-        } else {
-            TRACE(TRACE_MAIN, _("client-%u reads %u"), operation->client + 1, operation->judged.value);
-        }
-        if (world->current[operation->client] == number + 1) {
-            world->current[operation->client] = 0;
-        }
-    }
-}
-
-/* ---- answers of proposers ---- */
-
-static struct world_operation *operation_of(struct paxos_world *world, uint64_t client, uint64_t timestamp)
-{
-    struct world_operation *operation =
-        timestamp >= 1 && timestamp <= world->operations_count ? &world->operations[timestamp - 1] : NULL;
-
-    return operation != NULL && operation->judged.is_write && operation->client + 1 == client ? operation
-                                                                                              : NULL;
 }
 
 static void check_refused(const struct world_operation *operation)
@@ -378,176 +203,242 @@ static void check_refused(const struct world_operation *operation)
     }
 }
 
-static void told_value(struct paxos_world *world, const struct paxos_member *proposer,
-                       const struct value *value, bool is_decided)
+static void complete(struct paxos_world *world, struct world_operation *operation)
 {
-    for (size_t i = 0; value != NULL && i < value->count; i++) {
-        struct world_operation *operation =
-            operation_of(world, value->commands[i].client, value->commands[i].timestamp);
-        if (operation != NULL) {
-            operation->owing &= ~members_bit(proposer->id);
-            operation->decided = operation->decided || is_decided;
-            if (is_decided) {
-                complete(world, (unsigned)(operation - world->operations));
-            }
+    operation->learner = NULL;
+    if (operation->judged.completed == REGISTER_NEVER) {
+        operation->judged.completed = ++world->moment;
+        TRACE(TRACE_MAIN,
+              operation->judged.is_write ? _("client-%u gets OK for value %u") : _("client-%u reads %u"),
+              operation->client + 1, operation->judged.value);
+        if (world->current[operation->client] == operation) {
+            world->current[operation->client] = NULL;
         }
-    }
-}
-
-static void told_refused(struct paxos_world *world, const struct paxos_member *proposer,
-                         const struct paxos_action *action)
-{
-    struct world_operation *operation = operation_of(world, action->client, action->token);
-
-    if (operation != NULL) {
-        operation->owing &= ~members_bit(proposer->id);
-        operation->refused++;
-        TRACE(TRACE_DETAIL, _("client-%u gets a refusal for value %u"), operation->client + 1,
-              operation->judged.value);
-        check_refused(operation);
-    }
-}
-
-void client_told(struct paxos_world *world, const struct paxos_member *proposer,
-                 const struct paxos_action *action)
-{
-    if (action->type == PAXOS_DECIDED || action->type == PAXOS_UNKNOWN) {
-        told_value(world, proposer, action->value, action->type == PAXOS_DECIDED);
-    } else if (action->type == PAXOS_REFUSE) {
-        told_refused(world, proposer, action);
-    } else if (action->token < world->operations_count) { /* a read */
-        world->operations[action->token].owing &= ~members_bit(proposer->id);
-    }
-}
-
-/* A crashed member owes no more answers. */
-void clients_lose(struct paxos_world *world, const struct paxos_member *member)
-{
-    for (unsigned i = 0; i < world->operations_count; i++) {
-        struct world_operation *operation = &world->operations[i];
-        if (member->role == TO_PROPOSERS) {
-            operation->owing &= ~members_bit(member->id);
-        } else if (member->role == TO_LEARNERS && operation->learner == member->id) {
-            operation->waits = false;
-        }
-    }
-}
-
-/* ---- learners ---- */
-
-/* Each write is applied once, and in the same position at all learners. */
-static void check_applied(struct paxos_world *world, struct paxos_member *learner,
-                          struct world_operation *operation)
-{
-    size_t place = learner->replica.applied;
-    unsigned number = (unsigned)(operation - world->operations);
-
-    if (place < world->applied_count && world->applied[place] != number) {
-        trace_violation(PAXOS_AGREEMENT,
-                        _("%s applies value %u in position %zu, where value %u was applied before"),
-                        world_name(learner), number + 1, place + 1, world->applied[place] + 1);
-    } else if (place == world->applied_count && operation->applied) {
-        trace_violation(PAXOS_ONCE, _("%s applies value %u twice"), world_name(learner), number + 1);
-    } else if (place == world->applied_count && place < WORLD_OPERATIONS) {
-        world->applied[world->applied_count++] = number;
-        operation->applied = true;
-        check_refused(operation);
-    }
-}
-
-static void apply(struct paxos_world *world, struct paxos_member *learner,
-                  const struct client_command *command)
-{
-    struct world_operation *operation = operation_of(world, command->client, command->timestamp);
-
-    if (operation == NULL || operation->asked == 0 || command->length != sizeof operation->judged.value) {
-        trace_violation(PAXOS_VALIDITY, _("%s applies a value that no client wrote"), world_name(learner));
-        return;
-    }
-    check_applied(world, learner, operation);
-    learner->replica.applied++;
-    learner->replica.cells[operation->resource] =
-        (struct cell){learner->replica.applied, operation->judged.value};
-    TRACE(TRACE_MAIN, _("%s applies value %u"), world_name(learner), operation->judged.value);
-}
-
-/* Only for scripts: a long run may have more proposals than `balloted` holds. */
-static void check_was_chosen(const struct paxos_world *world, const struct paxos_member *learner,
-                             const struct paxos_action *action)
-{
-    for (const struct balloted *item = world->balloted; item < world->balloted + world->balloted_count;
-         item++) {
-        if (item->instance == action->instance && is_majority(world, item->accepted) &&
-            value_equal(item->value, action->value)) {
-            return;
-        }
-    }
-    trace_violation(PAXOS_AGREEMENT, _("%s applies a value that no majority accepted in one ballot"),
-                    world_name(learner));
-}
-
-void client_applied(struct paxos_world *world, struct paxos_member *learner,
-                    const struct paxos_action *action)
-{
-    const struct client_command *command = &action->value->commands[action->command];
-    const struct world_operation *operation = NULL;
-
-    if (action->type == PAXOS_APPLY) {
-        apply(world, learner, command);
-    }
-    if (world->options.scripted) {
-        check_was_chosen(world, learner, action);
-    }
-    operation = operation_of(world, command->client, command->timestamp);
-    if (operation != NULL) {
-        complete(world, (unsigned)(operation - world->operations));
     }
 }
 
 /* ---- reads ---- */
 
-void client_may_read(struct paxos_world *world, const struct paxos_action *action)
-{
-    struct world_operation *operation = &world->operations[action->token];
-
-    if (operation->judged.completed == REGISTER_NEVER) {
-        operation->waits = true;
-        operation->learner = 1 + (uint32_t)((action->token + world->step) % WORLD_LEARNERS);
-        operation->instance = action->instance;
-        struct paxos_member *learner = world_member(world, TO_LEARNERS, operation->learner);
-        if (!learner->up) {
-            operation->learner = 1 + operation->learner % WORLD_LEARNERS;
-            learner = world_member(world, TO_LEARNERS, operation->learner);
-        }
-        if (learner->up) {
-            clients_read(world, learner);
-        }
-    }
-}
-
-void client_read(struct paxos_world *world, unsigned token, uint32_t value)
+void client_read(struct paxos_world *world, unsigned token, uint64_t version)
 {
     struct world_operation *operation = &world->operations[token];
 
     if (operation->judged.completed == REGISTER_NEVER) {
-        operation->judged.value = value;
-        complete(world, token);
+        operation->judged.value = version > 0 ? world_write(world, version)->judged.value : 0;
+        complete(world, operation);
     }
 }
 
+/* Serves the reads that wait at a learner, if it has applied enough. */
 void clients_read(struct paxos_world *world, struct paxos_member *learner)
 {
     for (unsigned client = 0; client < WORLD_CLIENTS; client++) {
-        unsigned token = world->current[client] > 0 ? world->current[client] - 1 : 0;
-        struct world_operation *operation = &world->operations[token];
-        if (world->current[client] > 0 && operation->waits && operation->learner == learner->id &&
-            operation->instance <= learner->learner.applied) {
-            operation->waits = false;
+        struct world_operation *read = world->current[client];
+        if (read != NULL && read->learner == learner && read->instance <= learner->learner.applied) {
+            read->learner = NULL;
             if (world->options.stores > 0) {
-                driver_read(world, learner, token);
+                commit_read(world, learner, token_of(world, read));
             } else {
-                client_read(world, token, (uint32_t)learner->replica.cells[operation->resource].value);
+                client_read(world, token_of(world, read),
+                            world_version(world, read->resource, learner->applied));
             }
+        }
+    }
+}
+
+/* The leader has named the instance that the read must see. The client asks a learner, and the other one if that is down. */
+static void read_at_learner(struct paxos_world *world, struct world_operation *read, uint64_t instance)
+{
+    unsigned index = (token_of(world, read) + world->step) % WORLD_LEARNERS;
+
+    if (read->judged.completed == REGISTER_NEVER) {
+        read->learner = &world->learners[world->learners[index].up ? index : (index + 1) % WORLD_LEARNERS];
+        read->instance = instance;
+        if (read->learner->up) {
+            clients_read(world, read->learner);
+        }
+    }
+}
+
+/* ---- requests: a client writes a unique number or reads, retries at other proposers, and finally gives up ---- */
+
+/* Prefers a leader. */
+static struct paxos_member *choose_proposer(const struct paxos_world *world, uint64_t draw)
+{
+    for (unsigned i = 0; i < WORLD_PROPOSERS && draw % 4 != 0; i++) {
+        if (world->proposers[i].proposer.phase == PROPOSER_LEADS && (draw >> (8 + i)) % 2 == 0) {
+            return &world->proposers[i];
+        }
+    }
+    return &world->proposers[draw / 4 % WORLD_PROPOSERS];
+}
+
+static void ask(struct paxos_world *world, struct world_operation *operation, struct paxos_member *member)
+{
+    struct proposer *proposer = &member->proposer;
+    uint32_t value = operation->judged.value;
+    int name = 'x' + (int)operation->resource;
+    bool is_write = operation->judged.is_write;
+
+    operation->asked++;
+    operation->owing |= members_bit(member->id);
+    if (is_write) {
+        TRACE(TRACE_MAIN, _("%s gets SET %c=%u from client-%u"), member->name, name, value,
+              operation->client + 1);
+        const struct client_command command = {operation->client + 1, value, (const char *)&value,
+                                               sizeof value};
+        proposer_submit(proposer, &command, &world->actions);
+    } else {
+        TRACE(TRACE_MAIN, _("%s gets GET %c from client-%u"), member->name, name, operation->client + 1);
+        proposer_read(proposer, token_of(world, operation), &world->actions);
+    }
+    if (!is_write || world->step % 4 != 0 ||
+        world->healing) { /* otherwise it shares an instance with the next one */
+        proposer_propose(proposer, &world->actions);
+    }
+    if (!is_write && world->options.variant == PAXOS_READS_AT_ONCE && proposer->phase == PROPOSER_LEADS) {
+        read_at_learner(world, operation, proposer->first - 1);
+    }
+    member_perform(world, member);
+}
+
+static void begin_operation(struct paxos_world *world, unsigned client, bool is_write, unsigned resource)
+{
+    if (world->operations_count < WORLD_OPERATIONS) {
+        world->current[client] = &world->operations[world->operations_count++];
+        *world->current[client] =
+            (struct world_operation){.client = client,
+                                     .resource = resource,
+                                     .judged = {.invoked = ++world->moment,
+                                                .completed = REGISTER_NEVER,
+                                                .seq = REGISTER_NO_SEQ,
+                                                .value = is_write ? world->operations_count : 0,
+                                                .is_write = is_write}};
+    }
+}
+
+void client_act(struct paxos_world *world, uint64_t draw)
+{
+    unsigned client = (unsigned)(draw % WORLD_CLIENTS);
+    uint64_t more = draw / WORLD_CLIENTS;
+    struct paxos_member *proposer = choose_proposer(world, more / 64);
+
+    if (world->current[client] == NULL || (!world->healing && more % 8 == 0)) {
+        begin_operation(world, client, more / 8 % 2 == 0, more / 16 % world->mix.resources);
+    }
+    if (world->current[client] != NULL && proposer->up) {
+        ask(world, world->current[client], proposer);
+    }
+}
+
+void client_ask(struct paxos_world *world, struct paxos_member *proposer, bool writes)
+{
+    unsigned client = world->operations_count % WORLD_CLIENTS;
+
+    begin_operation(world, client, writes, 0);
+    ask(world, world->current[client], proposer);
+}
+
+/* A crashed member owes no more answers. */
+void clients_notice_crash(struct paxos_world *world, const struct paxos_member *member)
+{
+    for (size_t i = 0; i < world->operations_count; i++) {
+        struct world_operation *operation = &world->operations[i];
+        if (member->role == TO_PROPOSERS) {
+            operation->owing &= ~members_bit(member->id);
+        } else if (operation->learner == member) {
+            operation->learner = NULL;
+        }
+    }
+}
+
+/* ---- answers of proposers and learners ---- */
+
+/* Each write is applied once, and in the same position at all learners. */
+static void apply(struct paxos_world *world, struct paxos_member *learner, struct world_operation *write)
+{
+    uint32_t value = write->judged.value;
+
+    if (learner->applied == world->writes_count) {
+        if (write->applied) {
+            trace_violation(PAXOS_ONCE, _("%s applies value %u twice"), learner->name, value);
+            return;
+        }
+        world->writes[world->writes_count++] = token_of(world, write);
+        write->applied = true;
+        check_refused(write);
+    }
+    const struct world_operation *expected = world_write(world, ++learner->applied);
+    if (expected != write) {
+        trace_violation(PAXOS_AGREEMENT,
+                        _("%s applies value %u in position %zu, where value %u was applied before"),
+                        learner->name, value, learner->applied, expected->judged.value);
+    }
+    TRACE(TRACE_MAIN, _("%s applies value %u"), learner->name, value);
+}
+
+static void answer_applied(struct paxos_world *world, struct paxos_member *learner,
+                           const struct paxos_action *action)
+{
+    const struct client_command *command = &action->value->commands[action->command];
+    struct world_operation *write = find_write(world, command->client, command->timestamp);
+
+    if (write == NULL || write->asked == 0 || command->length != sizeof write->judged.value) {
+        trace_violation(PAXOS_VALIDITY, _("%s applies a value that no client wrote"), learner->name);
+        return;
+    }
+    if (action->type == PAXOS_APPLY) {
+        apply(world, learner, write);
+    }
+    if (!is_chosen(world, action->instance, action->value, true)) {
+        trace_violation(PAXOS_AGREEMENT, _("%s applies a value that no majority accepted in one ballot"),
+                        learner->name);
+    }
+    complete(world, write);
+}
+
+/* The proposer reports that a value is decided, or that its fate is unknown. */
+static void answer_value(struct paxos_world *world, const struct paxos_member *proposer,
+                         const struct value *value, bool is_decided)
+{
+    for (size_t i = 0; value != NULL && i < value->count; i++) {
+        struct world_operation *write =
+            find_write(world, value->commands[i].client, value->commands[i].timestamp);
+        if (write != NULL) {
+            write->owing &= ~members_bit(proposer->id);
+            if (is_decided) {
+                write->decided = true;
+                complete(world, write);
+            }
+        }
+    }
+}
+
+/* The client retries later. */
+static void answer_refused(const struct paxos_member *proposer, struct world_operation *write)
+{
+    if (write != NULL) {
+        write->owing &= ~members_bit(proposer->id);
+        write->refused++;
+        TRACE(TRACE_DETAIL, _("client-%u gets a refusal for value %u"), write->client + 1,
+              write->judged.value);
+        check_refused(write);
+    }
+}
+
+void client_answered(struct paxos_world *world, struct paxos_member *member,
+                     const struct paxos_action *action)
+{
+    if (action->type == PAXOS_APPLY || action->type == PAXOS_REPEATED) {
+        answer_applied(world, member, action);
+    } else if (action->type == PAXOS_DECIDED || action->type == PAXOS_UNKNOWN) {
+        answer_value(world, member, action->value, action->type == PAXOS_DECIDED);
+    } else if (action->type == PAXOS_REFUSE) {
+        answer_refused(member, find_write(world, action->client, action->token));
+    } else if (action->token < world->operations_count) { /* a read */
+        world->operations[action->token].owing &= ~members_bit(member->id);
+        if (action->type == PAXOS_READ) {
+            read_at_learner(world, &world->operations[action->token], action->instance);
         }
     }
 }

@@ -7,7 +7,7 @@
 
 /* ---- known bugs: these functions change the input or the output of a correct role ---- */
 
-static struct paxos_message *copy(const struct paxos_message *message, bool with_proposals)
+static struct paxos_message *copy_message(const struct paxos_message *message, bool with_proposals)
 {
     struct paxos_message *made =
         paxos_message_create(message->type, message->from, message->ballot, message->instance);
@@ -20,31 +20,32 @@ static struct paxos_message *copy(const struct paxos_message *message, bool with
     return made;
 }
 
-static struct paxos_message *distort_message(const struct paxos_world *world, struct paxos_member *member,
-                                             const struct packet *packet)
+static struct paxos_message *distort_message(const struct paxos_world *world,
+                                             const struct paxos_packet *packet)
 {
+    const struct paxos_member *member = packet->to;
     enum paxos_variant variant = world->options.variant;
     enum paxos_type type = packet->message->type;
     bool is_answer = type == PAXOS_PROMISE || type == PAXOS_ACCEPTED;
 
     if (variant == PAXOS_IGNORES_ACCEPTED && type == PAXOS_PROMISE) {
-        return copy(packet->message, false);
+        return copy_message(packet->message, false);
     }
     if ((variant == PAXOS_NAMES_ONE || variant == PAXOS_COUNTS_NEW_DISK) && type == PAXOS_MET) {
         return paxos_message_create(type, packet->message->from, (struct ballot){0}, 0);
     }
+    /* For a Prepare without a member list, an acceptor promises the same ballot again. */
     if (variant == PAXOS_REUSES_ROUND && type == PAXOS_PREPARE && member->acceptor.members != NULL &&
         member->acceptor.members->name == packet->message->membership) {
-        return copy(packet->message,
-                    false); /* without a member list, an acceptor promises the same ballot again */
+        return copy_message(packet->message, false);
     }
     if (variant == PAXOS_COUNTS_TWICE && is_answer && packet->again) {
-        struct paxos_message *made = copy(packet->message, true);
+        struct paxos_message *made = copy_message(packet->message, true);
         made->from = 1 + made->from % world->options.acceptors;
         return made;
     }
     if (variant == PAXOS_ACROSS_BALLOTS && type == PAXOS_ACCEPTED && member->role == TO_LEARNERS) {
-        struct paxos_message *made = copy(packet->message, true);
+        struct paxos_message *made = copy_message(packet->message, true);
         for (size_t i = 0; i < made->count; i++) {
             made->proposals[i].ballot = (struct ballot){1, 1};
         }
@@ -59,12 +60,6 @@ static bool distort_drops_record(const struct paxos_world *world, const struct p
            (world->options.variant == PAXOS_REUSES_ROUND && record->type == RECORD_ROUND);
 }
 
-bool distort_sends_early(const struct paxos_world *world, const struct paxos_member *member)
-{
-    return (world->options.variant == PAXOS_ANSWERS_EARLY && member->role == TO_ACCEPTORS) ||
-           (world->options.variant == STORE_ANSWERS_EARLY && member->role == STORE_ROLE);
-}
-
 /* The leader continues in a higher ballot without phase 1. */
 static void skip_prepare(struct proposer *proposer, struct ballot lost_to)
 {
@@ -76,15 +71,6 @@ static void skip_prepare(struct proposer *proposer, struct ballot lost_to)
     }
 }
 
-static void tell_decided(struct paxos_world *world, const struct paxos_member *member,
-                         const struct paxos_message *message)
-{
-    for (size_t i = 0; i < message->count; i++) {
-        client_told(world, member,
-                    &(struct paxos_action){.type = PAXOS_DECIDED, .value = message->proposals[i].value});
-    }
-}
-
 /* True if the role must not see the message. */
 static bool distort_receive(struct paxos_world *world, struct paxos_member *member,
                             const struct paxos_message *message)
@@ -92,12 +78,15 @@ static bool distort_receive(struct paxos_world *world, struct paxos_member *memb
     struct proposer *proposer = &member->proposer;
     enum paxos_variant variant = world->options.variant;
 
-    if (member->role != TO_PROPOSERS || proposer->phase != PROPOSER_LEADS) {
+    if (proposer->phase != PROPOSER_LEADS) {
         return false;
     }
     if (variant == PAXOS_DECIDES_ALONE && message->type == PAXOS_ACCEPTED &&
         ballot_compare(message->ballot, proposer->ballot) == 0) {
-        tell_decided(world, member, message);
+        for (size_t i = 0; i < message->count; i++) {
+            client_answered(world, member,
+                            &(struct paxos_action){PAXOS_DECIDED, .value = message->proposals[i].value});
+        }
     } else if (variant == PAXOS_SKIPS_PREPARE && message->type == PAXOS_NACK &&
                ballot_compare(message->ballot, proposer->ballot) > 0) {
         skip_prepare(proposer, message->ballot);
@@ -106,18 +95,7 @@ static bool distort_receive(struct paxos_world *world, struct paxos_member *memb
     return false;
 }
 
-static void tell_refused(struct paxos_world *world, const struct paxos_member *member,
-                         const struct value *value)
-{
-    for (size_t i = 0; value != NULL && i < value->count; i++) {
-        client_told(world, member,
-                    &(struct paxos_action){.type = PAXOS_REFUSE,
-                                           .client = value->commands[i].client,
-                                           .token = value->commands[i].timestamp});
-    }
-}
-
-static void distort_action(struct paxos_world *world, const struct paxos_member *member,
+static void distort_action(struct paxos_world *world, struct paxos_member *member,
                            struct paxos_action *action)
 {
     enum paxos_variant variant = world->options.variant;
@@ -125,7 +103,12 @@ static void distort_action(struct paxos_world *world, const struct paxos_member 
     if (variant == PAXOS_APPLIES_TWICE && action->type == PAXOS_REPEATED) {
         action->type = PAXOS_APPLY;
     } else if (variant == PAXOS_REFUSES_LATE && action->type == PAXOS_UNKNOWN) {
-        tell_refused(world, member, action->value);
+        for (size_t i = 0; action->value != NULL && i < action->value->count; i++) {
+            const struct client_command *command = &action->value->commands[i];
+            client_answered(world, member,
+                            &(struct paxos_action){PAXOS_REFUSE, .client = command->client,
+                                                   .token = command->timestamp});
+        }
     } else if (variant == PAXOS_KEEPS_SILENT && action->type == PAXOS_UNKNOWN) {
         value_release(action->value);
         action->value = NULL;
@@ -146,46 +129,27 @@ const char *paxos_type_name(enum paxos_type type)
     return names[type];
 }
 
-static void keep_message(const struct packet *packet)
-{
-    if (packet->message != NULL) {
-        paxos_message_keep(packet->message);
-    }
-}
-
-static void post(struct paxos_world *world, struct packet packet)
+void network_post(struct paxos_world *world, struct paxos_packet packet)
 {
     if (world->packets_count < WORLD_PACKETS) { /* otherwise it is lost */
         world->packets[world->packets_count++] = packet;
-        keep_message(&packet);
-    }
-}
-
-static void network_send(struct paxos_world *world, const struct paxos_member *member,
-                         const struct paxos_action *action)
-{
-    check_send(world, member, action->message);
-    for (unsigned i = 0; i < world->count; i++) {
-        const struct paxos_member *to = &world->members[i];
-        bool is_known = member->named == 0 || to->role != TO_ACCEPTORS || to->id <= member->named;
-        if (to->role == (unsigned)action->to && to != member && is_known &&
-            (action->number == 0 || action->number == to->id)) {
-            post(world,
-                 (struct packet){.message = action->message, .from = world_place(world, member), .to = i});
+        if (packet.message != NULL) {
+            paxos_message_keep(packet.message);
         }
     }
 }
 
-void network_talk(struct paxos_world *world, const struct paxos_member *from, const struct paxos_member *to,
-                  const struct talk *talk)
+static void network_send(struct paxos_world *world, struct paxos_member *member,
+                         const struct paxos_action *action)
 {
-    struct paxos_member *sender = &world->members[world_place(world, from)];
-
-    if (talk->type == TALK_ANSWER && talk->answer == STORE_READY && talk->last > sender->told_ready) {
-        sender->told_ready = talk->last;
+    check_sent(world, member, action->message);
+    for (struct paxos_member *to = world->members; to < world->stores; to++) {
+        if (to->role == (unsigned)action->to && to != member &&
+            (action->number == 0 || action->number == to->id) &&
+            !(member->knows_one && to->role == TO_ACCEPTORS && to->id > 1)) {
+            network_post(world, (struct paxos_packet){member, to, action->message});
+        }
     }
-    post(world,
-         (struct packet){.talk = *talk, .from = world_place(world, from), .to = world_place(world, to)});
 }
 
 /* "promise 2.1 [1: x=7 (1.2)]": in instance 1, the acceptor has accepted x=7 under ballot 1.2. */
@@ -214,131 +178,107 @@ static void describe_message(const struct paxos_world *world, const struct paxos
     }
 }
 
-static void describe_talk(const struct talk *talk, struct buffer *out)
+static void describe_store_message(const struct store_message *message, struct buffer *out)
 {
     static const char *const types[] = {
-        [TALK_PREPARE] = "prepare", [TALK_COMMIT] = "commit",     [TALK_COMPARE] = "finished",
-        [TALK_HAS] = "complete",    [TALK_STATE] = "state",       [TALK_COPY] = "copy from store",
-        [TALK_WANT] = "get state",  [TALK_DOUBT] = "get outcome", [TALK_OUTCOME] = "committed",
-        [TALK_READ] = "read",       [TALK_VALUE] = "value"};
+        [STORES_PREPARE] = "prepare",     [STORES_COMMIT] = "commit",       [STORES_COMPARE] = "finished",
+        [STORES_COMPLETE] = "complete",   [STORES_STATE] = "state",         [STORES_COPY] = "copy from store",
+        [STORES_GET_STATE] = "get state", [STORES_DOUBT] = "get outcome",   [STORES_OUTCOME] = "committed",
+        [STORES_READ] = "read",           [STORES_VALUE] = "value of write"};
     static const char *const answers[] = {
         [STORE_READY] = "ready", [STORE_BUSY] = "busy", [STORE_DONE] = "done", [STORE_UNKNOWN] = "unknown"};
 
-    buffer_add_format(out, "%s %llu", talk->type == TALK_ANSWER ? answers[talk->answer] : types[talk->type],
-                      (unsigned long long)(talk->type == TALK_VALUE ? talk->cells[0].value : talk->last));
+    buffer_add_format(out, "%s %llu",
+                      message->type == STORES_ANSWER ? answers[message->answer] : types[message->type],
+                      (unsigned long long)message->last);
 }
 
-static void tell_packet(const struct paxos_world *world, const struct packet *packet, bool lost)
+static void trace_packet(const struct paxos_world *world, const struct paxos_packet *packet, bool lost)
 {
     bool is_main =
-        packet->message != NULL ? packet->message->type <= PAXOS_NACK : packet->talk.type <= TALK_ANSWER;
+        packet->message != NULL ? packet->message->type <= PAXOS_NACK : packet->stores.type <= STORES_ANSWER;
     struct buffer text = {0};
 
     if (packet->message != NULL) {
         describe_message(world, packet->message, &text);
     } else {
-        describe_talk(&packet->talk, &text);
+        describe_store_message(&packet->stores, &text);
     }
-    buffer_add_string(&text, lost ? _(", lost") : packet->again ? _(", again") : "");
-    trace_message(is_main && !lost ? TRACE_MESSAGE : TRACE_DETAIL, world_name(&world->members[packet->from]),
-                  world_name(&world->members[packet->to]), buffer_text(&text));
+    if (lost || packet->again) {
+        buffer_add_string(&text, lost ? _(", lost") : _(", again"));
+    }
+    trace_message(is_main && !lost ? TRACE_MESSAGE : TRACE_DETAIL, packet->from->name, packet->to->name,
+                  buffer_text(&text));
     buffer_free(&text);
 }
 
-static void hand_over(struct paxos_world *world, const struct packet *packet, uint64_t draw)
+static void member_receive(struct paxos_world *world, struct paxos_member *member,
+                           struct paxos_message *message, uint64_t draw)
 {
-    struct paxos_member *to = &world->members[packet->to];
-    struct paxos_member *from = &world->members[packet->from];
-
-    if (packet->message != NULL) {
-        struct paxos_message *message = distort_message(world, to, packet);
-        member_receive(world, to, message, draw);
-        paxos_message_release(message);
-    } else if (to->role == STORE_ROLE) {
-        site_hear(world, to, from, &packet->talk);
+    if (distort_receive(world, member, message)) {
+        return;
+    }
+    if (member->role == TO_PROPOSERS) {
+        proposer_receive(&member->proposer, message, draw, &world->actions);
+        proposer_propose(&member->proposer, &world->actions);
+    } else if (member->role == TO_LEARNERS) {
+        learner_receive(&member->learner, message, &world->actions);
     } else {
-        driver_hear(world, to, from->id, &packet->talk);
+        acceptor_receive(&member->acceptor, message, &world->actions);
+    }
+    member_perform(world, member);
+}
+
+static void receive_packet(struct paxos_world *world, const struct paxos_packet *packet, uint64_t draw)
+{
+    if (packet->message != NULL) {
+        struct paxos_message *message = distort_message(world, packet);
+        member_receive(world, packet->to, message, draw);
+        paxos_message_release(message);
+    } else if (packet->to->role == STORE_ROLE) {
+        stores_receive(world, packet);
+    } else {
+        commit_receive(world, packet);
     }
 }
 
 /* Delivers, loses or duplicates a packet. A skipped step drops it silently. */
 void network_deliver(struct paxos_world *world, size_t place, uint64_t draw, bool skipped)
 {
-    struct packet packet = world->packets[place];
-    world->work++;
+    struct paxos_packet packet = world->packets[place];
     unsigned luck = (unsigned)(draw % 64);
-    bool lost = !world->members[packet.to].up || world->step < world->cut_until[packet.from][packet.to] ||
-                (!world->healing && luck < world->temper.loss);
+    bool is_unlucky = world->step < packet.from->cut_until[packet.to->place] || luck < world->mix.loss;
+    bool lost = !packet.to->up || (is_unlucky && !world->healing);
+    bool stays = !world->healing && !lost && luck >= 64 - world->mix.again;
 
-    if (!world->healing && !lost && luck >= 64 - world->temper.again) {
+    world->work++;
+    if (stays) {
         world->packets[place].again = true;
-        keep_message(&packet);
     } else {
         world->packets_count--;
         memmove(&world->packets[place], &world->packets[place + 1],
-                (world->packets_count - place) * sizeof world->packets[place]);
+                (world->packets_count - place) * sizeof packet);
     }
     if (trace.on && !skipped) {
-        tell_packet(world, &packet, lost);
+        trace_packet(world, &packet, lost);
     }
     if (!lost && !skipped) {
-        hand_over(world, &packet, draw / 64);
+        receive_packet(world, &packet, draw / 64);
     }
-    paxos_message_release(packet.message);
-}
-
-/* ---- partitions ---- */
-
-static void cut(struct paxos_world *world, unsigned from, unsigned to, unsigned until)
-{
-    if (from != to) {
-        world->cut_until[from][to] = until;
+    if (!stays) {
+        paxos_message_release(packet.message);
     }
-}
-
-/* Cuts one direction of a link, one or both directions of a member, or one half from the other. */
-void network_trouble(struct paxos_world *world, struct paxos_member *member, uint64_t draw)
-{
-    static const unsigned lengths[] = {20, 60, 150, 400};
-    unsigned until = world->step + lengths[draw / 8 % 4];
-    unsigned place = world_place(world, member);
-    unsigned kind = (unsigned)(draw % 8);
-    uint64_t half = draw / 32;
-
-    if (kind == 0) {
-        memset(world->cut_until, 0, sizeof world->cut_until);
-        TRACE(TRACE_DETAIL, _("the network heals"));
-        return;
-    }
-    for (unsigned i = 0; i < world->count; i++) {
-        if (kind == 1 || kind == 3) {
-            cut(world, place, i, until);
-        }
-        if (kind == 2 || kind == 3) {
-            cut(world, i, place, until);
-        }
-        for (unsigned j = 0; j < world->count && kind == 4; j++) {
-            if ((half >> i) % 2 != (half >> j) % 2) {
-                cut(world, i, j, until);
-            }
-        }
-    }
-    if (kind >= 5) {
-        cut(world, place, (unsigned)(half % WORLD_MEMBERS), until);
-    }
-    TRACE(TRACE_DETAIL, _("part of the network is cut until step %u"), until);
 }
 
 /* Closes a member's connections. Only its Accepts stay in the network. */
 static void network_hang_up(struct paxos_world *world, const struct paxos_member *member)
 {
-    unsigned place = world_place(world, member);
     size_t kept = 0;
 
     for (size_t i = 0; i < world->packets_count; i++) {
-        struct packet packet = world->packets[i];
+        struct paxos_packet packet = world->packets[i];
         bool proposes = packet.message != NULL && packet.message->type == PAXOS_ACCEPT;
-        if (packet.to == place || (packet.from == place && !proposes)) {
+        if (packet.to == member || (packet.from == member && !proposes)) {
             paxos_message_release(packet.message);
         } else {
             world->packets[kept++] = packet;
@@ -347,68 +287,170 @@ static void network_hang_up(struct paxos_world *world, const struct paxos_member
     world->packets_count = kept;
 }
 
-/* ---- disks ---- */
+/* ---- carrying actions out ---- */
 
-static void member_write(struct paxos_world *world, struct paxos_member *member, struct paxos_record *record)
+static void save_snapshot(struct world_snapshot *snapshot, const struct paxos_member *learner)
 {
-    if (distort_drops_record(world, record)) {
-        return;
+    snapshot->instance = learner->learner.applied;
+    snapshot->applied = learner->applied;
+    sessions_copy(&snapshot->sessions, &learner->learner.sessions);
+}
+
+void member_checkpoint(struct paxos_world *world, struct paxos_member *member)
+{
+    save_snapshot(&member->saved, member);
+    learner_checkpointed(&member->learner, member->saved.instance, &world->actions);
+}
+
+/* Returns false if the learner has come further than the snapshot. */
+static bool install_snapshot(struct paxos_world *world, struct paxos_member *learner,
+                             const struct world_snapshot *snapshot)
+{
+    if (!learner_install(&learner->learner, snapshot->instance, &snapshot->sessions)) {
+        return false;
     }
-    member->records =
-        memory_grow(member->records, &member->records_capacity, member->written + 1, sizeof *member->records);
-    member->records[member->written++] = *record;
-    record->value = NULL;
-    record->members = NULL;
+    learner->applied = snapshot->applied;
+    member_checkpoint(world, learner);
+    commit_start(world, learner);
+    return true;
 }
 
-void member_wait(struct paxos_member *member, const struct waiting *waiting)
+static void offer_snapshot(struct paxos_world *world, const struct paxos_member *from, uint32_t id)
 {
-    member->waiting = memory_grow(member->waiting, &member->waiting_capacity, member->waiting_count + 1,
-                                  sizeof *member->waiting);
-    member->waiting[member->waiting_count++] = *waiting;
-}
+    struct paxos_member *to = id <= WORLD_LEARNERS ? &world->learners[id - 1] : NULL;
 
-static void drop_waiting(struct paxos_member *member)
-{
-    for (size_t i = 0; i < member->waiting_count; i++) {
-        struct paxos_action *action = &member->waiting[i].action;
-        paxos_record_release(&action->record);
-        value_release(action->value);
-        paxos_message_release(action->message);
+    if (to != NULL && to->up && install_snapshot(world, to, &from->saved)) {
+        TRACE(TRACE_MAIN, _("%s gets a snapshot up to instance %llu"), to->name,
+              (unsigned long long)from->saved.instance);
+        world->snapshots++;
     }
-    member->waiting_count = 0;
 }
 
-void member_sync(struct paxos_world *world, struct paxos_member *member)
+static void carry_out(struct paxos_world *world, struct paxos_member *member,
+                      const struct paxos_action *action)
+{
+    unsigned long long round = action->ballot.round;
+
+    if (action->type == PAXOS_SEND) {
+        network_send(world, member, action);
+    } else if (action->type == PAXOS_SNAPSHOT) {
+        offer_snapshot(world, member, action->number);
+    } else if (action->type == PAXOS_LEAD) {
+        TRACE(TRACE_MAIN, _("%s leads with ballot %llu.%u"), member->name, round, action->ballot.proposer);
+        world->leaders++;
+    } else if (action->type == PAXOS_STEP_DOWN) {
+        TRACE(TRACE_DETAIL, _("%s gives up ballot %llu.%u"), member->name, round, action->ballot.proposer);
+    } else {
+        client_answered(world, member, action);
+    }
+}
+
+/* Takes over the record's references. */
+static void write_record(const struct paxos_world *world, struct paxos_member *member,
+                         struct paxos_record *record)
+{
+    if (!distort_drops_record(world, record)) {
+        *memory_add(member->records, member->written, member->capacity) = *record;
+        *record = (struct paxos_record){0};
+    }
+}
+
+/* Writes the role's records, and carries out its other actions once the records are durable. */
+void member_perform(struct paxos_world *world, struct paxos_member *member)
+{
+    bool answers_early = world->options.variant == PAXOS_ANSWERS_EARLY && member->role == TO_ACCEPTORS;
+    struct paxos_actions actions = world->actions;
+
+    world->actions = (struct paxos_actions){0};
+    for (size_t i = 0; i < actions.count; i++) {
+        struct paxos_action *action = &actions.items[i];
+        distort_action(world, member, action);
+        if (action->type == PAXOS_RECORD) {
+            write_record(world, member, &action->record);
+        } else if (member->durable == member->written || answers_early) {
+            carry_out(world, member, action);
+        } else {
+            paxos_actions_add(&member->waiting, *action);
+            *action = (struct paxos_action){0};
+        }
+    }
+    paxos_actions_clear(&actions);
+    paxos_actions_free(&world->actions); /* left by a snapshot; the learner repeats them at its next tick */
+    world->actions = actions;
+    if (member->role == TO_LEARNERS) {
+        commit_begin(world, member);
+        clients_read(world, member);
+    }
+}
+
+void member_flush(struct paxos_world *world, struct paxos_member *member)
 {
     if (member->durable < member->written) {
-        TRACE(TRACE_DETAIL, _("%s flushes its disk"), world_name(member));
+        TRACE(TRACE_DETAIL, _("%s flushes its disk"), member->name);
     }
     member->durable = member->written;
     if (member->role == TO_PROPOSERS) {
-        member->saved.instance = member->proposer.first - 1;
+        member->decided = member->proposer.first - 1;
     }
-    for (size_t i = 0; i < member->waiting_count; i++) {
-        const struct waiting *waiting = &member->waiting[i];
-        if (waiting->talks) {
-            network_talk(world, member, &world->members[waiting->to], &waiting->talk);
-        } else {
-            member_carry_out(world, member, &waiting->action);
-        }
+    for (size_t i = 0; i < member->waiting.count; i++) {
+        carry_out(world, member, &member->waiting.items[i]);
     }
-    drop_waiting(member);
+    paxos_actions_clear(&member->waiting);
+    stores_send_answers(world, member);
 }
 
-static void free_roles(struct paxos_member *member)
+/* The store updates its backup from the learner, or the learner installs the backup. */
+static void exchange_backup(struct paxos_world *world, struct paxos_member *learner,
+                            struct paxos_member *store)
 {
-    acceptor_free(&member->acceptor);
-    proposer_free(&member->proposer);
-    learner_free(&member->learner);
-    store_free(&member->store);
-    member->acceptor = (struct acceptor){0};
-    member->proposer = (struct proposer){0};
-    member->learner = (struct learner){0};
-    member->coordinator = (struct coordinator){0};
+    if (!store->up) {
+        return;
+    }
+    if (learner->learner.checkpoint > store->saved.instance) {
+        save_snapshot(&store->saved, learner);
+    } else if (learner_needs_backup(&learner->learner) && install_snapshot(world, learner, &store->saved)) {
+        TRACE(TRACE_MAIN, _("%s installs the backup of %s"), learner->name, store->name);
+        world->restores++;
+    }
+    learner_backed_up(&learner->learner, store->saved.instance);
+}
+
+void member_tick(struct paxos_world *world, struct paxos_member *member, uint64_t draw)
+{
+    bool coordinates = member->role == TO_LEARNERS && world->options.stores > 0;
+
+    if (coordinates) {
+        exchange_backup(world, member, &world->stores[draw % world->options.stores]);
+    }
+    if (member->role == TO_PROPOSERS) {
+        proposer_tick(&member->proposer, world->clock_ms + (uint64_t)member->jump_ms, draw, &world->actions);
+    } else if (member->role == TO_LEARNERS) {
+        learner_tick(&member->learner, &world->actions);
+    } else if (member->role == STORE_ROLE) {
+        stores_tick(world, member);
+    }
+    member_perform(world, member);
+    if (coordinates) {
+        commit_tick(world, member);
+    }
+}
+
+/* ---- starts and crashes ---- */
+
+static void start_proposer(const struct paxos_world *world, struct paxos_member *member)
+{
+    const struct proposer_options options = {.id = member->id,
+                                             .acceptors = member->knows_one ? 1 : world->options.acceptors,
+                                             .window = 4,
+                                             .batch = 3,
+                                             .heartbeat_ms = WORLD_TIMEOUT / 3,
+                                             .timeout_ms = WORLD_TIMEOUT};
+
+    proposer_init(&member->proposer, &options);
+    for (size_t i = 0; i < member->written; i++) {
+        proposer_restore(&member->proposer, &member->records[i]);
+    }
+    proposer_resume(&member->proposer, member->decided + 1);
 }
 
 static void start_acceptor(struct paxos_member *member)
@@ -417,6 +459,34 @@ static void start_acceptor(struct paxos_member *member)
     member->acceptor.patience = 1; /* so that snapshots are needed */
     for (size_t i = 0; i < member->written; i++) {
         acceptor_restore(&member->acceptor, &member->records[i]);
+    }
+}
+
+static void start_learner(const struct paxos_world *world, struct paxos_member *member)
+{
+    learner_init(&member->learner, member->id, world->options.acceptors);
+    if (world->options.stores > 0 && world->options.variant != STORE_NOT_AWAITED) {
+        member->learner.backup_patience = UINT32_MAX;
+    }
+    member->applied = member->saved.applied;
+    if (member->saved.instance > 0) {
+        learner_install(&member->learner, member->saved.instance, &member->saved.sessions);
+    }
+    commit_start(world, member);
+}
+
+void member_start(struct paxos_world *world, struct paxos_member *member)
+{
+    member->up = true;
+    TRACE(TRACE_MESSAGE, _("%s restarts"), member->name);
+    if (member->role == TO_PROPOSERS) {
+        start_proposer(world, member);
+    } else if (member->role == TO_ACCEPTORS) {
+        start_acceptor(member);
+    } else if (member->role == TO_LEARNERS) {
+        start_learner(world, member);
+    } else {
+        stores_start(world, member);
     }
 }
 
@@ -429,45 +499,78 @@ static void drop_records(struct paxos_member *member, size_t kept)
     member->durable = kept;
 }
 
+/* Drops everything that is not on the disk. */
+static void stop(struct paxos_member *member)
+{
+    if (member->role == TO_PROPOSERS) {
+        proposer_free(&member->proposer);
+        member->proposer = (struct proposer){0};
+    } else if (member->role == TO_ACCEPTORS) {
+        acceptor_free(&member->acceptor);
+        member->acceptor = (struct acceptor){0};
+    } else if (member->role == TO_LEARNERS) {
+        learner_free(&member->learner);
+        member->learner = (struct learner){0};
+        member->coordinator = (struct coordinator){0};
+    } else {
+        store_free(&member->store);
+    }
+    paxos_actions_free(&member->waiting);
+    member->answers_count = 0;
+    member->up = false;
+    member->knows_one = false;
+}
+
 /* Some of the records that were not yet flushed survive. Actions that waited for the disk are lost. */
 void member_crash(struct paxos_world *world, struct paxos_member *member, uint64_t draw)
 {
-    size_t kept = member->durable + draw % (member->written - member->durable + 1);
+    size_t unflushed = member->written - member->durable;
+    size_t surviving = draw % (unflushed + 1);
 
-    if (member->written > member->durable) {
-        TRACE(TRACE_MAIN, _("%s crashes; of %zu unflushed records, %zu survive"), world_name(member),
-              member->written - member->durable, kept - member->durable);
-    } else {
-        TRACE(TRACE_MAIN, _("%s crashes"), world_name(member));
+    if (!member->up) {
+        return;
     }
-    drop_records(member, kept);
-    drop_waiting(member);
-    clients_lose(world, member);
-    free_roles(member);
-    member->up = false;
-    member->named = 0;
+    if (unflushed > 0) {
+        TRACE(TRACE_MAIN, _("%s crashes; of %zu unflushed records, %zu survive"), member->name, unflushed,
+              surviving);
+    } else {
+        TRACE(TRACE_MAIN, _("%s crashes"), member->name);
+    }
+    drop_records(member, member->durable + surviving);
+    clients_notice_crash(world, member);
+    stop(member);
 }
 
 void member_lose_disk(struct paxos_world *world, struct paxos_member *member)
 {
-    if (member->up) {
-        member_crash(world, member, 0);
-    }
-    TRACE(TRACE_MAIN, _("%s loses its disk"), world_name(member));
+    member_crash(world, member, 0);
+    TRACE(TRACE_MAIN, _("%s loses its disk"), member->name);
     drop_records(member, 0);
-    if (member->role != TO_ACCEPTORS) {
-        member->told_ready = 0;
-        member->backup = (struct learned_state){0};
-        member->saved =
-            (struct learned_state){.applied = member->role == STORE_ROLE ? world->applied_count : 0};
-        sessions_free(&member->saved_sessions);
+    if (member->role == TO_ACCEPTORS) {
+        member->identity += WORLD_ACCEPTORS;
+        member->is_new = true;
+        member->promised = (struct ballot){0};
+        for (size_t i = 0; i < world->sent_count; i++) {
+            world->sent[i].forgotten |= members_bit(member->id);
+        }
+    } else {
+        sessions_free(&member->saved.sessions);
+        member->saved = (struct world_snapshot){0};
+        member->decided = 0;
+        member->voted = 0;
+        member->lost_writes = world->writes_count;
         network_hang_up(world, member);
-        return;
     }
-    member->identity += WORLD_ACCEPTORS;
-    member->is_new = true;
-    world->promised[world_place(world, member)] = (struct ballot){0};
-    memset(world->accepted[member->id], 0, sizeof world->accepted[member->id]);
+}
+
+void member_free(struct paxos_member *member)
+{
+    stop(member);
+    drop_records(member, 0);
+    free(member->records);
+    free(member->calls);
+    free(member->answers);
+    sessions_free(&member->saved.sessions);
 }
 
 /* ---- changing the acceptors (paxos members) ---- */
@@ -478,7 +581,7 @@ static size_t gather_heirs(struct paxos_world *world, struct heir *heirs, uint64
     size_t count = world->options.acceptors;
 
     for (uint32_t i = 0; i < world->options.acceptors; i++) {
-        struct paxos_member *member = world_member(world, TO_ACCEPTORS, i + 1);
+        struct paxos_member *member = &world->acceptors[i];
         start_acceptor(member);
         heirs[i] = (struct heir){.acceptor = member->acceptor, .was_member = !member->is_new, .stays = true};
         member->acceptor = (struct acceptor){0};
@@ -519,7 +622,7 @@ static void keep_heir(struct paxos_world *world, struct paxos_member *member, co
     drop_records(member, 0);
     succession_record(&heir->acceptor, &world->actions);
     for (size_t i = 0; i < world->actions.count; i++) {
-        member_write(world, member, &world->actions.items[i].record);
+        write_record(world, member, &world->actions.items[i].record);
     }
     paxos_actions_clear(&world->actions);
     member->durable = member->written;
@@ -549,28 +652,23 @@ static void change_members(struct paxos_world *world, uint64_t draw)
     }
     for (size_t i = 0; i < count; i++) {
         if (tries > 0 && heirs[i].stays) {
-            keep_heir(world, world_member(world, TO_ACCEPTORS, heirs[i].acceptor.id), &heirs[i]);
+            keep_heir(world, &world->acceptors[heirs[i].acceptor.id - 1], &heirs[i]);
         }
         acceptor_free(&heirs[i].acceptor);
     }
-    if (tries > 0) {
-        world->changes++;
-    }
+    world->changes += tries > 0;
 }
 
-void members_succeed(struct paxos_world *world, uint64_t draw)
+void members_replace_acceptors(struct paxos_world *world, uint64_t draw)
 {
     bool was_up[WORLD_MEMBERS] = {false};
     bool traced = trace.on;
 
     TRACE(TRACE_MAIN, _("the operator stops the cluster, replaces acceptors and restarts it"));
     trace.on = false;
-
     for (unsigned i = 0; i < world->count; i++) {
         was_up[i] = world->members[i].up;
-        if (was_up[i]) {
-            member_crash(world, &world->members[i], 0);
-        }
+        member_crash(world, &world->members[i], 0);
     }
     change_members(world, draw);
     for (unsigned i = 0; i < world->count; i++) {
@@ -582,7 +680,7 @@ void members_succeed(struct paxos_world *world, uint64_t draw)
 }
 
 /* Gives an acceptor the member list of an established cluster. */
-void member_know_all(struct paxos_world *world, struct paxos_member *member)
+void member_join_cluster(struct paxos_world *world, struct paxos_member *member)
 {
     uint32_t identities[WORLD_ACCEPTORS];
 
@@ -591,233 +689,7 @@ void member_know_all(struct paxos_world *world, struct paxos_member *member)
     }
     struct paxos_record list = {.type = RECORD_MEMBERS,
                                 .members = membership_create(1, identities, world->options.acceptors)};
-    member_write(world, member, &list);
-    member_write(world, member, &(struct paxos_record){.type = RECORD_BEGUN});
+    write_record(world, member, &list);
+    write_record(world, member, &(struct paxos_record){.type = RECORD_BEGUN});
     member->durable = member->written;
-}
-
-/* ---- starting ---- */
-
-static void start_proposer(const struct paxos_world *world, struct paxos_member *member)
-{
-    const struct proposer_options options = {.id = member->id,
-                                             .acceptors =
-                                                 member->named > 0 ? member->named : world->options.acceptors,
-                                             .window = 4,
-                                             .batch = 3,
-                                             .heartbeat_ms = WORLD_TIMEOUT / 3,
-                                             .timeout_ms = WORLD_TIMEOUT};
-
-    proposer_init(&member->proposer, &options);
-    for (size_t i = 0; i < member->written; i++) {
-        proposer_restore(&member->proposer, &member->records[i]);
-    }
-    proposer_resume(&member->proposer, member->saved.instance + 1);
-}
-
-static void start_learner(const struct paxos_world *world, struct paxos_member *member)
-{
-    learner_init(&member->learner, member->id, world->options.acceptors);
-    if (world->options.stores > 0 && world->options.variant != STORE_NOT_AWAITED) {
-        member->learner.backup_patience = UINT32_MAX;
-    }
-    member->replica = member->saved;
-    if (member->saved.instance > 0) {
-        learner_install(&member->learner, member->saved.instance, &member->saved_sessions);
-    }
-    driver_start(world, member);
-}
-
-void member_start(struct paxos_world *world, struct paxos_member *member)
-{
-    member->up = true;
-    TRACE(TRACE_MESSAGE, _("%s restarts"), world_name(member));
-    if (member->role == TO_PROPOSERS) {
-        start_proposer(world, member);
-    } else if (member->role == TO_ACCEPTORS) {
-        start_acceptor(member);
-    } else if (member->role == TO_LEARNERS) {
-        start_learner(world, member);
-    } else {
-        site_start(world, member);
-    }
-}
-
-void member_checkpoint(struct paxos_world *world, struct paxos_member *member)
-{
-    member->replica.instance = member->learner.applied;
-    member->saved = member->replica;
-    sessions_copy(&member->saved_sessions, &member->learner.sessions);
-    learner_checkpointed(&member->learner, member->saved.instance, &world->actions);
-}
-
-void member_free(struct paxos_member *member)
-{
-    free_roles(member);
-    drop_records(member, 0);
-    drop_waiting(member);
-    free(member->records);
-    free(member->calls);
-    free(member->waiting);
-    sessions_free(&member->saved_sessions);
-}
-
-/* ---- carrying actions out ---- */
-
-static void give_snapshot(struct paxos_world *world, struct paxos_member *from, uint32_t id)
-{
-    struct paxos_member *to = id <= WORLD_LEARNERS ? world_member(world, TO_LEARNERS, id) : NULL;
-
-    if (to != NULL && to->up && learner_install(&to->learner, from->saved.instance, &from->saved_sessions)) {
-        TRACE(TRACE_MAIN, _("%s gets a snapshot up to instance %llu"), world_name(to),
-              (unsigned long long)from->saved.instance);
-        to->replica = from->saved;
-        member_checkpoint(world, to);
-        driver_start(world, to);
-        world->snapshots++;
-    }
-}
-
-struct paxos_member *member_with_latest_backup(struct paxos_world *world)
-{
-    struct paxos_member *latest = world_member(world, STORE_ROLE, 1);
-
-    for (uint32_t i = 2; i <= world->options.stores; i++) {
-        struct paxos_member *store = world_member(world, STORE_ROLE, i);
-        latest = store->backup.instance > latest->backup.instance ? store : latest;
-    }
-    return latest;
-}
-
-/* The store updates its backup from the learner, or the learner installs the backup. */
-static void exchange_backup(struct paxos_world *world, struct paxos_member *learner,
-                            struct paxos_member *store)
-{
-    if (!store->up) {
-        return;
-    }
-    if (learner->learner.checkpoint > store->backup.instance) {
-        store->backup = learner->replica;
-        store->backup.instance = learner->learner.applied;
-        sessions_copy(&store->saved_sessions, &learner->learner.sessions);
-    } else if (learner_needs_backup(&learner->learner) &&
-               learner_install(&learner->learner, store->backup.instance, &store->saved_sessions)) {
-        TRACE(TRACE_MAIN, _("%s installs the backup of %s"), world_name(learner), world_name(store));
-        learner->replica = store->backup;
-        member_checkpoint(world, learner);
-        driver_start(world, learner);
-        world->restores++;
-    }
-    learner_backed_up(&learner->learner, store->backup.instance);
-}
-
-static void tell_lead(struct paxos_world *world, const struct paxos_member *member,
-                      const struct paxos_action *action)
-{
-    bool leads = action->type == PAXOS_LEAD;
-
-    TRACE(leads ? TRACE_MAIN : TRACE_DETAIL,
-          leads ? _("%s leads with ballot %llu.%u") : _("%s gives up ballot %llu.%u"), world_name(member),
-          (unsigned long long)action->ballot.round, action->ballot.proposer);
-    world->leaders += leads;
-}
-
-void member_carry_out(struct paxos_world *world, struct paxos_member *member,
-                      const struct paxos_action *action)
-{
-    switch (action->type) {
-    case PAXOS_SEND:
-        network_send(world, member, action);
-        break;
-    case PAXOS_APPLY:
-    case PAXOS_REPEATED:
-        client_applied(world, member, action);
-        break;
-    case PAXOS_READ:
-        client_told(world, member, action);
-        client_may_read(world, action);
-        break;
-    case PAXOS_DECIDED:
-    case PAXOS_UNKNOWN:
-    case PAXOS_REFUSE:
-    case PAXOS_REFUSE_READ:
-        client_told(world, member, action); /* a refused client retries later */
-        break;
-    case PAXOS_LEAD:
-    case PAXOS_STEP_DOWN:
-        tell_lead(world, member, action);
-        break;
-    case PAXOS_SNAPSHOT:
-        give_snapshot(world, member, action->number);
-        break;
-    case PAXOS_RECORD:
-        break;
-    }
-}
-
-/* Writes the role's records, and carries out its other actions once the records are durable. */
-void member_perform(struct paxos_world *world, struct paxos_member *member)
-{
-    struct paxos_actions actions = world->actions;
-
-    world->actions = (struct paxos_actions){0};
-    for (size_t i = 0; i < actions.count; i++) {
-        struct paxos_action *action = &actions.items[i];
-        distort_action(world, member, action);
-        if (action->type == PAXOS_RECORD) {
-            member_write(world, member, &action->record);
-        } else if (member->durable == member->written || distort_sends_early(world, member)) {
-            member_carry_out(world, member, action);
-        } else {
-            member_wait(member, &(struct waiting){.action = *action});
-            *action = (struct paxos_action){0};
-        }
-    }
-    paxos_actions_clear(&actions);
-    paxos_actions_free(&world->actions); /* left by a snapshot; the learner repeats them at its next tick */
-    world->actions = actions;
-    if (member->role == TO_LEARNERS) {
-        driver_begin(world, member);
-        clients_read(world, member);
-    }
-}
-
-/* ---- events ---- */
-
-void member_tick(struct paxos_world *world, struct paxos_member *member, uint64_t draw)
-{
-    uint64_t clock_ms = world->clock_ms + (uint64_t)member->jump_ms;
-
-    if (member->role == TO_PROPOSERS) {
-        proposer_tick(&member->proposer, clock_ms, draw, &world->actions);
-    } else if (member->role == TO_LEARNERS) {
-        if (world->options.stores > 0) {
-            exchange_backup(world, member,
-                            world_member(world, STORE_ROLE, 1 + (uint32_t)(draw % world->options.stores)));
-        }
-        learner_tick(&member->learner, &world->actions);
-    }
-    member_perform(world, member);
-    if (world->options.stores > 0 && member->role == TO_LEARNERS) {
-        driver_tick(world, member);
-    } else if (member->role == STORE_ROLE) {
-        site_tick(world, member);
-    }
-}
-
-void member_receive(struct paxos_world *world, struct paxos_member *member, struct paxos_message *message,
-                    uint64_t draw)
-{
-    if (distort_receive(world, member, message)) {
-        return;
-    }
-    if (member->role == TO_PROPOSERS) {
-        proposer_receive(&member->proposer, message, draw, &world->actions);
-        proposer_propose(&member->proposer, &world->actions);
-    } else if (member->role == TO_LEARNERS) {
-        learner_receive(&member->learner, message, &world->actions);
-    } else {
-        acceptor_receive(&member->acceptor, message, &world->actions);
-    }
-    member_perform(world, member);
 }

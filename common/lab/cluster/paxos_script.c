@@ -26,20 +26,16 @@ static bool takes_part(const struct paxos_member *member)
 static void settle(unsigned stage)
 {
     for (size_t i = 0;;) {
-        for (struct paxos_member *member = world.members; member < world.members + world.count; member++) {
-            if (member->durable < member->written) {
-                member_sync(&world, member);
-            }
-        }
+        world_flush(&world);
         while (i < world.packets_count && world.packets[i].message->type <= PAXOS_NACK &&
-               takes_part(&world.members[world.packets[i].to])) {
+               takes_part(world.packets[i].to)) {
             i++;
         }
         if (i == world.packets_count) {
             return;
         }
         bool is_lost = stage == STAGE_SCRIPT && world.packets[i].message->type == PAXOS_HEARTBEAT;
-        network_deliver(&world, i, 0, is_lost || !takes_part(&world.members[world.packets[i].to]));
+        network_deliver(&world, i, 0, is_lost || !takes_part(world.packets[i].to));
     }
 }
 
@@ -47,14 +43,12 @@ static void settle(unsigned stage)
 static void move_message(struct cluster_step step)
 {
     for (size_t i = 0; i < world.packets_count; i++) {
-        const struct packet *packet = &world.packets[i];
-        if (packet->from == step.from && packet->to == step.to && packet->message->type == step.message) {
-            const struct paxos_member *to = &world.members[step.to];
-            if (trace.on) {
-                trace_scene("%s %s from %s to %s", step.kind == DO_LOSE ? "lose" : "let",
-                            to->role == TO_LEARNERS ? "learn" : paxos_type_name(packet->message->type),
-                            world_name(&world.members[step.from]), world_name(to));
-            }
+        const struct paxos_packet *packet = &world.packets[i];
+        if (packet->from->place == step.from && packet->to->place == step.to &&
+            packet->message->type == step.message) {
+            trace_scene("%s %s from %s to %s", step.kind == DO_LOSE ? "lose" : "let",
+                        packet->to->role == TO_LEARNERS ? "learn" : paxos_type_name(packet->message->type),
+                        packet->from->name, packet->to->name);
             network_deliver(&world, i, step.kind == DO_DUPLICATE ? KEEP_COPY : 0, step.kind == DO_LOSE);
             return;
         }
@@ -66,14 +60,14 @@ static void restart(struct paxos_member *member)
 {
     bool traced = trace.on;
 
-    trace_scene("kill %s", world_name(member));
-    trace_scene("start %s", world_name(member));
-    TRACE(TRACE_MAIN, _("%s crashes and restarts"), world_name(member));
+    trace_scene("kill %s", member->name);
+    trace_scene("start %s", member->name);
+    TRACE(TRACE_MAIN, _("%s crashes and restarts"), member->name);
     trace.on = false;
     for (size_t i = world.packets_count; i-- > 0;) {
-        const struct packet *packet = &world.packets[i];
-        unsigned caller = world.members[packet->to].role == TO_PROPOSERS ? packet->to : packet->from;
-        if (caller == world_place(&world, member)) {
+        const struct paxos_packet *packet = &world.packets[i];
+        const struct paxos_member *caller = packet->to->role == TO_PROPOSERS ? packet->to : packet->from;
+        if (caller == member) {
             network_deliver(&world, i, 0, true);
         }
     }
@@ -93,13 +87,13 @@ static void take_step(struct cluster_step step)
     } else if (step.kind == DO_RESTART) {
         restart(member);
     } else if (step.kind == DO_TIME_OUT && !leads) {
-        trace_scene("time %s", world_name(member));
-        TRACE(TRACE_DETAIL, _("%s times out"), world_name(member));
+        trace_scene("time %s", member->name);
+        TRACE(TRACE_DETAIL, _("%s times out"), member->name);
         member->proposer.has_clock = true;
         member->proposer.deadline_ms = 0;
         member_tick(&world, member, 0);
     } else if (step.kind != DO_TIME_OUT && leads) {
-        trace_scene("%s SET x %u", world_name(member), world.operations_count + 1);
+        trace_scene("%s SET x %zu", member->name, world.operations_count + 1);
         client_ask(&world, member, step.kind == DO_WRITE);
     }
 }
@@ -124,18 +118,21 @@ static struct cluster_step choose_step(struct random *random, unsigned stage)
         return (struct cluster_step){is_rare ? DO_READ : DO_WRITE, .to = proposer};
     }
     size_t reach = luck % 4 == 0 || world.packets_count < 5 ? world.packets_count : 5;
-    const struct packet *packet = &world.packets[world.packets_count - 1 - random_below(random, reach)];
+    const struct paxos_packet *packet = &world.packets[world.packets_count - 1 - random_below(random, reach)];
     return (struct cluster_step){luck >= 40 ? DO_DELIVER
                                  : is_rare  ? DO_DUPLICATE
                                             : DO_LOSE,
-                                 packet->message->type, packet->from, packet->to};
+                                 packet->message->type, packet->from->place, packet->to->place};
 }
 
 static void run_script(struct cluster_run *run)
 {
     struct random random = {random_mix(run->seed, run->stage)};
 
-    world_begin(&world, &(struct world_options){.acceptors = ACCEPTORS, .scripted = true, .tell = trace.on});
+    world_begin(&world, &(struct world_options){.acceptors = ACCEPTORS,
+                                                .variant = run->variant,
+                                                .scripted = true,
+                                                .traced = trace.on});
     world.step = 1; /* at step 0, a write would wait for the next one */
     trace_scene("hold");
     for (size_t i = 0; i < (run->replays ? run->count : CLUSTER_STEPS) && !trace.failed; i++) {
@@ -146,7 +143,7 @@ static void run_script(struct cluster_run *run)
         settle(run->stage);
     }
     if (run->stage == STAGE_SCRIPT) {
-        check_resource(&world, 0);
+        check_linearizable(&world);
     }
     world_end(&world);
 }
@@ -158,7 +155,7 @@ static unsigned run_paxos(struct cluster_run *run)
         return ~(1U << PAXOS_LIVENESS | 1U << PAXOS_STORES | 1U << PAXOS_ANSWERS |
                  (run->stage == STAGE_SCENE ? 1U << PAXOS_LINEARIZABLE : 0));
     }
-    struct world_options options = world_options_of(run->seed, PAXOS_RIGHT);
+    struct world_options options = world_options_of(run->seed, run->variant);
     static bool skipped[WORLD_STEPS];
     bool traced = trace.on;
 
@@ -167,7 +164,7 @@ static unsigned run_paxos(struct cluster_run *run)
         world_shrink(&world, &options, skipped, SHRINK_WORK);
         options.brief = trace.property == PAXOS_LIVENESS;
     }
-    options.tell = traced;
+    options.traced = traced;
     world_run(&world, &options);
     return options.stores > 0 ? ~0U : ~(1U << PAXOS_STORES);
 }

@@ -5,373 +5,373 @@
 
 static const char *const names[WORLD_RESOURCES] = {"x", "y"};
 
-static struct resource write_of(const struct store_call *call)
+static void send_message(struct paxos_world *world, struct paxos_member *from, struct paxos_member *to,
+                         struct store_message message)
 {
-    return (struct resource){.name = text_of(names[call->resource]),
-                             .data = {(const char *)&call->value, sizeof call->value},
-                             .version = call->number,
-                             .timestamp = call->number};
+    network_post(world, (struct paxos_packet){from, to, .stores = message});
 }
 
-/* Runs a call, when it arrives or when the disk is replayed. */
-static enum store_answer call_store(struct paxos_world *world, struct paxos_member *member,
-                                    const struct store_call *call)
+static struct resource resource_of(const struct paxos_world *world, uint64_t number)
 {
-    struct store *store = &member->store;
-    const struct resource write = write_of(call);
-    enum store_answer answer = STORE_DONE;
+    const struct world_operation *write = world_write(world, number);
 
-    switch (call->type) {
-    case CALL_PREPARE:
-        answer = store_prepare(store, &write, world->clock_ms);
-        break;
-    case CALL_COMMIT:
-        answer = store_commit(store, write.name, call->number);
-        break;
-    case CALL_ABORT:
-        answer = store_abort(store, write.name, call->number);
-        break;
-    case CALL_FETCH:
-        store_synchronize(store, &write);
-        break;
-    case CALL_COMPLETED:
-        store_completed(store, call->first, call->number);
-        break;
+    return (struct resource){.name = text_of(names[write->resource]),
+                             .data = {(const char *)&write->judged.value, sizeof write->judged.value},
+                             .version = number,
+                             .timestamp = number};
+}
+
+static uint64_t version_at(const struct paxos_member *member, unsigned resource)
+{
+    const struct resource *found = resources_find(&member->store.resources, text_of(names[resource]));
+
+    return found != NULL ? found->version : 0;
+}
+
+/* A batch contains only the last write of each resource. */
+static bool is_in_batch(const struct paxos_world *world, uint64_t number, uint64_t last)
+{
+    return world_version(world, world_write(world, number)->resource, last) == number;
+}
+
+struct paxos_member *stores_with_latest_backup(const struct paxos_world *world)
+{
+    struct paxos_member *latest = world->stores;
+
+    for (unsigned i = 1; i < world->options.stores; i++) {
+        latest = world->stores[i].saved.instance > latest->saved.instance ? &world->stores[i] : latest;
     }
-    return answer;
+    return latest;
+}
+
+/* ---- checks ---- */
+
+/* A store shows only written values, and has all writes that it claims to have. */
+static void check_store(const struct paxos_world *world, const struct paxos_member *member)
+{
+    uint64_t complete = member->store.complete;
+
+    for (unsigned i = 0; i < WORLD_RESOURCES; i++) {
+        const struct resource *shown = resources_find(&member->store.resources, text_of(names[i]));
+        if (shown != NULL && (shown->version == 0 || shown->version > world->writes_count ||
+                              world_write(world, shown->version)->resource != i ||
+                              !text_equal(shown->data, resource_of(world, shown->version).data))) {
+            trace_violation(PAXOS_STORES, _("%s has wrong data for write %llu"), member->name,
+                            (unsigned long long)shown->version);
+        }
+        uint64_t claimed =
+            world_version(world, i, complete < world->writes_count ? complete : world->writes_count);
+        if (version_at(member, i) < claimed) {
+            trace_violation(PAXOS_STORES, _("%s claims to have all writes up to %llu, but lacks write %llu"),
+                            member->name, (unsigned long long)complete, (unsigned long long)claimed);
+        }
+    }
+}
+
+/* A write that a restarted store has voted for is pending or committed. The crash may have come before the store
+ * counted it as complete. */
+static void check_votes(const struct paxos_world *world, const struct paxos_member *member)
+{
+    for (unsigned i = 0; i < WORLD_RESOURCES; i++) {
+        uint64_t number = world_version(world, i, member->voted);
+        if (number > member->store.complete && number > version_at(member, i) &&
+            store_find_pending(&member->store, number) == NULL) {
+            trace_violation(PAXOS_STORES, _("%s voted for write %llu, but has forgotten it"), member->name,
+                            (unsigned long long)number);
+        }
+    }
+}
+
+static bool is_live(const struct paxos_member *learner, const struct paxos_member *store)
+{
+    return (learner->coordinator.live & members_bit(store->id)) != 0;
+}
+
+/* Every live store has all finished writes, unless it is still recovering from a lost disk. */
+void stores_check_live(const struct paxos_world *world)
+{
+    for (unsigned i = 0; i < world->options.stores; i++) {
+        const struct paxos_member *member = &world->stores[i];
+        for (unsigned j = 0; j < WORLD_LEARNERS && member->up; j++) {
+            const struct paxos_member *learner = &world->learners[j];
+            if (member->store.complete < learner->coordinator.finished && is_live(learner, member) &&
+                member->store.complete >= member->lost_writes) {
+                trace_violation(
+                    PAXOS_STORES,
+                    _("%s counts as live with writes up to %llu, but %s has committed write %llu"),
+                    member->name, (unsigned long long)member->store.complete, learner->name,
+                    (unsigned long long)learner->coordinator.finished);
+            }
+        }
+    }
+}
+
+/* ---- a store ---- */
+
+/* Runs a call, when it arrives or when the disk is replayed. */
+static enum store_answer run_call(const struct paxos_world *world, struct store *store,
+                                  struct store_call call)
+{
+    if (call.type == CALL_COMPLETED) {
+        store_completed(store, call.first, call.number);
+        return STORE_DONE;
+    }
+    const struct resource write = resource_of(world, call.number);
+    switch (call.type) {
+    case CALL_PREPARE:
+        return store_prepare(store, &write, world->clock_ms);
+    case CALL_COMMIT:
+        return store_commit(store, write.name, call.number);
+    case CALL_ABORT:
+        return store_abort(store, write.name, call.number);
+    default:
+        store_synchronize(store, &write);
+        return STORE_DONE;
+    }
 }
 
 /* Runs a call, and records it if it changed the store. */
 static enum store_answer change(struct paxos_world *world, struct paxos_member *member,
-                                const struct store_call *call)
+                                struct store_call call)
 {
-    size_t pending = member->store.pending_count;
-    uint64_t complete = member->store.complete;
-    uint64_t version = resources_version(&member->store.resources);
-    enum store_answer answer = call_store(world, member, call);
+    struct store *store = &member->store;
+    size_t pending = store->pending_count;
+    uint64_t complete = store->complete;
+    uint64_t version = resources_version(&store->resources);
+    enum store_answer answer = run_call(world, store, call);
 
-    if (pending != member->store.pending_count || complete != member->store.complete ||
-        version != resources_version(&member->store.resources) || call->type == CALL_FETCH) {
-        member->calls =
-            memory_grow(member->calls, &member->calls_capacity, member->written + 1, sizeof *member->calls);
-        member->calls[member->written++] = *call;
+    if (pending != store->pending_count || complete != store->complete ||
+        version != resources_version(&store->resources) || call.type == CALL_FETCH) {
+        *memory_add(member->calls, member->written, member->capacity) = call;
         check_store(world, member);
     }
     return answer;
 }
 
-/* A batch contains only the last write of each resource. */
-static bool is_last(const struct paxos_world *world, uint64_t number, uint64_t last)
-{
-    unsigned resource = world->operations[world->applied[number - 1]].resource;
-
-    for (uint64_t i = number + 1; i <= last; i++) {
-        if (world->operations[world->applied[i - 1]].resource == resource) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Pending, or committed though perhaps not counted as complete: the crash may have come between the two. */
-static bool keeps(const struct paxos_world *world, const struct store *store, uint64_t number)
-{
-    const struct resource *resource =
-        resources_find(&store->resources,
-                       text_of(names[world->operations[world->applied[number - 1]].resource]));
-
-    return number <= store->complete || store_find_pending(store, number) != NULL ||
-           (resource != NULL && resource->version >= number);
-}
-
-void site_start(struct paxos_world *world, struct paxos_member *member)
+void stores_start(struct paxos_world *world, struct paxos_member *member)
 {
     store_init(&member->store);
     for (size_t i = 0; i < member->written; i++) {
-        call_store(world, member, &member->calls[i]);
+        run_call(world, &member->store, member->calls[i]);
     }
-    for (uint64_t i = 1; i <= member->told_ready; i++) {
-        if (is_last(world, i, member->told_ready) && !keeps(world, &member->store, i)) {
-            trace_violation(PAXOS_STORES, _("%s voted for write %llu, but has forgotten it"),
-                            world_name(member), (unsigned long long)i);
-        }
-    }
+    check_votes(world, member);
 }
 
 /* Asks for the outcome of one write that is in doubt. */
-void site_tick(struct paxos_world *world, struct paxos_member *member)
+void stores_tick(struct paxos_world *world, struct paxos_member *member)
 {
     size_t from = member->store.pending_count > 0 ? world->step % member->store.pending_count : 0;
     const struct store_pending *doubt =
         store_in_doubt(&member->store, from, world->clock_ms, WORLD_TIMEOUT / 4);
 
-    for (uint32_t i = 1; i <= WORLD_LEARNERS && doubt != NULL; i++) {
-        network_talk(world, member, world_member(world, TO_LEARNERS, i),
-                     &(struct talk){.type = TALK_DOUBT, .last = doubt->write.version});
+    for (unsigned i = 0; i < WORLD_LEARNERS && doubt != NULL; i++) {
+        send_message(world, member, &world->learners[i],
+                     (struct store_message){STORES_DOUBT, .last = doubt->write.version});
     }
 }
 
-/* ---- requests of coordinators ---- */
-
-static enum store_answer change_write(struct paxos_world *world, struct paxos_member *member,
-                                      enum store_call_type type, uint64_t number)
+/* An operator aborts a pending write. That must not affect other stores. */
+void stores_abort(struct paxos_world *world, struct paxos_member *member, uint64_t draw)
 {
-    const struct world_operation *operation = &world->operations[world->applied[number - 1]];
+    uint64_t number = member->store.pendings[draw % member->store.pending_count].write.version;
 
-    return change(world, member,
-                  &(struct store_call){.type = type,
-                                       .resource = operation->resource,
-                                       .number = number,
-                                       .value = operation->judged.value});
+    member_flush(world, member);
+    TRACE(TRACE_MAIN, _("%s aborts write %llu at the operator's request"), member->name,
+          (unsigned long long)number);
+    change(world, member, (struct store_call){CALL_ABORT, number});
+    member->voted = 0; /* the abort cancels its vote */
 }
 
-static enum store_answer each_write(struct paxos_world *world, struct paxos_member *member,
-                                    const struct talk *talk)
+static enum store_answer run_phase(struct paxos_world *world, struct paxos_member *member,
+                                   const struct store_message *request)
 {
-    enum store_answer wanted = talk->type == TALK_PREPARE ? STORE_READY : STORE_DONE;
-    enum store_answer answer = wanted;
+    bool prepares = request->type == STORES_PREPARE;
+    enum store_answer wanted = prepares ? STORE_READY : STORE_DONE;
+    enum store_answer answer = store_follows(&member->store, request->first) ? wanted : STORE_UNKNOWN;
 
-    for (uint64_t i = talk->first; i <= talk->last && answer == wanted; i++) {
-        if (is_last(world, i, talk->last)) {
-            answer = change_write(world, member, talk->type == TALK_PREPARE ? CALL_PREPARE : CALL_COMMIT, i);
+    for (uint64_t i = request->first; i <= request->last && answer == wanted; i++) {
+        if (is_in_batch(world, i, request->last)) {
+            answer = change(world, member, (struct store_call){prepares ? CALL_PREPARE : CALL_COMMIT, i});
         }
     }
-    return answer;
-}
-
-static void count_complete(struct paxos_world *world, struct paxos_member *member, uint64_t first,
-                           uint64_t last)
-{
-    change(world, member, &(struct store_call){.type = CALL_COMPLETED, .first = first, .number = last});
-}
-
-static enum store_answer hear_phase(struct paxos_world *world, struct paxos_member *member,
-                                    const struct talk *talk)
-{
-    if (!store_follows(&member->store, talk->first)) {
-        return STORE_UNKNOWN;
-    }
-    enum store_answer answer = each_write(world, member, talk);
     if (answer == STORE_DONE) {
-        count_complete(world, member, talk->first, talk->last);
+        change(world, member, (struct store_call){CALL_COMPLETED, request->last, request->first});
     }
     return answer;
 }
 
 /* The outcome of one write says nothing about earlier ones. */
-static void hear_outcome(struct paxos_world *world, struct paxos_member *member, uint64_t number)
+static void commit_in_doubt(struct paxos_world *world, struct paxos_member *member, uint64_t number)
 {
     if (store_find_pending(&member->store, number) != NULL) {
-        change_write(world, member, CALL_COMMIT, number);
+        change(world, member, (struct store_call){CALL_COMMIT, number});
         if (world->options.variant == STORE_COUNTS_GAPS) {
-            count_complete(world, member, 1, number);
+            change(world, member, (struct store_call){CALL_COMPLETED, number, 1});
         }
     }
 }
 
-static void hear_state(struct paxos_world *world, struct paxos_member *member, const struct talk *talk)
+static void install_state(struct paxos_world *world, struct paxos_member *member,
+                          const struct store_message *state)
 {
-    for (unsigned i = 0; i < WORLD_RESOURCES && talk->last > member->store.complete; i++) {
-        if (talk->cells[i].version > 0) {
-            change(world, member,
-                   &(struct store_call){.type = CALL_FETCH,
-                                        .resource = i,
-                                        .number = talk->cells[i].version,
-                                        .value = (uint32_t)talk->cells[i].value});
+    for (unsigned i = 0; i < WORLD_RESOURCES && state->last > member->store.complete; i++) {
+        if (state->versions[i] > 0) {
+            change(world, member, (struct store_call){CALL_FETCH, state->versions[i]});
         }
     }
-    count_complete(world, member, 1, talk->last);
+    change(world, member, (struct store_call){CALL_COMPLETED, state->last, 1});
 }
 
-static void hear_read(struct paxos_world *world, const struct paxos_member *member, const struct talk *talk,
-                      struct talk *answer)
+/* Returns false if the request gets no answer. */
+static bool serve(struct paxos_world *world, const struct paxos_packet *packet, struct store_message *answer)
 {
-    const struct resource *resource =
-        resources_find(&member->store.resources, text_of(names[talk->resource]));
+    const struct store_message *request = &packet->stores;
+    struct paxos_member *member = packet->to;
+    struct store *store = &member->store;
 
-    answer->type = TALK_VALUE;
-    answer->token = talk->token;
-    answer->answer =
-        store_may_read(&member->store, talk->last) || world->options.variant == STORE_READS_ANYHOW
-            ? STORE_DONE
-            : STORE_UNKNOWN;
-    answer->cells[0].value =
-        resource == NULL ? 0 : world->operations[world->applied[resource->version - 1]].judged.value;
-}
-
-static void tell_state(const struct paxos_world *world, const struct paxos_member *member,
-                       struct talk *answer)
-{
-    answer->type = TALK_STATE;
-    answer->last = member->store.complete;
-    for (unsigned i = 0; i < WORLD_RESOURCES; i++) {
-        const struct resource *resource = resources_find(&member->store.resources, text_of(names[i]));
-        if (resource != NULL) {
-            answer->cells[i].version = resource->version;
-            answer->cells[i].value = world->operations[world->applied[resource->version - 1]].judged.value;
-        }
-    }
-}
-
-/* Returns false if there is no answer. */
-static bool hear(struct paxos_world *world, struct paxos_member *member, const struct paxos_member *from,
-                 const struct talk *talk, struct talk *answer)
-{
-    switch (talk->type) {
-    case TALK_PREPARE:
-    case TALK_COMMIT:
-        answer->type = TALK_ANSWER;
-        answer->answer = hear_phase(world, member, talk);
+    switch (request->type) {
+    case STORES_PREPARE:
+    case STORES_COMMIT:
+        *answer =
+            (struct store_message){STORES_ANSWER, run_phase(world, member, request), .last = request->last};
         return true;
-    case TALK_COMPARE:
-        store_compare(&member->store, talk->last);
-        break;
-    case TALK_STATE:
-        hear_state(world, member, talk);
-        answer->first = 1;
-        break;
-    case TALK_COPY:
-        network_talk(world, member, world_member(world, STORE_ROLE, (uint32_t)talk->last),
-                     &(struct talk){.type = TALK_WANT});
+    case STORES_COMPARE:
+        store_compare(store, request->last);
+        *answer = (struct store_message){STORES_COMPLETE, .last = store->complete};
+        return true;
+    case STORES_STATE:
+        install_state(world, member, request);
+        *answer = (struct store_message){STORES_COMPLETE, .first = 1, .last = store->complete};
+        return packet->from->role == TO_LEARNERS;
+    case STORES_COPY:
+        send_message(world, member, &world->stores[request->last - 1],
+                     (struct store_message){STORES_GET_STATE});
         return false;
-    case TALK_WANT:
-        tell_state(world, member, answer);
-        return member->store.serves;
-    case TALK_OUTCOME:
-        hear_outcome(world, member, talk->last);
+    case STORES_GET_STATE:
+        *answer = (struct store_message){STORES_STATE, .last = store->complete,
+                                         .versions = {version_at(member, 0), version_at(member, 1)}};
+        return store->serves;
+    case STORES_OUTCOME:
+        commit_in_doubt(world, member, request->last);
         return false;
     default:
-        hear_read(world, member, talk, answer);
+        *answer =
+            (struct store_message){STORES_VALUE, STORE_UNKNOWN, .token = request->token,
+                                   .last = version_at(member, world->operations[request->token].resource)};
+        if (store_may_read(store, request->last) || world->options.variant == STORE_READS_ANYHOW) {
+            answer->answer = STORE_DONE;
+        }
         return true;
     }
-    answer->type = TALK_HAS;
-    answer->last = member->store.complete;
-    return from->role == TO_LEARNERS;
 }
 
-/* The answer waits until the store's records are durable. */
-void site_hear(struct paxos_world *world, struct paxos_member *member, const struct paxos_member *from,
-               const struct talk *talk)
+void stores_send_answers(struct paxos_world *world, struct paxos_member *member)
 {
-    struct talk answer = {.last = talk->last};
-
-    if (!hear(world, member, from, talk, &answer)) {
-        return;
+    for (size_t i = 0; i < member->answers_count; i++) {
+        const struct store_message *answer = &member->answers[i].stores;
+        if (answer->type == STORES_ANSWER && answer->answer == STORE_READY && answer->last > member->voted) {
+            member->voted = answer->last;
+        }
+        network_post(world, member->answers[i]);
     }
-    if (member->durable == member->written || distort_sends_early(world, member)) {
-        network_talk(world, member, from, &answer);
-    } else {
-        member_wait(member, &(struct waiting){.talks = true, .talk = answer, .to = world_place(world, from)});
-    }
+    member->answers_count = 0;
 }
 
-/* An operator aborts a pending write. That must not affect other stores. */
-void site_abort(struct paxos_world *world, struct paxos_member *member, uint64_t draw)
+/* The answer waits until the store's calls are durable. */
+void stores_receive(struct paxos_world *world, const struct paxos_packet *packet)
 {
-    const struct store *store = &member->store;
+    struct paxos_member *member = packet->to;
+    struct paxos_packet answer = {.from = member, .to = packet->from};
 
-    member_sync(world, member);
-    if (store->pending_count > 0) {
-        uint64_t number = store->pendings[draw % store->pending_count].write.version;
-        TRACE(TRACE_MAIN, _("%s aborts write %llu at the operator's request"), world_name(member),
-              (unsigned long long)number);
-        change(world, member,
-               &(struct store_call){.type = CALL_ABORT,
-                                    .resource = world->operations[world->applied[number - 1]].resource,
-                                    .number = number});
-        member->told_ready = 0; /* the abort cancels its vote */
+    if (serve(world, packet, &answer.stores)) {
+        *memory_add(member->answers, member->answers_count, member->answers_capacity) = answer;
+    }
+    if (member->durable == member->written || world->options.variant == STORE_ANSWERS_EARLY) {
+        stores_send_answers(world, member);
     }
 }
 
-/* ---- the learner as coordinator; write n is the nth one that it applied ---- */
+/* ---- a learner as the coordinator ---- */
 
-void driver_start(const struct paxos_world *world, struct paxos_member *learner)
+void commit_start(const struct paxos_world *world, struct paxos_member *learner)
 {
-    coordinator_init(&learner->coordinator, world->options.stores, learner->replica.applied,
-                     WORLD_TIMEOUT / 2);
-}
-
-static void say(struct paxos_world *world, struct paxos_member *learner, uint32_t store,
-                const struct talk *talk)
-{
-    network_talk(world, learner, world_member(world, STORE_ROLE, store), talk);
+    coordinator_init(&learner->coordinator, world->options.stores, learner->applied, WORLD_TIMEOUT / 2);
 }
 
 /* Sends the request of the current phase to each store that has not answered. */
-static void say_phase(struct paxos_world *world, struct paxos_member *learner)
+static void send_phase(struct paxos_world *world, struct paxos_member *learner)
 {
     const struct coordinator *coordinator = &learner->coordinator;
-    uint32_t unanswered = coordinator_unanswered(coordinator);
+    const struct store_message request = {coordinator->phase == COORDINATOR_PREPARES ? STORES_PREPARE
+                                                                                     : STORES_COMMIT,
+                                          .first = coordinator->finished + 1, .last = coordinator->number};
 
-    for (uint32_t i = 1; i <= world->options.stores; i++) {
-        if ((unanswered & members_bit(i)) != 0) {
-            say(world, learner, i,
-                &(struct talk){.type =
-                                   coordinator->phase == COORDINATOR_PREPARES ? TALK_PREPARE : TALK_COMMIT,
-                               .first = coordinator->finished + 1,
-                               .last = coordinator->number});
+    for (unsigned i = 0; i < world->options.stores; i++) {
+        if ((coordinator_unanswered(coordinator) & members_bit(i + 1)) != 0) {
+            send_message(world, learner, &world->stores[i], request);
         }
     }
 }
 
+static void send_finished(struct paxos_world *world, struct paxos_member *learner, struct paxos_member *store)
+{
+    send_message(world, learner, store,
+                 (struct store_message){STORES_COMPARE, .last = learner->coordinator.finished});
+}
+
 /* Starts a commit of the next few applied writes. */
-void driver_begin(struct paxos_world *world, struct paxos_member *learner)
+void commit_begin(struct paxos_world *world, struct paxos_member *learner)
 {
-    struct coordinator *coordinator = &learner->coordinator;
-    uint64_t last = coordinator->finished + 1 + (world->step + learner->id) % 3;
+    uint64_t last = learner->coordinator.finished + 1 + (world->step + learner->id) % 3;
 
-    last = last < learner->replica.applied ? last : learner->replica.applied;
-    if (world->options.stores > 0 && coordinator_begin(coordinator, last, world->clock_ms)) {
-        say_phase(world, learner);
+    last = last < learner->applied ? last : learner->applied;
+    if (world->options.stores > 0 && coordinator_begin(&learner->coordinator, last, world->clock_ms)) {
+        send_phase(world, learner);
     }
 }
 
-static void go_on(struct paxos_world *world, struct paxos_member *learner)
+static void begin_next_phase(struct paxos_world *world, struct paxos_member *learner)
 {
-    const struct coordinator *coordinator = &learner->coordinator;
-
-    if (coordinator->phase == COORDINATOR_IDLE) {
-        TRACE(TRACE_MAIN, _("%s has committed all writes up to %llu"), world_name(learner),
-              (unsigned long long)coordinator->finished);
+    if (learner->coordinator.phase == COORDINATOR_IDLE) {
+        TRACE(TRACE_MAIN, _("%s has committed all writes up to %llu"), learner->name,
+              (unsigned long long)learner->coordinator.finished);
         world->finished++;
-        driver_begin(world, learner);
+        commit_begin(world, learner);
     } else {
-        say_phase(world, learner);
+        send_phase(world, learner);
     }
 }
 
-void driver_tick(struct paxos_world *world, struct paxos_member *learner)
+void commit_tick(struct paxos_world *world, struct paxos_member *learner)
 {
-    struct coordinator *coordinator = &learner->coordinator;
-
-    if (coordinator_tick(coordinator, world->clock_ms)) {
-        go_on(world, learner);
+    if (coordinator_tick(&learner->coordinator, world->clock_ms)) {
+        begin_next_phase(world, learner);
     } else {
-        say_phase(world, learner);
-        driver_begin(world, learner);
+        send_phase(world, learner);
+        commit_begin(world, learner);
     }
-    for (uint32_t i = 1; i <= world->options.stores; i++) {
-        say(world, learner, i, &(struct talk){.type = TALK_COMPARE, .last = coordinator->finished});
+    for (unsigned i = 0; i < world->options.stores; i++) {
+        send_finished(world, learner, &world->stores[i]);
     }
 }
 
-/* Sends the learner's state, or tells the store to copy that of another store. */
-static void send_state(struct paxos_world *world, struct paxos_member *learner, uint32_t store)
+/* Sends the learner's state, or tells the store to copy that of the next store. */
+static void send_state(struct paxos_world *world, struct paxos_member *learner, struct paxos_member *store)
 {
-    struct talk state = {.type = TALK_STATE, .last = learner->replica.applied};
+    struct store_message state = {STORES_STATE, .last = learner->applied};
 
     for (unsigned i = 0; i < WORLD_RESOURCES; i++) {
-        state.cells[i] = learner->replica.cells[i];
+        state.versions[i] = world_version(world, i, learner->applied);
     }
     if (world->step % 3 == 0 && !world->healing) {
-        state = (struct talk){.type = TALK_COPY, .last = 1 + store % world->options.stores};
+        state = (struct store_message){STORES_COPY, .last = 1 + store->id % world->options.stores};
     }
-    say(world, learner, store, &state);
+    send_message(world, learner, store, state);
 }
 
 /* A store that is not live rejoins, or gets the missing state once for each tick. */
-static void meet(struct paxos_world *world, struct paxos_member *learner, uint32_t store,
-                 const struct talk *has)
+static void rejoin(struct paxos_world *world, struct paxos_member *learner, struct paxos_member *store,
+                   const struct store_message *complete)
 {
     struct coordinator *coordinator = &learner->coordinator;
     bool trusts = world->options.variant == STORE_REJOINS_UNSEEN;
@@ -379,48 +379,48 @@ static void meet(struct paxos_world *world, struct paxos_member *learner, uint32
     if (world->options.variant == STORE_SHUT_OUT && coordinator->phase == COORDINATOR_COMMITS) {
         return;
     }
-    if (coordinator_rejoin(coordinator, store, trusts ? UINT64_MAX : has->last)) {
-        TRACE(TRACE_MAIN, _("%s counts store-%u as live, with writes up to %llu"), world_name(learner), store,
-              (unsigned long long)has->last);
-        say(world, learner, store, &(struct talk){.type = TALK_COMPARE, .last = coordinator->finished});
-        say_phase(world, learner);
-    } else if (has->first == 0) {
+    if (coordinator_rejoin(coordinator, store->id, trusts ? UINT64_MAX : complete->last)) {
+        TRACE(TRACE_MAIN, _("%s counts store-%u as live, with writes up to %llu"), learner->name, store->id,
+              (unsigned long long)complete->last);
+        send_finished(world, learner, store);
+        send_phase(world, learner);
+    } else if (complete->first == 0) {
         coordinator_hold(coordinator, world->clock_ms);
         send_state(world, learner, store);
     }
 }
 
-void driver_hear(struct paxos_world *world, struct paxos_member *learner, uint32_t store,
-                 const struct talk *talk)
+void commit_receive(struct paxos_world *world, const struct paxos_packet *packet)
 {
+    const struct store_message *message = &packet->stores;
+    struct paxos_member *learner = packet->to;
+    struct paxos_member *store = packet->from;
     struct coordinator *coordinator = &learner->coordinator;
 
-    if (talk->type == TALK_ANSWER) {
-        if (coordinator_answer(coordinator, store, talk->last, talk->answer, world->clock_ms)) {
-            go_on(world, learner);
+    if (message->type == STORES_ANSWER) {
+        if (coordinator_answer(coordinator, store->id, message->last, message->answer, world->clock_ms)) {
+            begin_next_phase(world, learner);
         }
-    } else if (talk->type == TALK_HAS && ((coordinator->live & members_bit(store)) == 0 ||
-                                          talk->last < coordinator->finished)) { /* its disk was lost */
-        meet(world, learner, store, talk);
-    } else if (talk->type == TALK_DOUBT && coordinator_is_committed(coordinator, talk->last)) {
-        say(world, learner, store, &(struct talk){.type = TALK_OUTCOME, .last = talk->last});
-    } else if (talk->type == TALK_VALUE && talk->answer == STORE_DONE) {
-        client_read(world, talk->token, (uint32_t)talk->cells[0].value);
+    } else if (message->type == STORES_COMPLETE) {
+        bool has_lost_disk = message->last < coordinator->finished;
+        if (!is_live(learner, store) || has_lost_disk) {
+            rejoin(world, learner, store, message);
+        }
+    } else if (message->type == STORES_DOUBT && coordinator_is_committed(coordinator, message->last)) {
+        send_message(world, learner, store, (struct store_message){STORES_OUTCOME, .last = message->last});
+    } else if (message->type == STORES_VALUE && message->answer == STORE_DONE) {
+        client_read(world, message->token, message->last);
     }
 }
 
 /* Reads at a live store, which must have every write that this learner has applied. */
-void driver_read(struct paxos_world *world, struct paxos_member *learner, unsigned token)
+void commit_read(struct paxos_world *world, struct paxos_member *learner, unsigned token)
 {
-    for (uint32_t i = 0; i < world->options.stores; i++) {
-        uint32_t store = 1 + (uint32_t)(i + world->clock_ms) % world->options.stores;
-        if ((learner->coordinator.live & members_bit(store)) != 0 ||
-            world->options.variant == STORE_READS_ANYHOW) {
-            say(world, learner, store,
-                &(struct talk){.type = TALK_READ,
-                               .token = token,
-                               .resource = world->operations[token].resource,
-                               .last = learner->replica.applied});
+    for (unsigned i = 0; i < world->options.stores; i++) {
+        struct paxos_member *store = &world->stores[(i + world->clock_ms) % world->options.stores];
+        if (is_live(learner, store) || world->options.variant == STORE_READS_ANYHOW) {
+            send_message(world, learner, store,
+                         (struct store_message){STORES_READ, .token = token, .last = learner->applied});
             return;
         }
     }

@@ -3,55 +3,21 @@
 
 #include "common/random.h"
 
-#include <stdio.h>
-
-/* ---- members ---- */
-
-unsigned world_place(const struct paxos_world *world, const struct paxos_member *member)
-{
-    return (unsigned)(member - world->members);
-}
-
-static unsigned members_before(const struct paxos_world *world, unsigned role)
-{
-    const unsigned before[] = {
-        [TO_PROPOSERS] = 0,
-        [TO_ACCEPTORS] = WORLD_PROPOSERS,
-        [TO_LEARNERS] = WORLD_PROPOSERS + world->options.acceptors,
-        [STORE_ROLE] = WORLD_PROPOSERS + world->options.acceptors + WORLD_LEARNERS,
-    };
-    return before[role];
-}
-
-struct paxos_member *world_member(struct paxos_world *world, unsigned role, uint32_t id)
-{
-    return &world->members[members_before(world, role) + id - 1];
-}
-
-const char *world_name(const struct paxos_member *member)
-{
-    static char names[4][24];
-    static unsigned last;
-    static const char *const roles[] = {"proposer", "acceptor", "learner", "store"};
-
-    last = (last + 1) % 4;
-    snprintf(names[last], sizeof names[last], "%s-%u", roles[member->role], member->id);
-    return names[last];
-}
+#include <stdlib.h>
 
 /* ---- random steps ---- */
 
 #define ANY_ROLE UINT32_MAX
 
-#define CHOOSE(draw, choices) (choices)[(draw) % (sizeof(choices) / sizeof *(choices))]
+#define CHOOSE(random, choices) (choices)[random_next(random) % (sizeof(choices) / sizeof *(choices))]
 
-static struct temper temper_of(uint64_t seed)
+static struct fault_mix fault_mix_of(uint64_t seed)
 {
-    static const unsigned syncs[] = {4, 12, 26, 40};
+    static const unsigned flushes[] = {4, 12, 26, 40};
     static const unsigned ticks[] = {4, 12, 24};
     static const unsigned clients[] = {3, 8, 16};
     static const unsigned checkpoints[] = {0, 1, 4, 8};
-    static const unsigned troubles[] = {0, 1, 3, 6, 12};
+    static const unsigned faults[] = {0, 1, 3, 6, 12};
     static const unsigned losses[] = {0, 2, 4, 12};
     static const unsigned copies[] = {0, 2, 4, 12};
     static const unsigned reaches[] = {1, 3, 8, WORLD_PACKETS};
@@ -62,21 +28,21 @@ static struct temper temper_of(uint64_t seed)
     static const unsigned eager[] = {0, 4, 7, 8};
     struct random random = {random_mix(seed, WORLD_STEPS)};
 
-    return (struct temper){
+    return (struct fault_mix){
         .weights = {[STEP_DELIVER] = 72,
-                    [STEP_SYNC] = CHOOSE(random_next(&random), syncs),
-                    [STEP_TICK] = CHOOSE(random_next(&random), ticks),
-                    [STEP_CLIENT] = CHOOSE(random_next(&random), clients),
-                    [STEP_CHECKPOINT] = CHOOSE(random_next(&random), checkpoints),
-                    [STEP_TROUBLE] = CHOOSE(random_next(&random), troubles)},
-        .loss = CHOOSE(random_next(&random), losses),
-        .again = CHOOSE(random_next(&random), copies),
-        .reach = CHOOSE(random_next(&random), reaches),
-        .pace = CHOOSE(random_next(&random), paces),
-        .proposers = CHOOSE(random_next(&random), proposers),
-        .target = CHOOSE(random_next(&random), targets),
-        .buries = random_next(&random) % 3 == 0,
-        .eager = CHOOSE(random_next(&random), eager),
+                    [STEP_FLUSH] = CHOOSE(&random, flushes),
+                    [STEP_TICK] = CHOOSE(&random, ticks),
+                    [STEP_CLIENT] = CHOOSE(&random, clients),
+                    [STEP_CHECKPOINT] = CHOOSE(&random, checkpoints),
+                    [STEP_FAULT] = CHOOSE(&random, faults)},
+        .loss = CHOOSE(&random, losses),
+        .again = CHOOSE(&random, copies),
+        .reach = CHOOSE(&random, reaches),
+        .pace = CHOOSE(&random, paces),
+        .proposers = CHOOSE(&random, proposers),
+        .target = CHOOSE(&random, targets),
+        .heals_minimum = random_next(&random) % 3 == 0,
+        .eager = CHOOSE(&random, eager),
         .resources = 1 + (unsigned)(random_next(&random) % WORLD_RESOURCES),
         .bootstraps = random_next(&random) % 4 == 0,
     };
@@ -92,7 +58,7 @@ static bool is_busy(const struct paxos_member *member)
 
 static bool is_target(const struct paxos_world *world, const struct paxos_member *member)
 {
-    return world->temper.target == ANY_ROLE || world->temper.target == member->role;
+    return world->mix.target == ANY_ROLE || world->mix.target == member->role;
 }
 
 static struct paxos_member *choose_victim(struct paxos_world *world, uint64_t draw)
@@ -111,7 +77,7 @@ static struct paxos_member *choose_victim(struct paxos_world *world, uint64_t dr
     return victim;
 }
 
-static void start_member(struct paxos_world *world, uint64_t draw)
+static void start_some_member(struct paxos_world *world, uint64_t draw)
 {
     for (unsigned i = 0; i < world->count; i++) {
         struct paxos_member *member = &world->members[(draw + i) % world->count];
@@ -122,38 +88,60 @@ static void start_member(struct paxos_world *world, uint64_t draw)
     }
 }
 
-static void abort_something(struct paxos_world *world, uint64_t draw)
+static void abort_some_write(struct paxos_world *world, uint64_t draw)
 {
     for (unsigned i = 0; i < world->options.stores; i++) {
-        struct paxos_member *member =
-            world_member(world, STORE_ROLE, 1 + (uint32_t)((draw + i) % world->options.stores));
+        struct paxos_member *member = &world->stores[(draw + i) % world->options.stores];
         if (member->store.pending_count > 0) {
-            site_abort(world, member, draw / WORLD_STORES);
+            stores_abort(world, member, draw / WORLD_STORES);
             return;
         }
     }
+}
+
+/* Cuts one direction of a link, one or both directions of a member, or one half from the other. */
+static void cut_network(struct paxos_world *world, const struct paxos_member *member, uint64_t draw)
+{
+    enum { HEAL, OUTGOING, INCOMING, BOTH, HALVES };
+    static const unsigned lengths[] = {20, 60, 150, 400};
+    unsigned kind = (unsigned)(draw % 8);
+    unsigned until = kind == HEAL ? 0 : world->step + lengths[draw / 8 % 4];
+    uint64_t more = draw / 32;
+
+    for (unsigned from = 0; from < world->count; from++) {
+        for (unsigned to = 0; to < world->count; to++) {
+            const bool hits[] = {[HEAL] = true,
+                                 [OUTGOING] = from == member->place,
+                                 [INCOMING] = to == member->place,
+                                 [BOTH] = from == member->place || to == member->place,
+                                 [HALVES] = (more >> from) % 2 != (more >> to) % 2};
+            if (kind <= HALVES ? hits[kind] : from == member->place && to == more % WORLD_MEMBERS) {
+                world->members[from].cut_until[to] = until;
+            }
+        }
+    }
+    TRACE(TRACE_DETAIL, kind == HEAL ? _("the network heals") : _("part of the network is cut until step %u"),
+          until);
 }
 
 /* Loses the disk of a store, a proposer or a learner, but never the last copy of instances that acceptors may have forgotten.
  * With stores, that copy is the latest backup: all learners may lose their disks at once. */
 static void lose_disk(struct paxos_world *world, uint64_t draw)
 {
-    uint32_t id = 1 + (uint32_t)(draw / 4 % WORLD_LEARNERS);
-    struct paxos_member *learner = world_member(world, TO_LEARNERS, id);
-    const struct paxos_member *other = world_member(world, TO_LEARNERS, 1 + id % WORLD_LEARNERS);
+    struct paxos_member *learner = &world->learners[draw / 4 % WORLD_LEARNERS];
+    const struct paxos_member *other = &world->learners[learner->id % WORLD_LEARNERS];
 
     if (draw % 4 == 0 && world->options.stores > 0) {
-        struct paxos_member *store = world_member(world, STORE_ROLE, 1 + (uint32_t)(draw / 4 % WORLD_STORES));
-        if (store->backup.instance == 0 || store != member_with_latest_backup(world)) {
+        struct paxos_member *store = &world->stores[draw / 4 % WORLD_STORES];
+        if (store->saved.instance == 0 || store != stores_with_latest_backup(world)) {
             member_lose_disk(world, store);
         }
     } else if (draw % 4 == 1 && world->options.stores > 0) {
-        for (uint32_t i = 1; i <= WORLD_LEARNERS; i++) {
-            member_lose_disk(world, world_member(world, TO_LEARNERS, i));
+        for (unsigned i = 0; i < WORLD_LEARNERS; i++) {
+            member_lose_disk(world, &world->learners[i]);
         }
     } else if (draw % 2 == 0) {
-        member_lose_disk(world,
-                         world_member(world, TO_PROPOSERS, 1 + (uint32_t)(draw / 4 % WORLD_PROPOSERS)));
+        member_lose_disk(world, &world->proposers[draw / 4 % WORLD_PROPOSERS]);
     } else if (learner->saved.instance <= other->saved.instance) {
         member_lose_disk(world, learner);
     }
@@ -161,41 +149,37 @@ static void lose_disk(struct paxos_world *world, uint64_t draw)
 
 /* An operator misconfigures a proposer, or a disk is lost. A majority of acceptors keeps its disks, and so does
  * acceptor 1: a proposer that knows only an empty acceptor would start a new cluster. */
-static void mistake_members(struct paxos_world *world, uint64_t draw)
+static void make_mistake(struct paxos_world *world, uint64_t draw)
 {
     enum paxos_variant variant = world->options.variant;
     bool loses = variant == PAXOS_NAMES_ONE ? false : variant == PAXOS_COUNTS_NEW_DISK || draw % 2 == 0;
-    struct paxos_member *proposer =
-        world_member(world, TO_PROPOSERS, 1 + (uint32_t)(draw / 8 % WORLD_PROPOSERS));
+    struct paxos_member *proposer = &world->proposers[draw / 8 % WORLD_PROPOSERS];
     unsigned lost = 0;
 
     if (variant == PAXOS_RIGHT && draw / 2 % 4 == 0) {
         lose_disk(world, draw / 8);
         return;
     }
-    if (world->temper.bootstraps) {
+    if (world->mix.bootstraps) {
         return; /* acceptors without a member list cannot detect these mistakes */
     }
-    for (uint32_t i = 1; i <= world->options.acceptors; i++) {
-        lost += world_member(world, TO_ACCEPTORS, i)->is_new;
+    for (unsigned i = 0; i < world->options.acceptors; i++) {
+        lost += world->acceptors[i].is_new;
     }
     bool may_lose = lost < world->options.acceptors - members_majority(world->options.acceptors);
     if (loses && variant == PAXOS_RIGHT && (!may_lose || draw / 2 % 4 == 1)) {
-        members_succeed(world, draw / 8);
+        members_replace_acceptors(world, draw / 8);
     } else if (loses && may_lose) {
-        member_lose_disk(world, world_member(world, TO_ACCEPTORS,
-                                             2 + (uint32_t)(draw / 8 % (world->options.acceptors - 1))));
+        member_lose_disk(world, &world->acceptors[1 + draw / 8 % (world->options.acceptors - 1)]);
     } else if (!loses) {
-        if (proposer->up) {
-            member_crash(world, proposer, 0);
-        }
-        TRACE(TRACE_MAIN, _("%s is configured with only one acceptor"), world_name(proposer));
-        proposer->named = 1;
+        member_crash(world, proposer, 0);
+        TRACE(TRACE_MAIN, _("%s is configured with only one acceptor"), proposer->name);
+        proposer->knows_one = true;
         member_start(world, proposer);
     }
 }
 
-static void make_trouble(struct paxos_world *world, uint64_t draw)
+static void cause_fault(struct paxos_world *world, uint64_t draw)
 {
     struct paxos_member *member = choose_victim(world, draw / 16);
     unsigned kind = (unsigned)(draw % 16);
@@ -203,76 +187,75 @@ static void make_trouble(struct paxos_world *world, uint64_t draw)
 
     if (kind < 6 && member->up) {
         member_crash(world, member, more / 8);
-        if (more % 8 < world->temper.eager) {
+        if (more % 8 < world->mix.eager) {
             member_start(world, member);
         }
     } else if (kind < 11) {
-        start_member(world, more);
+        start_some_member(world, more);
     } else if (kind < 13) {
-        network_trouble(world, member, more);
+        cut_network(world, member, more);
     } else if (kind < 14) {
         member->jump_ms = more % 2 == 0 ? 0 : (int64_t)(more / 2 % 200000) - 100000;
-        TRACE(TRACE_DETAIL, _("%s has a clock jump"), world_name(member));
+        TRACE(TRACE_DETAIL, _("%s has a clock jump"), member->name);
     } else if (kind < 15) {
-        mistake_members(world, more);
-    } else if (world->options.stores > 0) {
-        abort_something(world, more);
+        make_mistake(world, more);
+    } else {
+        abort_some_write(world, more);
     }
 }
 
-static void sync_member(struct paxos_world *world, uint64_t draw)
+static void flush_some_disk(struct paxos_world *world, uint64_t draw)
 {
     for (unsigned i = 0; i < world->count; i++) {
         struct paxos_member *member = &world->members[(draw + i) % world->count];
         if (member->durable < member->written) {
-            member_sync(world, member);
+            member_flush(world, member);
             return;
         }
     }
 }
 
 /* Only the proposers that compete for the lead get ticks. */
-static void tick_member(struct paxos_world *world, uint64_t draw)
+static void tick_some_member(struct paxos_world *world, uint64_t draw)
 {
-    unsigned others = world->count - WORLD_PROPOSERS + world->temper.proposers;
-    unsigned place = (unsigned)(draw % others);
-    struct paxos_member *member =
-        &world->members[place < world->temper.proposers ? place
-                                                        : place - world->temper.proposers + WORLD_PROPOSERS];
+    unsigned idle = WORLD_PROPOSERS - world->mix.proposers;
+    unsigned place = (unsigned)(draw % (world->count - idle));
+    struct paxos_member *member = &world->members[place < world->mix.proposers ? place : place + idle];
+
     if (member->up) {
         member_tick(world, member, draw / WORLD_MEMBERS);
     }
 }
 
-static enum step_kind choose_kind(const struct temper *temper, uint64_t draw)
+static enum step_kind choose_kind(const struct fault_mix *mix, uint64_t draw)
 {
     unsigned sum = 0;
     unsigned kind = 0;
 
     for (unsigned i = 0; i < STEP_KINDS; i++) {
-        sum += temper->weights[i];
+        sum += mix->weights[i];
     }
-    for (unsigned left = (unsigned)(draw % sum); left >= temper->weights[kind]; kind++) {
-        left -= temper->weights[kind];
+    for (unsigned left = (unsigned)(draw % sum); left >= mix->weights[kind]; kind++) {
+        left -= mix->weights[kind];
     }
     return (enum step_kind)kind;
 }
 
-static void deliver_something(struct paxos_world *world, uint64_t draw, bool skipped)
+static void deliver_some_packet(struct paxos_world *world, uint64_t draw, bool skipped)
 {
-    size_t reach = world->packets_count < world->temper.reach ? world->packets_count : world->temper.reach;
+    size_t reach = world->packets_count < world->mix.reach ? world->packets_count : world->mix.reach;
 
     if (reach > 0) {
         network_deliver(world, (draw >> 32) % reach, draw & UINT32_MAX, skipped);
     }
 }
 
-static void save_something(struct paxos_world *world, uint64_t draw)
+static void checkpoint_some_learner(struct paxos_world *world, uint64_t draw)
 {
-    struct paxos_member *member = world_member(world, TO_LEARNERS, 1 + (uint32_t)(draw % WORLD_LEARNERS));
+    struct paxos_member *member = &world->learners[draw % WORLD_LEARNERS];
 
     if (member->up) {
-        TRACE(TRACE_MESSAGE, _("%s writes a checkpoint"), world_name(member));
+        TRACE(TRACE_MESSAGE, _("%s writes a checkpoint"), member->name);
         member_checkpoint(world, member);
         member_perform(world, member);
     }
@@ -281,95 +264,85 @@ static void save_something(struct paxos_world *world, uint64_t draw)
 /* A skipped step still takes its time and its packet, so that later steps change little. */
 static void world_step(struct paxos_world *world, uint64_t draw, bool skipped)
 {
-    enum step_kind kind = choose_kind(&world->temper, draw);
+    enum step_kind kind = choose_kind(&world->mix, draw);
     uint64_t more = random_mix(draw, 1);
 
-    world->clock_ms += world->temper.pace;
+    world->clock_ms += world->mix.pace;
     if (kind == STEP_DELIVER) {
-        deliver_something(world, more, skipped);
+        deliver_some_packet(world, more, skipped);
     } else if (skipped) {
         return;
-    } else if (kind == STEP_SYNC) {
-        sync_member(world, more);
+    } else if (kind == STEP_FLUSH) {
+        flush_some_disk(world, more);
     } else if (kind == STEP_TICK) {
-        tick_member(world, more);
+        tick_some_member(world, more);
     } else if (kind == STEP_CLIENT) {
         client_act(world, more);
     } else if (kind == STEP_CHECKPOINT) {
-        save_something(world, more);
+        checkpoint_some_learner(world, more);
     } else {
-        make_trouble(world, more);
+        cause_fault(world, more);
     }
 }
 
 /* ---- healing: the faults stop, and the cluster must finish its work ---- */
 
-#define HEAL_ROUNDS  250 /* far more than rules need */
-#define HEAL_TICK    10
-#define CALM_ROUNDS  3
-#define TOLD_ROUNDS  40 /* rounds that the trace records */
-#define TOLD_BRIEFLY 5
+#define HEAL_ROUNDS   250 /* far more than correct rules need */
+#define HEAL_TICK     10
+#define CALM_ROUNDS   3
+#define TRACED_ROUNDS 40
+#define BRIEF_ROUNDS  5
 
-static void sync_all(struct paxos_world *world)
+void world_flush(struct paxos_world *world)
 {
     for (unsigned i = 0; i < world->count; i++) {
         if (world->members[i].durable < world->members[i].written) {
-            member_sync(world, &world->members[i]);
+            member_flush(world, &world->members[i]);
         }
     }
 }
 
 static void settle(struct paxos_world *world, struct random *random)
 {
-    sync_all(world);
+    world_flush(world);
     for (unsigned budget = 20000; world->packets_count > 0 && budget > 0 && !trace.failed; budget--) {
         network_deliver(world, random_below(random, world->packets_count), random_next(random), false);
-        sync_all(world);
+        world_flush(world);
     }
     if (world->packets_count > 0) {
         trace_violation(PAXOS_LIVENESS, _("the members never stop sending messages"));
     }
 }
 
-static bool takes_part(const struct paxos_member *learner, uint32_t id, const struct store *store)
+/* True if the learner has committed all its writes at the store, and counts it as live. */
+static bool is_up_to_date(const struct paxos_member *store, const struct paxos_member *learner)
 {
     const struct coordinator *coordinator = &learner->coordinator;
 
-    return coordinator->phase == COORDINATOR_IDLE && coordinator->finished == learner->replica.applied &&
-           store->complete == learner->replica.applied && (coordinator->live & members_bit(id)) != 0;
+    return coordinator->phase == COORDINATOR_IDLE && coordinator->finished == learner->applied &&
+           store->store.complete == learner->applied && (coordinator->live & members_bit(store->id)) != 0;
 }
 
-/* True if every running store is live and up to date at every running learner. */
-static bool stores_are_done(struct paxos_world *world)
+/* True if all clients have their answers, and all running learners and stores have the same writes. */
+static bool is_done(const struct paxos_world *world)
 {
-    bool done = true;
-
-    for (uint32_t i = 1; i <= world->options.stores; i++) {
-        const struct store *store = &world_member(world, STORE_ROLE, i)->store;
-        bool is_up = world_member(world, STORE_ROLE, i)->up;
-        for (uint32_t j = 1; j <= WORLD_LEARNERS && is_up; j++) {
-            const struct paxos_member *learner = world_member(world, TO_LEARNERS, j);
-            done = done && (!learner->up || takes_part(learner, i, store));
-        }
-        done = done && (!is_up || (store->serves && store->pending_count == 0));
-    }
-    return done;
-}
-
-/* All clients have their answers, and both learners applied the same. */
-static bool is_done(struct paxos_world *world)
-{
-    const struct paxos_member *first = world_member(world, TO_LEARNERS, 1);
-    const struct paxos_member *second = world_member(world, TO_LEARNERS, 2);
+    const struct paxos_member *first = &world->learners[0];
+    const struct paxos_member *second = &world->learners[1];
     bool done = !first->up || !second->up ||
-                (first->learner.applied == second->learner.applied &&
-                 first->replica.applied == second->replica.applied &&
-                 memcmp(first->replica.cells, second->replica.cells, sizeof first->replica.cells) == 0);
+                (first->learner.applied == second->learner.applied && first->applied == second->applied);
 
     for (unsigned i = 0; i < WORLD_CLIENTS; i++) {
-        done = done && world->current[i] == 0;
+        done = done && world->current[i] == NULL;
     }
-    return done && stores_are_done(world);
+    for (unsigned i = 0; i < world->options.stores; i++) {
+        const struct paxos_member *store = &world->stores[i];
+        if (store->up) {
+            done = done && store->store.serves && store->store.pending_count == 0 &&
+                   (!first->up || is_up_to_date(store, first)) &&
+                   (!second->up || is_up_to_date(store, second));
+        }
+    }
+    return done;
 }
 
 static void heal_round(struct paxos_world *world, struct random *random, unsigned round)
@@ -383,14 +356,14 @@ static void heal_round(struct paxos_world *world, struct random *random, unsigne
     }
     settle(world, random);
     for (unsigned i = 0; i < WORLD_CLIENTS && round % 4 == 3; i++) {
-        if (world->current[i] > 0) {
+        if (world->current[i] != NULL) {
             client_act(world, i + WORLD_CLIENTS * random_below(random, UINT64_MAX / 16));
         }
     }
 }
 
 /* True if a running learner has all instances that the acceptors have forgotten. */
-static bool learner_has_forgotten_instances(struct paxos_world *world)
+static bool learner_has_forgotten_instances(const struct paxos_world *world)
 {
     uint64_t forgotten = 0;
     bool knows = false;
@@ -404,33 +377,20 @@ static bool learner_has_forgotten_instances(struct paxos_world *world)
         bool frees = message != NULL && message->type == PAXOS_CHECKPOINT && message->instance > forgotten;
         forgotten = frees ? message->instance : forgotten;
     }
-    for (uint32_t i = 1; i <= WORLD_LEARNERS; i++) {
-        const struct paxos_member *learner = world_member(world, TO_LEARNERS, i);
-        knows = knows || (learner->up && learner->learner.applied >= forgotten);
+    for (unsigned i = 0; i < WORLD_LEARNERS; i++) {
+        knows = knows || (world->learners[i].up && world->learners[i].learner.applied >= forgotten);
     }
     return knows;
 }
 
-/* Corrects the proposers' lists of acceptors. */
-static void tell_proposers_all(struct paxos_world *world)
-{
-    for (uint32_t i = 1; i <= WORLD_PROPOSERS; i++) {
-        struct paxos_member *member = world_member(world, TO_PROPOSERS, i);
-        if (member->named > 0) {
-            member_crash(world, member, 0);
-            member_start(world, member);
-        }
-    }
-}
-
-/* Restarts all members. With `buries`, restarts only the minimum: one proposer, a majority of acceptors, one
+/* Restarts all members. With `heals_minimum`, restarts only the minimum: one proposer, a majority of acceptors, one
  * store, and the learner that has the forgotten instances. */
 static void bring_back(struct paxos_world *world)
 {
     const unsigned needed[] = {
         [TO_PROPOSERS] = 1,
         [TO_ACCEPTORS] =
-            world->temper.bootstraps ? world->options.acceptors : members_majority(world->options.acceptors),
+            world->mix.bootstraps ? world->options.acceptors : members_majority(world->options.acceptors),
         [STORE_ROLE] = world->options.stores > 0 ? 1 : 0,
     };
     unsigned up[STORE_ROLE + 1] = {0};
@@ -440,11 +400,10 @@ static void bring_back(struct paxos_world *world)
     }
     for (unsigned i = 0; i < world->count; i++) {
         struct paxos_member *member = &world->members[i];
-        bool is_needed = member->role == TO_LEARNERS ? !learner_has_forgotten_instances(world)
-                                                     : up[member->role] < needed[member->role];
-        is_needed = is_needed ||
-                    (member == member_with_latest_backup(world) && !learner_has_forgotten_instances(world));
-        if (!member->up && (is_needed || !world->temper.buries)) {
+        bool has_snapshot = member->role == TO_LEARNERS || member == stores_with_latest_backup(world);
+        bool is_needed = up[member->role] < needed[member->role] ||
+                         (has_snapshot && !learner_has_forgotten_instances(world));
+        if (!member->up && (is_needed || !world->mix.heals_minimum)) {
             member_start(world, member);
             up[member->role] += !member->is_new;
         }
@@ -452,22 +411,23 @@ static void bring_back(struct paxos_world *world)
 }
 
 /* Records the final state of a run that made no progress. */
-static void tell_state(struct paxos_world *world)
+static void trace_state(const struct paxos_world *world)
 {
     for (unsigned i = 0; i < WORLD_CLIENTS; i++) {
-        if (world->current[i] > 0) {
-            TRACE(TRACE_MAIN, _("client-%u still waits for request %u"), i + 1, world->current[i]);
+        if (world->current[i] != NULL) {
+            TRACE(TRACE_MAIN, _("client-%u still waits for request %u"), i + 1,
+                  (unsigned)(world->current[i] - world->operations) + 1);
         }
     }
     for (unsigned i = 0; i < world->count; i++) {
         const struct paxos_member *member = &world->members[i];
         if (member->up && member->role == TO_LEARNERS) {
-            TRACE(TRACE_MAIN, _("%s has applied %zu writes"), world_name(member), member->replica.applied);
+            TRACE(TRACE_MAIN, _("%s has applied %zu writes"), member->name, member->applied);
         } else if (member->up && member->role == STORE_ROLE) {
-            TRACE(TRACE_MAIN, _("%s has all writes up to %llu; %zu are pending"), world_name(member),
+            TRACE(TRACE_MAIN, _("%s has all writes up to %llu; %zu are pending"), member->name,
                   (unsigned long long)member->store.complete, member->store.pending_count);
-        } else if (member->up && member->proposer.phase == PROPOSER_LEADS) {
-            TRACE(TRACE_MAIN, _("%s leads; the first undecided instance is %llu"), world_name(member),
+        } else if (member->proposer.phase == PROPOSER_LEADS) {
+            TRACE(TRACE_MAIN, _("%s leads; the first undecided instance is %llu"), member->name,
                   (unsigned long long)member->proposer.first);
         }
     }
@@ -475,24 +435,28 @@ static void tell_state(struct paxos_world *world)
 
 static void world_heal(struct paxos_world *world)
 {
-    bool tells = trace.on;
+    bool traced = trace.on;
     struct random random = {random_mix(world->options.seed, UINT64_MAX)};
     unsigned calm = 0;
 
     world->healing = true;
     TRACE(TRACE_MAIN, _("the faults stop"));
-    memset(world->cut_until, 0, sizeof world->cut_until);
-    tell_proposers_all(world);
+    for (unsigned i = 0; i < WORLD_PROPOSERS; i++) {
+        if (world->proposers[i].knows_one) { /* the restart corrects its settings */
+            member_crash(world, &world->proposers[i], 0);
+            member_start(world, &world->proposers[i]);
+        }
+    }
     bring_back(world);
     for (unsigned i = 0; i < HEAL_ROUNDS && calm < CALM_ROUNDS && !trace.failed; i++) {
-        trace.on = tells && i < (world->options.brief ? TOLD_BRIEFLY : TOLD_ROUNDS);
+        trace.on = traced && i < (world->options.brief ? BRIEF_ROUNDS : TRACED_ROUNDS);
         heal_round(world, &random, i);
         calm = i > 30 && is_done(world) ? calm + 1 : 0;
     }
     if (calm < CALM_ROUNDS && !trace.failed) {
-        trace.on = tells;
+        trace.on = traced;
         TRACE(TRACE_MAIN, _("much later:"));
-        tell_state(world);
+        trace_state(world);
         trace_violation(PAXOS_LIVENESS,
                         _("the faults have stopped, but clients still wait, or replicas differ"));
     }
@@ -515,37 +479,37 @@ struct world_options world_options_of(uint64_t seed, enum paxos_variant variant)
                                                               : steps[draw / 256 % 8]};
 }
 
-void world_begin(struct paxos_world *world, const struct world_options *options)
+/* Adds and starts the members of one role. Returns the first. */
+static struct paxos_member *add_members(struct paxos_world *world, unsigned role, unsigned count)
 {
-    memset(world, 0, offsetof(struct paxos_world, operations));
-    world->operations_count = 0;
-    memset(world->current, 0, sizeof world->current);
-    world->moment = 0;
-    world->balloted_count = 0;
-    memset(world->balloted_first, 0, sizeof world->balloted_first);
-    memset(world->promised, 0, sizeof world->promised);
-    memset(world->accepted, 0, sizeof world->accepted);
-    world->applied_count = 0;
-    trace_begin(false);
-    world->options = *options;
+    static const char *const roles[] = {"proposer", "acceptor", "learner", "store"};
 
-    world->temper =
-        options->scripted ? (struct temper){.again = 1, .resources = 1} : temper_of(options->seed);
-    world->count = WORLD_PROPOSERS + options->acceptors + WORLD_LEARNERS + options->stores;
-    for (unsigned i = 0; i < world->count; i++) {
-        struct paxos_member *member = &world->members[i];
-        member->role = STORE_ROLE;
-        while (members_before(world, member->role) > i) {
-            member->role--;
-        }
-        member->id = 1 + i - members_before(world, member->role);
-        member->identity = member->id;
-        if (member->role == TO_ACCEPTORS && !world->temper.bootstraps) {
-            member_know_all(world, member);
+    for (uint32_t id = 1; id <= count; id++) {
+        struct paxos_member *member = &world->members[world->count];
+        member->place = world->count++;
+        member->role = role;
+        member->id = member->identity = id;
+        sprintf(member->name, "%s-%c", roles[role], '0' + id);
+        if (role == TO_ACCEPTORS && !world->mix.bootstraps) {
+            member_join_cluster(world, member);
         }
         member_start(world, member);
     }
-    trace.on = options->tell;
+    return &world->members[world->count - count];
+}
+
+void world_begin(struct paxos_world *world, const struct world_options *options)
+{
+    memset(world, 0, offsetof(struct paxos_world, packets));
+    trace_begin(false);
+    world->options = *options;
+    world->mix =
+        options->scripted ? (struct fault_mix){.again = 1, .resources = 1} : fault_mix_of(options->seed);
+    world->proposers = add_members(world, TO_PROPOSERS, WORLD_PROPOSERS);
+    world->acceptors = add_members(world, TO_ACCEPTORS, options->acceptors);
+    world->learners = add_members(world, TO_LEARNERS, WORLD_LEARNERS);
+    world->stores = add_members(world, STORE_ROLE, options->stores);
+    trace.on = options->traced;
 }
 
 void world_end(struct paxos_world *world)
@@ -557,29 +521,31 @@ void world_end(struct paxos_world *world)
         member_free(&world->members[i]);
     }
     paxos_actions_free(&world->actions);
-    check_free(world);
+    for (size_t i = 0; i < world->sent_count; i++) {
+        value_release(world->sent[i].proposal.value);
+    }
+    free(world->sent);
 }
 
 int world_run(struct paxos_world *world, const struct world_options *options)
 {
-    int found = -1;
-
     world_begin(world, options);
-    for (unsigned i = 0; i < options->steps && found < 0; i++) {
-        world->step = i;
+    for (; world->step < options->steps; world->step++) {
         world->work++;
-        world_step(world, random_mix(options->seed, i), options->skipped != NULL && options->skipped[i]);
-        check_live(world);
-        found = trace.failed ? (int)i : -1;
+        world_step(world, random_mix(options->seed, world->step),
+                   options->skipped != NULL && options->skipped[world->step]);
+        stores_check_live(world);
+        if (trace.failed) {
+            break;
+        }
     }
-    if (found < 0) {
-        world->step = options->steps;
+    if (!trace.failed) {
         world_heal(world);
-        check_clients(world);
-        found = trace.failed ? (int)options->steps : -1;
+        check_answers(world);
+        check_linearizable(world);
     }
     world_end(world);
-    return found;
+    return trace.failed ? (int)world->step : -1;
 }
 
 /* ---- shrinking ---- */

@@ -22,17 +22,15 @@
 #define WORLD_RESOURCES  2 /* at most */
 #define WORLD_PACKETS    512
 #define WORLD_OPERATIONS 1024
-#define WORLD_BALLOTS    4096
-#define WORLD_INSTANCES  512 /* later instances get fewer checks */
 #define WORLD_TIMEOUT    80
 
 /* Known bugs, which the tests must find. */
 enum paxos_variant {
     PAXOS_RIGHT,
-    PAXOS_ANSWERS_EARLY,    /* an acceptor answers before its disk has it */
+    PAXOS_ANSWERS_EARLY,    /* an acceptor answers before its records are durable */
     PAXOS_FORGETS_PROMISE,  /* an acceptor does not record what it promised */
-    PAXOS_COUNTS_TWICE,     /* an answer that comes again counts as another acceptor's */
-    PAXOS_SKIPS_PREPARE,    /* a leader that lost its ballot goes on in a higher one */
+    PAXOS_COUNTS_TWICE,     /* a duplicated answer counts as another acceptor's */
+    PAXOS_SKIPS_PREPARE,    /* a leader that lost its ballot continues in a higher one */
     PAXOS_ACROSS_BALLOTS,   /* a learner counts acceptors across ballots */
     PAXOS_IGNORES_ACCEPTED, /* a proposer ignores the values in promises */
     PAXOS_REUSES_ROUND,     /* a proposer does not record its round, and acceptors promise it again */
@@ -40,13 +38,13 @@ enum paxos_variant {
     PAXOS_DECIDES_ALONE,    /* a leader reports a decision after one acceptance */
     PAXOS_REFUSES_LATE,     /* a deposed leader refuses commands that it has proposed */
     PAXOS_KEEPS_SILENT,     /* a deposed leader does not answer its clients */
-    PAXOS_APPLIES_TWICE,    /* a learner takes a command that comes again for a new one */
+    PAXOS_APPLIES_TWICE,    /* a learner applies a repeated command again */
     PAXOS_NAMES_ONE,        /* a proposer that knows one acceptor ignores its member list */
     PAXOS_COUNTS_NEW_DISK,  /* a proposer counts an acceptor that lost its disk */
-    STORE_ANSWERS_EARLY,    /* a store says ready before its disk has it */
+    STORE_ANSWERS_EARLY,    /* a store votes before its disk has the write */
     STORE_REJOINS_UNSEEN,   /* a coordinator lets an outdated store rejoin */
     STORE_READS_ANYHOW,     /* an outdated store answers reads */
-    STORE_SHUT_OUT,         /* a coordinator lets no store take part again while it commits: liveness */
+    STORE_SHUT_OUT,         /* a coordinator lets no store rejoin while it commits: liveness */
     STORE_COUNTS_GAPS,      /* a store takes its last write as proof of all earlier ones */
     STORE_NOT_AWAITED,      /* a learner lets acceptors forget instances that are in no backup */
     PAXOS_VARIANTS,
@@ -59,181 +57,163 @@ struct world_options {
     const bool *skipped; /* WORLD_STEPS of them, or NULL */
     unsigned steps;
     bool scripted; /* the caller chooses the steps */
-    bool tell;     /* record events in the trace */
+    bool traced;   /* record events in the trace */
     bool brief;    /* record only the start of the healing */
 };
 
 enum step_kind {
     STEP_DELIVER,
-    STEP_SYNC,
+    STEP_FLUSH,
     STEP_TICK,
     STEP_CLIENT,
     STEP_CHECKPOINT,
-    STEP_TROUBLE,
+    STEP_FAULT,
     STEP_KINDS,
 };
 
 /* The mix of faults in one run. Runs leave some kinds out, because faults hide each other (Groce et al. 2012,
  * "Swarm Testing"). */
-struct temper {
-    unsigned weights[STEP_KINDS]; /* how often each kind of step is */
-    unsigned loss, again;         /* of 64 packets */
+struct fault_mix {
+    unsigned weights[STEP_KINDS]; /* the frequency of each kind of step */
+    unsigned loss, again;         /* so many of 64 packets are lost, and duplicated */
     unsigned reach;               /* the next packet is one of this many oldest ones */
     unsigned pace;                /* milliseconds in a step */
     unsigned proposers;           /* how many compete for the lead */
     unsigned target;              /* the role that all faults hit, or ANY_ROLE */
-    bool buries;                  /* healing restarts only the necessary members */
-    unsigned eager;               /* of 8 crashes: it starts again at once */
+    bool heals_minimum;           /* healing restarts only the necessary members */
+    unsigned eager;               /* of 8 crashed members, so many restart at once */
     bool bootstraps;              /* acceptors do not know one another yet */
     unsigned resources;
 };
 
-/* Messages between coordinators and stores. */
-enum talk_type {
-    TALK_PREPARE, /* coordinator → store: the writes from `first` to `last` */
-    TALK_COMMIT,  /* coordinator → store: those */
-    TALK_ANSWER,  /* store → coordinator: `answer`, to the writes up to `last` */
-    TALK_COMPARE, /* coordinator → store: it has finished all up to `last` */
-    TALK_HAS,     /* store → coordinator: it is complete up to `last`; `first` is 1 after a state */
-    TALK_STATE,   /* learner or store → store: the resources as they were after write `last` */
-    TALK_COPY,    /* learner → store: ask store `last` for its state */
-    TALK_WANT,    /* store → store: what is your state? */
-    TALK_DOUBT,   /* store → learners: is write `last` committed? */
-    TALK_OUTCOME, /* learner → store: it is */
-    TALK_READ,    /* learner → store: `token` reads `resource`, and must see write `last` */
-    TALK_VALUE,   /* store → learner: what `token` reads */
+/* Messages between coordinators and stores. Write n is the nth write that learners apply. */
+enum store_message_type {
+    STORES_PREPARE,   /* coordinator → store: the writes from `first` to `last` */
+    STORES_COMMIT,    /* coordinator → store: the same writes */
+    STORES_ANSWER,    /* store → coordinator: `answer`, to the writes up to `last` */
+    STORES_COMPARE,   /* coordinator → store: it has finished all up to `last` */
+    STORES_COMPLETE,  /* store → coordinator: it is complete up to `last`; `first` is 1 after a state */
+    STORES_STATE,     /* learner or store → store: `versions`, which include all writes up to `last` */
+    STORES_COPY,      /* learner → store: ask store `last` for its state */
+    STORES_GET_STATE, /* store → store */
+    STORES_DOUBT,     /* store → learners: is write `last` committed? */
+    STORES_OUTCOME,   /* learner → store: it is */
+    STORES_READ,      /* learner → store: operation `token` reads, and must see write `last` */
+    STORES_VALUE,     /* store → learner: operation `token` reads write `last` */
 };
 
-struct cell {
-    uint64_t version; /* the number of the write */
-    uint64_t value;
-};
-
-struct talk {
-    enum talk_type type;
+struct store_message {
+    enum store_message_type type;
     enum store_answer answer;
     uint64_t first, last;
-    unsigned token, resource;
-    struct cell cells[WORLD_RESOURCES];
+    unsigned token;
+    uint64_t versions[WORLD_RESOURCES]; /* the last write of each resource, or 0 */
 };
 
 /* A call that changed a store. Replaying the calls restores it. */
-enum store_call_type { CALL_PREPARE, CALL_COMMIT, CALL_ABORT, CALL_FETCH, CALL_COMPLETED };
-
 struct store_call {
-    enum store_call_type type;
-    unsigned resource;
-    uint64_t first, number;
-    uint32_t value;
+    enum { CALL_PREPARE, CALL_COMMIT, CALL_ABORT, CALL_FETCH, CALL_COMPLETED } type;
+    uint64_t number; /* of a write */
+    uint64_t first;  /* CALL_COMPLETED covers the writes from this one to `number` */
 };
 
-/* An action that waits until the member's records are durable. */
-struct waiting {
-    struct paxos_action action;
-    bool talks; /* else it is `action` */
-    struct talk talk;
-    unsigned to;
+struct paxos_packet {
+    struct paxos_member *from, *to;
+    struct paxos_message *message; /* a reference; NULL for a message about stores */
+    struct store_message stores;
+    bool again; /* a copy of it was delivered before */
 };
 
-/* The state of a learner: what a checkpoint saves. */
-struct learned_state {
+/* The state of a learner. All learners apply the same writes, so their number stands for the data. */
+struct world_snapshot {
     uint64_t instance;
-    size_t applied; /* writes */
-    struct cell cells[WORLD_RESOURCES];
+    size_t applied;
+    struct sessions sessions;
 };
 
 enum { STORE_ROLE = TO_LEARNERS + 1 };
 
 struct paxos_member {
-    unsigned role; /* an enum paxos_to, or STORE_ROLE */
-    uint32_t id;
+    unsigned role;  /* an enum paxos_to, or STORE_ROLE */
+    uint32_t id;    /* from 1, within its role */
+    unsigned place; /* its index in the world */
+    char name[24];
     bool up;
-    uint32_t identity; /* acceptor: of its disk */
-    bool is_new;       /* acceptor: its disk was replaced */
-    unsigned named;    /* proposer: how many acceptors its settings name; 0: all */
-    int64_t jump_ms;   /* the error of its clock */
-    struct acceptor acceptor;
-    struct proposer proposer;
-    struct learner learner;
-    struct coordinator coordinator; /* a learner's, where there are stores */
-    struct learned_state replica;   /* a learner's */
-    struct store store;
-    uint64_t told_ready; /* store: the last of the writes that it said ready to */
+    int64_t jump_ms;                   /* the error of its clock */
+    unsigned cut_until[WORLD_MEMBERS]; /* for each receiver, the step before which no packet passes */
 
-    /* its disk: the first `durable` of `written` records are on it; of a store, calls */
-    size_t written, durable;
+    /* The disk has the first `durable` of `written` records, or of a store's calls. Output waits for the others. */
+    size_t written, durable, capacity;
     struct paxos_record *records;
-    size_t records_capacity;
+    struct paxos_actions waiting;
+    struct world_snapshot saved; /* a learner's checkpoint, or a store's backup of one */
+
+    struct proposer proposer;
+    uint64_t decided; /* on its disk: all instances up to this one are decided */
+    bool knows_one;   /* its settings name only acceptor 1 */
+
+    struct acceptor acceptor;
+    uint32_t identity;      /* of its disk */
+    bool is_new;            /* its disk was replaced */
+    struct ballot promised; /* the highest promise that it has sent */
+
+    struct learner learner;
+    struct coordinator coordinator;
+    size_t applied; /* writes */
+
+    struct store store;
     struct store_call *calls;
-    size_t calls_capacity;
-    struct learned_state
-        saved; /* proposer: `instance` is the last decided one; store: `applied` counts the writes before its disk was lost */
-    struct learned_state backup;    /* store: its backup of a learner's state */
-    struct sessions saved_sessions; /* of `saved`, or of `backup` */
-
-    struct waiting *waiting;
-    size_t waiting_count, waiting_capacity;
+    struct paxos_packet *answers; /* they wait for the disk */
+    size_t answers_count, answers_capacity;
+    uint64_t voted;     /* the last write that it voted for */
+    size_t lost_writes; /* so many writes were applied when it lost its disk */
 };
 
-struct packet {
-    struct paxos_message *message; /* NULL: it is `talk` */
-    struct talk talk;
-    unsigned from, to; /* places in members */
-    bool again;        /* a copy of it was delivered before */
-};
-
+/* A client's request. Its token is its index; a write's value and timestamp are the index plus 1. */
 struct world_operation {
     unsigned client, resource;
     struct register_operation judged;
-    bool waits; /* for learner `learner` to come to `instance` */
-    unsigned learner;
+    struct paxos_member *learner; /* a read waits until this learner has applied `instance`; or NULL */
     uint64_t instance;
     unsigned asked, refused; /* how often */
     uint32_t owing;          /* the set of proposers that owe an answer */
-    bool decided, applied;   /* a client was told so; a learner did so */
+    bool decided, applied;   /* a proposer has reported the decision; a learner has applied the write */
 };
 
-/* A ballot and instance in which something was proposed. */
-struct balloted {
-    uint64_t instance;
-    struct ballot ballot;
-    struct value *value;
-    uint32_t accepted; /* the set of acceptors */
-    unsigned next;     /* 1 + the index of the next item in this hash chain */
+/* A proposal that a member has sent. */
+struct sent_proposal {
+    struct proposal proposal;
+    uint32_t accepted;  /* the set of acceptors that have acknowledged it */
+    uint32_t forgotten; /* those of them that have lost their disks since */
 };
 
 struct paxos_world {
     struct world_options options;
-    struct temper temper;
+    struct fault_mix mix;
     struct paxos_member members[WORLD_MEMBERS];
     unsigned count;
-    struct packet packets[WORLD_PACKETS];
-    size_t packets_count;
-    unsigned cut_until[WORLD_MEMBERS][WORLD_MEMBERS]; /* from, to: before that step nothing passes */
-    uint64_t clock_ms;
-    bool healing;
+    struct paxos_member *proposers, *acceptors, *learners, *stores; /* within `members` */
     struct paxos_actions actions;
+    uint64_t clock_ms;
     unsigned step;
-    unsigned work;                                  /* steps and packets so far */
-    unsigned restores;                              /* backups that learners installed */
-    unsigned snapshots, leaders, changes, finished; /* counters */
+    bool healing;
+    unsigned work;                                            /* steps and packets so far */
+    unsigned snapshots, restores, leaders, changes, finished; /* counters for the tests */
 
+    struct world_operation *current[WORLD_CLIENTS]; /* the operation that each client waits for, or NULL */
+    uint32_t moment;                                /* orders the starts and ends of operations */
+    struct sent_proposal *sent;
+    size_t sent_count, sent_capacity;
+
+    size_t packets_count, operations_count, writes_count;
+
+    /* A new run does not clear these arrays. */
+    struct paxos_packet packets[WORLD_PACKETS];
     struct world_operation operations[WORLD_OPERATIONS];
-    unsigned operations_count;
-    unsigned current[WORLD_CLIENTS]; /* 1 + the operation that a client waits for; 0: none */
-    uint32_t moment;
-
-    struct balloted balloted[WORLD_BALLOTS];
-    unsigned balloted_count;
-    unsigned balloted_first[WORLD_INSTANCES]; /* 1 + the first one of an instance */
-    struct ballot promised[WORLD_MEMBERS];    /* per acceptor: the highest promise that it sent */
-    struct ballot accepted[WORLD_ACCEPTORS + 1]
-                          [WORLD_INSTANCES]; /* and the highest ballots that it acknowledged */
-    unsigned applied[WORLD_OPERATIONS];      /* the one order: write n is operation applied[n - 1] */
-    size_t applied_count;
+    unsigned writes[WORLD_OPERATIONS]; /* the operations that learners have applied, in their order */
 };
 
-/* The world of a seed: how many acceptors, with stores or without, how long. */
+/* Chooses the size and the length of a seed's run. */
 struct world_options world_options_of(uint64_t seed, enum paxos_variant variant);
 
 /* Runs a schedule. Returns the step of the first violation, which is in `trace`, or -1. Healing counts as one last
@@ -247,70 +227,58 @@ unsigned world_shrink(struct paxos_world *world, struct world_options *options, 
 
 /* ---- shared by the files paxos_*.c ---- */
 
-void world_begin(struct paxos_world *world, const struct world_options *options);
-void world_end(struct paxos_world *world);
-struct paxos_member *world_member(struct paxos_world *world, unsigned role, uint32_t id);
-unsigned world_place(const struct paxos_world *world, const struct paxos_member *member);
-const char *world_name(const struct paxos_member *member);
-
 /* paxos_members.c */
 const char *paxos_type_name(enum paxos_type type);
-void network_talk(struct paxos_world *world, const struct paxos_member *from, const struct paxos_member *to,
-                  const struct talk *talk);
+void network_post(struct paxos_world *world, struct paxos_packet packet);
 void network_deliver(struct paxos_world *world, size_t packet, uint64_t draw, bool skipped);
-void network_trouble(struct paxos_world *world, struct paxos_member *member, uint64_t draw);
 
-void member_tick(struct paxos_world *world, struct paxos_member *member, uint64_t draw);
-void member_receive(struct paxos_world *world, struct paxos_member *member, struct paxos_message *message,
-                    uint64_t draw);
-struct paxos_member *member_with_latest_backup(struct paxos_world *world);
-void member_perform(struct paxos_world *world, struct paxos_member *member);
-void member_carry_out(struct paxos_world *world, struct paxos_member *member,
-                      const struct paxos_action *action);
+void member_join_cluster(struct paxos_world *world, struct paxos_member *member);
 void member_start(struct paxos_world *world, struct paxos_member *member);
+void member_tick(struct paxos_world *world, struct paxos_member *member, uint64_t draw);
+void member_perform(struct paxos_world *world, struct paxos_member *member);
+void member_checkpoint(struct paxos_world *world, struct paxos_member *member);
+void member_flush(struct paxos_world *world, struct paxos_member *member);
 void member_crash(struct paxos_world *world, struct paxos_member *member, uint64_t draw);
 void member_lose_disk(struct paxos_world *world, struct paxos_member *member);
-void member_know_all(struct paxos_world *world, struct paxos_member *member);
-void members_succeed(struct paxos_world *world, uint64_t draw);
-void member_wait(struct paxos_member *member, const struct waiting *waiting);
-void member_sync(struct paxos_world *world, struct paxos_member *member);
-void member_checkpoint(struct paxos_world *world, struct paxos_member *member);
 void member_free(struct paxos_member *member);
+void members_replace_acceptors(struct paxos_world *world, uint64_t draw);
 
-/* paxos_stores.c: a learner is the stores' "driver", a store is a "site" */
-void driver_start(const struct paxos_world *world, struct paxos_member *learner);
-void driver_begin(struct paxos_world *world, struct paxos_member *learner);
-void driver_tick(struct paxos_world *world, struct paxos_member *learner);
-void driver_hear(struct paxos_world *world, struct paxos_member *learner, uint32_t store,
-                 const struct talk *talk);
-void driver_read(struct paxos_world *world, struct paxos_member *learner, unsigned token);
-void site_start(struct paxos_world *world, struct paxos_member *store);
-void site_tick(struct paxos_world *world, struct paxos_member *store);
-void site_hear(struct paxos_world *world, struct paxos_member *store, const struct paxos_member *from,
-               const struct talk *talk);
-void site_abort(struct paxos_world *world, struct paxos_member *store, uint64_t draw);
+/* paxos_stores.c: the functions commit_* run at a learner, which coordinates the two-phase commit */
+void commit_start(const struct paxos_world *world, struct paxos_member *learner);
+void commit_begin(struct paxos_world *world, struct paxos_member *learner);
+void commit_tick(struct paxos_world *world, struct paxos_member *learner);
+void commit_receive(struct paxos_world *world, const struct paxos_packet *packet);
+void commit_read(struct paxos_world *world, struct paxos_member *learner, unsigned token);
+
+void stores_start(struct paxos_world *world, struct paxos_member *store);
+void stores_tick(struct paxos_world *world, struct paxos_member *store);
+void stores_receive(struct paxos_world *world, const struct paxos_packet *packet);
+void stores_send_answers(struct paxos_world *world, struct paxos_member *store);
+void stores_abort(struct paxos_world *world, struct paxos_member *store, uint64_t draw);
+void stores_check_live(const struct paxos_world *world);
+struct paxos_member *stores_with_latest_backup(const struct paxos_world *world);
 
 /* paxos_checks.c */
+const struct world_operation *world_write(const struct paxos_world *world, uint64_t number);
+
+/* The last write to a resource among the first `writes` ones, or 0. */
+uint64_t world_version(const struct paxos_world *world, unsigned resource, uint64_t writes);
+
 void client_ask(struct paxos_world *world, struct paxos_member *proposer, bool writes);
 void client_act(struct paxos_world *world, uint64_t draw);
-void client_applied(struct paxos_world *world, struct paxos_member *learner,
-                    const struct paxos_action *action);
-void client_told(struct paxos_world *world, const struct paxos_member *proposer,
-                 const struct paxos_action *action);
-void clients_lose(struct paxos_world *world, const struct paxos_member *member);
-void client_may_read(struct paxos_world *world, const struct paxos_action *action);
-void client_read(struct paxos_world *world, unsigned token, uint32_t value);
+void client_answered(struct paxos_world *world, struct paxos_member *member,
+                     const struct paxos_action *action);
+void client_read(struct paxos_world *world, unsigned token, uint64_t version);
 void clients_read(struct paxos_world *world, struct paxos_member *learner);
+void clients_notice_crash(struct paxos_world *world, const struct paxos_member *member);
 
-void check_send(struct paxos_world *world, const struct paxos_member *member,
-                const struct paxos_message *message);
-void check_store(struct paxos_world *world, const struct paxos_member *store);
-void check_live(struct paxos_world *world);
-void check_resource(struct paxos_world *world, unsigned resource);
-void check_clients(struct paxos_world *world);
-void check_free(struct paxos_world *world);
+void check_sent(struct paxos_world *world, struct paxos_member *member, const struct paxos_message *message);
+void check_linearizable(const struct paxos_world *world);
+void check_answers(const struct paxos_world *world);
 
-/* paxos_members.c */
-bool distort_sends_early(const struct paxos_world *world, const struct paxos_member *member);
+/* paxos_world.c */
+void world_begin(struct paxos_world *world, const struct world_options *options);
+void world_flush(struct paxos_world *world);
+void world_end(struct paxos_world *world);
 
 #endif
