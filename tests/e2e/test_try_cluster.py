@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """`lab try paxos`, `lab try parte5` and the exercises of Paxos."""
 
+import concurrent.futures
 import re
 
 from ordem import *
@@ -10,6 +11,34 @@ from test_grade import column, need_sandbox, read, table, write
 ACCEPTOR = "tests/exercises/paxos-acceptor/textbook.c"
 PROPOSER = "tests/exercises/paxos-proposer/highest_ballot.c"
 BUGS = SIMULATED | CHAT
+
+# Common mistakes in the exercises, each as an edit of a solution.
+MISTAKES = {
+    ("paxos-acceptor", ACCEPTOR): {
+        "promises every ballot": (r"ballot_compare\(prepare->ballot, acceptor->promised\) <= 0", "false"),
+        "promises a ballot twice": (r"\) <= 0", ") < 0"),
+        "accepts every ballot": (r"ballot_compare\(accept->ballot, acceptor->promised\) < 0", "false"),
+        "refuses the promised ballot": (r"\) < 0", ") <= 0"),
+        "compares only rounds": (r"ballot_compare\(accept->ballot, acceptor->promised\) < 0", "accept->ballot.round < acceptor->promised.round"),
+        "accepts without promising": (r"    hold_promise\(acceptor, accept->ballot, out\);\n", ""),
+        "does not record promises": (r"paxos_record\(out, RECORD_PROMISE.*?;", "(void)out;"),
+        "does not record values": (r"paxos_record\(out, RECORD_ACCEPTED.*?;", ""),
+        "only records values": (r"kept_put.*?;", ""),
+        "keeps the first value": (r"kept_put", "if (!kept_find(&acceptor->accepted, proposal->instance)) kept_put"),
+        "promises before it records": (r"(    hold_promise\(acceptor, prepare.*?\n)(.*?\n)", r"\2\1"),
+        "acknowledges before it records": (r"(    hold_promise\(acceptor, accept.*)(    send_accepted.*?\n)", r"\2\1"),
+    },
+    ("paxos-proposer", PROPOSER): {
+        "ignores reported values": (r"if \(best == NULL.*? >= 0", "if (best != NULL"),
+        "takes the first value": (r" \|\| ballot_compare.*? >= 0", ""),
+        "takes the last value": (r"ballot_compare.*? >= 0", "true"),
+        "takes the lowest ballot": (r"\) >= 0", ") <= 0"),
+        "compares only rounds": (r"ballot_compare.*? >= 0", "reported->ballot.round > best->ballot.round"),
+        "reads only the first instance": (r"i < promise->count", "i < promise->count && i == 0"),
+        "stores the promised ballot": (r"reported->ballot, reported->value", "promise->ballot, reported->value"),
+    },
+}
+CORRECT = ["paxos"], ["parte5"], ["paxos-acceptor", "--rule", f"{ROOT}/{ACCEPTOR}"], ["paxos-proposer", "--rule", f"{ROOT}/{PROPOSER}"]
 
 
 def edited(folder, path, pattern, replacement):
@@ -46,7 +75,7 @@ def known_bug(folder, path, **options):
 
 def test_correct_rules_pass():
     with tempfile.TemporaryDirectory() as folder:
-        for arguments in ["paxos"], ["parte5"], ["paxos-acceptor", "--rule", f"{ROOT}/{ACCEPTOR}"], ["paxos-proposer", "--rule", f"{ROOT}/{PROPOSER}"]:
+        for arguments in CORRECT:
             status, text = run(folder, "try", *arguments)
             assert status == 0 and text.count("✓") == 9 and "warning" not in text, text
 
@@ -68,7 +97,25 @@ def test_an_early_acknowledgement_loses_a_write():
 
 def test_a_proposer_must_take_the_highest_ballot():
     with tempfile.TemporaryDirectory() as folder:
-        assert "agreement" in violations(folder, "paxos-proposer", edited(folder, PROPOSER, r" \|\| ballot_compare.*? >= 0", ""))
+        assert "agreement" in violations(folder, "paxos-proposer", edited(folder, PROPOSER, *MISTAKES["paxos-proposer", PROPOSER]["takes the first value"]), runs=500)
+
+
+def test_one_core_gives_the_same_answer():
+    with tempfile.TemporaryDirectory() as folder:
+        found = known_bug(folder, "paxos/rules/acceptor.c")
+        cores = os.sched_getaffinity(0)
+        os.sched_setaffinity(0, {min(cores)})
+        try:
+            assert known_bug(folder, "paxos/rules/acceptor.c") == found
+        finally:
+            os.sched_setaffinity(0, cores)
+
+
+def test_a_long_run_says_why_it_has_no_scene():
+    with tempfile.TemporaryDirectory() as folder:
+        path = "paxos/rules/coordinator.c"
+        status, text = run(folder, "try", "paxos", "--rule", edited(folder, path, *BUGS[path]))
+        assert status == 1 and "No scene:  lab live cannot repeat" in text, text
 
 
 def test_unusable_rules_get_a_reason():
@@ -96,6 +143,58 @@ def long_each_documented_bug_is_found():
     with tempfile.TemporaryDirectory() as folder:
         for path in BUGS:
             assert known_bug(folder, path, runs=2000), path
+
+
+def variants(header):
+    """The number and the name of each known bug of a simulation."""
+    body = re.search(r"enum \w+_variant \{(.*?)\};", read(ROOT, "common/lab/cluster", header), re.S).group(1)
+    return [(number, name) for number, name in enumerate(re.findall(r"^    (\w+),", body, re.M)) if not name.endswith(("_RIGHT", "_VARIANTS"))]
+
+
+def compiled(folder, task, *options):
+    """The command line of the search that lab try has built, up to its seed."""
+    status, text = run(folder, "try", task, *options, runs=0)
+    assert status == 0, text
+    return [os.path.join(folder, "runs", f"try-{task}{'-own' if options else ''}"), task, "--status", ""]
+
+
+def surprising_seeds(search, expected, variant=0):
+    """The seeds under which the default search does not end with the expected status. For a bug, shorter searches come first: their runs
+    are among those of the default one."""
+
+    def surprises(seed):
+        for runs in (16, 80, 400, 2000) if expected == 1 else (2000,):
+            status = subprocess.run([*search, str(seed * 1000003), str(variant)], env=os.environ | {"TRY_RUNS": str(runs)}).returncode
+            if status != 0:
+                break
+        return status != expected
+
+    seeds = range(1, int(os.environ.get("SEEDS", "2")) + 1)
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        return [seed for seed, surprise in zip(seeds, pool.map(surprises, seeds)) if surprise]
+
+
+def long_every_seed_finds_each_bug():
+    missed = {}
+    with tempfile.TemporaryDirectory() as folder:
+        for path, edit in BUGS.items():
+            missed[path] = surprising_seeds(compiled(folder, "parte5" if path in CHAT else "paxos", "--rule", edited(folder, path, *edit)), 1)
+        for (task, solution), mistakes in MISTAKES.items():
+            for name, edit in mistakes.items():
+                missed[task, name] = surprising_seeds(compiled(folder, task, "--rule", edited(folder, solution, *edit)), 1)
+        for task, header in ("paxos", "paxos_world.h"), ("parte5", "chat_world.h"):
+            search = compiled(folder, task)
+            assert variants(header), header
+            for number, name in variants(header):
+                missed[name] = surprising_seeds(search, 1, number)
+    print(f"# {len(missed)} bugs")
+    assert not any(missed.values()), {bug: seeds for bug, seeds in missed.items() if seeds}
+
+
+def long_every_seed_accepts_correct_rules():
+    with tempfile.TemporaryDirectory() as folder:
+        rejected = {arguments[0]: surprising_seeds(compiled(folder, *arguments), 0) for arguments in CORRECT}
+    assert not any(rejected.values()), rejected
 
 
 if __name__ == "__main__":

@@ -175,17 +175,15 @@ void chat_check_lease(const struct chat_world *world)
     }
 }
 
-/* Every server that considers itself current must show an acknowledged change. A split gives no such guarantee. */
-static void check_readers(const struct chat_world *world, const struct change *acknowledged)
+/* A server that considers itself current must have all acknowledged changes. A split gives no such guarantee. */
+static void check_reader(const struct chat_world *world, const struct chat_server *server)
 {
-    for (unsigned i = 1; i <= world->options.servers && !world->options.split; i++) {
-        const struct chat_server *server = &world->servers[i];
-        if (server->up && !server->paused && chat_last_seq(&server->chat) < acknowledged->seq &&
-            replication_is_current(&server->replication, local_ms(world, server))) {
-            trace_violation(CHAT_FRESH_READS,
-                            _("server%u serves reads without change %lld, which was acknowledged"), i,
-                            (long long)acknowledged->seq);
-        }
+    if (server->up && !server->paused && !world->options.split &&
+        chat_last_seq(&server->chat) < world->acknowledged_seq &&
+        replication_is_current(&server->replication, local_ms(world, server))) {
+        trace_violation(CHAT_FRESH_READS,
+                        _("server%u serves reads without change %lld, which was acknowledged"),
+                        server->number, (long long)world->acknowledged_seq);
     }
 }
 
@@ -402,7 +400,11 @@ static void answer(struct chat_world *world, const struct chat_server *server, c
         TRACE(TRACE_MAIN, _("server%u acknowledges request %u of client%u"), server->number, request.number,
               request.client);
         world->acknowledged[request.client][request.number] = true;
-        check_readers(world, change);
+        world->acknowledged_seq =
+            change->seq > world->acknowledged_seq ? change->seq : world->acknowledged_seq;
+        for (unsigned i = 1; i <= world->options.servers; i++) {
+            check_reader(world, &world->servers[i]);
+        }
     }
     world->refused[request.client][request.number] |= refused;
     chat_send(world, server->number, CHAT_CLIENT + request.client,
@@ -676,6 +678,7 @@ static void handle_at_server(struct chat_world *world, struct chat_server *serve
         chat_free(&server->chat);
         start_rules(world, server);
     }
+    check_reader(world, server);
 }
 
 void chat_handle(struct chat_world *world, const struct chat_event *event)

@@ -8,8 +8,9 @@
 
 #define DELAY_MS  40  /* the longest normal delay, one way */
 #define STALL_MS  150 /* the shortest stall */
-#define FAULTY_MS 8000
-#define HEALED_MS 40000 /* the time allowed for recovery */
+#define FAULTY_MS 7000
+#define HEALED_MS 40000 /* the time in which clients must finish after the faults */
+#define SETTLE_MS 2000
 
 static bool once_in(struct chat_world *world, unsigned times)
 {
@@ -68,7 +69,8 @@ struct chat_event *chat_send(struct chat_world *world, unsigned from, unsigned t
 {
     /* A write to the volume can take longer than a lease. */
     bool is_slow = event->kind == EVENT_NOTE && to == VOLUME && chat_fails(world, 50);
-    uint64_t at_ms = world->now_ms + 1 + random_below(&world->random, DELAY_MS);
+    bool is_quick = world->quick_lock && event->kind != EVENT_NOTE && (from == VOLUME || to == VOLUME);
+    uint64_t at_ms = world->now_ms + 1 + random_below(&world->random, is_quick ? 2 : DELAY_MS);
     uint64_t *last_ms = &world->last_ms[from][to];
 
     at_ms += is_slow ? random_below(&world->random, 3 * CHAT_LEASE_MS) : 0;
@@ -344,8 +346,10 @@ static void run_event(struct chat_world *world, struct chat_event *event)
     free_events(event);
 }
 
-static void run_until(struct chat_world *world, uint64_t end_ms)
+static void run_for(struct chat_world *world, uint64_t time_ms)
 {
+    uint64_t end_ms = world->now_ms + time_ms;
+
     while (!trace.failed && world->events != NULL && world->now_ms < end_ms) {
         struct chat_event *event = world->events;
         DL_DELETE(world->events, event);
@@ -398,6 +402,7 @@ static void begin(struct chat_world *world, const struct chat_options *options)
                                  .now_ms = 1000,
                                  .faulty = !options->calm};
     world->fault_gap_ms = 200U << 2 * random_below(&world->random, 3);
+    world->quick_lock = once_in(world, 2);
     reference_init(&world->reference, CHAT_TIMEOUT_MS, world->now_ms);
     chat_volume_start(world);
     bool is_old = !options->leased && !options->split && chat_fails(world, 3);
@@ -428,12 +433,28 @@ static void begin(struct chat_world *world, const struct chat_options *options)
     }
 }
 
-/* Heals the chat, checks it at `end_ms`, and frees it. */
-static void finish(struct chat_world *world, uint64_t end_ms)
+static bool has_waiting_client(const struct chat_world *world)
 {
+    bool waits = false;
+
+    for (unsigned i = 0; i < CHAT_CLIENTS; i++) {
+        waits |= world->clients[i].number < world->clients[i].requests;
+    }
+    return waits;
+}
+
+/* Heals the chat, gives its clients up to `patience_ms` to finish, checks it, and frees it. */
+static void finish(struct chat_world *world, uint64_t patience_ms)
+{
+    bool stays_idle = once_in(world, 8); /* some runs use all the time, which is slow */
+
     if (!trace.failed) {
         heal(world);
-        run_until(world, end_ms);
+        for (; patience_ms >= SETTLE_MS && (stays_idle || has_waiting_client(world));
+             patience_ms -= SETTLE_MS) {
+            run_for(world, SETTLE_MS);
+        }
+        run_for(world, 2 * SETTLE_MS);
         chat_check_end(world);
     }
     for (unsigned i = 1; i <= world->options.servers; i++) {
@@ -450,23 +471,17 @@ bool chat_world_run(const struct chat_options *options)
     static struct chat_world world;
 
     begin(&world, options);
-    run_until(&world, FAULTY_MS);
-    finish(&world, FAULTY_MS + HEALED_MS);
+    run_for(&world, FAULTY_MS);
+    finish(&world, HEALED_MS - 2 * SETTLE_MS);
     return world.two_primaries;
 }
 
 /* ---- scripts: three servers, one client, and one fault at a time ---- */
 
 #define SCRIPT_STEPS 7
-#define SETTLE_MS    2000
 
 enum { DO_POST, DO_CRASH, DO_RETURN, DO_POST_AND_CRASH, DO_POST_TWICE, DO_PAUSE, DO_KINDS };
 enum { STAGE_SCENE, STAGE_SCRIPT, STAGE_LEASE_SCRIPT, STAGE_CLOCKS, STAGE_RANDOM };
-
-static void wait_for(struct chat_world *world, uint64_t time_ms)
-{
-    run_until(world, world->now_ms + time_ms);
-}
 
 static void post(struct chat_world *world, const struct chat_server *primary)
 {
@@ -492,7 +507,7 @@ static void take_step(struct chat_world *world, struct cluster_step step)
         trace_scene("hold copy");
         world->loses_copies = true;
         post(world, primary);
-        wait_for(world, 3 * DELAY_MS);
+        run_for(world, 3 * DELAY_MS);
         world->loses_copies = false;
         trace_scene("kill server%u", primary->number);
         trace_scene("lose all copy");
@@ -510,7 +525,7 @@ static void take_step(struct chat_world *world, struct cluster_step step)
         return;
     }
     world->after_fault = step.kind != DO_POST;
-    wait_for(world, SETTLE_MS);
+    run_for(world, SETTLE_MS);
 }
 
 static void run_script(struct cluster_run *run)
@@ -533,12 +548,12 @@ static void run_script(struct cluster_run *run)
     begin(&world, &options);
     trace_scene("ana login");
     trace_scene("ana create sala");
-    wait_for(&world, SETTLE_MS);
+    run_for(&world, SETTLE_MS);
     TRACE(TRACE_MAIN, _("client0 logs in and creates a channel (requests 0 and 1)"));
     trace.on = false;
     world.clients[0].requests = 2;
     chat_client_ask(&world, 0);
-    wait_for(&world, SETTLE_MS);
+    run_for(&world, SETTLE_MS);
     trace.on = traced && !trace.failed;
     for (size_t i = 0; i < run->count && !trace.failed; i++) {
         take_step(&world, run->steps[i]);
@@ -546,7 +561,7 @@ static void run_script(struct cluster_run *run)
     for (unsigned i = 0; i < options.servers && !trace.failed; i++) {
         take_step(&world, (struct cluster_step){.kind = DO_RETURN, .to = i});
     }
-    finish(&world, world.now_ms + 2 * SETTLE_MS);
+    finish(&world, 0);
 }
 
 static unsigned run_chat(struct cluster_run *run)
@@ -570,9 +585,9 @@ static unsigned run_chat(struct cluster_run *run)
 const struct cluster_engine parte5_engine = {.run = run_chat,
                                              .runs = {[STAGE_SCENE] = 150,
                                                       [STAGE_SCRIPT] = 100,
-                                                      [STAGE_LEASE_SCRIPT] = 100,
+                                                      [STAGE_LEASE_SCRIPT] = 150,
                                                       [STAGE_CLOCKS] = 500,
-                                                      [STAGE_RANDOM] = 150},
+                                                      [STAGE_RANDOM] = 400},
                                              .scripted_stages = STAGE_CLOCKS,
                                              .scene_properties =
                                                  1U << CHAT_KEPT | 1U << CHAT_EQUAL | 1U << CHAT_LIVENESS,

@@ -132,6 +132,7 @@ struct chat_world {
     struct lamport clocks[CHAT_PROCESSES];
     bool faulty;           /* random faults happen */
     unsigned fault_gap_ms; /* the longest random time between them */
+    bool quick_lock;       /* the volume answers at once, so that only the rule separates two leases */
     bool reference_down;
     uint64_t cut_until_ms; /* until then, a reconnected server may still be catching up */
     struct reference reference;
@@ -140,6 +141,7 @@ struct chat_world {
     struct chat_client clients[CHAT_CLIENTS];
     bool acknowledged[CHAT_CLIENTS][CHAT_REQUESTS]; /* some server said OK */
     bool refused[CHAT_CLIENTS][CHAT_REQUESTS];      /* some server refused; the client then continues */
+    int64_t acknowledged_seq;                       /* the highest one */
     int64_t heard_seq;                              /* the last publication that the subscriber received */
     unsigned heard[CHAT_CLIENTS];                   /* for each client, its last published request plus 1 */
     bool after_fault; /* a scene must not hold messages now: that would also stop the election */

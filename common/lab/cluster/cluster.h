@@ -64,7 +64,7 @@ struct cluster_run {
     unsigned stage;
     uint64_t seed;
     unsigned variant; /* one of the engine's known bugs, or 0 */
-    bool replays; /* false: the engine chooses the steps and stores them */
+    bool replays;     /* false: the engine chooses the steps and stores them */
     size_t count;
     struct cluster_step steps[CLUSTER_STEPS];
 };
@@ -82,8 +82,9 @@ struct cluster_engine {
 
 extern const struct cluster_engine paxos_engine, parte5_engine;
 
-/* search.c. Arguments: TASK --text|--json|--again=PROPERTY RULE SEED. `replaces` names the replaced rule, or is "".
- * Exit status: 0 all properties held, 1 one is violated, 2 the rule crashed. */
+/* search.c. Arguments: TASK --text|--json|--status|--again=PROPERTY RULE SEED [VARIANT]. `replaces` names the replaced
+ * rule, or is "". Exit status: 0 all properties held, 1 one is violated, 2 the rule crashed.
+ * For tests, VARIANT inserts a known bug, and --status prints nothing and stops at the first violation. */
 int cluster_main(const struct cluster_engine *engine, const char *replaces, bool is_impure, int argc,
                  char **argv);
 

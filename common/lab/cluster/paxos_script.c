@@ -5,21 +5,35 @@
 
 #define PROPOSERS   2
 #define ACCEPTORS   3
+#define NEWEST      3       /* messages that a step prefers */
 #define SHRINK_WORK 1000000 /* steps and packets, for a random schedule */
 #define KEEP_COPY   63      /* the draw with which network_deliver duplicates a packet */
 
-enum { DO_DELIVER, DO_DUPLICATE, DO_LOSE, DO_TIME_OUT, DO_WRITE, DO_READ, DO_RESTART };
+/* The `message` of DO_REPLACE is a draw that chooses the acceptors. */
+enum {
+    DO_DELIVER,
+    DO_DUPLICATE,
+    DO_LOSE,
+    DO_TIME_OUT,
+    DO_WRITE,
+    DO_READ,
+    DO_RESTART,
+    DO_LOSE_DISK,
+    DO_REPLACE
+};
 
-/* `lab live` cannot hold heartbeats or duplicate Paxos messages, so only STAGE_SCRIPT does that. */
+/* `lab live` cannot hold heartbeats, duplicate Paxos messages or change disks, so only STAGE_SCRIPT does that. */
 enum { STAGE_SCENE, STAGE_SCRIPT, STAGE_RANDOM };
 
 static struct paxos_world world;
 
+/* Scripts use only some members of the world. */
 static bool takes_part(const struct paxos_member *member)
 {
-    return member->id <= (member->role == TO_PROPOSERS   ? PROPOSERS
-                          : member->role == TO_ACCEPTORS ? ACCEPTORS
-                                                         : 1);
+    static const unsigned counts[] = {
+        [TO_PROPOSERS] = PROPOSERS, [TO_ACCEPTORS] = ACCEPTORS, [TO_LEARNERS] = 1};
+
+    return member->id <= counts[member->role];
 }
 
 /* Flushes the disks, and delivers the messages that are not part of phases 1 and 2. */
@@ -86,6 +100,11 @@ static void take_step(struct cluster_step step)
         move_message(step);
     } else if (step.kind == DO_RESTART) {
         restart(member);
+    } else if (step.kind == DO_LOSE_DISK) {
+        member_lose_disk(&world, member);
+        member_start(&world, member);
+    } else if (step.kind == DO_REPLACE) {
+        members_replace_acceptors(&world, step.message);
     } else if (step.kind == DO_TIME_OUT && !leads) {
         trace_scene("time %s", member->name);
         TRACE(TRACE_DETAIL, _("%s times out"), member->name);
@@ -98,31 +117,47 @@ static void take_step(struct cluster_step step)
     }
 }
 
-/* Mostly delivers one of the newest messages, so that ballots get far before they are disturbed. */
-static struct cluster_step choose_step(struct random *random, unsigned stage)
+/* Mostly delivers one of the newest messages, so that ballots get far before they are disturbed. Many Accepts are
+ * lost, so that acceptors hold different values. */
+static struct cluster_step choose_message(struct random *random, bool may_duplicate)
 {
     unsigned luck = (unsigned)random_below(random, 100);
-    unsigned proposer = (unsigned)random_below(random, PROPOSERS);
-    bool is_rare = stage == STAGE_SCRIPT && random_below(random, 3) == 0;
-
-    if (luck < 4) {
-        return (struct cluster_step){DO_RESTART, .to = luck == 0 ? proposer : WORLD_PROPOSERS + luck - 1};
-    }
-    if (luck < 11 || world.packets_count == 0) {
-        return (struct cluster_step){luck < 11 || world.members[proposer].proposer.phase != PROPOSER_LEADS
-                                         ? DO_TIME_OUT
-                                         : DO_WRITE,
-                                     .to = proposer};
-    }
-    if (luck < 25) {
-        return (struct cluster_step){is_rare ? DO_READ : DO_WRITE, .to = proposer};
-    }
-    size_t reach = luck % 4 == 0 || world.packets_count < 5 ? world.packets_count : 5;
+    size_t reach = luck % 4 == 0 || world.packets_count < NEWEST ? world.packets_count : NEWEST;
     const struct paxos_packet *packet = &world.packets[world.packets_count - 1 - random_below(random, reach)];
-    return (struct cluster_step){luck >= 40 ? DO_DELIVER
-                                 : is_rare  ? DO_DUPLICATE
-                                            : DO_LOSE,
-                                 packet->message->type, packet->from->place, packet->to->place};
+    struct cluster_step step = {DO_DELIVER, packet->message->type, packet->from->place, packet->to->place};
+
+    if (luck < (step.message == PAXOS_ACCEPT ? 45 : 4)) {
+        step.kind = may_duplicate ? DO_DUPLICATE : DO_LOSE;
+    }
+    return step;
+}
+
+/* A new leader writes at once, because most bugs need several ballots with different values in one instance. */
+static struct cluster_step choose_step(struct random *random, const struct cluster_run *run)
+{
+    unsigned luck = (unsigned)random_below(random, 100);
+    unsigned place = (unsigned)random_below(random, PROPOSERS);
+    const struct proposer *proposer = &world.proposers[place].proposer;
+    bool is_first = proposer->next == 1;
+    bool is_rare = run->stage == STAGE_SCRIPT && random_below(random, 3) == 0;
+    bool is_quiet = world.packets_count == 0;
+
+    if (luck < 4 && run->stage == STAGE_SCRIPT && run->seed % 3 == 0) {
+        return (struct cluster_step){DO_LOSE_DISK, .to = place};
+    }
+    if (luck == 0 && is_rare) {
+        return (struct cluster_step){DO_REPLACE, random_below(random, 1 << ACCEPTORS)};
+    }
+    if (luck < 4) {
+        return (struct cluster_step){DO_RESTART, .to = luck == 0 ? place : world.acceptors[luck - 1].place};
+    }
+    if (proposer->phase == PROPOSER_LEADS && (luck < (is_first ? 90 : 25) || is_quiet)) {
+        return (struct cluster_step){is_rare && !is_first ? DO_READ : DO_WRITE, .to = place};
+    }
+    if (luck < (proposer->phase == PROPOSER_FOLLOWS ? 12 : 5) || is_quiet) {
+        return (struct cluster_step){DO_TIME_OUT, .to = place};
+    }
+    return choose_message(random, is_rare);
 }
 
 static void run_script(struct cluster_run *run)
@@ -137,7 +172,7 @@ static void run_script(struct cluster_run *run)
     trace_scene("hold");
     for (size_t i = 0; i < (run->replays ? run->count : CLUSTER_STEPS) && !trace.failed; i++) {
         if (!run->replays) {
-            run->steps[run->count++] = choose_step(&random, run->stage);
+            run->steps[run->count++] = choose_step(&random, run);
         }
         take_step(run->steps[i]);
         settle(run->stage);
@@ -171,7 +206,7 @@ static unsigned run_paxos(struct cluster_run *run)
 
 const struct cluster_engine paxos_engine = {
     .run = run_paxos,
-    .runs = {[STAGE_SCENE] = 8000, [STAGE_SCRIPT] = 4000, [STAGE_RANDOM] = 3000},
+    .runs = {[STAGE_SCENE] = 4000, [STAGE_SCRIPT] = 6000, [STAGE_RANDOM] = 3000},
     .scripted_stages = STAGE_RANDOM,
     .scene_properties = ~0U,
     .scene_part = "paxos 2 3 1",

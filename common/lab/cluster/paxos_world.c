@@ -11,7 +11,7 @@
 
 #define CHOOSE(random, choices) (choices)[random_next(random) % (sizeof(choices) / sizeof *(choices))]
 
-static struct fault_mix fault_mix_of(uint64_t seed)
+static struct fault_mix fault_mix_of(const struct world_options *options)
 {
     static const unsigned flushes[] = {4, 12, 26, 40};
     static const unsigned ticks[] = {4, 12, 24};
@@ -26,9 +26,8 @@ static struct fault_mix fault_mix_of(uint64_t seed)
     static const unsigned targets[] = {ANY_ROLE,     ANY_ROLE,    TO_PROPOSERS,
                                        TO_ACCEPTORS, TO_LEARNERS, STORE_ROLE};
     static const unsigned eager[] = {0, 4, 7, 8};
-    struct random random = {random_mix(seed, WORLD_STEPS)};
-
-    return (struct fault_mix){
+    struct random random = {random_mix(options->seed, WORLD_STEPS)};
+    struct fault_mix mix = {
         .weights = {[STEP_DELIVER] = 72,
                     [STEP_FLUSH] = CHOOSE(&random, flushes),
                     [STEP_TICK] = CHOOSE(&random, ticks),
@@ -46,6 +45,22 @@ static struct fault_mix fault_mix_of(uint64_t seed)
         .resources = 1 + (unsigned)(random_next(&random) % WORLD_RESOURCES),
         .bootstraps = random_next(&random) % 4 == 0,
     };
+
+    /* The stores have work only while Paxos makes progress. So in half of their runs, only stores crash. */
+    if (options->stores > 0 && random_next(&random) % 2 == 0) {
+        mix.target = STORE_ROLE;
+        mix.proposers = 1;
+        mix.resources = WORLD_RESOURCES;
+        mix.bootstraps = false;
+        mix.heals_minimum = true;
+        mix.eager = 0;
+        mix.loss = 6;
+        mix.weights[STEP_FLUSH] = 26;
+        mix.weights[STEP_TICK] = 12;
+        mix.pace = 3;
+        mix.weights[STEP_CLIENT] = 16;
+    }
+    return mix;
 }
 
 /* True where a fault does most harm: at a leader, before a flush, or between two phases. */
@@ -151,12 +166,11 @@ static void lose_disk(struct paxos_world *world, uint64_t draw)
  * acceptor 1: a proposer that knows only an empty acceptor would start a new cluster. */
 static void make_mistake(struct paxos_world *world, uint64_t draw)
 {
-    enum paxos_variant variant = world->options.variant;
-    bool loses = variant == PAXOS_NAMES_ONE ? false : variant == PAXOS_COUNTS_NEW_DISK || draw % 2 == 0;
+    bool loses = draw % 2 == 0;
     struct paxos_member *proposer = &world->proposers[draw / 8 % WORLD_PROPOSERS];
     unsigned lost = 0;
 
-    if (variant == PAXOS_RIGHT && draw / 2 % 4 == 0) {
+    if (draw / 2 % 4 == 0) {
         lose_disk(world, draw / 8);
         return;
     }
@@ -167,11 +181,11 @@ static void make_mistake(struct paxos_world *world, uint64_t draw)
         lost += world->acceptors[i].is_new;
     }
     bool may_lose = lost < world->options.acceptors - members_majority(world->options.acceptors);
-    if (loses && variant == PAXOS_RIGHT && (!may_lose || draw / 2 % 4 == 1)) {
+    if (loses && (!may_lose || draw / 2 % 4 == 1)) {
         members_replace_acceptors(world, draw / 8);
-    } else if (loses && may_lose) {
+    } else if (loses) {
         member_lose_disk(world, &world->acceptors[1 + draw / 8 % (world->options.acceptors - 1)]);
-    } else if (!loses) {
+    } else {
         member_crash(world, proposer, 0);
         TRACE(TRACE_MAIN, _("%s is configured with only one acceptor"), proposer->name);
         proposer->knows_one = true;
@@ -469,7 +483,7 @@ struct world_options world_options_of(uint64_t seed, enum paxos_variant variant)
 {
     static const unsigned steps[] = {600, 600, 600, 600, 600, 1500, 1500, 2500};
     uint64_t draw = random_mix(seed, WORLD_STEPS + 1);
-    bool has_stores = variant >= STORE_ANSWERS_EARLY || draw % 3 == 0;
+    bool has_stores = draw % 3 == 0;
 
     return (struct world_options){.seed = seed,
                                   .acceptors = draw / 4 % 2 == 0 ? 3 : WORLD_ACCEPTORS,
@@ -503,8 +517,7 @@ void world_begin(struct paxos_world *world, const struct world_options *options)
     memset(world, 0, offsetof(struct paxos_world, packets));
     trace_begin(false);
     world->options = *options;
-    world->mix =
-        options->scripted ? (struct fault_mix){.again = 1, .resources = 1} : fault_mix_of(options->seed);
+    world->mix = options->scripted ? (struct fault_mix){.again = 1, .resources = 1} : fault_mix_of(options);
     world->proposers = add_members(world, TO_PROPOSERS, WORLD_PROPOSERS);
     world->acceptors = add_members(world, TO_ACCEPTORS, options->acceptors);
     world->learners = add_members(world, TO_LEARNERS, WORLD_LEARNERS);

@@ -1,6 +1,10 @@
-/* The program behind `lab try paxos` and `lab try parte5`: searches for violations, shrinks them and reports them. */
+/* The program behind `lab try paxos` and `lab try parte5`: searches for violations, shrinks them and reports them.
+ *
+ * The rules run in child processes, because they may crash. Each child has a fixed share of the runs, so the answer
+ * does not depend on the number of cores. */
 #include "common/lab/cluster/cluster.h"
 
+#include "common/config.h"
 #include "common/directory.h"
 #include "common/document.h"
 #include "common/file.h"
@@ -9,41 +13,54 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <malloc.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define EXIT_VIOLATED 1
-#define EXIT_CRASHED  2
-#define USUAL_RUNS    2000 /* the value of TRY_RUNS that leaves the number of runs unchanged */
-#define CANDIDATES    12   /* failing runs of each property that compete for the shortest story */
-#define FAILURES_MAX  100  /* end a stage of random schedules: failing runs are slow */
-#define RUN_SECONDS   5    /* of processor time */
-#define AGAIN         "--again="
+#define USUAL_RUNS   2000 /* the value of TRY_RUNS that leaves the number of runs unchanged */
+#define SHARES       4
+#define CANDIDATES   3  /* in each share, so many failing runs of a property compete for the shortest story */
+#define FAILURES_MAX 25 /* end a share's stage of random schedules: failing runs are slow */
+#define RUN_SECONDS  2  /* of processor time */
+#define AGAIN        "--again="
 
-/* The rules run in a child process, because they may crash. The child shares this structure. */
-struct cluster_search {
+struct property_tally {
+    uint64_t held, broken;
+    struct cluster_run smallest;
+    size_t length; /* of its story */
+    char finding[sizeof trace.finding];
+    char story[TRACE_STORY_LINES * 160];
+};
+
+struct search_share {
+    struct cluster_run current;
+    bool finished;
+    uint64_t runs;
+    struct property_tally of[CLUSTER_PROPERTIES];
+};
+
+/* In shared memory. */
+static struct cluster_search {
     const struct cluster_engine *engine;
     const struct cluster_task *task;
     const char *program, *rule, *replaces;
-    uint64_t seed, runs;
-    bool complete;
-    struct cluster_run current;
-    struct property_tally {
-        uint64_t held, broken;
-        struct cluster_run smallest;
-        size_t length; /* of its story */
-        bool has_scene;
-        char finding[sizeof trace.finding];
-        char story[TRACE_STORY_LINES * 160];
-    } of[CLUSTER_PROPERTIES];
-};
+    uint64_t seed;
+    unsigned variant;
+    bool stops_at_first;
+    _Atomic bool found;
+    struct search_share shares[SHARES];
+    uint64_t runs; /* these two sum up the shares */
+    struct property_tally of[CLUSTER_PROPERTIES];
+} * search;
 
-static const char *path_of(const struct cluster_search *search, const char *name, const char *extension)
+static struct search_share *share; /* of this process */
+
+/* Valid until the next call. */
+static const char *path_of(const char *name, const char *extension)
 {
     static char path[PATH_MAX];
 
@@ -51,22 +68,26 @@ static const char *path_of(const struct cluster_search *search, const char *name
     return path;
 }
 
+static bool is_script(const struct cluster_run *run)
+{
+    return run->stage < search->engine->scripted_stages;
+}
+
 /* ---- running ---- */
 
 /* A script continues after violations of properties outside `fatal`, so that one does not hide the others. */
-static unsigned run_current(struct cluster_search *search, unsigned fatal, bool traced)
+static unsigned run_current(unsigned fatal, bool traced)
 {
     setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = RUN_SECONDS}, NULL);
-    trace.tolerated = search->current.stage < search->engine->scripted_stages ? ~fatal : 0;
+    trace.tolerated = is_script(&share->current) ? ~fatal : 0;
     trace_begin(traced);
-    return search->engine->run(&search->current);
+    return search->engine->run(&share->current);
 }
 
-static bool violates(struct cluster_search *search, const struct cluster_run *run, unsigned property,
-                     bool traced)
+static bool violates(const struct cluster_run *run, unsigned property, bool traced)
 {
-    search->current = *run;
-    run_current(search, 1U << property, traced);
+    share->current = *run;
+    run_current(1U << property, traced);
     return trace.failed && trace.property == property;
 }
 
@@ -82,8 +103,7 @@ static void move_step(struct cluster_run *run, size_t from, size_t to)
 }
 
 /* Removes steps `first` and `second`, which may be the same, if the violation remains. */
-static bool remove_steps(struct cluster_search *search, struct cluster_run *run, unsigned property,
-                         size_t first, size_t second)
+static bool remove_steps(struct cluster_run *run, unsigned property, size_t first, size_t second)
 {
     struct cluster_run shorter = *run;
 
@@ -93,18 +113,18 @@ static bool remove_steps(struct cluster_search *search, struct cluster_run *run,
             shorter.steps[shorter.count++] = run->steps[i];
         }
     }
-    bool removed = shorter.count < run->count && violates(search, &shorter, property, false);
+    bool removed = shorter.count < run->count && violates(&shorter, property, false);
     *run = removed ? shorter : *run;
     return removed;
 }
 
-static void shrink(struct cluster_search *search, struct cluster_run *run, unsigned property, bool pairs)
+static void shrink(struct cluster_run *run, unsigned property, bool pairs)
 {
     for (size_t before = 0; before != run->count;) {
         before = run->count;
         for (size_t i = run->count; i-- > 0;) {
             size_t partner = i;
-            while (!remove_steps(search, run, property, partner, i) && pairs && partner > 0) {
+            while (!remove_steps(run, property, partner, i) && pairs && partner > 0) {
                 partner--;
             }
         }
@@ -112,12 +132,12 @@ static void shrink(struct cluster_search *search, struct cluster_run *run, unsig
 }
 
 /* Moves equal messages next to each other, where they share a line of the story. */
-static void reorder(struct cluster_search *search, struct property_tally *tally, unsigned property)
+static void reorder(struct property_tally *tally, unsigned property)
 {
     for (size_t i = 0, count = tally->smallest.count; i < 2 * count * count; i++) {
         struct cluster_run moved = tally->smallest;
         move_step(&moved, i / count % count, i % count);
-        if (violates(search, &moved, property, true) && trace_length() < tally->length) {
+        if (violates(&moved, property, true) && trace_length() < tally->length) {
             tally->smallest = moved;
             tally->length = trace_length();
         }
@@ -126,103 +146,144 @@ static void reorder(struct cluster_search *search, struct property_tally *tally,
 
 /* ---- searching ---- */
 
-static void add_failure(struct cluster_search *search, struct cluster_run run, unsigned property)
+/* An earlier stage has milder faults, which are easier to understand than fewer lines. */
+static bool is_simpler(unsigned stage, size_t length, const struct property_tally *than)
 {
-    struct property_tally *tally = &search->of[property];
-
-    if (tally->broken++ >= CANDIDATES || (tally->broken > 1 && run.stage != tally->smallest.stage)) {
-        return;
-    }
-    run.replays = run.stage < search->engine->scripted_stages;
-    shrink(search, &run, property, false);
-    shrink(search, &run, property, true);
-    violates(search, &run, property, true);
-    if (tally->broken == 1 || trace_length() < tally->length) {
-        tally->smallest = run;
-        tally->smallest.replays = true;
-        tally->length = trace_length();
-    }
+    return than->broken == 0 || stage < than->smallest.stage ||
+           (stage == than->smallest.stage && length < than->length);
 }
 
-static void search_stage(struct cluster_search *search, unsigned stage)
+static void add_failure(struct cluster_run run, unsigned property)
 {
-    const char *wanted = getenv(TRY_RUNS_VARIABLE);
-    uint64_t runs =
-        search->engine->runs[stage] * (wanted != NULL ? strtoull(wanted, NULL, 10) : USUAL_RUNS) / USUAL_RUNS;
+    struct property_tally *tally = &share->of[property];
 
-    for (uint64_t i = 1, failures = 0; i <= runs && failures < FAILURES_MAX; i++) {
-        search->current = (struct cluster_run){.stage = stage, .seed = search->seed + i};
-        unsigned checked = run_current(search, 0, false);
-        const struct cluster_run run = search->current;
-        const struct trace result = trace;
-        search->runs++;
-        failures += result.failed;
-        for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-            if ((result.violated & 1U << p) != 0) {
-                add_failure(search, run, p);
-            } else if ((checked & 1U << p) != 0 && !result.failed) {
-                search->of[p].held++;
-            }
+    if (tally->broken < CANDIDATES && is_simpler(run.stage, 0, tally)) {
+        run.replays = is_script(&run);
+        shrink(&run, property, false);
+        shrink(&run, property, true);
+        violates(&run, property, true);
+        if (is_simpler(run.stage, trace_length(), tally)) {
+            tally->smallest = run;
+            tally->smallest.replays = true;
+            tally->length = trace_length();
+        }
+    }
+    tally->broken++;
+}
+
+/* Returns true if a violation ended the run. */
+static bool count_run(unsigned stage, uint64_t seed)
+{
+    share->current = (struct cluster_run){.stage = stage, .seed = seed, .variant = search->variant};
+    unsigned checked = run_current(0, false);
+    const struct cluster_run run = share->current;
+    const struct trace result = trace;
+
+    share->runs++;
+    for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
+        if ((result.violated & 1U << p) == 0) {
+            share->of[p].held += (checked & 1U << p) != 0 && !result.failed;
+        } else if (search->stops_at_first) {
+            search->found = true;
+        } else {
+            add_failure(run, p);
+        }
+    }
+    return result.failed;
+}
+
+/* With a smaller TRY_RUNS, each stage makes only the first of its runs. */
+static void run_stages(unsigned number)
+{
+    const char *wanted = config_text(TRY_RUNS_VARIABLE, NULL);
+    uint64_t effort = wanted != NULL ? strtoull(wanted, NULL, 10) : USUAL_RUNS;
+
+    for (unsigned stage = 0; stage < CLUSTER_STAGES; stage++) {
+        uint64_t runs = search->engine->runs[stage] * effort / USUAL_RUNS;
+        for (uint64_t i = 1 + number, failures = 0; i <= runs && failures < FAILURES_MAX && !search->found;
+             i += SHARES) {
+            failures += count_run(stage, search->seed + i);
         }
     }
 }
 
-static void save(const struct cluster_search *search, const char *name, const char *extension,
-                 struct buffer *text)
+static void add_share(const struct search_share *part)
 {
-    file_replace(path_of(search, name, extension), buffer_text(text), 0666);
+    search->runs += part->runs;
+    for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
+        const struct property_tally *tally = &part->of[p];
+        struct property_tally *sum = &search->of[p];
+        if (tally->broken > 0 && is_simpler(tally->smallest.stage, tally->length, sum)) {
+            sum->smallest = tally->smallest;
+            sum->length = tally->length;
+        }
+        sum->held += tally->held;
+        sum->broken += tally->broken;
+    }
+}
+
+/* ---- saving the smallest runs ---- */
+
+/* Returns why the smallest run has no scene, or NULL if it has one. */
+static const char *scene_obstacle(unsigned property)
+{
+    if (search->of[property].smallest.stage > 0) {
+        return _("lab live cannot repeat the faults and the timing of this run");
+    }
+    return (search->engine->scene_properties & 1U << property) == 0 ? _("lab live cannot show this violation")
+                                                                    : NULL;
+}
+
+static void save(const char *name, const char *extension, struct buffer *text)
+{
+    file_replace(path_of(name, extension), buffer_text(text), 0666);
     buffer_free(text);
 }
 
 /* Stores the story, and writes the steps, the picture and the scene. */
-static void keep_smallest(struct cluster_search *search, unsigned property)
+static void save_smallest(unsigned property)
 {
     const struct cluster_property *about = &search->task->properties[property];
     struct property_tally *tally = &search->of[property];
     struct buffer text = {0};
 
-    reorder(search, tally, property);
-    violates(search, &tally->smallest, property, true);
+    reorder(tally, property);
+    violates(&tally->smallest, property, true);
     memcpy(tally->finding, trace.finding, sizeof trace.finding);
     trace_add_story(&text);
     buffer_add_char(&text, '\0');
     snprintf(tally->story, sizeof tally->story, "%s", text.bytes);
     buffer_clear(&text);
     buffer_add(&text, (const char *)&tally->smallest, sizeof tally->smallest);
-    save(search, about->name, ".steps", &text);
+    save(about->name, ".steps", &text);
     trace_add_picture(&text, _(about->title),
                       search->engine->legend != NULL ? _(search->engine->legend) : "");
-    save(search, about->name, ".html", &text);
-    unlink(path_of(search, about->name, ".scene"));
-    tally->has_scene = tally->smallest.stage == 0 && (search->engine->scene_properties & 1U << property) != 0;
-    if (tally->has_scene) {
+    save(about->name, ".html", &text);
+    unlink(path_of(about->name, ".scene"));
+    if (scene_obstacle(property) == NULL) {
         buffer_add_format(&text, "title ✗ %s\npart %s\n", _(about->title), search->engine->scene_part);
         if (search->replaces[0] != '\0') {
             buffer_add_format(&text, "rule ../%s.c\nreplaces %s/%s\n", basename(search->program),
                               search->task->rules, search->replaces);
         }
         trace_add_scene(&text);
-        save(search, about->name, ".scene", &text);
+        save(about->name, ".scene", &text);
     }
 }
 
-static void search_all(struct cluster_search *search)
+static void save_share(unsigned number)
 {
-    for (unsigned stage = 0; stage < CLUSTER_STAGES; stage++) {
-        search_stage(search, stage);
-    }
-    for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-        if (search->of[p].broken > 0) {
-            keep_smallest(search, p);
+    for (unsigned p = 0, broken = 0; p < CLUSTER_PROPERTIES; p++) {
+        if (search->of[p].broken > 0 && broken++ % SHARES == number) {
+            save_smallest(p);
         }
     }
-    search->complete = true;
 }
 
 /* ---- reporting ---- */
 
 /* The violation with the simplest run: the earliest stage, then the first property that fits into a story. */
-static unsigned find_shown(const struct cluster_search *search)
+static unsigned find_shown(void)
 {
     unsigned shown = CLUSTER_PROPERTIES;
     size_t least = SIZE_MAX;
@@ -239,11 +300,11 @@ static unsigned find_shown(const struct cluster_search *search)
     return shown;
 }
 
-static void print_smallest(const struct cluster_search *search, unsigned property)
+static void print_smallest(unsigned property)
 {
     const struct cluster_property *about = &search->task->properties[property];
     const struct property_tally *tally = &search->of[property];
-    const char *lab = getenv(TRY_LAB_VARIABLE) != NULL ? getenv(TRY_LAB_VARIABLE) : "lab";
+    const char *lab = config_text(TRY_LAB_VARIABLE, "lab");
 
     printf(_("\n  The smallest run found that breaks \"%s\":\n"), _(about->title));
     printf("%s  ✗ %s.\n\n", tally->story, tally->finding);
@@ -254,24 +315,32 @@ static void print_smallest(const struct cluster_search *search, unsigned propert
     if (search->rule[0] != '\0') {
         printf(" --rule '%s'", search->rule);
     }
-    printf(_("\n  Picture:   %s\n"), path_of(search, about->name, ".html"));
-    if (tally->has_scene) {
-        printf(_("  Scene:     %s live %s\n"), lab, path_of(search, about->name, ".scene"));
+    printf(_("\n  Picture:   %s\n"), path_of(about->name, ".html"));
+    if (scene_obstacle(property) == NULL) {
+        printf(_("  Scene:     %s live %s\n"), lab, path_of(about->name, ".scene"));
+    } else {
+        printf(_("  No scene:  %s\n"), scene_obstacle(property));
     }
 }
 
-static void print_text(const struct cluster_search *search)
+static enum outcome outcome_of(const struct property_tally *tally)
 {
+    if (tally->broken > 0) {
+        return OUTCOME_VIOLATED;
+    }
+    return tally->held > 0 ? OUTCOME_HOLDS : OUTCOME_UNKNOWN;
+}
+
+static void print_text(void)
+{
+    static const char *const marks[] = {"✓", "✗", "?"};
+
     printf(_("\n  %s: %" PRIu64 " runs with crashes, delays and lost messages\n\n"),
            search->rule[0] != '\0' ? search->rule : search->task->name, search->runs);
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
         const struct property_tally *tally = &search->of[p];
         const char *title = _(search->task->properties[p].title);
-        printf("  %s %s%*s",
-               tally->broken > 0 ? "✗"
-               : tally->held > 0 ? "✓"
-                                 : "?",
-               title, 26 - (int)text_width(text_of(title)), "");
+        printf("  %s %s%*s", marks[outcome_of(tally)], title, 26 - (int)text_width(text_of(title)), "");
         if (tally->broken > 0) {
             printf(_("broken in %" PRIu64 " of %" PRIu64 " runs"), tally->broken,
                    tally->broken + tally->held);
@@ -280,14 +349,15 @@ static void print_text(const struct cluster_search *search)
         }
         putchar('\n');
     }
-    if (find_shown(search) < CLUSTER_PROPERTIES) {
-        print_smallest(search, find_shown(search));
+    if (find_shown() < CLUSTER_PROPERTIES) {
+        print_smallest(find_shown());
     }
     putchar('\n');
 }
 
-static void print_json(const struct cluster_search *search)
+static void print_json(void)
 {
+    static const char *const outcomes[] = {"holds", "violated", "unknown"};
     cJSON *document = cJSON_CreateObject();
 
     cJSON_AddStringToObject(document, "part", search->task->name);
@@ -298,18 +368,15 @@ static void print_json(const struct cluster_search *search)
         const char *name = search->task->properties[p].name;
         cJSON *item = cJSON_AddObjectToObject(guarantees, name);
         cJSON_AddTrueToObject(item, "promised");
-        cJSON_AddStringToObject(item, "outcome",
-                                tally->broken > 0 ? "violated"
-                                : tally->held > 0 ? "holds"
-                                                  : "unknown");
+        cJSON_AddStringToObject(item, "outcome", outcomes[outcome_of(tally)]);
         document_add_unsigned(item, "held", tally->held);
         document_add_unsigned(item, "broken", tally->broken);
         if (tally->broken > 0) {
             cJSON_AddStringToObject(item, "story", tally->finding);
             cJSON_AddStringToObject(item, "run", tally->story);
-            cJSON_AddStringToObject(item, "picture", path_of(search, name, ".html"));
-            if (tally->has_scene) {
-                cJSON_AddStringToObject(item, "scene", path_of(search, name, ".scene"));
+            cJSON_AddStringToObject(item, "picture", path_of(name, ".html"));
+            if (scene_obstacle(p) == NULL) {
+                cJSON_AddStringToObject(item, "scene", path_of(name, ".scene"));
             }
         }
     }
@@ -318,21 +385,27 @@ static void print_json(const struct cluster_search *search)
 
 /* ---- the program ---- */
 
-/* Runs `job` in a child whose output goes to a file. Returns the child's status. */
-static int run_apart(struct cluster_search *search, void (*job)(struct cluster_search *), const char *output)
+/* Starts a child that does `job` for a share, and writes its output to a file. */
+static pid_t start_child(void (*job)(unsigned), unsigned number, const char *output)
 {
-    int status = 0;
+    search->shares[number].finished = false;
     pid_t child = fork();
 
+    if (child < 0) {
+        perror("lab try");
+        exit(OUTCOME_UNKNOWN);
+    }
     if (child == 0) {
         int file = open(output, O_WRONLY | O_CREAT | O_TRUNC, 0666);
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        share = &search->shares[number];
         if (file >= 0 && dup2(file, STDOUT_FILENO) >= 0 && dup2(file, STDERR_FILENO) >= 0) {
-            job(search);
+            job(number);
+            share->finished = true;
         }
         _exit(EXIT_SUCCESS);
     }
-    waitpid(child, &status, 0);
-    return status;
+    return child;
 }
 
 static void echo_events(void)
@@ -341,32 +414,57 @@ static void echo_events(void)
     trace.echo = stdout;
 }
 
-static void repeat_crash(struct cluster_search *search)
+static void repeat_crash(unsigned number)
 {
+    (void)number;
     echo_events();
-    search->current.replays = search->current.stage < search->engine->scripted_stages;
-    run_current(search, 0, true);
+    share->current.replays = is_script(&share->current);
+    run_current(0, true);
 }
 
-static int report_crash(struct cluster_search *search, int status)
+static void report_crash(unsigned number, int status)
 {
-    const char *path = path_of(search, "crash", ".txt");
+    const char *path = path_of("crash", ".txt");
+    const char *cause = "exit";
 
-    run_apart(search, repeat_crash, path);
-    printf(_("  The rule stopped the run (%s). The last steps:\n\n"), !WIFSIGNALED(status) ? "exit"
-                                                                      : WTERMSIG(status) == SIGVTALRM
-                                                                          ? _("an endless loop")
-                                                                          : strsignal(WTERMSIG(status)));
+    waitpid(start_child(repeat_crash, number, path), NULL, 0);
+    if (WIFSIGNALED(status)) {
+        cause = WTERMSIG(status) == SIGVTALRM ? _("an endless loop") : strsignal(WTERMSIG(status));
+    }
+    printf(_("  The rule stopped the run (%s). The last steps:\n\n"), cause);
     fflush(stdout);
     setenv("STEPS", path, 1);
     if (system("tail -n 10 \"$STEPS\"") == 0) {
         printf(_("\n  All steps: %s\n"), path);
     }
-    return EXIT_CRASHED;
+}
+
+/* Does `job` for all shares at once. If the rule crashes, reports the first such share and returns false. */
+static bool run_shares(void (*job)(unsigned))
+{
+    pid_t children[SHARES];
+    unsigned finished = 0;
+    int status = 0;
+
+    for (unsigned i = 0; i < SHARES; i++) {
+        children[i] = start_child(job, i, "/dev/null");
+    }
+    while (finished < SHARES && waitpid(children[finished], &status, 0) > 0 &&
+           search->shares[finished].finished) {
+        finished++;
+    }
+    for (unsigned i = finished + 1; i < SHARES; i++) {
+        kill(children[i], SIGKILL);
+        waitpid(children[i], NULL, 0);
+    }
+    if (finished < SHARES) {
+        report_crash(finished, status);
+    }
+    return finished == SHARES;
 }
 
 /* Runs in this process, so that a debugger sees it. */
-static int run_again(struct cluster_search *search, const char *name)
+static int run_again(const char *name)
 {
     struct buffer saved = {0};
     struct cluster_run run = {.count = SIZE_MAX};
@@ -375,53 +473,66 @@ static int run_again(struct cluster_search *search, const char *name)
     while (property < CLUSTER_PROPERTIES && strcmp(search->task->properties[property].name, name) != 0) {
         property++;
     }
-    if (file_read(path_of(search, name, ".steps"), sizeof run, &saved) == 0 && saved.length == sizeof run) {
+    if (file_read(path_of(name, ".steps"), sizeof run, &saved) == 0 && saved.length == sizeof run) {
         memcpy(&run, saved.bytes, sizeof run);
     }
     buffer_free(&saved);
     if (property == CLUSTER_PROPERTIES || run.count > CLUSTER_STEPS) {
         fprintf(stderr, _("lab: no saved run breaks %s: first run lab try without --again\n"), name);
-        return EXIT_CRASHED;
+        return OUTCOME_UNKNOWN;
     }
+    share = search->shares;
     echo_events();
-    violates(search, &run, property, true);
+    violates(&run, property, true);
     printf(trace.failed ? "  ✗ %s.\n" : _("  ✓ This run no longer breaks %s.\n"),
            trace.failed ? trace.finding : name);
-    return trace.failed ? EXIT_VIOLATED : EXIT_SUCCESS;
+    return trace.failed ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
 }
 
 int cluster_main(const struct cluster_engine *engine, const char *replaces, bool is_impure, int argc,
                  char **argv)
 {
-    struct cluster_search *search =
-        mmap(NULL, sizeof *search, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     struct error error;
 
     words_open();
-    if (search == MAP_FAILED || argc != 5 || cluster_task_find(argv[1]) == NULL) {
+    search = mmap(NULL, sizeof *search, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (search == MAP_FAILED || argc < 5 || cluster_task_find(argv[1]) == NULL) {
         fprintf(stderr, _("%s is started by lab try\n"), argv[0]);
-        return EXIT_CRASHED;
+        return OUTCOME_UNKNOWN;
     }
     if (is_impure) {
         fputs(_("  The rule uses static or global variables, a clock or random numbers. Runs\n"
                 "  must be repeatable: use only the arguments of each function.\n"),
               stdout);
-        return EXIT_CRASHED;
+        return OUTCOME_UNKNOWN;
     }
-    *search = (struct cluster_search){engine,   cluster_task_find(argv[1]), argv[0], argv[3],
-                                      replaces, strtoull(argv[4], NULL, 10)};
-    mallopt(M_MMAP_THRESHOLD, 1024 * 1024); /* the kernel zeroes only the touched pages of large tables */
+    *search = (struct cluster_search){.engine = engine,
+                                      .task = cluster_task_find(argv[1]),
+                                      .program = argv[0],
+                                      .rule = argv[3],
+                                      .replaces = replaces,
+                                      .seed = strtoull(argv[4], NULL, 10),
+                                      .variant = argc > 5 ? strtoul(argv[5], NULL, 10) : 0,
+                                      .stops_at_first = strcmp(argv[2], "--status") == 0};
     if (strncmp(argv[2], AGAIN, strlen(AGAIN)) == 0) {
-        return run_again(search, argv[2] + strlen(AGAIN));
+        return run_again(argv[2] + strlen(AGAIN));
     }
-    if (directory_make(path_of(search, "", ""), "cd", &error) != 0) {
+    if (directory_make(path_of("", ""), "cd", &error) != 0) {
         fprintf(stderr, "lab: %s\n", error.words);
-        return EXIT_CRASHED;
+        return OUTCOME_UNKNOWN;
     }
-    int status = run_apart(search, search_all, "/dev/null");
-    if (!search->complete) {
-        return report_crash(search, status);
+    if (!run_shares(run_stages)) {
+        return OUTCOME_UNKNOWN;
     }
-    (strcmp(argv[2], "--json") == 0 ? print_json : print_text)(search);
-    return find_shown(search) < CLUSTER_PROPERTIES ? EXIT_VIOLATED : EXIT_SUCCESS;
+    if (search->stops_at_first) {
+        return search->found ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
+    }
+    for (unsigned i = 0; i < SHARES; i++) {
+        add_share(&search->shares[i]);
+    }
+    if (!run_shares(save_share)) {
+        return OUTCOME_UNKNOWN;
+    }
+    (strcmp(argv[2], "--json") == 0 ? print_json : print_text)();
+    return find_shown() < CLUSTER_PROPERTIES ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
 }

@@ -159,16 +159,15 @@ int cluster_try(const struct cluster_task *task, const char *rule, const char *a
         tried = skeleton;
     }
     snprintf(program, sizeof program, "%s/try-%s%s", folder, task->name, rule != NULL ? "-own" : "");
-    snprintf(how, sizeof how, "%s%s", again != NULL ? "--again=" : "",
-             again != NULL ? again
-             : json        ? "--json"
-                           : "--text");
+    snprintf(how, sizeof how, "--again=%s", again != NULL ? again : "");
+    const char *form = json ? "--json" : "--text";
     if (directory_make(folder, "cd", &error) == 0 && build(task, parts, tried, program, &error) == 0) {
         if (realpath("/proc/self/exe", here) != NULL) {
             setenv(WORDS_PROGRAM_VARIABLE, here, 1);
         }
         setenv(TRY_LAB_VARIABLE, program_invocation_name, 1);
-        execl(program, program, task->name, how, rule != NULL ? rule : "", "0", (char *)NULL);
+        execl(program, program, task->name, again != NULL ? how : form, rule != NULL ? rule : "", "0",
+              (char *)NULL);
         error_set_errno(&error, ERROR_PROCESS, errno, "%s", program);
     }
     fprintf(stderr, "lab: %s\n", error.words);
