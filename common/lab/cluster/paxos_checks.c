@@ -42,7 +42,7 @@ static struct sent_proposal *record_proposal(struct paxos_world *world, const st
     return added;
 }
 
-/* True if a majority has accepted, in one ballot of the instance, a value that is equal to `value` or is not. */
+/* True if a majority has accepted `value` in one ballot of the instance. Without `equal`, looks for any other value. */
 static bool is_chosen(const struct paxos_world *world, uint64_t instance, const struct value *value,
                       bool equal)
 {
@@ -397,7 +397,7 @@ static void answer_applied(struct paxos_world *world, struct paxos_member *learn
     complete(world, write);
 }
 
-/* The proposer reports that a value is decided, or that its fate is unknown. */
+/* The proposer reports that a value is decided, or that it does not know. */
 static void answer_value(struct paxos_world *world, const struct paxos_member *proposer,
                          const struct value *value, bool is_decided)
 {

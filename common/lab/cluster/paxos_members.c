@@ -5,6 +5,16 @@
 
 #include <stdlib.h>
 
+unsigned acceptors_with_new_disks(const struct paxos_world *world)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < world->options.acceptors; i++) {
+        count += world->acceptors[i].is_new;
+    }
+    return count;
+}
+
 /* ---- known bugs: these functions change the input or the output of a correct role ---- */
 
 static struct paxos_message *copy_message(const struct paxos_message *message, bool with_proposals)
@@ -31,7 +41,8 @@ static struct paxos_message *distort_message(const struct paxos_world *world,
     if (variant == PAXOS_IGNORES_ACCEPTED && type == PAXOS_PROMISE) {
         return copy_message(packet->message, false);
     }
-    if ((variant == PAXOS_NAMES_ONE || variant == PAXOS_COUNTS_NEW_DISK) && type == PAXOS_MET) {
+    if (type == PAXOS_MET && ((variant == PAXOS_NAMES_ONE && member->knows_one) ||
+                              (variant == PAXOS_COUNTS_NEW_DISK && acceptors_with_new_disks(world) > 0))) {
         return paxos_message_create(type, packet->message->from, (struct ballot){0}, 0);
     }
     /* For a Prepare without a member list, an acceptor promises the same ballot again. */
@@ -302,7 +313,7 @@ void member_checkpoint(struct paxos_world *world, struct paxos_member *member)
     learner_checkpointed(&member->learner, member->saved.instance, &world->actions);
 }
 
-/* Returns false if the learner has come further than the snapshot. */
+/* Returns false if the learner has already applied the snapshot's instances. */
 static bool install_snapshot(struct paxos_world *world, struct paxos_member *learner,
                              const struct world_snapshot *snapshot)
 {
@@ -561,6 +572,14 @@ void member_lose_disk(struct paxos_world *world, struct paxos_member *member)
         member->lost_writes = world->writes_count;
         network_hang_up(world, member);
     }
+}
+
+void member_misconfigure(struct paxos_world *world, struct paxos_member *proposer)
+{
+    member_crash(world, proposer, 0);
+    TRACE(TRACE_MAIN, _("%s is configured with only one acceptor"), proposer->name);
+    proposer->knows_one = true;
+    member_start(world, proposer);
 }
 
 void member_free(struct paxos_member *member)

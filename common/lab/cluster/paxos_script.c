@@ -19,10 +19,11 @@ enum {
     DO_READ,
     DO_RESTART,
     DO_LOSE_DISK,
+    DO_MISCONFIGURE,
     DO_REPLACE
 };
 
-/* `lab live` cannot hold heartbeats, duplicate Paxos messages or change disks, so only STAGE_SCRIPT does that. */
+/* `lab live` cannot hold heartbeats, duplicate Paxos messages or change disks and settings, so only STAGE_SCRIPT does that. */
 enum { STAGE_SCENE, STAGE_SCRIPT, STAGE_RANDOM };
 
 static struct paxos_world world;
@@ -103,6 +104,8 @@ static void take_step(struct cluster_step step)
     } else if (step.kind == DO_LOSE_DISK) {
         member_lose_disk(&world, member);
         member_start(&world, member);
+    } else if (step.kind == DO_MISCONFIGURE) {
+        member_misconfigure(&world, member);
     } else if (step.kind == DO_REPLACE) {
         members_replace_acceptors(&world, step.message);
     } else if (step.kind == DO_TIME_OUT && !leads) {
@@ -132,6 +135,28 @@ static struct cluster_step choose_message(struct random *random, bool may_duplic
     return step;
 }
 
+/* Each run has at most one kind of fault besides restarts, because faults hide each other. */
+static struct cluster_step choose_fault(struct random *random, const struct cluster_run *run,
+                                        unsigned proposer)
+{
+    unsigned luck = (unsigned)random_below(random, 1 + ACCEPTORS);
+    unsigned kind = run->stage == STAGE_SCRIPT ? run->seed % 9 : UINT32_MAX;
+
+    if (kind < 3) {
+        return (struct cluster_step){DO_LOSE_DISK, .to = proposer};
+    }
+    if (kind < 5 && luck < 2) { /* always the same acceptor: a majority must keep its disks */
+        return (struct cluster_step){DO_LOSE_DISK, .to = world.acceptors[ACCEPTORS - 1].place};
+    }
+    if (kind == 5 && luck == 0) {
+        return (struct cluster_step){DO_MISCONFIGURE, .to = proposer};
+    }
+    if (kind == 6 && luck < 2) {
+        return (struct cluster_step){DO_REPLACE, random_below(random, 1 << ACCEPTORS)};
+    }
+    return (struct cluster_step){DO_RESTART, .to = luck == 0 ? proposer : world.acceptors[luck - 1].place};
+}
+
 /* A new leader writes at once, because most bugs need several ballots with different values in one instance. */
 static struct cluster_step choose_step(struct random *random, const struct cluster_run *run)
 {
@@ -142,14 +167,8 @@ static struct cluster_step choose_step(struct random *random, const struct clust
     bool is_rare = run->stage == STAGE_SCRIPT && random_below(random, 3) == 0;
     bool is_quiet = world.packets_count == 0;
 
-    if (luck < 4 && run->stage == STAGE_SCRIPT && run->seed % 3 == 0) {
-        return (struct cluster_step){DO_LOSE_DISK, .to = place};
-    }
-    if (luck == 0 && is_rare) {
-        return (struct cluster_step){DO_REPLACE, random_below(random, 1 << ACCEPTORS)};
-    }
     if (luck < 4) {
-        return (struct cluster_step){DO_RESTART, .to = luck == 0 ? place : world.acceptors[luck - 1].place};
+        return choose_fault(random, run, place);
     }
     if (proposer->phase == PROPOSER_LEADS && (luck < (is_first ? 90 : 25) || is_quiet)) {
         return (struct cluster_step){is_rare && !is_first ? DO_READ : DO_WRITE, .to = place};

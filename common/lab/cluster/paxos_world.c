@@ -46,7 +46,7 @@ static struct fault_mix fault_mix_of(const struct world_options *options)
         .bootstraps = random_next(&random) % 4 == 0,
     };
 
-    /* The stores have work only while Paxos makes progress. So in half of their runs, only stores crash. */
+    /* The stores have work only while Paxos makes progress. So in half of their runs, the faults aim at them. */
     if (options->stores > 0 && random_next(&random) % 2 == 0) {
         mix.target = STORE_ROLE;
         mix.proposers = 1;
@@ -55,9 +55,9 @@ static struct fault_mix fault_mix_of(const struct world_options *options)
         mix.heals_minimum = true;
         mix.eager = 0;
         mix.loss = 6;
+        mix.pace = 3;
         mix.weights[STEP_FLUSH] = 26;
         mix.weights[STEP_TICK] = 12;
-        mix.pace = 3;
         mix.weights[STEP_CLIENT] = 16;
     }
     return mix;
@@ -166,9 +166,7 @@ static void lose_disk(struct paxos_world *world, uint64_t draw)
  * acceptor 1: a proposer that knows only an empty acceptor would start a new cluster. */
 static void make_mistake(struct paxos_world *world, uint64_t draw)
 {
-    bool loses = draw % 2 == 0;
-    struct paxos_member *proposer = &world->proposers[draw / 8 % WORLD_PROPOSERS];
-    unsigned lost = 0;
+    unsigned spare = world->options.acceptors - members_majority(world->options.acceptors);
 
     if (draw / 2 % 4 == 0) {
         lose_disk(world, draw / 8);
@@ -177,19 +175,12 @@ static void make_mistake(struct paxos_world *world, uint64_t draw)
     if (world->mix.bootstraps) {
         return; /* acceptors without a member list cannot detect these mistakes */
     }
-    for (unsigned i = 0; i < world->options.acceptors; i++) {
-        lost += world->acceptors[i].is_new;
-    }
-    bool may_lose = lost < world->options.acceptors - members_majority(world->options.acceptors);
-    if (loses && (!may_lose || draw / 2 % 4 == 1)) {
+    if (draw % 2 == 1) {
+        member_misconfigure(world, &world->proposers[draw / 8 % WORLD_PROPOSERS]);
+    } else if (acceptors_with_new_disks(world) >= spare || draw / 2 % 4 == 1) {
         members_replace_acceptors(world, draw / 8);
-    } else if (loses) {
-        member_lose_disk(world, &world->acceptors[1 + draw / 8 % (world->options.acceptors - 1)]);
     } else {
-        member_crash(world, proposer, 0);
-        TRACE(TRACE_MAIN, _("%s is configured with only one acceptor"), proposer->name);
-        proposer->knows_one = true;
-        member_start(world, proposer);
+        member_lose_disk(world, &world->acceptors[1 + draw / 8 % (world->options.acceptors - 1)]);
     }
 }
 

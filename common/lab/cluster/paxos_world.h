@@ -240,8 +240,10 @@ void member_checkpoint(struct paxos_world *world, struct paxos_member *member);
 void member_flush(struct paxos_world *world, struct paxos_member *member);
 void member_crash(struct paxos_world *world, struct paxos_member *member, uint64_t draw);
 void member_lose_disk(struct paxos_world *world, struct paxos_member *member);
+void member_misconfigure(struct paxos_world *world, struct paxos_member *proposer);
 void member_free(struct paxos_member *member);
 void members_replace_acceptors(struct paxos_world *world, uint64_t draw);
+unsigned acceptors_with_new_disks(const struct paxos_world *world);
 
 /* paxos_stores.c: the functions commit_* run at a learner, which coordinates the two-phase commit */
 void commit_start(const struct paxos_world *world, struct paxos_member *learner);

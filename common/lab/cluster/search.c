@@ -21,12 +21,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define USUAL_RUNS   2000 /* the value of TRY_RUNS that leaves the number of runs unchanged */
-#define SHARES       4
-#define CANDIDATES   3  /* in each share, so many failing runs of a property compete for the shortest story */
-#define FAILURES_MAX 25 /* end a share's stage of random schedules: failing runs are slow */
-#define RUN_SECONDS  2  /* of processor time */
-#define AGAIN        "--again="
+#define USUAL_RUNS     2000 /* the value of TRY_RUNS that leaves the number of runs unchanged */
+#define SHARES         4
+#define CANDIDATES     3 /* in each share, so many failing runs of a property compete for the shortest story */
+#define FAILURES_MAX   25 /* end a share's stage of random schedules: failing runs are slow */
+#define RUN_SECONDS    2  /* of processor time */
+#define SHRINK_SECONDS 20 /* the replay of a random schedule also shrinks it */
+#define AGAIN          "--again="
 
 struct property_tally {
     uint64_t held, broken;
@@ -43,8 +44,7 @@ struct search_share {
     struct property_tally of[CLUSTER_PROPERTIES];
 };
 
-/* In shared memory. */
-static struct cluster_search {
+struct cluster_search {
     const struct cluster_engine *engine;
     const struct cluster_task *task;
     const char *program, *rule, *replaces;
@@ -55,9 +55,10 @@ static struct cluster_search {
     struct search_share shares[SHARES];
     uint64_t runs; /* these two sum up the shares */
     struct property_tally of[CLUSTER_PROPERTIES];
-} * search;
+};
 
-static struct search_share *share; /* of this process */
+static struct cluster_search *search; /* in shared memory */
+static struct search_share *share;    /* of this process */
 
 /* Valid until the next call. */
 static const char *path_of(const char *name, const char *extension)
@@ -78,7 +79,10 @@ static bool is_script(const struct cluster_run *run)
 /* A script continues after violations of properties outside `fatal`, so that one does not hide the others. */
 static unsigned run_current(unsigned fatal, bool traced)
 {
-    setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = RUN_SECONDS}, NULL);
+    bool shrinks = share->current.replays && !is_script(&share->current);
+
+    setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = shrinks ? SHRINK_SECONDS : RUN_SECONDS},
+              NULL);
     trace.tolerated = is_script(&share->current) ? ~fatal : 0;
     trace_begin(traced);
     return search->engine->run(&share->current);
@@ -230,8 +234,8 @@ static const char *scene_obstacle(unsigned property)
     if (search->of[property].smallest.stage > 0) {
         return _("lab live cannot repeat the faults and the timing of this run");
     }
-    return (search->engine->scene_properties & 1U << property) == 0 ? _("lab live cannot show this violation")
-                                                                    : NULL;
+    bool is_visible = (search->engine->scene_properties & 1U << property) != 0;
+    return is_visible ? NULL : _("lab live cannot show this violation");
 }
 
 static void save(const char *name, const char *extension, struct buffer *text)
