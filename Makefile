@@ -88,9 +88,9 @@ script_tests := $(wildcard tests/e2e/test_*.py tests/interop/test_*.py)
 slow_tests := $(addprefix tests/e2e/test_,lab_demo.py live.py amqp_failures.py readme.py lab_run.py broker.py parte5_servers.py parte5_ha.py paxos.py \
 	paxos_page.py report.py parte4.py lab_chat.py grpc.py break_it.py exercises.py parte5_accounts.py paxos_acceptor.py paxos_client.py)
 tests := $(filter $(script_tests),$(slow_tests)) $(filter-out $(slow_tests),$(script_tests)) $(sim_tests) $(unit_tests)
-ifneq ($(filter thread,$(SANITIZE)),) # only code with threads: AMQP, Parte 4's log, the chat's secrets and volume, Paxos' disks
-tests := $(addprefix $(OUT)/tests/unit/test_,amqp_acks amqp_window chat_passwords) \
-	$(addprefix tests/e2e/test_,amqp.py amqp_connect.py amqp_failures.py parte4.py parte5_accounts.py parte5_ha.py paxos.py paxos_proposer.py paxos_learner.py paxos_store.py)
+ifneq ($(filter thread,$(SANITIZE)),) # only code with threads: name look-ups, Parte 4's log, the chat's secrets and volume, Paxos' disks
+tests := $(OUT)/tests/unit/test_chat_passwords \
+	$(addprefix tests/e2e/test_,amqp_connect.py parte4.py parte5_accounts.py parte5_ha.py paxos.py paxos_proposer.py paxos_learner.py paxos_store.py)
 else ifdef SANITIZE # these tests reach no code in the sanitized programs that the others miss
 tests := $(filter-out $(addprefix tests/e2e/test_,lab_demo.py lab_paxos.py lab_run.py lab_try.py simulation.py exercises.py languages.py grade.py parte5_readme.py paxos_page.py \
 	paxos_readme.py readme.py report.py run.py words.py),$(tests))
