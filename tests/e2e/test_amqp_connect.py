@@ -127,10 +127,11 @@ class Babbler:
 
 
 class Proxy(Babbler):
-    """Passes each connection on to the shared broker. `on_request` sees the client's bytes first."""
+    """Passes each connection on to the shared broker. `on_request` sees the client's bytes first; `edit_answer` may change the broker's."""
 
-    def __init__(self, on_request=lambda piece: None):
+    def __init__(self, on_request=lambda piece: None, edit_answer=lambda piece: piece):
         self.on_request = on_request
+        self.edit_answer = edit_answer
         self.broker = shared_broker()
         super().__init__(b"")
 
@@ -152,7 +153,9 @@ class Proxy(Babbler):
                         return
                     if source is outer:
                         self.on_request(piece)
-                    (inner if source is outer else outer).sendall(piece)
+                        inner.sendall(piece)
+                    else:
+                        outer.sendall(self.edit_answer(piece))
 
 
 class TlsProxy(Proxy):
@@ -226,6 +229,24 @@ def test_a_broker_that_falls_silent_during_the_steps_is_noticed():
         wait_until(lambda: any("silent for 2 s" in line for line in probe.told("state disconnected")), probe.told)
         probe.leave()
         over.set()
+
+
+def test_a_history_that_is_wrongly_reported_as_empty_is_read_again():
+    """A quorum queue reports a wrong count after its leader has died. A sequencer that believed it would reuse numbers."""
+    queue = unique("q")
+    declare_ok = bytes([0, 50, 0, 11, len(queue)]) + queue.encode()  # the number of messages follows
+    recovered = threading.Event()
+
+    def hide_messages(piece):
+        return piece if recovered.is_set() else piece.replace(declare_ok + (3).to_bytes(4, "big"), declare_ok + bytes(4))
+    with Probe(shared_broker().url, f"queue:{queue}") as publisher:
+        publisher.type(f"publish - {queue} 1 3 10")
+        publisher.wait_for("done", 3)
+    with Proxy(edit_answer=hide_messages) as proxy, Probe(f"amqp://127.0.0.1:{proxy.port}", f"look:{queue}") as probe:
+        assert probe.wait_for("state")[0].startswith("state disconnected"), probe.told()
+        recovered.set()
+        probe.connected()
+        assert probe.bodies("look") == [1, 2, 3]
 
 
 if __name__ == "__main__":

@@ -561,8 +561,8 @@ static void on_lost(struct amqp_session *session)
 
 #define SETUP_TICK_MS   20
 #define SERVING_TICK_MS 250
-#define LOOKUP_WAIT_MS                                                                                       \
-    500 /* then the next broker is tried; a late result is used at this broker's next turn */
+/* After this time the link tries the next broker. It uses a late result at this broker's next turn. */
+#define LOOKUP_WAIT_MS  500
 #define LOOKUP_VALID_MS 60000
 
 static int report_unresolved(struct amqp_client *client, const char *reason)
