@@ -264,9 +264,11 @@ def test_a_run_has_its_folder_for_itself_and_says_what_is_old_or_missing():
             assert taken.returncode == 2 and "another run writes to build/runs/parte1-seed42" in taken.stderr, taken
             first.send_signal(signal.SIGINT)
             first.communicate(timeout=LIMIT)
-        # After a compile error, make leaves the old object and program.
+        # After a compile error, make leaves the old object and program. An old object of `--program` is no part of the program.
+        os.makedirs(f"{build}/obj/parte1/program")
         for path, text in ((f"{build}/obj/parte1-multicast/order.d", "build/obj/parte1-multicast/order.o: order.c \\\n order.h\norder.h:\n"),
-                           (f"{build}/obj/parte1-multicast/order.o", ""), (f"{house}/order.c", ""), (f"{house}/order.h", "")):
+                           (f"{build}/obj/parte1-multicast/order.o", ""), (f"{house}/order.c", ""), (f"{house}/order.h", ""),
+                           (f"{build}/obj/parte1/program/old.d", "build/obj/parte1/program/old.o: order.c\n")):
             with open(path, "w", encoding="utf-8") as file:
                 file.write(text)
             os.utime(path, (1, 1))

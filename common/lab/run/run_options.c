@@ -425,9 +425,9 @@ void run_warn_of_old_program(const struct run_options *options)
     if (run_program_folder(folder, sizeof folder, NULL) != 0) {
         return;
     }
-    /* The objects of the part and the shared ones, but not the lab's. */
-    snprintf(pattern, sizeof pattern, "%s/obj/{%s*,%s*/*,common,common/term,common/net,common/net/*}/*.d",
-             folder, program, program);
+    /* The objects of the part's folder and the shared ones. obj/parteN has the lab's, which `make all` does not build. */
+    snprintf(pattern, sizeof pattern, "%s/obj/{%s%s{,/*},common,common/term,common/net,common/net/*}/*.d",
+             folder, program, strcmp(program, "paxos") == 0 ? "" : "-*");
     (void)glob(pattern, GLOB_BRACE, NULL, &found);
     for (size_t i = 0; source == NULL && i < found.gl_pathc; i++) {
         if (file_read(found.gl_pathv[i], LIST_MAX, &list) == 0) {
