@@ -117,6 +117,8 @@ int config_members(const char *name, struct text self, struct text *members, siz
         has_self = has_self || text_equal(member, self);
         at += member.length;
     }
-    return *count == 0 || has_self ? 0
-                                   : refuse(error, name, all, N_("this node's NODE_ID must be among them"));
+    if (*count > 0 && !has_self) {
+        return refuse(error, name, all, N_("this node's NODE_ID must be among them"));
+    }
+    return 0;
 }

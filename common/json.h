@@ -43,9 +43,9 @@ struct json_object {
     size_t deepest; /* levels of the member that is being read */
 };
 
-/* Reads `text` as one JSON object. `object` is zeroed, or is reused from an earlier read. Its members are valid until the next
- * read or json_object_free. After ERROR_NOT_UTF8 or ERROR_NOT_JSON it is empty. Nesting deeper than JSON_DEPTH_MAX and
- * unpaired surrogates are ERROR_NOT_JSON, too. */
+/* Reads `text` as one JSON object. `object` is zeroed, or is reused from an earlier read. Its members are valid
+ * until the next read or json_object_free. After ERROR_NOT_UTF8 or ERROR_NOT_JSON it is empty. Nesting deeper than
+ * JSON_DEPTH_MAX and unpaired surrogates are ERROR_NOT_JSON, too. */
 int json_object_read(struct json_object *object, struct text text, struct error *error);
 
 /* The last member of that name, NULL if there is none. */

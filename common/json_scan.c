@@ -52,15 +52,20 @@ static bool read_hex(struct json_scan *scan, unsigned *unit)
 /* Skips the digits after \u. Surrogates must come in pairs. */
 static bool skip_unit(struct json_scan *scan)
 {
+    const char *unpaired = N_("half of a surrogate pair in a \\u escape");
     unsigned unit;
-    bool valid = read_hex(scan, &unit) && (unit < 0xDC00 || unit > 0xDFFF);
 
-    if (valid && unit >= 0xD800 && unit <= 0xDBFF) {
-        valid = scan->end - scan->at >= 2 && memcmp(scan->at, "\\u", 2) == 0;
-        scan->at += valid ? 2 : 0;
-        valid = valid && read_hex(scan, &unit) && unit >= 0xDC00 && unit <= 0xDFFF;
+    if (!read_hex(scan, &unit) || (unit >= 0xDC00 && unit <= 0xDFFF)) {
+        return fail(scan, unpaired);
     }
-    return valid || fail(scan, N_("half of a surrogate pair in a \\u escape"));
+    if (unit < 0xD800 || unit > 0xDBFF) {
+        return true;
+    }
+    if (scan->end - scan->at < 2 || memcmp(scan->at, "\\u", 2) != 0) {
+        return fail(scan, unpaired);
+    }
+    scan->at += 2;
+    return (read_hex(scan, &unit) && unit >= 0xDC00 && unit <= 0xDFFF) || fail(scan, unpaired);
 }
 
 static bool skip_escape(struct json_scan *scan)

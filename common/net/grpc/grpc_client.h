@@ -1,5 +1,5 @@
-/* A gRPC client for unary calls, over HTTP/2 (nghttp2 on libuv) with prior knowledge and without TLS. It connects at the first
- * call, and again after the connection is lost. Calls wait for the connection until their deadline. */
+/* A gRPC client for unary calls, over HTTP/2 (nghttp2 on libuv) with prior knowledge and without TLS. It connects at
+ * the first call, and again after the connection is lost. Calls wait for the connection until their deadline. */
 #ifndef ORDEM_GRPC_CLIENT_H
 #define ORDEM_GRPC_CLIENT_H
 
