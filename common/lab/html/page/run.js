@@ -1,6 +1,6 @@
 "use strict";
-/* Reads the data of the page: texts, runs, and events, which are inflated block by block. html_summary.c and
- * html_run.c write them. */
+/* Reads the data of the page: texts, runs, and events, which are inflated block by block. html_run.c
+ * writes them. */
 
 const BLOCKS_AT_ONCE = 5;  /* a view that needs more blocks shows density */
 const BLOCKS_KEPT = 12;    /* of one run */
