@@ -1,5 +1,5 @@
-/* Any bytes as a log: read, judged, told and drawn. Nothing may crash, and what holds may not both hold and be proven
- * broken. */
+/* Reads any bytes as a log, judges it, and writes the reports. Nothing may crash, and each violation needs a count and
+ * evidence. */
 #include "common/lab/history/log_record.h"
 #include "common/lab/judge/judge.h"
 #include "common/lab/report/report.h"
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Who tells it quotes lines: here there are none. */
+/* Writes all reports. They quote lines of a file, which is empty here. */
 static void tell(const struct history *history, const struct judgement *judgement)
 {
     static FILE *nowhere;

@@ -213,6 +213,8 @@ struct process {
     /* Only replicas and coordinators have lives. */
     struct life *lives, *last_life;
     uint32_t life_count;
+    int64_t ready_us, earliest_us; /* the lowest of all its lives */
+    bool has_crashed;              /* in any life */
 };
 
 /* Initialize with zeros. */
@@ -328,6 +330,13 @@ static inline const struct life *history_last_incarnation(const struct history *
 static inline bool process_is_up(const struct process *process)
 {
     return process->role == ROLE_REPLICA && !process->cut && !process->last_life->crashed;
+}
+
+/* Returns true if such a replica also became ready. judge.h defines the duties of a correct process. */
+static inline bool process_is_correct(const struct history *history, uint32_t process)
+{
+    return process_is_up(&history->processes[process]) &&
+           history->processes[process].earliest_us != INT64_MAX;
 }
 
 /* The uncertainty between two clocks: a line of `earlier` surely precedes a line of `later` only if its time is

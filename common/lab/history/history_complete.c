@@ -66,6 +66,8 @@ static void add_life(struct history *history, uint32_t process, size_t first, si
     if (lacks_ready) {
         life.earliest_us = log->starts > 0 ? life.start_us : INT64_MIN / 2;
     }
+    log->ready_us = MIN(log->ready_us, life.ready_us);
+    log->earliest_us = MIN(log->earliest_us, life.earliest_us);
     index_deliveries(history, &life);
     *memory_add(history->lives, history->life_count, history->life_capacity) = life;
 }
@@ -151,6 +153,7 @@ static void split_into_lives(struct history *history, uint32_t process)
     uint32_t *counted = names_new_none(room);
     size_t first = 0;
 
+    log->ready_us = log->earliest_us = INT64_MAX;
     for (size_t i = 0; i < log->event_count; i++) {
         uint32_t number = log->events[i];
         bool unlogged = restarts_unlogged(history, log, counted, room, log->events[first], number);
@@ -214,6 +217,7 @@ static void note_crash(struct history *history, struct life *life)
         life->crashed |= !life->left;
         life->crashed_us = MIN(life->crashed_us, life[1].start_us);
     }
+    history->processes[life->process].has_crashed |= life->crashed;
 }
 
 static void find_lives(struct history *history)

@@ -19,17 +19,6 @@ struct delivering {
     uint64_t due, unclear, in_transit; /* deliveries */
 };
 
-bool process_is_correct(const struct history *history, uint32_t process)
-{
-    const struct process *log = &history->processes[process];
-    bool ready = false;
-
-    for (uint32_t i = 0; i < log->life_count; i++) {
-        ready |= log->lives[i].earliest_us != INT64_MAX;
-    }
-    return ready && process_is_up(log);
-}
-
 static struct index_range *range_of(const struct delivering *delivering, const struct life *life,
                                     uint32_t sender)
 {
@@ -152,8 +141,7 @@ static bool got_older_command(const struct history *history, const struct proces
 
 /* For a command whose send line is missing: returns true if the process may have joined only after the send. In logs
  * that have no send lines at all, a delivery counts as the send, except for a process that delivered nothing. */
-static bool may_have_joined_later(const struct delivering *delivering, uint32_t process, int64_t joined_us,
-                                  uint32_t command)
+static bool may_have_joined_later(const struct delivering *delivering, uint32_t process, uint32_t command)
 {
     const struct history *history = delivering->history;
     uint32_t sender = history->commands[command].sender_process;
@@ -163,7 +151,8 @@ static bool may_have_joined_later(const struct delivering *delivering, uint32_t 
         return true;
     }
     if (log != NULL && log->life_count > 0 && log->starts > 0 &&
-        log->lives[0].start_us > joined_us + history_slack(history, process, sender)) {
+        log->lives[0].start_us >
+            history->processes[process].ready_us + history_slack(history, process, sender)) {
         return false;
     }
     return delivering->logs_sends || history->processes[process].delivery_count == 0;
@@ -179,28 +168,22 @@ static enum duty duty_of(const struct delivering *delivering, uint32_t number, u
     int64_t sent_us = sent->wall_us;
     int64_t before_us = history_slack(history, sent->process, number);
     int64_t after_us = history_slack(history, number, sent->process);
-    int64_t joined_us = INT64_MAX;
-    int64_t earliest_us = INT64_MAX;
 
-    /* A process that delivered an earlier and a later command of the sender was present, regardless of the clocks. */
+    /* A process that delivered an earlier and a later command of the sender was present, whatever the clocks say. */
     bool one_clock = before_us + after_us == 0;
     bool joined = !one_clock && delivered_other(delivering, process->last_life, command, false);
     if (joined && process->life_count == 1 &&
         delivered_other(delivering, process->last_life, command, true)) {
         return DUTY_DELIVER;
     }
-    for (const struct life *life = process->lives; life <= process->last_life; life++) {
-        joined_us = MIN(joined_us, life->ready_us);
-        earliest_us = MIN(earliest_us, life->earliest_us);
-    }
     if (find_absence(history, number, sent, true, true) != NULL) {
         return DUTY_NONE;
     }
-    if (!joined && sent_us + before_us < earliest_us) {
+    if (!joined && sent_us + before_us < process->earliest_us) {
         return got_older_command(history, process) ? DUTY_UNCLEAR : DUTY_NONE;
     }
-    if ((!joined && sent_us - after_us < joined_us) ||
-        (sent->kind == EVENT_DELIVER && may_have_joined_later(delivering, number, joined_us, command)) ||
+    if ((!joined && sent_us - after_us < process->ready_us) ||
+        (sent->kind == EVENT_DELIVER && may_have_joined_later(delivering, number, command)) ||
         find_absence(history, number, sent, true, false) != NULL) {
         return DUTY_UNCLEAR;
     }
@@ -465,16 +448,6 @@ static void tell_altered(struct verdict *verdict, uint32_t second)
     }
 }
 
-static bool has_crashed(const struct process *process)
-{
-    for (uint32_t i = 0; i < process->life_count; i++) {
-        if (process->lives[i].crashed) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* By command: its sender's log mentions it. The caller frees the array. */
 static bool *find_mentioned(const struct history *history)
 {
@@ -511,7 +484,7 @@ void judge_no_creation(struct judging *judging, struct verdict *verdict)
         if (sender->send_count == 0 || sender->cut) {
             continue;
         }
-        if (has_crashed(sender) || !history->trusted || history->running) {
+        if (sender->has_crashed || !history->trusted || history->running) {
             unlogged++;
         } else if (verdict_break(verdict)) {
             verdict_tell(verdict, _("{1} delivered {2} in the name of {3}, but {3} never sent that command"),

@@ -48,9 +48,6 @@ static inline uint32_t *last_sets_of(const struct judgement *judgement, uint32_t
 void judging_compare_keys(struct judging *judging,
                           uint32_t (*content)(const struct history *, uint32_t event));
 
-/* Returns true for a replica that became ready, is up in the end, and has a whole log. */
-bool process_is_correct(const struct history *history, uint32_t process);
-
 /* Returns the highest number up to `seq` that is in no log, or 0. */
 int64_t find_unlogged_seq(const struct history *history, int64_t seq);
 
