@@ -212,9 +212,9 @@ struct process {
 
     /* Only replicas and coordinators have lives. */
     struct life *lives, *last_life;
-    uint32_t life_count;
     int64_t ready_us, earliest_us; /* the lowest of all its lives */
-    bool has_crashed;              /* in any life */
+    uint32_t life_count;
+    bool has_crashed; /* in any life */
 };
 
 /* Initialize with zeros. */
