@@ -79,7 +79,7 @@ void json_write_member(struct buffer *out, const struct json_member *member);
 /* Writes `text` (valid UTF-8) as a JSON string. Also escapes U+007F to U+009F, which a terminal would obey. */
 void json_write_string(struct buffer *out, struct text text);
 
-/* Append `before` (",\"name\":") unchanged, then a string, a number or JSON text. */
+/* These functions append `before` unchanged, such as ",\"name\":", and then a value. */
 static inline void json_add_string(struct buffer *out, const char *before, struct text text)
 {
     buffer_add_string(out, before);

@@ -19,7 +19,7 @@ static void send_request(struct chat_session *session, uint64_t now_ms)
     struct text frames[] = {text_of(""), buffer_text(&session->request)};
 
     session->retry_at_ms = now_ms + session->timeout_ms;
-    (void)zmq_socket_send(&session->requests, frames, 2, NULL); /* a retry covers a failure */
+    (void)zmq_socket_send(&session->requests, frames, 2, NULL); /* after a failure, the client retries */
 }
 
 /* Ends the request, and wipes it because it may contain a password. */

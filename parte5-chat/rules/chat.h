@@ -7,8 +7,7 @@
 #include "common/recent.h"
 #include "parte5-chat/rules/change.h"
 
-/* uthash calls this only when memory has run out. */
-#define uthash_fatal(message) memory_new(SIZE_MAX)
+#define uthash_fatal(message) memory_exhausted()
 #include <uthash.h>
 
 #define CHAT_BODY_MAX    (16 * 1024) /* bytes */

@@ -115,7 +115,7 @@ void client_send(const struct client_call *given)
     char *room = (char *)(call + 1);
 
     *call = *given;
-    call->ask = (struct cluster_ask){.anybody = operation->stale, .on_done = on_answer};
+    call->ask = (struct cluster_ask){.any_proposer = operation->stale, .on_done = on_answer};
     keep_text(&operation->operation, &room);
     keep_text(&operation->resource, &room);
     keep_text(&operation->data, &room);

@@ -54,7 +54,7 @@ struct client_load {
 };
 
 struct client_service {
-    struct process process;
+    struct paxos_process process;
     struct http_server page_server; /* the same paths at PAGE_PORT */
     struct paxos_client client;
     struct client_members members;
@@ -67,7 +67,7 @@ struct client_service {
     struct json_object object;
 };
 
-static struct client_service *service_of(struct process *process)
+static struct client_service *service_of(struct paxos_process *process)
 {
     return container_of(process, struct client_service, process);
 }
@@ -428,7 +428,7 @@ static const struct process_route routes[] = {
 
 /* ---- callbacks ---- */
 
-static void write_status(struct process *process, cJSON *page)
+static void write_status(struct paxos_process *process, cJSON *page)
 {
     struct client_service *service = service_of(process);
 
@@ -460,13 +460,13 @@ static void on_page_request(struct http_server *server, struct http_exchange *ex
     main->on_request(main, exchange, request);
 }
 
-static void on_tick(struct process *process, uint64_t now_ms)
+static void on_tick(struct paxos_process *process, uint64_t now_ms)
 {
     (void)now_ms;
     client_members_tick(&service_of(process)->members);
 }
 
-static void on_leave(struct process *process)
+static void on_leave(struct paxos_process *process)
 {
     struct client_service *service = service_of(process);
 
@@ -482,7 +482,7 @@ static void on_leave(struct process *process)
 static int open_service(struct client_service *service, const struct client_options *options,
                         struct error *error)
 {
-    struct process *process = &service->process;
+    struct paxos_process *process = &service->process;
     struct paxos_client *client = &service->client;
     uv_loop_t *loop = &process->runtime.loop;
     const struct uuid uuid = uuid_new();

@@ -219,7 +219,7 @@ const char *client_members_address(const struct client_members *members)
     return id <= clients->count ? clients->items[id - 1].client.target.authority : NULL;
 }
 
-int client_members_open(struct client_members *members, struct process *process, struct error *error)
+int client_members_open(struct client_members *members, struct paxos_process *process, struct error *error)
 {
     int code = 0;
 

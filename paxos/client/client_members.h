@@ -31,7 +31,7 @@ struct member_role {
 };
 
 struct client_members {
-    struct process *process;
+    struct paxos_process *process;
     struct member_role roles[ROLES];
     struct client_history lines;                        /* of all logs, in order of arrival */
     struct http_exchange *forwarded[MEMBERS_ASKED_MAX]; /* requests under way, by the tag of their call */
@@ -40,7 +40,7 @@ struct client_members {
 };
 
 /* Reads PROPOSERS, ACCEPTORS, LEARNERS, STORES and CLIENTS, each of which may be missing. ERROR_CONFIG. */
-int client_members_open(struct client_members *members, struct process *process, struct error *error);
+int client_members_open(struct client_members *members, struct paxos_process *process, struct error *error);
 
 /* A page is open: starts or prolongs the polling. */
 void client_members_look(struct client_members *members);

@@ -27,7 +27,7 @@ struct learner_fetch {
 };
 
 struct learner_process {
-    struct process process;
+    struct paxos_process process;
     struct peers acceptors, proposers, learners, stores, clients;
     uv_timer_t beat; /* every HEARTBEAT_MS */
 
@@ -55,7 +55,7 @@ struct learner_process {
     struct buffer canonical;
 };
 
-static inline struct learner_process *learner_of(struct process *process)
+static inline struct learner_process *learner_of(struct paxos_process *process)
 {
     return container_of(process, struct learner_process, process);
 }

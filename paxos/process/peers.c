@@ -219,7 +219,7 @@ static void peer_call_travel(struct peer_call *call, struct text body)
     }
 }
 
-void peers_release(struct process *process)
+void peers_release(struct paxos_process *process)
 {
     for (struct peers *peers = process->peers; peers != NULL; peers = peers->next) {
         stalls_release(&peers->going);
@@ -295,7 +295,7 @@ uint32_t peers_post(struct peers *peers, uint32_t set, const char *path, const s
     return peers_call(peers, set, path, body, tag, (uint64_t)PEER_TIMEOUTS * peers->process->timeout_ms);
 }
 
-void peers_send(struct process *process, const struct paxos_action *action)
+void peers_send(struct paxos_process *process, const struct paxos_action *action)
 {
     static const char *const paths[] = {[PAXOS_PREPARE] = "/prepare", [PAXOS_ACCEPT] = "/accept",
                                         [PAXOS_CONFIRM] = "/confirm", [PAXOS_HEARTBEAT] = "/leader-heartbeat",
@@ -330,7 +330,7 @@ static void add_peer(cJSON *list, const struct peer *peer)
     document_add_unsigned(item, "dropped", peer->dropped);
 }
 
-void peers_write_status(const struct process *process, cJSON *list)
+void peers_write_status(const struct paxos_process *process, cJSON *list)
 {
     for (const struct peers *peers = process->peers; peers != NULL; peers = peers->next) {
         for (uint32_t i = 1; i <= peers->count; i++) {
@@ -366,7 +366,7 @@ static int open_peer(struct peers *peers, const char *variable, struct text item
     return 0;
 }
 
-int peers_open(struct peers *peers, struct process *process, enum peer_role role, bool required,
+int peers_open(struct peers *peers, struct paxos_process *process, enum peer_role role, bool required,
                struct error *error)
 {
     static const char *const names[ROLES] = {"proposer", "acceptor", "learner", "store", "client"};
@@ -407,7 +407,7 @@ static void close_stalls(struct stalls *stalls)
     stalls_close(stalls);
 }
 
-void peers_close(struct process *process)
+void peers_close(struct paxos_process *process)
 {
     struct held_message *held;
 

@@ -154,7 +154,7 @@ void proposer_state_checkpoint(struct proposer_state *state, uint64_t first)
 
 /* ---- the state ---- */
 
-int proposer_state_open(struct proposer_state *state, struct process *process, struct error *error)
+int proposer_state_open(struct proposer_state *state, struct paxos_process *process, struct error *error)
 {
     *state = (struct proposer_state){.process = process, .first = 1};
     snprintf(state->path, sizeof state->path, "%s/proposer_%" PRIu32 "_state.json", process->folder,

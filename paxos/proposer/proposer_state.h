@@ -14,7 +14,7 @@
 #define STATE_PATH_MAX (PROCESS_PATH_MAX + 64)
 
 struct proposer_state {
-    struct process *process;
+    struct paxos_process *process;
     uint64_t round; /* the highest that may have been used; 0: none */
     uint64_t first; /* all before this instance is decided; 1 if that is not known */
 
@@ -29,7 +29,7 @@ struct proposer_state {
 };
 
 /* Reads the files. ERROR_FILE. */
-int proposer_state_open(struct proposer_state *state, struct process *process, struct error *error);
+int proposer_state_open(struct proposer_state *state, struct paxos_process *process, struct error *error);
 
 /* Returns 0 once the round is on disk. After ERROR_FILE the old state remains. */
 int proposer_state_save(struct proposer_state *state, uint64_t round, struct error *error);

@@ -16,7 +16,7 @@
 
 enum verdict {
     VERDICT_AGREED,  /* these members decide */
-    VERDICT_PROPOSE, /* all must store the list first */
+    VERDICT_PROPOSE, /* the acceptors must store the member list first */
     VERDICT_ANYBODY, /* any acceptor counts: one is of a version without lists */
     VERDICT_NO,      /* see the obstacle */
 };

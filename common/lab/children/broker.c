@@ -220,7 +220,7 @@ static void make_environment(const struct broker_node *node, struct environment 
     environment_add(environment, "RABBITMQ_LOGS=%s/node%u.log", scratch, number);
     environment_add(environment, "RABBITMQ_NODE_ONLY=1"); /* the boot script starts RabbitMQ */
     environment_add(environment, "BOOT_SCRIPT=%s/node%u.boot", scratch, number);
-    /* Makes the start script exec the server instead of forking it. -noinput below disables the input again. */
+    /* With this variable, the start script execs the server instead of forking it. -noinput below still disables input. */
     environment_add(environment, "RABBITMQ_ALLOW_INPUT=1");
     environment_add(environment, "RABBITMQ_SCHEDULER_BIND_TYPE=u"); /* do not pin threads to cores */
     /* Without -name, RabbitMQ would start epmd. */

@@ -236,16 +236,6 @@ const struct fault_record *history_find_fault(const struct history *history, uin
     return NULL;
 }
 
-uint32_t *history_own_deliveries(const struct history *history)
-{
-    uint32_t *deliveries = memory_new(history->command_count * sizeof *deliveries);
-
-    for (uint32_t c = 0; c < history->command_count; c++) {
-        deliveries[c] = history_delivery(history, history->commands[c].sender_process, c);
-    }
-    return deliveries;
-}
-
 uint32_t history_delivery(const struct history *history, uint32_t process, uint32_t command)
 {
     uint32_t delivery = HISTORY_NONE;

@@ -321,11 +321,6 @@ static inline struct text history_process_name(const struct history *history, ui
     return history_text(history, history->processes[process].name);
 }
 
-static inline const struct life *history_last_incarnation(const struct history *history, uint32_t process)
-{
-    return history->processes[process].last_life;
-}
-
 /* Returns true for a replica that is up in the end and has a whole log. */
 static inline bool process_is_up(const struct process *process)
 {
@@ -437,8 +432,5 @@ static inline uint32_t life_delivery(const struct life *life, uint32_t command)
 
 /* The process's first delivery of a command, in any life, or HISTORY_NONE. The process may be HISTORY_NONE. */
 uint32_t history_delivery(const struct history *history, uint32_t process, uint32_t command);
-
-/* By command: its first delivery at the node that sent it, or HISTORY_NONE. The caller frees the array. */
-uint32_t *history_own_deliveries(const struct history *history);
 
 #endif

@@ -73,7 +73,7 @@ static int log_rewrite(int *descriptor, const char *path, log_rewriter *rewrite,
 
 struct layout {
     FILE *out;
-    size_t lines; /* written */
+    size_t lines; /* the number of lines written to `out` */
     struct json_object object;
     struct buffer partial; /* Docker keeps a long line in pieces */
 };

@@ -453,7 +453,7 @@ static bool convert_fields(struct buffer *json, struct text rest, bool foreign)
     return true;
 }
 
-/* Converts a line, which starts at its time, into `json`. Returns false if it is cut. */
+/* Converts a text line that starts with its time into `json`. Returns false if the line is truncated. */
 static bool convert_text_form(struct buffer *json, struct text line)
 {
     const char *node = find(line, NODE_START);

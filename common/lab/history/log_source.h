@@ -27,8 +27,8 @@ struct log_sources {
     unsigned partial_groups;       /* groups of the patterns that cannot identify commands */
 };
 
-/* Adds what `argument` names: a file, "-", a folder (its *.jsonl, *.log, *.txt and the like, or those of the folders in
- * it), or a pattern that the shell did not expand. Errors: ERROR_FILE (nothing there, not readable, no text). */
+/* Adds a file, "-", a folder, or a pattern that the shell did not expand. A folder contributes its *.jsonl, *.log, *.txt
+ * and similar files, or those of its subfolders. Returns ERROR_FILE if there is no readable text file. */
 int log_sources_add(struct log_sources *sources, const char *argument, struct error *error);
 
 /* Reads every source into `history` and completes it. Lines that are damaged become problems of the history.

@@ -239,15 +239,13 @@ static void add_operations(struct drill *drill)
 static void add_typed(struct drill *drill)
 {
     const struct history *history = drill->history;
-    uint32_t *deliveries = history_own_deliveries(history);
 
-    for (size_t c = 0; c < history->command_count; c++) {
+    for (uint32_t c = 0; c < history->command_count; c++) {
         uint32_t sent = history->commands[c].send_event;
         if (sent != HISTORY_NONE && history->events[sent].process != drill->process) {
-            add_request(drill, sent, deliveries[c], true);
+            add_request(drill, sent, history_delivery(history, history->commands[c].sender_process, c), true);
         }
     }
-    free(deliveries);
 }
 
 /* ---- drills: the losses in the end ---- */
@@ -295,8 +293,7 @@ static void find_losses(struct drill *drill)
     for (uint32_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
         is_cut |= process->cut;
-        if (process->role == ROLE_REPLICA && !process->cut &&
-            !history_last_incarnation(history, p)->crashed) {
+        if (process_is_up(process)) {
             count_missing(drill, p);
         }
     }

@@ -77,7 +77,7 @@ static inline bool fault_watch_clock_is_stopped(const struct fault_watch *watch)
     return watch->stopped_at_ms != 0;
 }
 
-/* True once for each time-out of NET_NEXT, and stops the clock again: for a caller that fires its rule's time-out itself. */
+/* Returns true once for each time-out of NET_NEXT, and stops the clock again. The caller then fires its rule's time-out. */
 bool fault_watch_take_timeout(struct fault_watch *watch);
 
 /* The caller has taken all held messages. The watch may be freed once the loop has run its close callback. */

@@ -167,7 +167,7 @@ static void on_call_done(struct http_call *call, const struct http_response *res
     if (status == HTTP_TEMPORARY_REDIRECT && !cluster->closing) {
         follow_redirect(ask, response);
     } else if (status > 0 && status < 500 && status != HTTP_TEMPORARY_REDIRECT) {
-        cluster->leader = status < 300 && !ask->anybody ? ask->target : cluster->leader;
+        cluster->leader = status < 300 && !ask->any_proposer ? ask->target : cluster->leader;
         finish(ask, (struct cluster_answer){.status = status,
                                             .body = response->body,
                                             .proposer = cluster->targets[ask->target].target.authority});

@@ -41,7 +41,7 @@ struct cluster_answer {
 
 /* A command in progress. The caller owns it, zeroes it before its first use, and keeps it until on_done. */
 struct cluster_ask {
-    bool anybody; /* any proposer may answer, not only the leader */
+    bool any_proposer; /* any proposer may answer, not only the leader */
 
     /* The command has ended. The callback may reuse or free it. */
     void (*on_done)(struct cluster_ask *, const struct cluster_answer *);
