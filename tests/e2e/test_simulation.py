@@ -93,7 +93,7 @@ def expect_found(seeds):
         for name, change in bugs.items():
             with simulation_of(folder, with_bug(folder, *change)) as simulation:
                 missed += [(folder, name, seed) for seed in seeds
-                           if not any(search(simulation, seed, runs).returncode == 1 for runs in (200, 2000))]
+                           if not any(search(simulation, seed, runs).returncode == 1 for runs in (20, 200, 2000))]
     assert not missed, missed
 
 
