@@ -203,9 +203,9 @@ test-docker: ## the compositions, in real containers, one at a time (needs Docke
 	@JOBS=1 tests/run $(wildcard tests/e2e/docker_*.py)
 
 test-seeds: setup_groups = build run test
-test-seeds: $(programs) $(try_libraries) ## 100 seeds for each part and exercise, 100 kills for Paxos and the chat (an hour)
+test-seeds: $(programs) $(try_libraries) ## 100 seeds for each part and exercise, 100 kills for Paxos and the chat (two hours)
 	@BUILD=$(OUT) tests/run tests/e2e/seeds.py tests/e2e/paxos_kills.py tests/e2e/chat_kills.py
-	@BUILD=$(OUT) ORDEM_LONG=yes SEEDS=100 tests/run tests/e2e/test_exercises.py tests/e2e/test_simulation.py
+	@BUILD=$(OUT) ORDEM_LONG=yes SEEDS=100 tests/run tests/e2e/test_exercises.py tests/e2e/test_simulation.py tests/e2e/test_try_cluster.py
 
 fuzz: setup_groups = build fuzz
 fuzz: $(fuzzers) ## libFuzzer on everything that parses bytes from outside, FUZZ_SECONDS=60 each

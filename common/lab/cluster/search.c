@@ -24,7 +24,7 @@
 #define USUAL_RUNS     2000 /* the value of TRY_RUNS that leaves the number of runs unchanged */
 #define SHARES         4
 #define CANDIDATES     3 /* in each share, so many failing runs of a property compete for the shortest story */
-#define FAILURES_MAX   25 /* end a share's stage of random schedules: failing runs are slow */
+#define FAILURES_MAX   25 /* a share ends its random schedules after so many, because failing runs are slow */
 #define RUN_SECONDS    2  /* of processor time */
 #define SHRINK_SECONDS 20 /* the replay of a random schedule also shrinks it */
 #define AGAIN          "--again="
