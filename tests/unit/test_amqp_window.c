@@ -24,14 +24,11 @@ static bool is_empty(const struct amqp_window *window)
 
 static void free_done(struct amqp_window *window)
 {
-    struct amqp_job *job;
-    struct amqp_job *next;
-
-    DL_FOREACH_SAFE(window->done, job, next)
-    {
+    while (window->done != NULL) {
+        struct amqp_job *job = window->done;
+        window->done = job->next;
         free(job);
     }
-    window->done = NULL;
 }
 
 static void end(struct amqp_window *window)

@@ -11,7 +11,7 @@
 #define EXACT_MAX         (INT64_C(1) << 53) /* a browser's numbers are doubles */
 #define TEXT_SHOWN        4096               /* bytes of a key, a value or a line that go into the report */
 #define LINES_SHOWN       50000              /* lines that go into the report as they are */
-#define KEYS_SHOWN        5000               /* keys whose values differ; the same limit holds for the others */
+#define KEYS_SHOWN        5000               /* keys whose values differ; again for the others */
 #define MARKS_SHOWN       20000              /* events that are drawn at every scale */
 #define COLUMNS_SHOWN     200                /* of the table of orders */
 #define OVERVIEW_BINS     1200               /* of one process */

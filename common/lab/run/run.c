@@ -1,7 +1,7 @@
 #include "common/lab/run/run.h"
 
 #include "common/container_of.h"
-#include "common/lab/clients/clients.h"
+#include "common/lab/run/clients.h"
 #include "common/words.h"
 
 enum run_phase { PHASE_STARTING, PHASE_GREETING, PHASE_DRIVING, PHASE_QUIETING, PHASE_OVER };

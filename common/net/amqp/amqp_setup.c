@@ -84,10 +84,10 @@ static void send_consume(struct amqp_setup *setup, amqp_channel_t channel, size_
     char tag[24];
 
     snprintf(tag, sizeof tag, "%zu", step);
-    amqp_session_send(setup->session, channel, AMQP_BASIC_CONSUME_METHOD,
-                      &(amqp_basic_consume_t){.queue = amqp_cstring_bytes(setup->steps[step].name),
-                                              .consumer_tag = amqp_cstring_bytes(tag),
-                                              .no_ack = channel == LOCK_CHANNEL});
+    amqp_basic_consume_t consume = {.queue = amqp_cstring_bytes(setup->steps[step].name),
+                                    .consumer_tag = amqp_cstring_bytes(tag),
+                                    .no_ack = channel == LOCK_CHANNEL};
+    amqp_session_send(setup->session, channel, AMQP_BASIC_CONSUME_METHOD, &consume);
 }
 
 int64_t amqp_setup_find_step(const struct amqp_setup *setup, const amqp_basic_deliver_t *deliver)

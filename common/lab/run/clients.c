@@ -1,4 +1,4 @@
-#include "common/lab/clients/clients.h"
+#include "common/lab/run/clients.h"
 
 #include "common/clock.h"
 #include "common/container_of.h"

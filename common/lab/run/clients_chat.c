@@ -12,7 +12,7 @@
  *   deliver, discard  message_uuid sender_id command_type key value seq epoch ordem_local */
 #include "common/clock.h"
 #include "common/container_of.h"
-#include "common/lab/clients/clients.h"
+#include "common/lab/run/clients.h"
 #include "common/memory.h"
 #include "common/random.h"
 #include "parte5-chat/rules/lamport.h"
