@@ -2,7 +2,6 @@
 
 #include "common/memory.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -33,24 +32,28 @@ void buffer_add_int(struct buffer *buffer, int64_t number)
     buffer_add(buffer, digits + at, sizeof digits - at);
 }
 
-void buffer_add_format(struct buffer *buffer, const char *format, ...)
+void buffer_add_list(struct buffer *buffer, const char *format, va_list arguments)
 {
     char first_try[256]; /* most texts fit, and are formatted only once */
+    va_list again;
+
+    va_copy(again, arguments);
+    int length = vsnprintf(first_try, sizeof first_try, format, arguments);
+    if (length >= (int)sizeof first_try) {
+        vsnprintf(buffer_reserve(buffer, (size_t)length + 1), (size_t)length + 1, format, again);
+        buffer->length += (size_t)length;
+    } else if (length > 0) {
+        buffer_add(buffer, first_try, (size_t)length);
+        buffer_string(buffer);
+    }
+    va_end(again);
+}
+
+void buffer_add_format(struct buffer *buffer, const char *format, ...)
+{
     va_list arguments;
 
     va_start(arguments, format);
-    int length = vsnprintf(first_try, sizeof first_try, format, arguments);
+    buffer_add_list(buffer, format, arguments);
     va_end(arguments);
-    if (length <= 0) {
-        return;
-    }
-    char *room = buffer_reserve(buffer, (size_t)length + 1);
-    if ((size_t)length < sizeof first_try) {
-        memcpy(room, first_try, (size_t)length + 1);
-    } else {
-        va_start(arguments, format);
-        vsnprintf(room, (size_t)length + 1, format, arguments);
-        va_end(arguments);
-    }
-    buffer->length += (size_t)length;
 }

@@ -4,6 +4,7 @@
 
 #include "common/text.h"
 
+#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -49,6 +50,11 @@ static inline void buffer_add(struct buffer *buffer, const char *bytes, size_t l
     }
 }
 
+static inline void buffer_add_text(struct buffer *buffer, struct text text)
+{
+    buffer_add(buffer, text.bytes, text.length);
+}
+
 static inline void buffer_add_string(struct buffer *buffer, const char *string)
 {
     buffer_add(buffer, string, strlen(string));
@@ -60,7 +66,16 @@ static inline void buffer_add_char(struct buffer *buffer, char c)
     buffer->length++;
 }
 
+/* The content as a C string. The terminating NUL does not count in `length`. */
+static inline char *buffer_string(struct buffer *buffer)
+{
+    *buffer_reserve(buffer, 1) = '\0';
+    return buffer->bytes;
+}
+
 void buffer_add_int(struct buffer *buffer, int64_t number);
 void buffer_add_format(struct buffer *buffer, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void buffer_add_list(struct buffer *buffer, const char *format, va_list arguments)
+    __attribute__((format(printf, 2, 0)));
 
 #endif

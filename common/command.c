@@ -26,7 +26,7 @@ static enum command_verb find_verb(struct text word)
     } verbs[] = {{"SET", VERB_SET},   {"GET", VERB_GET},   {"PRINT", VERB_PRINT},
                  {"HELP", VERB_HELP}, {"EXIT", VERB_EXIT}, {"QUIT", VERB_EXIT}};
 
-    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
+    for (size_t i = 0; i < COUNT_OF(verbs); i++) {
         if (word.length == strlen(verbs[i].name) &&
             strncasecmp(word.bytes, verbs[i].name, word.length) == 0) {
             return verbs[i].verb;

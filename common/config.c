@@ -62,9 +62,8 @@ int config_choice(const char *name, const char *const *choices, int standard, in
     for (int i = 0; choices[i] != NULL; i++) {
         buffer_add_format(&allowed, "%s%s", i > 0 ? " " : "", choices[i]);
     }
-    buffer_add_char(&allowed, '\0');
-    int code =
-        error_set(error, ERROR_CONFIG, "%s is \"%.60s\": one of %s is allowed", name, text, allowed.bytes);
+    int code = error_set(error, ERROR_CONFIG, "%s is \"%.60s\": one of %s is allowed", name, text,
+                         buffer_string(&allowed));
     buffer_free(&allowed);
     return code;
 }

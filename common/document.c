@@ -70,7 +70,7 @@ void document_add_json(cJSON *parent, const char *name, struct text json)
 {
     struct buffer copy = {0};
 
-    buffer_add(&copy, json.bytes, json.length);
+    buffer_add_text(&copy, json);
     add_raw(parent, name, &copy);
 }
 

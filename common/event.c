@@ -17,7 +17,7 @@ static void add_machine(struct log *log)
     }
     if (fgets(id, sizeof id, file) != NULL) {
         snprintf(id, sizeof id, "%016" PRIx64, random_hash(text_trim(text_of(id))));
-        log_text(log, "machine", text_of(id));
+        log_string(log, "machine", id);
     }
     fclose(file);
 }
@@ -25,9 +25,9 @@ static void add_machine(struct log *log)
 void event_start(struct log *log, const char *part, const char *role)
 {
     if (log_begin(log, LOG_INFO, "start")) {
-        log_text(log, "part", text_of(part));
+        log_string(log, "part", part);
         if (role != NULL) {
-            log_text(log, "role", text_of(role));
+            log_string(log, "role", role);
         }
         log_int(log, "pid", getpid());
         add_machine(log);
@@ -41,7 +41,7 @@ void event_add_command(struct log *log, const struct message *message)
         log_id(log, "message_uuid", message->message_uuid);
     }
     log_text(log, "sender_id", message->sender_id);
-    log_text(log, "command_type", text_of(command_type_name(message->command_type)));
+    log_string(log, "command_type", command_type_name(message->command_type));
     if (message->command_type != COMMAND_PRINT && message->command_type != COMMAND_RULE) {
         log_text(log, "key", message->key);
     }
@@ -91,7 +91,7 @@ void event_hold(struct log *log, const struct message *message)
 void event_repeat(struct log *log, const struct message *message)
 {
     if (log_begin(log, LOG_INFO, "discard")) {
-        log_text(log, "reason", text_of("repeated"));
+        log_string(log, "reason", "repeated");
         event_add_command(log, message);
         log_end(log);
     }
@@ -128,7 +128,7 @@ void event_state(struct log *log, struct kv_store *store)
 void event_fault(struct log *log, const struct message *message, const char *fault, int64_t delay_ms)
 {
     if (log_begin(log, LOG_INFO, "fault")) {
-        log_text(log, "fault", text_of(fault));
+        log_string(log, "fault", fault);
         event_add_command(log, message);
         if (delay_ms >= 0) {
             log_int(log, "delay_ms", delay_ms);
@@ -141,9 +141,9 @@ void event_discard(struct log *log, struct discards *discards, const struct erro
                    uint64_t now_ms)
 {
     if (log_limit_admit(&discards->limits[-error->code], now_ms) && log_begin(log, LOG_WARNING, "discard")) {
-        log_text(log, "reason", text_of(error_name(error->code)));
-        log_text(log, "from", text_of(from));
-        log_text(log, "message", text_of(error->text));
+        log_string(log, "reason", error_name(error->code));
+        log_string(log, "from", from);
+        log_string(log, "message", error->text);
         log_end(log);
     }
 }
@@ -153,9 +153,9 @@ void event_discard_summary(struct log *log, struct discards *discards, uint64_t 
     for (int i = 1; i < ERROR_COUNT; i++) {
         uint64_t count = log_limit_take_suppressed(&discards->limits[i], now_ms, at_once);
         if (count > 0 && log_begin(log, LOG_WARNING, "discard")) {
-            log_text(log, "reason", text_of(error_name(-i)));
+            log_string(log, "reason", error_name(-i));
             log_int(log, "count", (int64_t)count);
-            log_text(log, "message", text_of(error_text(-i)));
+            log_string(log, "message", error_text(-i));
             log_end(log);
         }
     }

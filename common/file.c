@@ -6,9 +6,22 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+char *path_format(char path[PATH_MAX], const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    if (vsnprintf(path, PATH_MAX, format, arguments) >= PATH_MAX) {
+        path[0] = '\0';
+    }
+    va_end(arguments);
+    return path;
+}
 
 int file_write(int descriptor, struct text content)
 {

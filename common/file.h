@@ -5,7 +5,12 @@
 #include "common/buffer.h"
 #include "common/text.h"
 
+#include <limits.h>
 #include <sys/types.h>
+
+/* Formats a path that lives until the end of the enclosing block. A path that is too long becomes "". */
+#define PATH_OF(...) path_format((char[PATH_MAX]){0}, __VA_ARGS__)
+char *path_format(char path[PATH_MAX], const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Replaces a file atomically, even if the power fails: writes and flushes PATH.new, renames it, and flushes the
  * folder. `mode` is as in open(2). Returns 0 or an errno. After an error the file is unchanged, unless only the last

@@ -67,7 +67,7 @@ static void sort_members(struct json_object *object, size_t start, size_t first)
         }
     }
     object->text.length = start;
-    buffer_add(&object->text, object->scratch.bytes, object->scratch.length);
+    buffer_add_text(&object->text, buffer_text(&object->scratch));
 }
 
 /* ---- nested values ---- */
@@ -135,7 +135,7 @@ static void add_string(struct json_object *object, struct text written)
     struct text inside = {written.bytes + 1, written.length - 2};
 
     if (text_plain_length(inside) == inside.length) {
-        buffer_add(&object->text, written.bytes, written.length);
+        buffer_add_text(&object->text, written);
         return;
     }
     buffer_clear(&object->scratch);
@@ -156,7 +156,7 @@ static void add_value(struct json_object *object, struct json_scan *scan)
     } else if (json_scan_skip(scan, &value) && c == '"') {
         add_string(object, value);
     } else if (scan->wrong == NULL) {
-        buffer_add(&object->text, value.bytes, value.length);
+        buffer_add_text(&object->text, value);
     }
 }
 
@@ -289,7 +289,7 @@ void json_write_member(struct buffer *out, const struct json_member *member)
     if (member->kind == JSON_STRING) {
         json_write_string(out, member->text);
     } else {
-        buffer_add(out, member->text.bytes, member->text.length);
+        buffer_add_text(out, member->text);
     }
 }
 

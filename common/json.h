@@ -95,7 +95,7 @@ static inline void json_add_int(struct buffer *out, const char *before, int64_t 
 static inline void json_add_value(struct buffer *out, const char *before, struct text json)
 {
     buffer_add_string(out, before);
-    buffer_add(out, json.bytes, json.length);
+    buffer_add_text(out, json);
 }
 
 /* Writes a finite number with 15 digits, or with 16 or 17 if these are needed to read back the same double. */

@@ -167,7 +167,7 @@ static void add_text(struct log *log, const char *name, struct text text, struct
     if (log->as_text) {
         begin_screen_field(line, name);
         if (needs_no_quotes(text)) {
-            buffer_add(line, text.bytes, text.length);
+            buffer_add_text(line, text);
         } else {
             json_write_string(line, text);
         }
@@ -179,6 +179,11 @@ void log_text(struct log *log, const char *name, struct text text)
     add_text(log, name, text, &log->line);
 }
 
+void log_string(struct log *log, const char *name, const char *string)
+{
+    log_text(log, name, text_of(string));
+}
+
 void log_id(struct log *log, const char *name, struct text text)
 {
     add_text(log, name, text, &log->line_end);
@@ -188,11 +193,11 @@ void log_json(struct log *log, const char *name, struct text json)
 {
     if (log->as_json) {
         begin_json_field(log, name);
-        buffer_add(&log->json, json.bytes, json.length);
+        buffer_add_text(&log->json, json);
     }
     if (log->as_text) {
         begin_screen_field(&log->line, name);
-        buffer_add(&log->line, json.bytes, json.length);
+        buffer_add_text(&log->line, json);
     }
 }
 
@@ -223,7 +228,7 @@ static void write_event(struct log *log)
 
     log_sink_add(&log->file, buffer_text(&log->json), "\n");
     if (log->as_text) {
-        buffer_add(&log->line, log->line_end.bytes, log->line_end.length);
+        buffer_add_text(&log->line, buffer_text(&log->line_end));
         buffer_clear(&log->line_end);
         log_sink_add(&log->screen, buffer_text(&log->line), line_break);
     } else if (log->options.screen_short) {
@@ -263,7 +268,7 @@ void log_say(struct log *log, enum log_level level, const char *event, const cha
     vsnprintf(sentence, sizeof sentence, format, arguments);
     va_end(arguments);
     text_make_printable(sentence);
-    log_text(log, "message", text_of(sentence));
+    log_string(log, "message", sentence);
     log_end(log);
 }
 
@@ -317,7 +322,7 @@ static bool add_short_head(struct buffer *line, const struct json_object *event)
     char utc[CLOCK_TEXT_LENGTH + 1];
     struct tm parts = {0};
 
-    snprintf(utc, sizeof utc, "%.*s", (int)ts.length, ts.bytes);
+    text_copy(utc, sizeof utc, ts);
     const char *fraction = strptime(utc, "%Y-%m-%dT%H:%M:%S", &parts);
     if (fraction == NULL) {
         return false;
@@ -355,7 +360,7 @@ static void add_short_field(struct buffer *line, const struct json_member *field
 
     buffer_add_format(line, " %.*s=", (int)field->name.length, field->name.bytes);
     if (needs_no_quotes(field->text)) {
-        buffer_add(line, field->text.bytes, field->text.length);
+        buffer_add_text(line, field->text);
     } else {
         json_write_member(line, field);
     }

@@ -83,6 +83,7 @@ bool log_begin(struct log *log, enum log_level level, const char *event);
 
 /* Add a field. Names are static and need no escapes; texts are UTF-8. */
 void log_text(struct log *log, const char *name, struct text text);
+void log_string(struct log *log, const char *name, const char *string);
 void log_id(struct log *log, const char *name, struct text text); /* comes last on the screen */
 void log_int(struct log *log, const char *name, int64_t number);
 void log_double(struct log *log, const char *name, double number);

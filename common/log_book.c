@@ -16,7 +16,7 @@ static void keep(struct log_book *book, struct text line)
     if (line.length <= LOG_BOOK_LINE) {
         struct buffer *slot = &book->lines[book->kept++ % LOG_BOOK_KEPT];
         buffer_clear(slot);
-        buffer_add(slot, line.bytes, line.length);
+        buffer_add_text(slot, line);
     }
 }
 

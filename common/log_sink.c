@@ -51,7 +51,7 @@ void log_sink_add(struct log_sink *sink, struct text line, const char *end)
         sink->lost_lines++;
         return;
     }
-    buffer_add(&sink->pending, line.bytes, line.length);
+    buffer_add_text(&sink->pending, line);
     buffer_add_string(&sink->pending, end);
 }
 

@@ -96,7 +96,7 @@ static struct rule_program *find_or_start(struct text node)
     const char *command = getenv(RULE_PROGRAM_VARIABLE);
     struct rule_program *program = programs;
 
-    while (program != NULL && !text_equal(text_of(program->node), node)) {
+    while (program != NULL && !text_is(node, program->node)) {
         program = program->next;
     }
     if (program == NULL) {
@@ -193,7 +193,7 @@ static const char *const names[] = {
     [ACTION_DISCARD] = "discard", [ACTION_RECORD] = "record",      [ACTION_REFUSE] = "refuse",
     [ACTION_RECOVER] = "recover", [ACTION_STEP_DOWN] = "step_down"};
 
-#define ACTION_COUNT (sizeof names / sizeof *names)
+#define ACTION_COUNT COUNT_OF(names)
 
 void rule_answer_add(struct buffer *out, const struct action *action)
 {
@@ -209,7 +209,7 @@ static int add_action(struct text name, struct text message, struct actions *out
 {
     size_t type = 0;
 
-    while (type < ACTION_COUNT && !text_equal(name, text_of(names[type]))) {
+    while (type < ACTION_COUNT && !text_is(name, names[type])) {
         type++;
     }
     if (type == ACTION_COUNT) {
@@ -245,7 +245,7 @@ static void read_state(struct text item, const struct rule_state *state)
     while (json_scan_member(&scan, &name) && json_scan_skip(&scan, &value)) {
         if (text_to_int(value, INT64_MIN, INT64_MAX, &number)) {
             state->set(state->owner, name, number);
-        } else if (text_equal(value, text_of("true")) || text_equal(value, text_of("false"))) {
+        } else if (text_is(value, "true") || text_is(value, "false")) {
             state->set(state->owner, name, value.length == 4);
         }
     }
@@ -262,16 +262,16 @@ static int read_action(struct text item, struct actions *out, const struct rule_
 
     json_scan_enter(&scan, '{');
     while (json_scan_member(&scan, &name) && json_scan_skip(&scan, &value)) {
-        if (text_equal(name, text_of("action")) && value.bytes[0] == '"') {
+        if (text_is(name, "action") && value.bytes[0] == '"') {
             action = (struct text){value.bytes + 1, value.length - 2};
-        } else if (text_equal(name, text_of("message")) && value.bytes[0] == '{') {
+        } else if (text_is(name, "message") && value.bytes[0] == '{') {
             message = value;
         }
     }
     if (!json_scan_end(&scan) || action.bytes == NULL) {
         return error_set(error, ERROR_FIELD_MISSING, "an action is an object with the member \"action\"");
     }
-    if (text_equal(action, text_of("state"))) {
+    if (text_is(action, "state")) {
         read_state(item, state);
         return 0;
     }

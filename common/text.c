@@ -1,6 +1,7 @@
 #include "common/text.h"
 
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 int text_compare(struct text a, struct text b)
@@ -208,6 +209,11 @@ bool text_is_one_of(struct text text, const char *words)
         }
     }
     return false;
+}
+
+void text_copy(char *room, size_t size, struct text text)
+{
+    snprintf(room, size, "%.*s", text_precision(text, size), text.length > 0 ? text.bytes : "");
 }
 
 size_t texts_length(const struct text *texts, size_t count)

@@ -9,6 +9,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#define COUNT_OF(array) (sizeof(array) / sizeof *(array))
+
 struct text {
     const char *bytes; /* not NUL-terminated; NULL for an absent text, as opposed to an empty one */
     size_t length;     /* in bytes */
@@ -23,6 +25,11 @@ static inline struct text text_of(const char *string)
 static inline bool text_equal(struct text a, struct text b)
 {
     return a.length == b.length && (a.length == 0 || memcmp(a.bytes, b.bytes, a.length) == 0);
+}
+
+static inline bool text_is(struct text text, const char *string)
+{
+    return text_equal(text, text_of(string));
 }
 
 /* The value of a hexadecimal digit, in any letter case; -1 for other characters. It does not depend on the locale. */
@@ -75,6 +82,9 @@ bool text_skip(struct text *text, const char *prefix);
 
 /* True if the text is one of the space-separated `words`. */
 bool text_is_one_of(struct text text, const char *words);
+
+/* Copies the text into `room` as a C string. Cuts a text that is too long. */
+void text_copy(char *room, size_t size, struct text text);
 
 /* The total length of several texts. texts_copy copies them into `room`, and points `copies` there. */
 size_t texts_length(const struct text *texts, size_t count);

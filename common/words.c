@@ -57,7 +57,7 @@ static void bind_catalogue(void)
         return;
     }
     char *folder_end = strrchr(path, '/');
-    for (size_t i = 0; !found && i < sizeof places / sizeof *places; i++) {
+    for (size_t i = 0; !found && i < COUNT_OF(places); i++) {
         memcpy(folder_end, places[i], strlen(places[i]) + 1);
         snprintf(file, sizeof file, "%s/" LANGUAGE "/LC_MESSAGES/" DOMAIN ".mo", path);
         found = access(file, R_OK) == 0;

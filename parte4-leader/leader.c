@@ -184,10 +184,9 @@ void leader_step_down(struct node *node)
     if (log_begin(&node->replica.log, LOG_WARNING, "step_down")) {
         log_int(&node->replica.log, "epoch", node->order.epoch);
         log_int(&node->replica.log, "newer_epoch", node->order.known_epoch);
-        log_text(&node->replica.log, "leader", text_of(node->leader_name));
-        log_text(&node->replica.log, "message",
-                 text_of(
-                     "two leaders were started: this one takes no more writes; restart it as a follower"));
+        log_string(&node->replica.log, "leader", node->leader_name);
+        log_string(&node->replica.log, "message",
+                   "two leaders were started: this one takes no more writes; restart it as a follower");
         log_end(&node->replica.log);
     }
 }

@@ -109,7 +109,7 @@ int main(int argc, char **argv)
     if (strcmp(role, "give-up") == 0 && argc > 2) {
         return give_up_main(argv + 2, (size_t)argc - 2);
     }
-    for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
+    for (size_t i = 0; i < COUNT_OF(roles); i++) {
         if (strcmp(roles[i].name, role) == 0 && read_options(&roles[i], argc, argv)) {
             return roles[i].run();
         }

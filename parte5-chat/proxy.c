@@ -36,7 +36,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
 
     (void)now_ms;
     if (overflowed > proxy->logged && log_begin(&process->log, LOG_WARNING, "discard")) {
-        log_text(&process->log, "reason", text_of("a subscriber does not read as fast as others publish"));
+        log_string(&process->log, "reason", "a subscriber does not read as fast as others publish");
         log_int(&process->log, "times", (int64_t)(overflowed - proxy->logged));
         log_end(&process->log);
     }

@@ -160,7 +160,7 @@ static void compare_lists(struct reference_process *reference, const struct chat
             answer->description = text_of(reference->differs);
         }
     }
-    snprintf(server_lists[rank], MEMBERS_NAMES_MAX, "%.*s", (int)list.length, list.bytes);
+    text_copy(server_lists[rank], MEMBERS_NAMES_MAX, list);
 }
 
 static int answer_request(struct reference_process *reference, const struct chat_message *request,
@@ -236,7 +236,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
         if ((gone & SERVER_BIT(rank)) && log_begin(&process->log, LOG_WARNING, "disconnect")) {
             log_text(&process->log, "server", reference_name(&reference->rule, rank));
             log_int(&process->log, "rank", rank);
-            log_text(&process->log, "reason", text_of("no heartbeat"));
+            log_string(&process->log, "reason", "no heartbeat");
             log_end(&process->log);
         }
     }

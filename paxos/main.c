@@ -74,7 +74,7 @@ int main(int argc, char **argv)
     if (argc == 3 && strcmp(argv[2], "--help") == 0) {
         return usage(stdout, 0);
     }
-    for (size_t i = 0; argc <= 2 && i < sizeof roles / sizeof *roles; i++) {
+    for (size_t i = 0; argc <= 2 && i < COUNT_OF(roles); i++) {
         if (strcmp(role, roles[i].name) == 0) {
             return roles[i].run();
         }

@@ -40,7 +40,7 @@ static int act_on_node(struct rabbitmq *broker, const char *verb, unsigned numbe
         const char *done; /* NULL: on_change answers after the exit */
     } signals[] = {{"kill", SIGKILL, NULL}, {"pause", SIGSTOP, "paused"}, {"resume", SIGCONT, "resumed"}};
 
-    for (size_t i = 0; i < sizeof signals / sizeof *signals; i++) {
+    for (size_t i = 0; i < COUNT_OF(signals); i++) {
         if (strcmp(verb, signals[i].verb) == 0) {
             int code = broker_signal(broker, number, signals[i].signal, error);
             if (code == 0 && signals[i].done != NULL) {

@@ -379,7 +379,7 @@ static void read_last_line(const struct demo_run *run, char *out, size_t size)
     for (struct text rest = buffer_text(&output); rest.length > 0;) {
         struct text line = text_take(&rest, '\n');
         if (line.length > 0) {
-            snprintf(out, size, "%.*s", (int)line.length, line.bytes);
+            text_copy(out, size, line);
         }
     }
     text_make_printable(out);

@@ -325,11 +325,11 @@ static int refuse_command(const char *name)
     for (const struct lab_command *command = commands; command->summary != NULL; command++) {
         buffer_add_format(&names, "%s%s", command == commands ? "" : ", ", command->name);
     }
-    buffer_add_char(&names, '\0');
     if (name == NULL) {
-        error_set(&error, ERROR_CONFIG, "give a command: %s (see lab --help)", names.bytes);
+        error_set(&error, ERROR_CONFIG, "give a command: %s (see lab --help)", buffer_string(&names));
     } else {
-        error_set(&error, ERROR_CONFIG, "unknown command \"%.60s\": use one of %s", name, names.bytes);
+        error_set(&error, ERROR_CONFIG, "unknown command \"%.60s\": use one of %s", name,
+                  buffer_string(&names));
     }
     buffer_free(&names);
     return refuse(&error);

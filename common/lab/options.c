@@ -217,7 +217,7 @@ static const struct option_kind kinds[] = {
     {"stop", "", "broker", FOR_ALL, N_("stop the RabbitMQ that was kept for later runs"), NULL, FIELD(stop)},
 };
 
-#define KIND_COUNT (sizeof kinds / sizeof *kinds)
+#define KIND_COUNT COUNT_OF(kinds)
 #define FIRST_KIND 256 /* above all letters */
 
 _Static_assert(KIND_COUNT <= 64, "lab_options.given has one bit for each option");

@@ -123,7 +123,7 @@ static void on_log_line(struct group *group, struct text json)
         buffer_free(&entry.text);
         return;
     }
-    snprintf(entry.time, sizeof entry.time, "%.*s", (int)json.length, json.bytes);
+    text_copy(entry.time, sizeof entry.time, json);
     struct log_entry *place = memory_add(play->lines, play->line_count, play->line_capacity);
     for (; place > play->lines && strcmp(place[-1].time, entry.time) > 0; place--) {
         *place = place[-1];
@@ -227,8 +227,7 @@ static int start_client(struct play *play, struct seat *seat, struct error *erro
                             member == seat->member ? "TARGET" : settings->addresses, member->port);
         }
     }
-    buffer_add_char(&proposers, '\0');
-    environment_add(&environment, "PROPOSERS=%s", proposers.bytes);
+    environment_add(&environment, "PROPOSERS=%s", buffer_string(&proposers));
     int code = guard_start(&seat->client, &play->host.loop, words,
                            &(struct guard_options){.environment = &environment,
                                                    .withheld = withheld,
@@ -339,7 +338,7 @@ static int pass_on(struct play *play, struct seat *seat, struct text line, struc
                          "type only the name (in quotes if it has spaces); the password is asked for next");
     }
     play->login_seat = seat;
-    buffer_add(&play->login, line.bytes, line.length);
+    buffer_add_text(&play->login, line);
     prompt_ask_secret(&play->prompt, _("password: "));
     return 0;
 }
@@ -402,7 +401,7 @@ static void on_password(struct prompt *prompt, struct text password)
     struct error error;
 
     buffer_add_char(&play->login, ' ');
-    buffer_add(&play->login, password.bytes, password.length);
+    buffer_add_text(&play->login, password);
     if (type_at(play, play->login_seat, buffer_text(&play->login), &error) != 0) {
         on_refused(prompt, &error);
     }

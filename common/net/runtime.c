@@ -11,7 +11,7 @@ static const struct {
     const char *name;
 } stop_signals[] = {{SIGINT, "SIGINT"}, {SIGTERM, "SIGTERM"}, {SIGHUP, "SIGHUP"}};
 
-#define SIGNAL_COUNT (sizeof stop_signals / sizeof *stop_signals)
+#define SIGNAL_COUNT COUNT_OF(stop_signals)
 
 static void on_signal(uv_signal_t *handle, int number)
 {

@@ -27,7 +27,7 @@ int target_read(struct target *target, const char *text, struct error *error)
                          "the target is \"%.100s\": host:port is allowed, and an IPv6 address in brackets",
                          text);
     }
-    snprintf(target->host, sizeof target->host, "%.*s", (int)host.length, host.bytes);
+    text_copy(target->host, sizeof target->host, host);
     snprintf(target->authority, sizeof target->authority, "%s", text);
     target->port = (uint16_t)port;
     return 0;

@@ -14,9 +14,9 @@ void tcp_server_report(struct wire *wire, const char *why)
 
     if (log_limit_admit(&server->broken, uv_now(server->hub.loop)) &&
         log_begin(server->log, LOG_WARNING, "discard")) {
-        log_text(server->log, "reason", text_of("connection"));
-        log_text(server->log, "from", text_of(wire->peer));
-        log_text(server->log, "message", text_of(why));
+        log_string(server->log, "reason", "connection");
+        log_string(server->log, "from", wire->peer);
+        log_string(server->log, "message", why);
         log_end(server->log);
     }
 }

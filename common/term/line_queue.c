@@ -16,7 +16,7 @@ static void begin(struct line_queue *queue, char kind)
 void line_queue_add(struct line_queue *queue, struct text line)
 {
     begin(queue, WAITING_LINE);
-    buffer_add(&queue->lines, line.bytes, line.length);
+    buffer_add_text(&queue->lines, line);
     buffer_add_char(&queue->lines, '\n');
 }
 

@@ -331,7 +331,7 @@ static void take_piece(void)
         refuse_long_line();
     }
     if (!script.skipping) {
-        buffer_add(&script.line, piece.bytes, piece.length);
+        buffer_add_text(&script.line, piece);
     }
     if (piece.length == length) {
         return; /* the line continues in the next block */

@@ -31,10 +31,10 @@ static void log_invoke(struct bot *bot, const char *body)
 {
     if (log_begin(&bot->process.log, LOG_INFO, "invoke")) {
         log_id(&bot->process.log, "message_uuid", text_of(bot->session.request_id.text));
-        log_text(&bot->process.log, "sender_id", text_of(bot->name));
-        log_text(&bot->process.log, "command_type", text_of(change_type_name(CHANGE_PUBLISH)));
-        log_text(&bot->process.log, "key", text_of(bot->channel));
-        log_text(&bot->process.log, "value", text_of(body));
+        log_string(&bot->process.log, "sender_id", bot->name);
+        log_string(&bot->process.log, "command_type", change_type_name(CHANGE_PUBLISH));
+        log_string(&bot->process.log, "key", bot->channel);
+        log_string(&bot->process.log, "value", body);
         log_end(&bot->process.log);
     }
 }
@@ -44,7 +44,7 @@ static void log_complete(struct bot *bot, bool done)
 {
     if (log_begin(&bot->process.log, LOG_INFO, "complete")) {
         log_id(&bot->process.log, "message_uuid", text_of(bot->session.request_id.text));
-        log_text(&bot->process.log, "status", text_of(done ? "ok" : "unknown"));
+        log_string(&bot->process.log, "status", done ? "ok" : "unknown");
         log_end(&bot->process.log);
     }
 }
@@ -87,7 +87,7 @@ static enum chat_service advance(struct bot *bot, const struct chat_names *chann
         return SERVICE_CHANNEL;
     }
     struct text name = channels->items[random_below(&bot->random, channels->count)];
-    snprintf(bot->channel, sizeof bot->channel, "%.*s", (int)name.length, name.bytes);
+    text_copy(bot->channel, sizeof bot->channel, name);
     bot->published = 0;
     return SERVICE_PUBLISH;
 }

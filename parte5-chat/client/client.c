@@ -162,7 +162,7 @@ static bool is_word(struct text word, const char *name)
 
 static const struct verb *find_verb(struct text word)
 {
-    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
+    for (size_t i = 0; i < COUNT_OF(verbs); i++) {
         if (is_word(word, verbs[i].name)) {
             return &verbs[i];
         }
@@ -319,7 +319,7 @@ static void ask(struct chat_console *client, const struct verb *verb, struct tex
     }
     client->verb = verb;
     client->has_extra_words = verb->service == SERVICE_LOGIN && memchr(rest.bytes, ' ', rest.length) != NULL;
-    snprintf(client->subject, sizeof client->subject, "%.*s", (int)name.length, name.bytes);
+    text_copy(client->subject, sizeof client->subject, name);
     if (verb->service == SERVICE_REGISTER && rest.length == 0) {
         ask_password(client);
     } else {
@@ -511,7 +511,7 @@ static void set_clock(struct chat_console *client, int64_t server_ms)
 static void switch_user(struct chat_console *client, struct text user)
 {
     session_unsubscribe(&client->session, text_of(client->user));
-    snprintf(client->user, sizeof client->user, "%.*s", (int)user.length, user.bytes);
+    text_copy(client->user, sizeof client->user, user);
     session_subscribe(&client->session, user);
 }
 
@@ -555,7 +555,7 @@ static void on_answer(struct chat_session *session, const struct chat_message *a
     bool done = answer != NULL && answer->status != STATUS_ERROR;
     bool possibly_done = !done && (answer == NULL || refusal_is_possibly_done(answer));
     struct text why = answer != NULL ? refusal_reason(answer) : text_of(_("no answer"));
-    bool expired = !done && text_equal(why, text_of(CHAT_LOGIN_AGAIN));
+    bool expired = !done && text_is(why, CHAT_LOGIN_AGAIN);
     bool can_type = client->prompt.source == PROMPT_TERMINAL && !client->ended;
     bool logs_in = client->verb->needs == NAME_AND_PASSWORD;
 
@@ -572,7 +572,7 @@ static void on_answer(struct chat_session *session, const struct chat_message *a
         refuse_line(client, _("no answer: try again later"));
     } else if (done) {
         show_answer(client, answer);
-    } else if (text_equal(why, text_of(CHAT_PASSWORD_NEEDED)) && logs_in && can_type) {
+    } else if (text_is(why, CHAT_PASSWORD_NEEDED) && logs_in && can_type) {
         ask_password(client);
     } else {
         refuse(client, why, false);

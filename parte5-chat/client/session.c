@@ -87,7 +87,7 @@ static void keep_token(struct chat_session *session)
     if (received->service == SERVICE_LOGIN && !refused) {
         snprintf(session->token.text, sizeof session->token.text, "%.*s", (int)received->token.length,
                  received->token.length > 0 ? received->token.bytes : "");
-    } else if (refused && text_equal(refusal_reason(received), text_of(CHAT_LOGIN_AGAIN))) {
+    } else if (refused && text_is(refusal_reason(received), CHAT_LOGIN_AGAIN)) {
         session->token.text[0] = '\0';
     }
 }
@@ -101,15 +101,14 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
         return;
     }
     /* Third-party servers may not repeat the id. Then the service must match. */
-    bool is_ours = received->request_id.length > 0
-                       ? text_equal(received->request_id, text_of(session->request_id.text))
-                       : received->service == session->service;
+    bool is_ours = received->request_id.length > 0 ? text_is(received->request_id, session->request_id.text)
+                                                   : received->service == session->service;
     if (!session->asking || !is_ours) {
         return; /* a late answer */
     }
     uint64_t now_ms = clock_monotonic_ms();
     bool during_takeover =
-        received->status == STATUS_ERROR && text_equal(refusal_reason(received), text_of(CHAT_NO_PRIMARY));
+        received->status == STATUS_ERROR && text_is(refusal_reason(received), CHAT_NO_PRIMARY);
     if (during_takeover && now_ms < session->give_up_at_ms) {
         session->retry_at_ms = now_ms + WAIT_FOR_PRIMARY_MS;
         return;
@@ -125,7 +124,7 @@ static size_t find_topic(const struct chat_session *session, struct text topic)
 {
     size_t i = 0;
 
-    while (i < session->topic_count && !text_equal(text_of(session->topics[i]), topic)) {
+    while (i < session->topic_count && !text_is(topic, session->topics[i])) {
         i++;
     }
     return i;
@@ -136,7 +135,7 @@ void session_subscribe(struct chat_session *session, struct text topic)
     if (name_check(topic, "topic", NULL) == 0 && find_topic(session, topic) == session->topic_count &&
         zmq_socket_subscribe(&session->publications, topic, NULL) == 0) {
         char *name = *memory_add(session->topics, session->topic_count, session->topic_capacity);
-        snprintf(name, sizeof *session->topics, "%.*s", (int)topic.length, topic.bytes);
+        text_copy(name, sizeof *session->topics, topic);
     }
 }
 

@@ -9,7 +9,7 @@
 unsigned members_find(const struct chat_members *members, struct text name)
 {
     for (unsigned number = 1; number <= members->count; number++) {
-        if (text_equal(text_of(members->items[number].name), name)) {
+        if (text_is(name, members->items[number].name)) {
             return number;
         }
     }

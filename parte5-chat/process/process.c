@@ -64,8 +64,8 @@ static void trace_message(struct log *log, const char *event, const struct chat_
         return;
     }
     snprintf(digest, sizeof digest, "%016" PRIx64, random_hash(identity));
-    log_text(log, "message_id", text_of(digest));
-    log_text(log, "service", text_of(chat_service_name(message->service)));
+    log_string(log, "message_id", digest);
+    log_string(log, "service", chat_service_name(message->service));
     log_int(log, "clock", clock);
     if (message->password.length == 0) { /* the size would reveal its length */
         log_int(log, "bytes", (int64_t)bytes.length);
@@ -243,7 +243,7 @@ void process_listen(struct chat_process *process, struct zmq_socket *socket, str
     process_open_socket(process, socket, options);
     process_require(process, zmq_socket_bind(socket, endpoint, &error), &error);
     if (log_begin(&process->log, LOG_INFO, "connect")) {
-        log_text(&process->log, "socket", text_of(variable));
+        log_string(&process->log, "socket", variable);
         log_int(&process->log, "port", zmq_socket_port(socket));
         log_end(&process->log);
     }

@@ -21,8 +21,7 @@ int name_check(struct text name, const char *what, struct error *error)
     if (!text_equal(name, text_trim(name))) {
         return error_set(error, ERROR_FIELD_VALUE, "%s: begins or ends with a space", what);
     }
-    if (text_equal(name, text_of(".")) || text_equal(name, text_of("..")) ||
-        text_equal(name, text_of(NAME_OF_SERVERS))) {
+    if (text_is(name, ".") || text_is(name, "..") || text_is(name, NAME_OF_SERVERS)) {
         return error_set(error, ERROR_FIELD_VALUE, "%s: %.*s is a reserved name", what, (int)name.length,
                          name.bytes);
     }

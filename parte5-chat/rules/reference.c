@@ -27,7 +27,7 @@ struct text reference_name(const struct reference *reference, unsigned rank)
 static struct reference_server *find(struct reference *reference, struct text name)
 {
     for (unsigned i = 0; i < reference->count; i++) {
-        if (text_equal(text_of(reference->servers[i].name), name)) {
+        if (text_is(name, reference->servers[i].name)) {
             return &reference->servers[i];
         }
     }

@@ -25,7 +25,7 @@ static void add_name(struct buffer *names, struct text name, const char *between
     if (names->length > 0) {
         buffer_add_string(names, between);
     }
-    buffer_add(names, name.bytes, name.length);
+    buffer_add_text(names, name);
 }
 
 static bool has_name(struct text set, struct text wanted)
@@ -122,7 +122,7 @@ bool replication_missing(const struct replication *replication, struct buffer *n
     replication_add_names(replication, absent, ", ", &missing);
     bool any = missing.length > 0;
     if (names != NULL) {
-        buffer_add(names, missing.bytes, missing.length);
+        buffer_add_text(names, buffer_text(&missing));
     }
     buffer_free(&missing);
     return any;

@@ -126,8 +126,7 @@ static bool names_hs256(struct text token)
                                   sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0 &&
                 json_object_read(&header, (struct text){(const char *)json, length}, NULL) == 0;
     const struct json_member *algorithm = read ? json_object_get(&header, "alg") : NULL;
-    bool named =
-        algorithm != NULL && algorithm->kind == JSON_STRING && text_equal(algorithm->text, text_of("HS256"));
+    bool named = algorithm != NULL && algorithm->kind == JSON_STRING && text_is(algorithm->text, "HS256");
 
     json_object_free(&header);
     return named;
@@ -157,7 +156,7 @@ int token_make(const struct token_key *key, struct text user, int64_t now_s, int
 {
     struct claims claims = {.issued_s = (long)now_s, .expires_s = (long)(now_s + lifetime_s)};
 
-    snprintf(claims.user, sizeof claims.user, "%.*s", (int)user.length, user.bytes);
+    text_copy(claims.user, sizeof claims.user, user);
     char *encoded = sign(key, &claims);
     if (encoded == NULL) {
         return error_set(error, ERROR_PROCESS, "libjwt cannot sign a token");
@@ -178,7 +177,7 @@ bool token_check(const struct token_key *key, struct text token, int64_t now_s,
         memchr(token.bytes, '\0', token.length) != NULL) {
         return false;
     }
-    snprintf(copy.text, sizeof copy.text, "%.*s", (int)token.length, token.bytes);
+    text_copy(copy.text, sizeof copy.text, token);
     bool valid = verify(key, copy.text, &claims) && now_s < claims.expires_s;
     if (valid) {
         memcpy(user, claims.user, sizeof claims.user);

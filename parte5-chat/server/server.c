@@ -30,10 +30,10 @@ const struct zmq_options server_clients_options = {.type = ZMQ_DEALER,
 static void log_disk(struct server *server, enum log_level level, const char *state, const char *reason)
 {
     if (log_begin(&server->process.log, level, "recover")) {
-        log_text(&server->process.log, "reason", text_of(state));
+        log_string(&server->process.log, "reason", state);
         log_int(&server->process.log, "seq", chat_last_seq(&server->chat));
         log_int(&server->process.log, "epoch", server->store.promised);
-        log_text(&server->process.log, "message", text_of(reason));
+        log_string(&server->process.log, "message", reason);
         log_end(&server->process.log);
     }
 }
@@ -99,7 +99,7 @@ static void add_request(struct log *log, const struct change *change)
 {
     log_id(log, "message_uuid", change->request_id);
     log_text(log, "sender_id", change->user);
-    log_text(log, "command_type", text_of(change_type_name(change->type)));
+    log_string(log, "command_type", change_type_name(change->type));
     if (change->target.length > 0) {
         log_text(log, "key", change->target);
     }
@@ -143,7 +143,7 @@ static void log_reply(struct server *server, const struct change *change)
 
     if (log_begin(log, LOG_DEBUG, "reply")) {
         log_id(log, "message_uuid", change->request_id);
-        log_text(log, "status", text_of("ok"));
+        log_string(log, "status", "ok");
         end_event(log, change->seq, server->replication.epoch);
     }
 }
@@ -218,9 +218,9 @@ void server_drop_outgoing(struct server *server)
 static void depose(struct server *server)
 {
     if (log_begin(&server->process.log, LOG_WARNING, "discard")) {
-        log_text(&server->process.log, "reason", text_of("fence"));
-        log_text(&server->process.log, "message",
-                 text_of("the lease or the volume is lost: the last writes are not acknowledged"));
+        log_string(&server->process.log, "reason", "fence");
+        log_string(&server->process.log, "message",
+                   "the lease or the volume is lost: the last writes are not acknowledged");
         log_int(&server->process.log, "epoch", server->replication.epoch);
         log_end(&server->process.log);
     }
@@ -280,7 +280,7 @@ static void commit(struct server *server)
 void server_log_epoch(struct server *server, const char *event, const char *state, int64_t epoch)
 {
     if (log_begin(&server->process.log, LOG_INFO, event)) {
-        log_text(&server->process.log, "state", text_of(state));
+        log_string(&server->process.log, "state", state);
         log_int(&server->process.log, "epoch", epoch);
         log_end(&server->process.log);
     }
@@ -346,7 +346,7 @@ static void log_member(struct server *server, unsigned number, enum log_level le
 {
     if (log_begin(&server->process.log, level, event)) {
         log_text(&server->process.log, "server", server->names[number]);
-        log_text(&server->process.log, "reason", text_of(reason));
+        log_string(&server->process.log, "reason", reason);
         log_end(&server->process.log);
     }
 }
@@ -357,14 +357,14 @@ static void cut(struct server *server, int64_t seq, const struct change_list *go
     const char *kept = store_cut(&server->store, seq, gone);
 
     if (log_begin(&server->process.log, LOG_WARNING, "recover")) {
-        log_text(&server->process.log, "reason", text_of("forget"));
+        log_string(&server->process.log, "reason", "forget");
         log_int(&server->process.log, "seq", seq);
         log_int(&server->process.log, "epoch", chat_last_epoch(&server->chat));
         log_int(&server->process.log, "count", (int64_t)gone->count);
-        log_text(&server->process.log, "kept", text_of(kept));
-        log_text(&server->process.log, "message",
-                 text_of("the primary lacks these changes, so they are set aside; after a partition, some "
-                         "may be acknowledged"));
+        log_string(&server->process.log, "kept", kept);
+        log_string(&server->process.log, "message",
+                   "the primary lacks these changes, so they are set aside; after a partition, some "
+                   "may be acknowledged");
         log_end(&server->process.log);
     }
 }
@@ -408,9 +408,9 @@ static void report_missing_servers(struct server *server)
     }
     text_make_printable(server->wait_refusal); /* a name may have been cut */
     if (log_begin(&server->process.log, LOG_WARNING, "elect")) {
-        log_text(&server->process.log, "state", text_of("waits"));
+        log_string(&server->process.log, "state", "waits");
         log_text(&server->process.log, "server", buffer_text(&names));
-        log_text(&server->process.log, "reason", text_of(reason));
+        log_string(&server->process.log, "reason", reason);
         log_end(&server->process.log);
     }
     buffer_free(&names);

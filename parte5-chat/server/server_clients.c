@@ -97,7 +97,7 @@ static bool check_token(struct server *server, const struct client_request *requ
         refuse(server, request, CHAT_LOGIN_AGAIN);
         return false;
     }
-    if (user->length > 0 && !text_equal(*user, text_of(accounts->token_user))) {
+    if (user->length > 0 && !text_is(*user, accounts->token_user)) {
         refuse(server, request, "the token is another user's");
         return false;
     }
@@ -356,10 +356,8 @@ static void forget_entry(struct password_request *entry)
 static struct password_request *find_retry(struct password_request *entry, const struct chat_message *message)
 {
     for (; entry != NULL && message->request_id.length > 0; entry = entry->next) {
-        if (entry->service == message->service &&
-            text_equal(text_of(entry->request_id), message->request_id) &&
-            text_equal(text_of(entry->user), message->user) &&
-            entry->task.length == message->password.length &&
+        if (entry->service == message->service && text_is(message->request_id, entry->request_id) &&
+            text_is(message->user, entry->user) && entry->task.length == message->password.length &&
             sodium_memcmp(entry->task.password, message->password.bytes, message->password.length) == 0) {
             return entry;
         }

@@ -66,7 +66,7 @@ static bool begin_event(struct log *log, enum log_level level, const char *state
     if (!log_begin(log, level, "clock")) {
         return false;
     }
-    log_text(log, "state", text_of(state));
+    log_string(log, "state", state);
     log_int(log, "epoch", epoch);
     log_int(log, "round", round);
     return true;

@@ -201,7 +201,7 @@ static int hear_give_up(struct server *server, struct text names, struct error *
     int code = replication_give_up(&server->replication, names, &actions, error);
 
     if (code == 0 && log_begin(&server->process.log, LOG_WARNING, "elect")) {
-        log_text(&server->process.log, "state", text_of("gives up"));
+        log_string(&server->process.log, "state", "gives up");
         log_text(&server->process.log, "server", names);
         log_end(&server->process.log);
     }
@@ -248,13 +248,12 @@ static void hear_message(struct server *server, const struct text *frames, size_
 
 static bool is_forwarded(const struct text *frames, size_t count)
 {
-    return count > 3 && text_equal(frames[1], text_of(pass_frame)) &&
-           envelope_check(frames + 3, count - 3, NULL) == 0;
+    return count > 3 && text_is(frames[1], pass_frame) && envelope_check(frames + 3, count - 3, NULL) == 0;
 }
 
 static enum chat_direction direction_of(const struct text *frames, size_t count)
 {
-    return count > 2 && text_equal(frames[1], text_of(answer_frame)) ? CHAT_ANSWER : CHAT_REQUEST;
+    return count > 2 && text_is(frames[1], answer_frame) ? CHAT_ANSWER : CHAT_REQUEST;
 }
 
 static void hear_peer(struct server *server, const struct text *frames, size_t count)
@@ -305,14 +304,13 @@ static void hear_rank(struct server *server, int64_t rank)
 /* Logs the reference server's warning, once. Otherwise two chats would share one broker unnoticed. */
 static void log_lists_warning(struct server *server, struct text warning)
 {
-    if (warning.length >= sizeof server->lists_warning ||
-        text_equal(warning, text_of(server->lists_warning))) {
+    if (warning.length >= sizeof server->lists_warning || text_is(warning, server->lists_warning)) {
         return;
     }
     memcpy(server->lists_warning, warning.bytes, warning.length);
     server->lists_warning[warning.length] = '\0';
     if (log_begin(&server->process.log, LOG_WARNING, "discard")) {
-        log_text(&server->process.log, "from", text_of(NAME_OF_REFERENCE));
+        log_string(&server->process.log, "from", NAME_OF_REFERENCE);
         log_text(&server->process.log, "reason", warning);
         log_end(&server->process.log);
     }
@@ -400,7 +398,7 @@ static void on_peer_answer(struct zmq_socket *socket, const struct text *frames,
     struct server *server = container_of(socket->hub, struct server, process.hub);
 
     if (decode(server, CHAT_ANSWER, frames[count - 1], NULL) == 0 &&
-        text_equal(server->process.received.description, text_of(CHAT_READS_FILES))) {
+        text_is(server->process.received.description, CHAT_READS_FILES)) {
         server->loading_peers |= SERVER_BIT(socket - server->peers);
     }
 }

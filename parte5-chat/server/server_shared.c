@@ -54,8 +54,8 @@ static void start(struct server *server)
 static void log_problem(struct server *server, const char *state, const char *reason, uint64_t count)
 {
     if (log_begin(&server->process.log, LOG_ERROR, "elect")) {
-        log_text(&server->process.log, "state", text_of(state));
-        log_text(&server->process.log, "reason", text_of(reason));
+        log_string(&server->process.log, "state", state);
+        log_string(&server->process.log, "reason", reason);
         if (count > 0) {
             log_int(&server->process.log, "count", (int64_t)count);
         }
@@ -184,7 +184,7 @@ static void begin_to_lead(struct server *server)
     if (log_begin(&server->process.log, LOG_INFO, "recover")) {
         log_int(&server->process.log, "seq", chat_last_seq(&server->chat));
         log_int(&server->process.log, "epoch", chat_last_epoch(&server->chat));
-        log_text(&server->process.log, "from", text_of("volume"));
+        log_string(&server->process.log, "from", "volume");
         log_end(&server->process.log);
     }
     server_restore_clock(server);

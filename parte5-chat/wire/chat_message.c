@@ -101,9 +101,9 @@ static int read_date(const struct field *field, struct text text, int64_t *momen
 static int read_status(const struct field *field, struct text text, enum chat_status *status,
                        struct error *error)
 {
-    if (text_equal(text, text_of("erro"))) {
+    if (text_is(text, "erro")) {
         *status = STATUS_ERROR;
-    } else if (text_equal(text, text_of("OK")) || text_equal(text, text_of("sucesso"))) {
+    } else if (text_is(text, "OK") || text_is(text, "sucesso")) {
         *status = STATUS_OK;
     } else {
         return error_set(error, ERROR_FIELD_VALUE, "%s: OK, sucesso or erro is allowed", field->name);
@@ -114,7 +114,7 @@ static int read_status(const struct field *field, struct text text, enum chat_st
 static int read_type(const struct field *field, struct text text, enum change_type *type, struct error *error)
 {
     for (*type = 0; *type < CHANGE_TYPE_COUNT; (*type)++) {
-        if (text_equal(text, text_of(change_type_name(*type)))) {
+        if (text_is(text, change_type_name(*type))) {
             return 0;
         }
     }
@@ -323,9 +323,9 @@ static int read_outer_map(struct pack_reader *reader, struct outer_map *outer, s
         if ((code = read_pair(reader, &name, &value, error)) != 0) {
             break;
         }
-        if (text_equal(name, text_of("service"))) {
+        if (text_is(name, "service")) {
             outer->service = value;
-        } else if (text_equal(name, text_of("data"))) {
+        } else if (text_is(name, "data")) {
             outer->data = value;
             outer->data_reader = *reader;
         }
@@ -349,7 +349,7 @@ static int read_outer_map(struct pack_reader *reader, struct outer_map *outer, s
 static int find_service(struct text name, enum chat_service *service, struct error *error)
 {
     for (enum chat_service known = 0; known < SERVICE_COUNT; known++) {
-        if (text_equal(name, text_of(chat_service_name(known)))) {
+        if (text_is(name, chat_service_name(known))) {
             *service = known;
             return 0;
         }
@@ -580,7 +580,7 @@ int chat_message_encode(const struct chat_message *message, enum chat_direction 
         struct buffer json = {0};
         pack_to_json((struct text){out->bytes + before, out->length - before}, &json);
         out->length = before;
-        buffer_add(out, json.bytes, json.length);
+        buffer_add_text(out, buffer_text(&json));
         buffer_free(&json);
     }
     size_t length = out->length - before;

@@ -12,7 +12,7 @@ bool change_from_request(const struct chat_message *request, struct change *fiel
                   {SERVICE_LEAVE, CHANGE_LEAVE},       {SERVICE_PUBLISH, CHANGE_PUBLISH},
                   {SERVICE_MESSAGE, CHANGE_MESSAGE}};
 
-    for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
+    for (size_t i = 0; i < COUNT_OF(writes); i++) {
         if (request->service == writes[i].service) {
             bool private = request->service == SERVICE_MESSAGE;
             *fields = (struct change){.type = writes[i].type,

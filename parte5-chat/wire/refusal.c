@@ -88,7 +88,7 @@ bool refusal_translate(struct text reason, struct buffer *out)
     if (pattern != NULL) {
         fill(gettext(pattern), holes, out);
     } else {
-        buffer_add(out, reason.bytes, reason.length);
+        buffer_add_text(out, reason);
     }
     return pattern != NULL;
 }
@@ -102,7 +102,7 @@ bool refusal_is_possibly_done(const struct chat_message *answer)
 {
     struct text holes[HOLES_MAX];
 
-    return answer->outcome.length > 0 ? text_equal(answer->outcome, text_of(CHAT_POSSIBLY_DONE))
+    return answer->outcome.length > 0 ? text_is(answer->outcome, CHAT_POSSIBLY_DONE)
                                       : find_pattern(outages, refusal_reason(answer), holes) != NULL;
 }
 

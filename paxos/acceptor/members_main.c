@@ -36,7 +36,7 @@ static int add_disk(struct members_change *change, struct text folder, uint32_t 
     char path[FOLDER_MAX + 16];
     struct stat status;
 
-    snprintf(disk->folder, sizeof disk->folder, "%.*s", (int)folder.length, folder.bytes);
+    text_copy(disk->folder, sizeof disk->folder, folder);
     snprintf(path, sizeof path, "%s/acceptor.db", disk->folder);
     if (number == 0 && stat(path, &status) != 0) {
         return error_set(error, ERROR_FILE, "there is no %.200s: --from names the folders of old members",

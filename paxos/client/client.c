@@ -19,14 +19,14 @@ static void log_outcome(struct log *log, const struct cluster_answer *answer)
     bool refused = answer->status >= HTTP_BAD_REQUEST && answer->status != HTTP_GATEWAY_TIMEOUT;
     const char *failure = refused ? "error" : "unknown";
 
-    log_text(log, "status", text_of(ok ? "ok" : failure));
+    log_string(log, "status", ok ? "ok" : failure);
     if (ok && json_object_get(&body, "value") != NULL) {
         json_write_member(&value, json_object_get(&body, "value"));
         log_json(log, "value", buffer_text(&value));
     }
     log_int(log, "latency_us", (int64_t)answer->latency_us);
     if (answer->error != NULL) {
-        log_text(log, "reason", text_of(answer->error->text));
+        log_string(log, "reason", answer->error->text);
     }
     buffer_free(&value);
     json_object_free(&body);
@@ -38,12 +38,12 @@ static void log_event(struct log *log, const struct message *message, const stru
     const char *process = log->options.node;
     char client[OPERATION_CLIENT_MAX + 1];
 
-    snprintf(client, sizeof client, "%.*s", (int)message->sender_id.length, message->sender_id.bytes);
+    text_copy(client, sizeof client, message->sender_id);
     log->options.node = client;
     if (log_begin(log, LOG_INFO, answer == NULL ? "invoke" : "complete")) {
         log_id(log, "message_uuid", message->message_uuid);
         log_text(log, "sender_id", message->sender_id);
-        log_text(log, "command_type", text_of(command_type_name(message->command_type)));
+        log_string(log, "command_type", command_type_name(message->command_type));
         log_text(log, "key", message->key);
         if (answer != NULL) {
             log_outcome(log, answer);
@@ -177,7 +177,7 @@ static bool write_readable(struct paxos_client *client, const struct client_resu
         buffer_add_format(out, _("error %d: "), result->status);
         json_write_string(out, error != NULL ? error->text : result->body);
     } else if (value != NULL) {
-        buffer_add(out, client->key.bytes, client->key.length);
+        buffer_add_text(out, buffer_text(&client->key));
         buffer_add_string(out, " = ");
         json_write_member(out, value);
     } else if (snapshot != NULL) {
@@ -213,7 +213,7 @@ static void on_command(struct command_prompt *commands, const struct command *co
 
     buffer_clear(&client->key);
     if (command->verb != VERB_PRINT) {
-        buffer_add(&client->key, command->key.bytes, command->key.length);
+        buffer_add_text(&client->key, command->key);
         json_write_string(&resource, command->key);
     }
     if (command->verb == VERB_SET) { /* a value that was typed is text */

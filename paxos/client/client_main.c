@@ -118,7 +118,7 @@ static int read_share(const struct json_object *object, double *share, struct er
     if (member == NULL) {
         return 0;
     }
-    snprintf(digits, sizeof digits, "%.*s", (int)member->text.length, member->text.bytes);
+    text_copy(digits, sizeof digits, member->text);
     *share = strtod(digits, NULL);
     if (member->kind != JSON_NUMBER || member->text.length >= sizeof digits || *share < 0 || *share > 1) {
         return error_set(error, ERROR_FIELD_VALUE, "readShare is %.*s: a number from 0 to 1 is allowed",
@@ -144,7 +144,7 @@ static void log_if_ended(struct client_load *load)
     struct log *log = &container_of(load, struct client_service, load)->process.log;
 
     if (!load->running && load->in_flight == 0 && log_begin(log, LOG_INFO, "load")) {
-        log_text(log, "message", text_of("the load has ended"));
+        log_string(log, "message", "the load has ended");
         log_int(log, "done", (int64_t)load->done);
         log_int(log, "failed", (int64_t)load->failed);
         log_end(log);

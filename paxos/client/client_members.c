@@ -25,7 +25,7 @@ static void keep_status(struct client_members *members, struct polled_member *me
     buffer_add_char(&member->status, '{');
     for (size_t i = 0; i < members->object.count; i++) {
         const struct json_member *item = &members->object.members[i];
-        if (!text_equal(item->name, text_of("peers"))) {
+        if (!text_is(item->name, "peers")) {
             json_add_string(&member->status, member->status.length > 1 ? "," : "", item->name);
             buffer_add_char(&member->status, ':');
             json_write_member(&member->status, item);
@@ -49,7 +49,7 @@ static void keep_line(struct client_members *members, struct polled_member *memb
         text_compare(ts->text, after) <= 0) {
         return;
     }
-    snprintf(member->log_after, sizeof member->log_after, "%.*s", (int)ts->text.length, ts->text.bytes);
+    text_copy(member->log_after, sizeof member->log_after, ts->text);
     client_history_add(&members->lines, line);
 }
 
@@ -149,7 +149,7 @@ static struct peer *find_member(const struct client_members *members, struct tex
     for (size_t i = 0; i < ROLES; i++) {
         const struct peers *peers = &members->roles[i].peers;
         for (uint32_t n = 0; n < peers->count; n++) {
-            if (text_equal(text_of(peers->items[n].name), name)) {
+            if (text_is(name, peers->items[n].name)) {
                 return &peers->items[n];
             }
         }

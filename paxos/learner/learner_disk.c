@@ -146,8 +146,8 @@ static void gather_resources(struct checkpoint *next, const struct resources *re
         *memory_add(next->rows, next->row_count, next->row_capacity) =
             (struct checkpoint_row){resource->name.length, resource->data.length, resource->version,
                                     resource->timestamp};
-        buffer_add(&next->bytes, resource->name.bytes, resource->name.length);
-        buffer_add(&next->bytes, resource->data.bytes, resource->data.length);
+        buffer_add_text(&next->bytes, resource->name);
+        buffer_add_text(&next->bytes, resource->data);
     }
 }
 

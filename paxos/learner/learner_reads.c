@@ -176,7 +176,7 @@ int learner_post_read(struct process_request *request)
     read->instance = instance;
     read->deadline_ms = clock_monotonic_ms() + TIMEOUTS * (uint64_t)request->process->timeout_ms;
     struct text question = text_trim(request->body);
-    buffer_add(&read->question, question.bytes, question.length);
+    buffer_add_text(&read->question, question);
     DL_APPEND(node->reads, read);
     node->read_count++;
     node->read_bytes += read->question.length;
@@ -191,7 +191,7 @@ int learner_get_resource(struct process_request *request)
     struct learner_process *node = learner_of(request->process);
     const struct resource *resource = resources_find(&node->state.resources, request->id);
 
-    if (!text_equal(process_query(request, "stale"), text_of("true"))) {
+    if (!text_is(process_query(request, "stale"), "true")) {
         return process_fail(request, HTTP_BAD_REQUEST,
                             "a learner's value may be old: ask with ?stale=true, or ask a proposer");
     }

@@ -169,7 +169,7 @@ static bool read_answer(struct learner_process *node, const struct peer_reply *r
     }
     const struct json_member *member = json_object_get(&node->body, "answer");
     for (unsigned i = 0; member != NULL && i <= STORE_UNKNOWN; i++) {
-        if (text_equal(member->text, text_of(store_answer_names[i]))) {
+        if (text_is(member->text, store_answer_names[i])) {
             *answer = (enum store_answer)i;
             return true;
         }

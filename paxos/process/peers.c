@@ -48,11 +48,11 @@ static void log_circuit(const struct peer *peer, enum log_level level, const cha
     struct log *log = &peer->peers->process->log;
 
     if (log_begin(log, level, event)) {
-        log_text(log, "peer", text_of(peer->name));
-        log_text(log, "address", text_of(peer->client.target.authority));
-        log_text(log, "circuit", text_of(circuit_names[peer->circuit]));
+        log_string(log, "peer", peer->name);
+        log_string(log, "address", peer->client.target.authority);
+        log_string(log, "circuit", circuit_names[peer->circuit]);
         if (peer->circuit != CIRCUIT_CLOSED) {
-            log_text(log, "message", text_of(peer->last_error));
+            log_string(log, "message", peer->last_error);
         }
         log_end(log);
     }
@@ -74,7 +74,7 @@ static void peer_circuit_note(struct peer *peer, int status, struct text why)
         return;
     }
     peer->failures++;
-    snprintf(peer->last_error, sizeof peer->last_error, "%.*s", (int)why.length, why.bytes);
+    text_copy(peer->last_error, sizeof peer->last_error, why);
     text_make_printable(peer->last_error);
     /* Failures of calls sent before the circuit opened do not lengthen the pause. */
     if (peer->circuit == CIRCUIT_HALF_OPEN || (was_closed && peer->failures >= PEER_FAILURES)) {
@@ -115,10 +115,10 @@ static void log_fault(const struct peer_call *call, const char *fault, int64_t d
     struct log *log = &call->peer->peers->process->log;
 
     if (log_begin(log, LOG_INFO, "fault")) {
-        log_text(log, "fault", text_of(fault));
-        log_text(log, "peer", text_of(call->peer->name));
-        log_text(log, "direction", text_of(call->status == 0 ? "going" : "coming"));
-        log_text(log, "path", text_of(call->path));
+        log_string(log, "fault", fault);
+        log_string(log, "peer", call->peer->name);
+        log_string(log, "direction", call->status == 0 ? "going" : "coming");
+        log_string(log, "path", call->path);
         if (delay_ms >= 0) {
             log_int(log, "delay_ms", delay_ms);
         }
@@ -179,8 +179,8 @@ static void describe_held(struct held_message *held, struct log *log)
 {
     const struct peer_call *call = container_of(held, struct peer_call, held);
 
-    log_text(log, "peer", text_of(call->peer->name));
-    log_text(log, "direction", text_of(call->status == 0 ? "going" : "coming"));
+    log_string(log, "peer", call->peer->name);
+    log_string(log, "direction", call->status == 0 ? "going" : "coming");
     if (call->body.length <= HELD_BODY_MAX && text_is_utf8(buffer_text(&call->body))) {
         log_text(log, "body", buffer_text(&call->body));
     }
@@ -211,7 +211,7 @@ static void peer_call_travel(struct peer_call *call, struct text body)
         return;
     }
     buffer_clear(&call->body);
-    buffer_add(&call->body, body.bytes, body.length);
+    buffer_add_text(&call->body, body);
     if (holds) {
         call->held = (struct held_message){kind, describe_held, on_order};
         call->held_at_ms = uv_now(call->peer->client.loop);
@@ -352,7 +352,7 @@ static int open_peer(struct peers *peers, const char *variable, struct text item
         return error_set(error, ERROR_CONFIG, "%s holds more than %d addresses", variable, PAXOS_MEMBERS_MAX);
     }
     struct peer *peer = &peers->items[peers->count];
-    snprintf(address, sizeof address, "%.*s", (int)item.length, item.bytes);
+    text_copy(address, sizeof address, item);
     if (http_client_init(&peer->client, &peers->process->runtime.loop, address, PEER_CONNECTIONS, &cause) !=
         0) {
         error_set(error, ERROR_CONFIG, "%s does not hold addresses as host:port,host:port", variable);

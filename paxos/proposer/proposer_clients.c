@@ -91,7 +91,7 @@ static void obstacle_note_learner(struct proposer_process *proposer, uint32_t le
     uint32_t bit = members_bit(learner);
 
     proposer->following &= ~bit;
-    if (reply->status == HTTP_OK && text_equal(reply->body, text_of(MESSAGE_JSON_STRANDED))) {
+    if (reply->status == HTTP_OK && text_is(reply->body, MESSAGE_JSON_STRANDED)) {
         proposer->stranded |= bit;
     } else if (reply->status == HTTP_OK) {
         proposer->stranded &= ~bit;
@@ -193,7 +193,7 @@ static void clients_refuse(struct proposer_process *proposer, struct http_exchan
         buffer_add_format(location, "http://%s/propose%s",
                           proposer->proposers.items[leader - 1].client.target.authority,
                           query.length > 0 ? "?" : "");
-        buffer_add(location, query.bytes, query.length);
+        buffer_add_text(location, query);
         http_add_header(exchange, "Location", buffer_text(location));
         http_fail(exchange, HTTP_TEMPORARY_REDIRECT, "another proposer leads: see Location");
         proposer->stats.redirected++;
@@ -671,7 +671,7 @@ static int read_query(struct process_request *request, const char *name, const c
     struct text value = process_query(request, name);
 
     *is_set = value.bytes != NULL;
-    if (*is_set && !text_equal(value, text_of(allowed))) {
+    if (*is_set && !text_is(value, allowed)) {
         return error_set(&request->error, ERROR_FIELD_VALUE, "%s is \"%.*s\", it must be %s or not be there",
                          name, (int)(value.length < 40 ? value.length : 40), value.bytes, allowed);
     }

@@ -56,12 +56,11 @@ int client_operation_read(struct client_operation *operation, const struct json_
     if (data != NULL) {
         json_write_member(scratch, data);
     }
-    *operation =
-        (struct client_operation){.operation = name->text,
-                                  .resource = {resource != NULL ? scratch->bytes : NULL, middle},
-                                  .data = {data != NULL ? scratch->bytes + middle : NULL,
-                                           scratch->length - middle},
-                                  .stale = stale != NULL && text_equal(stale->text, text_of("true"))};
+    *operation = (struct client_operation){.operation = name->text,
+                                           .resource = {resource != NULL ? scratch->bytes : NULL, middle},
+                                           .data = {data != NULL ? scratch->bytes + middle : NULL,
+                                                    scratch->length - middle},
+                                           .stale = stale != NULL && text_is(stale->text, "true")};
     return 0;
 }
 
@@ -98,7 +97,7 @@ void client_operation_write(struct buffer *out, struct client_identity *identity
 void client_write_brief(struct buffer *out, struct text json)
 {
     if (json.length <= CLIENT_SHORT_MAX) {
-        buffer_add(out, json.bytes, json.length);
+        buffer_add_text(out, json);
         return;
     }
     char start[CLIENT_SHORT_MAX + sizeof "…"];
@@ -155,7 +154,7 @@ void client_history_add(struct client_history *history, struct text json)
         buffer_free(item);
     }
     buffer_clear(item);
-    buffer_add(item, json.bytes, json.length);
+    buffer_add_text(item, json);
 }
 
 cJSON *client_history_page(const struct client_history *history, uint64_t after, size_t most)

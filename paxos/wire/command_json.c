@@ -74,7 +74,7 @@ static int read_type(const struct json_object *object, const char *name, enum co
         return error_set(error, ERROR_FIELD_MISSING,
                          "%s is missing, it must be SET (or WRITE), GET (or READ) or PRINT", name);
     }
-    for (size_t i = 0; i < sizeof words / sizeof *words && member->kind == JSON_STRING; i++) {
+    for (size_t i = 0; i < COUNT_OF(words) && member->kind == JSON_STRING; i++) {
         if (strlen(words[i].word) == member->text.length &&
             strncasecmp(words[i].word, member->text.bytes, member->text.length) == 0) {
             *type = words[i].type;

@@ -65,7 +65,7 @@ static int read_one(struct writes *writes, const struct json_object *object, boo
     if (with_data && data == NULL) {
         return error_set(error, ERROR_FIELD_MISSING, "%s is missing", "data");
     }
-    buffer_add(&writes->bytes, write.name.bytes, write.name.length);
+    buffer_add_text(&writes->bytes, write.name);
     buffer_add_char(&writes->bytes, '\0');
     size_t before = writes->bytes.length;
     if (with_data) {

@@ -212,7 +212,7 @@ static void make_environment(const struct broker_node *node, struct environment 
     environment_add(environment, "RABBITMQ_NODE_IP_ADDRESS=%s", inet_ntoa(node->broker->address));
     environment_add(environment, "RABBITMQ_NODE_PORT=%u", node->port);
     environment_add(environment, "RABBITMQ_DIST_PORT=%u", port);
-    for (size_t i = 0; i < sizeof unused_files / sizeof *unused_files; i++) { /* hides those in /etc */
+    for (size_t i = 0; i < COUNT_OF(unused_files); i++) { /* hides those in /etc */
         environment_add(environment, "RABBITMQ_%s=%s/none", unused_files[i], scratch);
     }
     environment_add(environment, "RABBITMQ_MNESIA_BASE=%s", scratch);

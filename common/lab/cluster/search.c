@@ -255,8 +255,7 @@ static void save_smallest(unsigned property)
     violates(&tally->smallest, property, true);
     memcpy(tally->finding, trace.finding, sizeof trace.finding);
     trace_add_story(&text);
-    buffer_add_char(&text, '\0');
-    snprintf(tally->story, sizeof tally->story, "%s", text.bytes);
+    snprintf(tally->story, sizeof tally->story, "%s", buffer_string(&text));
     buffer_clear(&text);
     buffer_add(&text, (const char *)&tally->smallest, sizeof tally->smallest);
     save(about->name, ".steps", &text);

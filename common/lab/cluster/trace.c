@@ -76,7 +76,7 @@ void trace_message(enum trace_level level, const char *from, const char *to, str
 
     snprintf(item.from, sizeof item.from, "%s", from);
     snprintf(item.to, sizeof item.to, "%s", to);
-    snprintf(item.text, sizeof item.text, "%.*s", (int)text.length, text.bytes);
+    text_copy(item.text, sizeof item.text, text);
     record(&item);
 }
 
@@ -258,7 +258,7 @@ void trace_add_picture(struct buffer *out, const char *title, const char *legend
         buffer_add_format(out, "<text x=%zu y=16 text-anchor=middle>%s</text><path d=\"M%zu 24V%zu\"/>\n", x,
                           lanes.names[i], x, y);
     }
-    buffer_add(out, drawn.bytes, drawn.length);
+    buffer_add_text(out, buffer_text(&drawn));
     buffer_add_string(out, "</svg></div>\n");
     buffer_free(&drawn);
     free(rows.items);
@@ -280,6 +280,6 @@ void trace_add_scene(struct buffer *out)
         }
     }
     buffer_add_format(out, "step ✗ %s\n", trace.finding);
-    buffer_add(out, actions.bytes, actions.length);
+    buffer_add_text(out, buffer_text(&actions));
     buffer_free(&actions);
 }

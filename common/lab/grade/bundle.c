@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <fts.h>
 #include <iconv.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -20,25 +19,13 @@
 
 /* ---- single files ---- */
 
-char *path_format(char path[PATH_MAX], const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    if (vsnprintf(path, PATH_MAX, format, arguments) >= PATH_MAX) {
-        path[0] = '\0';
-    }
-    va_end(arguments);
-    return path;
-}
-
 size_t path_without_archive(const char *name)
 {
     static const char *const extensions[] = {".zip",     ".rar", ".7z",  ".tar.gz", ".tar.xz", ".tar.bz2",
                                              ".tar.zst", ".tar", ".tgz", ".txz",    ".gz",     ".xz"};
     size_t length = strlen(name);
 
-    for (size_t i = 0; i < sizeof extensions / sizeof *extensions; i++) {
+    for (size_t i = 0; i < COUNT_OF(extensions); i++) {
         size_t end = strlen(extensions[i]);
         if (length > end && strcasecmp(name + length - end, extensions[i]) == 0) {
             return length - end;
@@ -103,15 +90,14 @@ char *utf8_from(struct text bytes)
         unsigned char first = (unsigned char)bytes.bytes[at];
         struct text character = {bytes.bytes + at, 1 + (first >= 0xC0) + (first >= 0xE0) + (first >= 0xF0)};
         if (at + character.length <= bytes.length && text_is_utf8(character)) {
-            buffer_add(&out, character.bytes, character.length);
+            buffer_add_text(&out, character);
         } else {
             character.length = 1;
             add_converted(&out, character, "CP1252");
         }
         at += character.length;
     }
-    buffer_add_char(&out, '\0');
-    return out.bytes;
+    return buffer_string(&out);
 }
 
 char *utf8_from_file(const char *path)

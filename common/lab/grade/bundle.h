@@ -6,6 +6,7 @@
 
 #include "common/buffer.h"
 #include "common/error.h"
+#include "common/file.h"
 
 #include <limits.h>
 #include <sys/types.h>
@@ -39,10 +40,6 @@ int bundle_write_zip(const struct bundle *bundle, const char *prefix, const char
 void bundle_free(struct bundle *bundle);
 
 /* ---- single files ---- */
-
-/* Formats a path that lives until the end of the enclosing block. A path that is too long becomes "". */
-#define PATH_OF(...) path_format((char[PATH_MAX]){0}, __VA_ARGS__)
-char *path_format(char path[PATH_MAX], const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* The length of a file name without an archive's extension, such as .zip or .tar.gz. */
 size_t path_without_archive(const char *name);

@@ -556,7 +556,7 @@ int grade_read_options(struct grade_options *options, int argc, char **argv, str
     options->jobs = count_processors();
     optind = opterr = 0;
     for (int found; !options->help && (found = getopt_long(argc, argv, "h", known, NULL)) != -1;) {
-        if (found < (int)(sizeof texts / sizeof *texts)) {
+        if (found < (int)COUNT_OF(texts)) {
             *texts[found] = optarg;
         } else if (found == 'u') {
             options->unsafe = true;

@@ -244,7 +244,7 @@ bool students_get(const cJSON *students, const cJSON *row, struct grade *student
         }
     }
     struct text trimmed = text_cut(text_trim(text_of(name)), sizeof student->name - 1);
-    snprintf(student->name, sizeof student->name, "%.*s", (int)trimmed.length, trimmed.bytes);
+    text_copy(student->name, sizeof student->name, trimmed);
     return trimmed.length > 0;
 }
 

@@ -82,7 +82,7 @@ static void add_lab(struct bundle *out, const struct grading *grading)
     const char *solution = PATH_OF("%s/%s", task->folder, task->rule_file);
     struct bundle all = {0};
 
-    for (size_t i = 0; i < sizeof roots / sizeof *roots; i++) {
+    for (size_t i = 0; i < COUNT_OF(roots); i++) {
         bundle_read(&all, source_path(task, roots[i]), roots[i], 0);
     }
     for (const struct bundle_file *file = all.files; file < all.files + all.count; file++) {
@@ -126,7 +126,7 @@ static void add_filled(struct bundle *out, const struct grading *grading, const 
                                       {"](../../../", "](.ordem/"},
                                       {"[All exercises", "[How to run it"},
                                       {"[Todos os exercícios", "[Como executar"}};
-    const size_t count = sizeof changes / sizeof *changes;
+    const size_t count = COUNT_OF(changes);
     char *text = utf8_from_file(source_path(task, source));
     struct buffer filled = {0};
 

@@ -252,7 +252,7 @@ static void strip_html(char *code)
         bool is_tag = *at == '<' && strchr(at, '>') != NULL;
         char plain = is_tag ? '\0' : *at;
         size_t length = 1;
-        for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
+        for (size_t i = 0; i < COUNT_OF(signs); i++) {
             if (strncasecmp(at, signs[i].html, strlen(signs[i].html)) == 0) {
                 plain = signs[i].plain;
                 length = strlen(signs[i].html);
@@ -335,7 +335,7 @@ static unsigned rank_of(const struct grading *grading, const struct bundle_file 
                           has_rule_name(task, name),
                           is_c};
     unsigned rank = 0;
-    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
+    for (size_t i = 0; i < COUNT_OF(signs); i++) {
         rank = 2 * rank + signs[i];
     }
     rank = (rank + 1) * PATH_MAX;

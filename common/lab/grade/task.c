@@ -64,7 +64,7 @@ static void add_lines_of_part(struct buffer *out, const char *code, char part)
         char number;
         if (sscanf(line.bytes, "#%*[elif] PARTE %c= %c", &relation, &number) == 2) {
             selected = part == number || (relation == '>' && part > number);
-        } else if (text_equal(line, text_of("#endif"))) {
+        } else if (text_is(line, "#endif")) {
             selected = true;
         } else if (selected) {
             buffer_add_format(out, "%.*s\n", (int)line.length, line.bytes);
@@ -83,9 +83,8 @@ char *task_skeleton(const struct task *task)
         return code;
     }
     add_lines_of_part(&out, code != NULL ? strstr(code, "#include") : NULL, task->name[strlen("parte")]);
-    buffer_add_char(&out, '\0');
     free(code);
-    return out.bytes;
+    return buffer_string(&out);
 }
 
 bool task_find_solution(const struct task *task, char path[PATH_MAX])
@@ -116,14 +115,14 @@ static bool read_points_line(struct task *task, struct text line)
     if (start == 0 || end != line.bytes + line.length || !isfinite(points)) {
         return false;
     }
-    if (text_equal(name, text_of("late"))) {
+    if (text_is(name, "late")) {
         task->late_penalty = fabs(points);
         return true;
     }
     enum guarantee known = guarantee_find(name);
     for (size_t c = 0; c < task->criterion_count && points >= 0; c++) {
         struct criterion *criterion = &task->criteria[c];
-        if (text_equal(name, text_of(criterion->name)) || text_equal(name, text_of(criterion->title)) ||
+        if (text_is(name, criterion->name) || text_is(name, criterion->title) ||
             (known < GUARANTEE_COUNT && strcmp(guarantee_name(known), criterion->name) == 0)) {
             criterion->points = points;
             return true;

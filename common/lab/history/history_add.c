@@ -52,21 +52,21 @@ const char *event_kind_name(enum event_kind kind)
 /* Returns EVENT_KIND_COUNT for a line that neither verdicts nor diagrams use. */
 static enum event_kind kind_of(const struct log_record *record)
 {
-    if (record->message_uuid.bytes == NULL && text_equal(record->event, text_of("fault")) &&
-        text_equal(record->fault, text_of("settings"))) {
+    if (record->message_uuid.bytes == NULL && text_is(record->event, "fault") &&
+        text_is(record->fault, "settings")) {
         return EVENT_NETWORK;
     }
     if (record->message_uuid.bytes == NULL && record->message_id.bytes != NULL) {
-        if (text_equal(record->event, text_of("send"))) {
+        if (text_is(record->event, "send")) {
             return EVENT_CHAT_SEND;
         }
-        return text_equal(record->event, text_of("receive")) ? EVENT_CHAT_RECEIVE : EVENT_KIND_COUNT;
+        return text_is(record->event, "receive") ? EVENT_CHAT_RECEIVE : EVENT_KIND_COUNT;
     }
-    if (record->round != LOG_RECORD_NO_NUMBER && text_equal(record->event, text_of("clock"))) {
+    if (record->round != LOG_RECORD_NO_NUMBER && text_is(record->event, "clock")) {
         return EVENT_CLOCK;
     }
     for (enum event_kind kind = 0; kind < EVENT_NETWORK; kind++) {
-        if (text_equal(record->event, text_of(kinds[kind].name))) {
+        if (text_is(record->event, kinds[kind].name)) {
             bool complete = !kinds[kind].about_command || record->message_uuid.bytes != NULL;
             return complete ? kind : EVENT_KIND_COUNT;
         }
@@ -123,9 +123,9 @@ static void add_completion(struct history *history, const struct log_record *rec
         return;
     }
     operation->complete = event;
-    if (text_equal(record->status, text_of("ok"))) {
+    if (text_is(record->status, "ok")) {
         operation->status = OPERATION_OK;
-    } else if (text_equal(record->status, text_of("error"))) {
+    } else if (text_is(record->status, "error")) {
         operation->status = OPERATION_ERROR;
     }
     operation->latency_us = record->latency_us;
@@ -137,9 +137,8 @@ static void add_completion(struct history *history, const struct log_record *rec
 /* Keeps only finished rounds and corrections. */
 static void add_clock(struct history *history, const struct log_record *record, uint32_t event)
 {
-    bool is_round = text_equal(record->state, text_of("round")) && record->bound_ms != LOG_RECORD_NO_NUMBER;
-    bool is_corrected =
-        text_equal(record->state, text_of("corrected")) && record->after_ms != LOG_RECORD_NO_NUMBER;
+    bool is_round = text_is(record->state, "round") && record->bound_ms != LOG_RECORD_NO_NUMBER;
+    bool is_corrected = text_is(record->state, "corrected") && record->after_ms != LOG_RECORD_NO_NUMBER;
 
     if (record->epoch == LOG_RECORD_NO_NUMBER || (!is_round && !is_corrected)) {
         return;
@@ -194,7 +193,7 @@ static void count_delivery(struct history *history, struct process *process, con
 static int8_t type_of(struct text name)
 {
     for (int type = COMMAND_SET; type <= COMMAND_PRINT; type++) {
-        if (text_equal(name, text_of(command_type_name((enum command_type)type)))) {
+        if (text_is(name, command_type_name((enum command_type)type))) {
             return (int8_t)type;
         }
     }
@@ -286,7 +285,7 @@ static void add_start(struct history *history, struct process *process, const st
     process->machine = names_number(&history->texts, record->machine);
     if (text_is_one_of(record->role, COORDINATORS) && process->delivery_count == 0) {
         process->role = ROLE_COORDINATOR;
-    } else if (text_equal(record->role, text_of("listener")) && process->delivery_count == 0) {
+    } else if (text_is(record->role, "listener") && process->delivery_count == 0) {
         process->role = ROLE_CLIENT;
         process->subscribes = true;
     }
@@ -318,7 +317,7 @@ static void add_stop(struct history *history, struct process *process, const str
 static void add_recover(struct history *history, struct process *process, const struct log_record *record,
                         uint32_t event)
 {
-    process->on_volume |= text_equal(record->from, text_of("volume"));
+    process->on_volume |= text_is(record->from, "volume");
     bool installed = record->installed_seq != LOG_RECORD_NO_NUMBER;
     history->events[event].seq =
         installed || !history_is_of(history, PART_CHAT) ? record->installed_seq : record->seq;
@@ -380,7 +379,7 @@ static void add_line(struct history *history, uint32_t writer, const struct log_
         add_recover(history, process, record, event);
         break;
     case EVENT_ELECT:
-        if (text_equal(record->state, text_of("leads"))) { /* not while it takes over */
+        if (text_is(record->state, "leads")) { /* not while it takes over */
             *memory_add(history->elections, history->election_count, history->election_capacity) = event;
         }
         break;
@@ -415,7 +414,7 @@ static void add_line(struct history *history, uint32_t writer, const struct log_
 static const char *find_name_clash(const struct history *history, const struct process *process,
                                    const struct log_record *record, uint32_t source)
 {
-    bool starts = text_equal(record->event, text_of("start"));
+    bool starts = text_is(record->event, "start");
     bool other_file = process->source != source;
     if (process->event_count == 0 || (!starts && !other_file)) {
         return NULL;
@@ -444,8 +443,7 @@ static bool names_no_command(const struct log_record *record)
     bool has_command = record->command_type.bytes != NULL ||
                        (record->value.bytes != NULL && record->message_id.bytes == NULL);
 
-    return record->message_uuid.bytes == NULL && has_command &&
-           !text_equal(record->command_type, text_of("RULE")) &&
+    return record->message_uuid.bytes == NULL && has_command && !text_is(record->command_type, "RULE") &&
            text_is_one_of(record->event, "send deliver");
 }
 
@@ -456,12 +454,12 @@ static void check_for_gaps(struct history *history, uint32_t writer, const struc
     const struct process *process = &history->processes[writer];
     struct text name = record->node;
 
-    if (text_equal(record->event, text_of("rotate")) && process->event_count == 0) {
+    if (text_is(record->event, "rotate") && process->event_count == 0) {
         history_add_problem(history, writer, true,
                             "%.*s's log lacks its beginning, which was in a file before this one",
                             (int)name.length, name.bytes);
     }
-    if (text_equal(record->fault, text_of("log_gap"))) {
+    if (text_is(record->fault, "log_gap")) {
         history_add_problem(history, writer, true,
                             "%.*s's log has a gap at line %" PRIu32 ": its disk was full", (int)name.length,
                             name.bytes, line);
@@ -504,8 +502,8 @@ void history_add(struct history *history, const struct log_record *record, struc
     process->last_us = record->wall_us;
     process->latest_us = MAX(process->latest_us, record->wall_us);
     process->set_back_us = MAX(process->set_back_us, process->latest_us - record->wall_us);
-    if (text_equal(record->event, text_of("discard")) &&
-        text_equal(record->reason, text_of("receive_buffer_full")) && record->count > 0) {
+    if (text_is(record->event, "discard") && text_is(record->reason, "receive_buffer_full") &&
+        record->count > 0) {
         process->dropped += (uint64_t)record->count;
     }
     check_for_gaps(history, writer, record, place.number);

@@ -129,7 +129,7 @@ const struct log_patterns *log_patterns_known(void)
 
     if (patterns == NULL) {
         patterns = new_patterns();
-        for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
+        for (size_t i = 0; i < COUNT_OF(known); i++) {
             add_pattern(patterns, known[i], strlen(known[i]), NULL);
         }
     }
@@ -192,7 +192,7 @@ static struct text event_of(const struct line_match *match)
     static const char *const events[] = {"start", "ready", "send", "receive", "deliver", "stop"};
     struct text logged = group(match, "event");
 
-    for (size_t i = 0; i < sizeof events / sizeof *events; i++) {
+    for (size_t i = 0; i < COUNT_OF(events); i++) {
         if (group(match, events[i]).bytes != NULL) {
             return text_of(events[i]);
         }
@@ -216,7 +216,7 @@ static struct text node_of(const struct line_match *match, const struct log_line
 static void add_to_name(struct buffer *name, struct text part)
 {
     buffer_add_string(name, name->length > 0 && part.length > 0 ? " " : "");
-    buffer_add(name, part.bytes, part.length);
+    buffer_add_text(name, part);
 }
 
 /* Identifies the command by its uuid, else by its sender and seq, else by its sender and content. */
@@ -277,7 +277,7 @@ static enum log_line_kind fill(struct log_line_reader *reader, const struct line
     /* With a uuid the history finds the sender by the send line, also if other nodes relay the command. */
     bool has_uuid = record->message_uuid.bytes != NULL && !(reader->ignored & BY_UUID);
     if (!has_uuid && record->sender_id.bytes == NULL && !(reader->ignored & BY_SENDER) &&
-        text_equal(record->event, text_of("send"))) {
+        text_is(record->event, "send")) {
         record->sender_id = record->node;
     }
     record->seq = number_of(seq);

@@ -117,7 +117,7 @@ static bool open_envelope(struct layout *layout)
         if (message->kind == JSON_ARRAY) {
             add_bytes(&layout->partial, message->text);
         } else {
-            buffer_add(&layout->partial, message->text.bytes, message->text.length);
+            buffer_add_text(&layout->partial, message->text);
         }
         buffer_add_char(&layout->partial, '\n');
         return true;
@@ -125,7 +125,7 @@ static bool open_envelope(struct layout *layout)
     if (log != NULL && log->kind == JSON_STRING &&
         (json_object_get(&layout->object, "stream") != NULL ||
          json_object_get(&layout->object, "time") != NULL)) {
-        buffer_add(&layout->partial, log->text.bytes, log->text.length);
+        buffer_add_text(&layout->partial, log->text);
         return true;
     }
     return false;
@@ -222,14 +222,14 @@ static void add_piece(struct buffer *line, struct text piece, size_t width)
     for (size_t last = text_width(buffer_text(line)) % width; last != 0 && last < width; last++) {
         buffer_add_char(line, ' ');
     }
-    buffer_add(line, piece.bytes, piece.length);
+    buffer_add_text(line, piece);
 }
 
 static bool is_whole_with(struct log_line_reader *reader, struct text line, struct text piece, size_t width)
 {
     struct buffer joined = {0};
 
-    buffer_add(&joined, line.bytes, line.length);
+    buffer_add_text(&joined, line);
     add_piece(&joined, piece, width);
     bool whole = is_whole(reader, buffer_text(&joined));
     buffer_free(&joined);
@@ -466,7 +466,7 @@ static int refuse_foreign(const unsigned char *start, size_t length, const char 
                  {"SQLite format 3", 0, 15, N_("it is a database of SQLite")},
                  {"LPKSHHRH", 0, 8, N_("it is a journal of systemd, which journalctl -o json --file reads")}};
 
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         if (length >= kinds[i].at + kinds[i].length &&
             memcmp(start + kinds[i].at, kinds[i].bytes, kinds[i].length) == 0) {
             return error_set_because(error, ERROR_FILE, kinds[i].what, "%s is not a text file", path);

@@ -61,7 +61,7 @@ static const struct {
     {FIELD(message)},
 };
 
-#define FIELD_COUNT (sizeof fields / sizeof *fields)
+#define FIELD_COUNT COUNT_OF(fields)
 
 struct log_record log_record_empty(void)
 {
@@ -138,7 +138,7 @@ static void add_number(struct buffer *out, struct text number)
     }
     if (number.length > sizeof room ||
         (rest.length > 0 && !text_to_int(rest, -INT32_MAX, INT32_MAX, &point))) {
-        buffer_add(out, number.bytes, number.length);
+        buffer_add_text(out, number);
         return;
     }
     int64_t count = 0;
@@ -184,7 +184,7 @@ struct text log_record_value(struct log_line_reader *reader, const struct json_m
         if (is_number) {
             add_number(&reader->value, token);
         } else {
-            buffer_add(&reader->value, token.bytes, token.length);
+            buffer_add_text(&reader->value, token);
         }
         i += token.length;
     }
@@ -207,7 +207,7 @@ static const char *standard_event(struct text event)
                                            {"ready", "ready"},        {"stop", "stopped"},
                                            {"recover", "recovered"},  {"kill", "killed"}};
 
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
         if (is_spelt(event, names[i][0]) || is_spelt(event, names[i][1])) {
             return names[i][0];
         }
@@ -298,7 +298,7 @@ static enum log_line_kind log_record_fill(struct log_line_reader *reader, struct
     for (size_t i = 0; i < reader->object.count; i++) {
         const struct json_member *member = &reader->object.members[i];
         fill_field(record, member);
-        if (text_equal(member->name, text_of("value"))) {
+        if (text_is(member->name, "value")) {
             record->value = log_record_value(reader, member);
         }
     }
@@ -413,7 +413,7 @@ static void add_member(struct buffer *json, struct text name, struct text value,
     json_write_string(json, name);
     buffer_add_char(json, ':');
     if (is_json) {
-        buffer_add(json, value.bytes, value.length);
+        buffer_add_text(json, value);
     } else {
         json_write_string(json, value);
     }
@@ -441,9 +441,8 @@ static bool convert_fields(struct buffer *json, struct text rest, bool foreign)
         if (value.length == 0) {
             return false;
         }
-        of_chat =
-            of_chat || (text_equal(name, text_of("command_type")) && !text_is_one_of(value, "SET GET PRINT"));
-        if (!is_json && !of_chat && text_equal(name, text_of("value"))) {
+        of_chat = of_chat || (text_is(name, "command_type") && !text_is_one_of(value, "SET GET PRINT"));
+        if (!is_json && !of_chat && text_is(name, "value")) {
             struct text ignored;
             scan = json_scan_of(value);
             is_json = !foreign || (json_scan_skip(&scan, &ignored) && json_scan_end(&scan));
@@ -523,7 +522,7 @@ static const char *convert_word(struct buffer *json, const char *c, const char *
         c++;
         word.length++;
     }
-    if (text_equal(word, text_of("UUID")) && end - c > 1 && *c == '(') { /* Python's UUID('…') */
+    if (text_is(word, "UUID") && end - c > 1 && *c == '(') { /* Python's UUID('…') */
         c = convert_string(json, c + 1, end);
         return c < end ? c + 1 : end;
     }

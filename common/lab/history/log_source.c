@@ -117,7 +117,7 @@ static int is_log(const struct dirent *entry)
     if (ends_with(name, ".gz")) {
         name[strlen(name) - 3] = '\0';
     }
-    for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
+    for (size_t i = 0; i < COUNT_OF(endings); i++) {
         if (entry->d_type != DT_DIR && name[0] != '.' && ends_with(name, endings[i])) {
             return true;
         }
@@ -290,8 +290,7 @@ static bool is_restart(const struct history *history, const struct log_record *r
 {
     uint32_t process = names_find(&history->process_names, record->node);
 
-    return process != NAMES_NONE && history->processes[process].starts > 0 &&
-           text_equal(record->event, text_of("start"));
+    return process != NAMES_NONE && history->processes[process].starts > 0 && text_is(record->event, "start");
 }
 
 static void scan_line(struct file_scan *scan, struct text line)
@@ -489,7 +488,7 @@ static void read_first_record(struct log_source *source, const struct log_patter
 
     while (source->node[0] == '\0' && reader.pattern_error == 0 && log_take_line(&rest, &line)) {
         if (log_line_read(&reader, line, &record) == LOG_LINE_RECORD) {
-            snprintf(source->node, sizeof source->node, "%.*s", (int)record.node.length, record.node.bytes);
+            text_copy(source->node, sizeof source->node, record.node);
             source->first_us = record.wall_us;
         }
     }

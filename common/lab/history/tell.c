@@ -16,7 +16,7 @@ void tell_things(struct buffer *story, const struct history *history, const char
         if (thing->tell != NULL) {
             thing->tell(story, history, thing->number);
         } else {
-            buffer_add(story, thing->text.bytes, thing->text.length);
+            buffer_add_text(story, thing->text);
         }
         c += 2;
     }
@@ -32,7 +32,7 @@ void tell_name(struct buffer *story, const struct history *history, int64_t text
 {
     struct text name = history_text(history, text);
 
-    buffer_add(story, name.bytes, name.length);
+    buffer_add_text(story, name);
 }
 
 void tell_value(struct buffer *story, const struct history *history, int64_t value)

@@ -433,7 +433,7 @@ bool html_run_write_block(struct html_run *run, size_t number, struct buffer *ou
     add_varint(out, block.command_count);
     add_varint(out, block.text_count);
     for (size_t i = 0; i < COLUMN_COUNT; i++) {
-        buffer_add(out, block.columns[i].bytes, block.columns[i].length);
+        buffer_add_text(out, buffer_text(&block.columns[i]));
         buffer_free(&block.columns[i]);
     }
     return true;

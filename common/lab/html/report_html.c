@@ -143,7 +143,7 @@ static cJSON *translate_words(void)
 {
     cJSON *object = cJSON_CreateObject();
 
-    for (size_t i = 0; i < sizeof page_words / sizeof *page_words; i++) {
+    for (size_t i = 0; i < COUNT_OF(page_words); i++) {
         cJSON_AddStringToObject(object, page_words[i].name, _(page_words[i].text));
     }
     return object;
@@ -376,7 +376,7 @@ static cJSON *describe_matrix(const struct matrix *matrix)
             row->cells[c].proof.directory = directory != NULL ? (char *)report_html_name(directory) : NULL;
         }
     }
-    document_add(object, "priceTitles", cJSON_CreateStringArray(prices, sizeof prices / sizeof *prices));
+    document_add(object, "priceTitles", cJSON_CreateStringArray(prices, COUNT_OF(prices)));
     document_add(object, "rows", matrix_document(shown));
     free(shown);
     return object;

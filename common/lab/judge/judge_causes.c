@@ -65,7 +65,7 @@ static void tell_delay(struct verdict *verdict, const struct fault_record *delay
 {
     const struct history *history = verdict->history;
     const struct event *event = &history->events[delay->event];
-    bool lost = text_equal(history_text(history, delay->name), text_of("loss"));
+    bool lost = text_is(history_text(history, delay->name), "loss");
 
     verdict_tell(verdict,
                  lost ? _(": the simulated network lost {1} on the way to {3} and repeated it after {2} ms")
@@ -128,7 +128,7 @@ void tell_loss(struct verdict *verdict, uint32_t process, uint32_t command)
         buffer_add_string(&verdict->story, _(": the command arrived there, and was not applied"));
         verdict_cite(verdict, arrival);
     } else if (fault != NULL) {
-        bool lost = !text_equal(history_text(history, fault->name), text_of("partition"));
+        bool lost = !text_is(history_text(history, fault->name), "partition");
         buffer_add_string(&verdict->story, lost ? _(": the simulated network lost the command")
                                                 : _(": a simulated partition blocked the command"));
         verdict_cite(verdict, fault->event);

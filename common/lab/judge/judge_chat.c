@@ -136,8 +136,7 @@ static void compare_last_messages(struct judging *judging)
 
 static bool is_server(const struct history *history, const struct process *process)
 {
-    return process->role == ROLE_REPLICA &&
-           text_equal(history_text(history, process->role_name), text_of("server"));
+    return process->role == ROLE_REPLICA && text_is(history_text(history, process->role_name), "server");
 }
 
 bool judging_read_chat(struct judging *judging)
@@ -185,8 +184,7 @@ void judging_free_chat(struct judging *judging)
 static const struct operation *acknowledged_write(const struct history *history, uint32_t command)
 {
     const struct operation *operation = history_operation_of(history, command);
-    bool is_write =
-        !text_equal(history_text(history, history->commands[command].type_name), text_of("history"));
+    bool is_write = !text_is(history_text(history, history->commands[command].type_name), "history");
 
     return operation != NULL && is_write && operation->status == OPERATION_OK ? operation : NULL;
 }

@@ -245,7 +245,7 @@ static bool *find_lost(const struct history *history, uint32_t process)
     bool multicast = history_is_of(history, PART_MULTICAST);
     struct text part = history_text(history, history->processes[process].part);
 
-    if (!history->running || (!multicast && !text_equal(part, text_of("parte2")))) { /* later parts recover */
+    if (!history->running || (!multicast && !text_is(part, "parte2"))) { /* later parts recover */
         return lost;
     }
     for (size_t i = 0; i < history->fault_count; i++) {

@@ -227,7 +227,7 @@ static void tell_stale(struct verdict *verdict, const struct key_history *key)
                      the_access(history, older, &texts[1]), the_access(history, begun, &texts[2]));
         verdict_cite(verdict, older->request->complete);
     }
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+    for (size_t i = 0; i < COUNT_OF(texts); i++) {
         buffer_free(&texts[i]);
     }
     verdict_cite(verdict, begun->request->invoke, ended->request->complete, read->request->invoke,

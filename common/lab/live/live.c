@@ -232,7 +232,7 @@ static struct text parameter(const struct http_request *request, const char *nam
 {
     for (struct text query = request->query; query.length > 0;) {
         struct text value = text_take(&query, '&');
-        if (text_equal(text_take(&value, '='), text_of(name))) {
+        if (text_is(text_take(&value, '='), name)) {
             return value;
         }
     }
@@ -303,11 +303,9 @@ static void post_do(struct live *live, struct http_exchange *exchange, const str
     struct cue cue = {.verb = CUE_STEP};
     struct error error;
 
-    if (text_equal(first, text_of("scene")) &&
-        text_to_int(rest, 0, (int64_t)live->scene_count - 1, &live->next_scene)) {
+    if (text_is(first, "scene") && text_to_int(rest, 0, (int64_t)live->scene_count - 1, &live->next_scene)) {
         reply(exchange, cJSON_CreateObject());
-    } else if (!text_equal(line, text_of("next")) &&
-               scene_parse_action(live->stage.scene, line, &cue, &error) != 0) {
+    } else if (!text_is(line, "next") && scene_parse_action(live->stage.scene, line, &cue, &error) != 0) {
         http_fail(exchange, HTTP_BAD_REQUEST, error.words);
     } else if (cue.verb > CUE_ASK || (cue.verb == CUE_ASK && cue.card == SCENE_NO_CARD)) {
         http_fail(exchange, HTTP_BAD_REQUEST, _("this action works only in a scene file"));
@@ -346,7 +344,7 @@ static void on_request(struct http_server *server, struct http_exchange *exchang
     struct live *live = container_of(server, struct live, server);
     const struct live_route *route = routes;
 
-    while (route->path != NULL && !text_equal(request->path, text_of(route->path))) {
+    while (route->path != NULL && !text_is(request->path, route->path)) {
         route++;
     }
     http_add_header(exchange, "Cache-Control", text_of("no-store"));
@@ -360,7 +358,7 @@ static void on_request(struct http_server *server, struct http_exchange *exchang
     } else if (route->needs_key && !has_key(live, request)) {
         http_fail(exchange, HTTP_FORBIDDEN,
                   _("this needs the teacher's address, the first line that lab live printed"));
-    } else if (!text_equal(request->method, text_of(route->method))) {
+    } else if (!text_is(request->method, route->method)) {
         http_add_header(exchange, "Allow", text_of(route->method));
         http_fail(exchange, HTTP_METHOD_NOT_ALLOWED, "wrong method");
     } else if (route->handle != NULL) {
@@ -438,7 +436,7 @@ static void perform_queued(struct live *live)
     }
     struct buffer *frame = &live->frames[live->frame_count++ % FRAMES_MAX];
     buffer_clear(frame);
-    buffer_add(frame, live->state.bytes, live->state.length);
+    buffer_add_text(frame, buffer_text(&live->state));
     live->busy = true;
     if (cue.verb == CUE_STEP) {
         stage_next(&live->stage);

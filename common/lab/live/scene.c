@@ -39,7 +39,7 @@ static int copy(char *out, size_t size, struct text text, struct error *error)
         return error_set(error, ERROR_CONFIG, "\"%.*s…\" is too long: the limit is %zu bytes", QUOTED(text),
                          size - 1);
     }
-    snprintf(out, size, "%.*s", (int)text.length, text.bytes);
+    text_copy(out, size, text);
     return 0;
 }
 
@@ -337,14 +337,14 @@ int scene_parse_action(const struct scene *scene, struct text line, struct cue *
         return error->code;
     }
     copy(cue->phrase.english, sizeof cue->phrase.english, text_cut(line, SCENE_TEXT_MAX), error);
-    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
+    for (size_t i = 0; i < COUNT_OF(verbs); i++) {
         if (is(first, verbs[i].word)) {
             cue->verb = verbs[i].verb;
             return verbs[i].read(scene, rest, cue, error);
         }
     }
     struct text second = take_word(&rest);
-    for (size_t i = 0; i < sizeof request_forms / sizeof *request_forms; i++) {
+    for (size_t i = 0; i < COUNT_OF(request_forms); i++) {
         if (request_forms[i].of_chat == is_chat && is(second, request_forms[i].word)) {
             return read_request(scene, &request_forms[i], first, rest, cue, error);
         }

@@ -177,7 +177,7 @@ bool stage_vote(struct stage *stage, struct text id, struct text voter, int answ
     while (i < question->vote_count && question->votes[i].voter != vote.voter) {
         i++;
     }
-    if (question->state != QUESTION_OPEN || !text_equal(id, text_of(question->id.text)) || answer < 0 ||
+    if (question->state != QUESTION_OPEN || !text_is(id, question->id.text) || answer < 0 ||
         answer >= question->answer_count || i == STAGE_VOTERS_MAX) {
         return false;
     }

@@ -77,15 +77,15 @@ static void log_request(const struct user_request *request)
         return;
     }
     log_id(log, "message_uuid", text_of(request->uuid.text));
-    log_text(log, "sender_id", text_of(sender_of(request)));
-    log_text(log, "command_type", text_of(request->cue.kind));
+    log_string(log, "sender_id", sender_of(request));
+    log_string(log, "command_type", request->cue.kind);
     if (request->cue.key[0] != '\0') {
-        log_text(log, "key", text_of(request->cue.key));
+        log_string(log, "key", request->cue.key);
     }
     if (request->status != NULL) {
-        log_text(log, "status", text_of(request->status));
+        log_string(log, "status", request->status);
     } else if (request->cue.value[0] != '\0') {
-        log_text(log, "value", text_of(request->cue.value));
+        log_string(log, "value", request->cue.value);
     }
     if (request->read != NULL) {
         log_json(log, "value", text_of(request->read));
@@ -115,7 +115,7 @@ static void on_grpc_answer(struct grpc_request *call, int status, struct text bo
         cJSON *reply = cJSON_ParseWithLength(body.bytes, body.length);
         cJSON *read = cJSON_Parse(cJSON_GetStringValue(cJSON_GetObjectItem(reply, "local_value")));
         struct text word = text_of(cJSON_GetStringValue(cJSON_GetObjectItem(reply, "status")));
-        complete(request, text_equal(word, text_of("ok")),
+        complete(request, text_is(word, "ok"),
                  text_of(cJSON_GetStringValue(cJSON_GetObjectItem(reply, "message"))), read);
         cJSON_Delete(read);
         cJSON_Delete(reply);
@@ -139,8 +139,8 @@ static bool is_temporary(struct text reason)
     static const char *const reasons[] = {CHAT_NO_PRIMARY, CHAT_NO_ANSWER, CHAT_READS_FILES, CHAT_NO_MAJORITY,
                                           "no server takes questions now"};
 
-    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++) {
-        if (text_equal(reason, text_of(reasons[i]))) {
+    for (size_t i = 0; i < COUNT_OF(reasons); i++) {
+        if (text_is(reason, reasons[i])) {
             return true;
         }
     }
@@ -156,7 +156,7 @@ static void on_chat_answer(struct zmq_socket *socket, const struct text *frames,
 
     for (size_t i = 0; code == 0 && i < users->count && !is_temporary(reason); i++) {
         struct user_request *request = users->requests[i];
-        if (request->status == NULL && text_equal(answer.request_id, text_of(request->uuid.text))) {
+        if (request->status == NULL && text_is(answer.request_id, request->uuid.text)) {
             complete(request, answer.status == STATUS_OK, reason, NULL);
         }
     }

@@ -312,7 +312,7 @@ static void find_losses(struct drill *drill)
 
 static void describe_service(const struct drill *drill, const struct part_plan *plan, struct buffer *story)
 {
-    bool is_first = plan->first_alias != NULL && text_equal(drill->target, text_of("node1"));
+    bool is_first = plan->first_alias != NULL && text_is(drill->target, "node1");
     const char *role =
         is_first || (plan->leader_alias != NULL && drill->coordinator) ? _(" (the leader)") : "";
     int target = (int)drill->target.length;
@@ -359,9 +359,9 @@ static void describe_losses(const struct drill *drill, struct buffer *story)
         tell_command(story, drill->history, drill->first_missing->command);
     } else if (verdict != NULL) {
         buffer_add_string(story, "; ");
-        buffer_add(story, verdict->finding.bytes, verdict->finding.length);
+        buffer_add_text(story, buffer_text(&verdict->finding));
         buffer_add_string(story, verdict->story.length > 0 ? ": " : "");
-        buffer_add(story, verdict->story.bytes, verdict->story.length);
+        buffer_add_text(story, buffer_text(&verdict->story));
     } else if (drill->history->operation_count > 0) {
         buffer_add_string(story, _("; in the end nothing acknowledged was missing anywhere"));
     } else {

@@ -18,7 +18,7 @@ static const struct {
     int width;
 } price_heads[] = {{N_("msgs\n/cmd"), 5}, {N_("p50\nms"), 6}, {N_("p99\nms"), 7}, {N_("cmds\n/s"), 7}};
 
-#define PRICE_COUNT (sizeof price_heads / sizeof *price_heads)
+#define PRICE_COUNT COUNT_OF(price_heads)
 
 /* One of a head's two lines, translated. */
 static struct text line_of(const char *head, int line)

@@ -179,8 +179,7 @@ int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBE
     }
     add_name(&names, plan->leader_alias);
     add_name(&names, plan->follower_alias);
-    buffer_add_char(&names, '\0');
-    int code = schedule_complete(schedule, names.bytes, error);
+    int code = schedule_complete(schedule, buffer_string(&names), error);
     buffer_free(&names);
     return code == 0 ? check_partitions(schedule, error) : code;
 }

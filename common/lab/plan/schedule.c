@@ -128,7 +128,7 @@ int schedule_add_event(struct schedule *schedule, const char *text, struct error
     struct schedule_event event = {0};
 
     for (; rest.length > 0 && event.action <= SCHEDULE_PARTITION; event.action++) {
-        if (text_equal(name, text_of(schedule_action_name(event.action))) &&
+        if (text_is(name, schedule_action_name(event.action)) &&
             read_time(read_target(rest.bytes, &event), 0, &event.at_ms)) {
             return add(schedule, &event, error);
         }
@@ -193,7 +193,7 @@ void schedule_add_name(char list[SCHEDULE_TARGET_MAX], struct text name)
 bool schedule_is_named(const char *list, const char *name)
 {
     for (struct text rest = text_of(list); rest.length > 0;) {
-        if (text_equal(text_trim(text_take(&rest, ',')), text_of(name))) {
+        if (text_is(text_trim(text_take(&rest, ',')), name)) {
             return true;
         }
     }

@@ -82,7 +82,7 @@ __attribute__((constructor)) static void catch_crashes(void)
 
     backtrace(&frame, 1); /* loads the unwinder while the heap is intact */
     sigaltstack(&(stack_t){.ss_sp = allocate_for_ever(SIGNAL_STACK), .ss_size = SIGNAL_STACK}, NULL);
-    for (size_t i = 0; i < sizeof signals / sizeof *signals; i++) {
+    for (size_t i = 0; i < COUNT_OF(signals); i++) {
         sigaction(signals[i], &action, NULL);
     }
 }

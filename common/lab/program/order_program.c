@@ -15,16 +15,16 @@ static void set_state(void *owner, struct text name, int64_t value)
 {
     struct order *order = owner;
 
-    if (text_equal(name, text_of("installed"))) {
+    if (text_is(name, "installed")) {
         installed = value != 0;
     }
 #if PARTE == 4
-    if (text_equal(name, text_of("leading"))) {
+    if (text_is(name, "leading")) {
         order->leading = value != 0;
     }
 #endif
     for (const struct place *place = places; place->name != NULL; place++) {
-        if (text_equal(name, text_of(place->name))) {
+        if (text_is(name, place->name)) {
             *(int64_t *)(void *)((char *)order + place->offset) = value;
         }
     }
@@ -42,7 +42,7 @@ static bool ask(struct order *order, const char *name, struct actions *out)
 
     buffer_clear(&event);
     json_add_string(&event, "{\"event\":", text_of(name));
-    buffer_add(&event, fields.bytes, fields.length);
+    buffer_add_text(&event, fields);
     buffer_add_string(&event, "}\n");
     buffer_clear(&fields);
     installed = false;

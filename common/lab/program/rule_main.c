@@ -42,7 +42,7 @@ static size_t read_members(const struct json_object *event)
     struct text name;
 
     buffer_clear(&names);
-    buffer_add(&names, list->text.bytes, list->text.length);
+    buffer_add_text(&names, list->text);
     struct json_scan scan = json_scan_of(buffer_text(&names));
     json_scan_enter(&scan, '[');
     while (count < MEMBERS_MAX && json_scan_item(&scan) && json_scan_skip(&scan, &name)) {
@@ -61,7 +61,7 @@ static void restart(const struct json_object *event)
     started = true;
     checks_reset_statics();
     order = (struct order){0};
-    snprintf(node_id, sizeof node_id, "%.*s", (int)name->text.length, name->text.bytes);
+    text_copy(node_id, sizeof node_id, name->text);
     order_init(&order, &(struct order_options){.node_id = text_of(node_id),
                                                .members = members,
                                                .member_count = read_members(event)});
@@ -82,31 +82,31 @@ static void pass_message(const struct json_object *event, struct actions *out,
 /* Returns the result of order_install, or false. */
 static bool pass_event(struct text name, const struct json_object *event, struct actions *out)
 {
-    if (text_equal(name, text_of("init"))) {
+    if (text_is(name, "init")) {
         restart(event);
-    } else if (text_equal(name, text_of("submit"))) {
+    } else if (text_is(name, "submit")) {
         pass_message(event, out, order_submit);
-    } else if (text_equal(name, text_of("receive"))) {
+    } else if (text_is(name, "receive")) {
         pass_message(event, out, order_receive);
-    } else if (text_equal(name, text_of("tick"))) {
+    } else if (text_is(name, "tick")) {
         order_tick(&order, (uint64_t)number_in(event, "now_ms"), out);
     }
 #if PARTE == 3
-    if (text_equal(name, text_of("hear"))) {
+    if (text_is(name, "hear")) {
         order_hear(&order, number_in(event, "seq"));
-    } else if (text_equal(name, text_of("install"))) {
+    } else if (text_is(name, "install")) {
         return order_install(&order, number_in(event, "seq"), out);
-    } else if (text_equal(name, text_of("give_up"))) {
+    } else if (text_is(name, "give_up")) {
         order_give_up(&order, out);
     }
 #elif PARTE == 4
-    if (text_equal(name, text_of("lead"))) {
+    if (text_is(name, "lead")) {
         order_lead(&order, number_in(event, "epoch"));
-    } else if (text_equal(name, text_of("hear"))) {
+    } else if (text_is(name, "hear")) {
         order_hear(&order, number_in(event, "epoch"), number_in(event, "seq"), out);
-    } else if (text_equal(name, text_of("install"))) {
+    } else if (text_is(name, "install")) {
         return order_install(&order, number_in(event, "epoch"), number_in(event, "seq"), out);
-    } else if (text_equal(name, text_of("give_up"))) {
+    } else if (text_is(name, "give_up")) {
         order_give_up(&order, out);
     }
 #endif

@@ -150,7 +150,7 @@ static int severity_of(const cJSON *object)
     struct text outcome = text_of(cJSON_GetStringValue(cJSON_GetObjectItem(object, "outcome")));
 
     for (int i = 0; i < 4; i++) {
-        if (text_equal(outcome, text_of(ascending[i]))) {
+        if (text_is(outcome, ascending[i])) {
             return 2 * i + 1 + cJSON_IsTrue(cJSON_GetObjectItem(object, "so_far"));
         }
     }

@@ -421,7 +421,7 @@ static void print_verdicts(struct page *page)
         if (verdict->so_far) {
             buffer_add_format(&page->scratch, "%s: ", _("so far"));
         }
-        buffer_add(&page->scratch, verdict->finding.bytes, verdict->finding.length);
+        buffer_add_text(&page->scratch, buffer_text(&verdict->finding));
         page_print_line(page, buffer_text(&page->scratch), sign_end + 2 + width, sign_end + 2 + width);
         fputc('\n', page->out);
     }

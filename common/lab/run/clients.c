@@ -46,9 +46,9 @@ bool clients_log_begin(struct clients *clients, enum log_level level, const char
 
 static void log_command(struct log *log, const struct invocation *invocation)
 {
-    log_text(log, "command_type", text_of(invocation->type));
+    log_string(log, "command_type", invocation->type);
     if (invocation->command.key[0] != '\0') {
-        log_text(log, "key", text_of(invocation->command.key));
+        log_string(log, "key", invocation->command.key);
     }
 }
 
@@ -58,10 +58,10 @@ void clients_log_invoke(struct clients *clients, struct invocation *invocation, 
 
     if (clients_log_begin(clients, LOG_INFO, invocation->client, "invoke")) {
         log_id(log, "message_uuid", text_of(invocation->uuid.text));
-        log_text(log, "sender_id", text_of(sender));
+        log_string(log, "sender_id", sender);
         log_command(log, invocation);
         if (invocation->command.is_set) {
-            log_text(log, "value", text_of(invocation->command.value));
+            log_string(log, "value", invocation->command.value);
         }
         log_end(log);
     }
@@ -79,7 +79,7 @@ void clients_log_complete(struct clients *clients, const struct invocation *invo
         return;
     }
     log_id(log, "message_uuid", text_of(invocation->uuid.text));
-    log_text(log, "status", text_of(names[outcome->status]));
+    log_string(log, "status", names[outcome->status]);
     if (outcome->seq > 0) {
         log_int(log, "seq", outcome->seq);
     }
@@ -97,7 +97,7 @@ void clients_log_complete(struct clients *clients, const struct invocation *invo
         snprintf(reason, sizeof reason, "%s%.*s", outcome->prefix != NULL ? outcome->prefix : "", (int)length,
                  length > 0 ? outcome->reason.bytes : "");
         text_make_printable(reason);
-        log_text(log, "reason", text_of(reason));
+        log_string(log, "reason", reason);
     }
     log_end(log);
 }
@@ -114,7 +114,7 @@ static void give_up(struct lab_client *client, const char *reason)
 
     if (clients_log_begin(clients, LOG_WARNING, client->name, "give_up")) {
         log_int(&clients->log, "count", left);
-        log_text(&clients->log, "reason", text_of(reason));
+        log_string(&clients->log, "reason", reason);
         log_end(&clients->log);
     }
     clients->done += left;
@@ -268,7 +268,7 @@ static struct client_outcome read_reply(struct clients *clients, bool is_set, st
     struct text status = answer_text(clients, "status");
     (void)json_object_int(&clients->answer, "seq", INT64_MIN, INT64_MAX, &outcome.seq);
     (void)json_object_int(&clients->answer, "epoch", INT64_MIN, INT64_MAX, &outcome.epoch);
-    if (text_equal(status, text_of("error"))) {
+    if (text_is(status, "error")) {
         outcome.status = CLIENT_ERROR;
         outcome.reason = answer_text(clients, "message");
         return outcome;
@@ -276,7 +276,7 @@ static struct client_outcome read_reply(struct clients *clients, bool is_set, st
     if (!is_set) {
         outcome.value = read_value(clients, answer_text(clients, "local_value"));
     }
-    if (!text_equal(status, text_of("ok"))) {
+    if (!text_is(status, "ok")) {
         outcome.prefix = "the reply's status is neither ok nor error";
     } else if (!is_set && outcome.value.bytes == NULL) {
         outcome.prefix = "the reply's local_value is no JSON";
@@ -376,7 +376,7 @@ static struct client_outcome read_decision(struct clients *clients, bool is_set,
         return (struct client_outcome){CLIENT_UNKNOWN,
                                        "the answer is no JSON object: ", text_of(error->text)};
     }
-    if (!text_equal(answer_text(clients, "status"), text_of("decided"))) {
+    if (!text_is(answer_text(clients, "status"), "decided")) {
         return (struct client_outcome){CLIENT_UNKNOWN, "the answer's status is not decided"};
     }
     if (is_set) {
@@ -447,8 +447,7 @@ static int open_http(struct lab_client *client, uv_loop_t *loop, struct error *e
         buffer_add_format(&targets, "%s127.0.0.1:%u", i > 0 ? "," : "",
                           clients->nodes[(client->node + i) % clients->node_count].port);
     }
-    buffer_add_char(&targets, '\0');
-    int code = http_cluster_open(&client->cluster, loop, targets.bytes, "PROPOSERS", error);
+    int code = http_cluster_open(&client->cluster, loop, buffer_string(&targets), "PROPOSERS", error);
     client->cluster.try_ms = clients->options->timeout_ms / ATTEMPTS + 1;
     client->cluster.pause_max_ms = PAUSE_MS;
     buffer_free(&targets);

@@ -82,8 +82,8 @@ static void log_message(const struct chat_link *link, const char *event, const c
 
     if (clients_log_begin(link->clients, LOG_DEBUG, link->name, event)) {
         snprintf(digest, sizeof digest, "%016" PRIx64, random_hash(bytes));
-        log_text(log, "message_id", text_of(digest));
-        log_text(log, "service", text_of(service));
+        log_string(log, "message_id", digest);
+        log_string(log, "service", service);
         log_int(log, "clock", clock);
         log_end(log);
     }
@@ -117,11 +117,11 @@ static void log_publication(struct chat_links *chat)
     if (clients_log_begin(chat->listener.clients, LOG_INFO, chat->listener.name,
                           repeated ? "discard" : "deliver")) {
         if (repeated) {
-            log_text(log, "reason", text_of("repeated"));
+            log_string(log, "reason", "repeated");
         }
         log_id(log, "message_uuid", heard->request_id);
         log_text(log, "sender_id", is_private ? heard->source : heard->user);
-        log_text(log, "command_type", text_of(is_private ? "message" : "publish"));
+        log_string(log, "command_type", is_private ? "message" : "publish");
         log_text(log, "key", is_private ? heard->receiver : heard->channel);
         log_text(log, "value", heard->message);
         log_int(log, "seq", heard->seq);
@@ -138,8 +138,8 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
     struct chat_links *chat = container_of(socket, struct chat_links, listener.socket);
     const struct chat_message *heard = &chat->listener.heard;
     /* A subscription matches as a prefix, so client1 also receives the messages for client10. */
-    bool is_ours = (frames[0].length > 0 && frames[0].bytes[0] == CHANNELS[0]) ||
-                   text_equal(frames[0], text_of(chat->client->name));
+    bool is_ours =
+        (frames[0].length > 0 && frames[0].bytes[0] == CHANNELS[0]) || text_is(frames[0], chat->client->name);
 
     if (is_ours && link_receive(&chat->listener, CHAT_REQUEST, frames[count - 1]) &&
         (heard->service == SERVICE_PUBLICATION || heard->service == SERVICE_PRIVATE_MESSAGE)) {
@@ -155,8 +155,8 @@ static int open_listener(struct lab_client *client, struct error *error)
     listener->socket.on_message = on_publication;
     snprintf(listener->name, sizeof listener->name, "listener%u", client->number + 1);
     if (clients_log_begin(clients, LOG_INFO, listener->name, "start")) {
-        log_text(&clients->log, "part", text_of(clients->options->part));
-        log_text(&clients->log, "role", text_of("listener"));
+        log_string(&clients->log, "part", clients->options->part);
+        log_string(&clients->log, "role", "listener");
         log_end(&clients->log);
     }
     if (link_open(listener, clients, ZMQ_SUB, "proxy", error) != 0 ||
@@ -247,7 +247,7 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
     const struct chat_message *answer = &user->link.heard;
 
     if (!link_receive(&user->link, CHAT_ANSWER, frames[count - 1]) || user->asking == NULL ||
-        !text_equal(answer->request_id, text_of(user->asking->uuid.text))) {
+        !text_is(answer->request_id, user->asking->uuid.text)) {
         return; /* the answer is invalid or stale */
     }
     if (answer->status != STATUS_ERROR) {
@@ -255,7 +255,7 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
         return;
     }
     struct text reason = refusal_reason(answer);
-    if (text_equal(reason, text_of(CHAT_NO_PRIMARY)) || text_equal(reason, text_of(NO_SERVER_WORD))) {
+    if (text_is(reason, CHAT_NO_PRIMARY) || text_is(reason, NO_SERVER_WORD)) {
         user->again_ms = now_of(user) + TOO_EARLY_MS;
     } else { /* an earlier attempt may still succeed */
         end(user, user->tries > 1 || refusal_is_possibly_done(answer) ? CLIENT_UNKNOWN : CLIENT_ERROR,

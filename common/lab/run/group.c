@@ -631,7 +631,7 @@ static int log_action(struct group *group, enum schedule_action action, const ch
     }
     group->has_log = true;
     if (log_begin(&group->log, LOG_INFO, schedule_action_name(action))) {
-        log_text(&group->log, "target", text_of(target));
+        log_string(&group->log, "target", target);
         log_end(&group->log);
         log_flush(&group->log);
     }
@@ -720,7 +720,7 @@ static int remove_all(const struct group *group, amqp_connection_state_t connect
         snprintf(name, sizeof name, "node%u%s%s", i + 1, plan->queue_ending, group->suffix);
         code = remove_one(connection, name, false, error);
     }
-    for (size_t i = 0; code == 0 && i < sizeof plan->queues / sizeof *plan->queues; i++) {
+    for (size_t i = 0; code == 0 && i < COUNT_OF(plan->queues); i++) {
         const struct part_queue *queue = &plan->queues[i];
         if (queue->standard != NULL) {
             snprintf(name, sizeof name, "%s%s", config_text(queue->variable, queue->standard), group->suffix);

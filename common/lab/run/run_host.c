@@ -11,7 +11,7 @@
 #define DRAW_MS 100
 
 static const int interrupt_signals[] = {SIGINT, SIGTERM, SIGHUP};
-#define SIGNAL_COUNT (sizeof interrupt_signals / sizeof *interrupt_signals)
+#define SIGNAL_COUNT COUNT_OF(interrupt_signals)
 
 static void on_signal(uv_signal_t *handle, int number)
 {

@@ -78,7 +78,7 @@ static const struct {
     {"timeout_ms", offsetof(struct run_options, timeout_ms), 0, UINT32_MAX},
 };
 
-#define NUMBER_COUNT (sizeof numbers / sizeof *numbers)
+#define NUMBER_COUNT COUNT_OF(numbers)
 
 _Static_assert(sizeof(unsigned) == sizeof(uint32_t), "timeout_ms and the rest are read alike");
 
@@ -119,8 +119,7 @@ static cJSON *describe(const struct run_options *options)
         buffer_add_format(&events, "%s%s %s@%" PRIu32 "ms", i > 0 ? ", " : "",
                           schedule_action_name(event->action), event->target, event->at_ms);
     }
-    buffer_add_char(&events, '\0');
-    cJSON_AddStringToObject(run, "events", events.bytes);
+    cJSON_AddStringToObject(run, "events", buffer_string(&events));
     buffer_free(&events);
     if (options->program_count > 0) {
         document_add(run, "programs",
@@ -189,7 +188,7 @@ static int read_members(const struct json_object *object, struct run_options *op
         return code;
     }
     *options = run_options_standard(plan->name);
-    options->wait = wait != NULL && wait->kind == JSON_BOOLEAN && text_equal(wait->text, text_of("true"));
+    options->wait = wait != NULL && wait->kind == JSON_BOOLEAN && text_is(wait->text, "true");
     options->had_programs = json_object_get(object, "programs") != NULL;
     for (size_t i = 0; i < NUMBER_COUNT; i++) {
         int64_t number;
@@ -431,8 +430,7 @@ void run_warn_of_old_program(const struct run_options *options)
     (void)glob(pattern, GLOB_BRACE, NULL, &found);
     for (size_t i = 0; source == NULL && i < found.gl_pathc; i++) {
         if (file_read(found.gl_pathv[i], LIST_MAX, &list) == 0) {
-            buffer_add_char(&list, '\0');
-            source = find_newer_source(found.gl_pathv[i], list.bytes);
+            source = find_newer_source(found.gl_pathv[i], buffer_string(&list));
         }
     }
     if (source != NULL) {

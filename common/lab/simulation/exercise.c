@@ -88,7 +88,7 @@ static void on_line(struct prompt *prompt, struct text line)
     unsigned self = sim.current->number;
 
     (void)prompt;
-    if (text_equal(line, text_of("leave"))) {
+    if (text_is(line, "leave")) {
         sim_log(sim.current->name, "leave",
                 "\"message_uuid\":\"%.*s\",\"sender_id\":\"%s\",\"command_type\":\"SET\",\"key\":\"x\","
                 "\"value\":null",

@@ -520,7 +520,7 @@ int main(int argc, char **argv)
 {
     size_t chosen = process_part() - SIM_PARTE1;
 
-    for (size_t i = SIM_PARTE4; i < sizeof tasks / sizeof *tasks && process_part() == SIM_PARTE2; i++) {
+    for (size_t i = SIM_PARTE4; i < COUNT_OF(tasks) && process_part() == SIM_PARTE2; i++) {
         chosen = strstr(basename(argv[0]), tasks[i].task.name) != NULL ? i : chosen;
     }
     sim.task = tasks[chosen].simulated;

@@ -37,7 +37,7 @@ static const struct cluster_task tasks[] = {{"paxos", "paxos", "paxos/rules", pa
 
 const struct cluster_task *cluster_task_find(const char *name)
 {
-    for (size_t i = 0; i < sizeof tasks / sizeof *tasks; i++) {
+    for (size_t i = 0; i < COUNT_OF(tasks); i++) {
         if (strcmp(tasks[i].name, name) == 0) {
             return &tasks[i];
         }

@@ -38,7 +38,7 @@ static void copy_field(const struct json_object *object, const char *name, char 
 
     if (member != NULL) {
         struct text text = text_cut(member->text, size - 1);
-        snprintf(out, size, "%.*s", (int)text.length, text.bytes);
+        text_copy(out, size, text);
         text_make_printable(out);
     }
 }
@@ -103,7 +103,7 @@ static const char *find_verb(const struct story_line *line)
         {"queue_deleted", N_("loses its queue")},
     };
 
-    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
+    for (size_t i = 0; i < COUNT_OF(verbs); i++) {
         if (strcmp(line->event, verbs[i][0]) == 0) {
             return _(verbs[i][1]);
         }
@@ -152,8 +152,7 @@ static bool describe(const struct try_task *task, const struct story_line *line,
         buffer_add_string(&out, find_verb(line));
         add_message(line, &out);
     }
-    buffer_add_char(&out, '\0');
-    snprintf(sentence, SENTENCE_MAX, "%s", out.bytes);
+    snprintf(sentence, SENTENCE_MAX, "%s", buffer_string(&out));
     buffer_free(&out);
     return sentence[0] != '\0';
 }

@@ -192,7 +192,7 @@ static void save_logs(unsigned finding)
                                              {"lab\"", "/lab.jsonl"}};
     static const char field[] = "\"node\":\"";
 
-    for (size_t i = 0; i < sizeof writers / sizeof *writers; i++) {
+    for (size_t i = 0; i < COUNT_OF(writers); i++) {
         struct buffer lines = {0};
         for (struct text log = last_log(); log.length > 0;) {
             struct text line = text_take(&log, '\n');
@@ -808,7 +808,7 @@ static void print_crash(int signal, struct text errors)
     while (errors.length > 0) {
         struct text text = text_take(&errors, '\n');
         char line[240];
-        snprintf(line, sizeof line, "%.*s", (int)text.length, text.bytes);
+        text_copy(line, sizeof line, text);
         text_make_printable(line);
         printf("    %s\n", line);
     }

@@ -70,7 +70,7 @@ const char *try_part_folder(const char *parts, const char *name)
                                           "parte4-leader"};
     char rule[128];
 
-    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
+    for (size_t i = 0; i < COUNT_OF(folders); i++) {
         if (strncmp(folders[i], name, strlen("parteN")) == 0 && strlen(name) == strlen("parteN")) {
             return folders[i];
         }

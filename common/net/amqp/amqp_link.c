@@ -121,12 +121,12 @@ static void log_connection(struct amqp_link *link, enum log_level level, const c
                            const char *broker, const char *message)
 {
     if (log_begin(link->log, level, event)) {
-        log_text(link->log, "link", text_of(link->name));
+        log_string(link->log, "link", link->name);
         if (broker != NULL) {
-            log_text(link->log, "broker", text_of(broker));
+            log_string(link->log, "broker", broker);
         }
         if (message != NULL) {
-            log_text(link->log, "message", text_of(message));
+            log_string(link->log, "message", message);
         }
         log_end(link->log);
     }

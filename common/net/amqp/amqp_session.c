@@ -270,7 +270,7 @@ static int answer_start(struct amqp_session *session, const amqp_connection_star
         AMQP_ENTRY("publisher_confirms", BOOLEAN, .boolean = 1),
         AMQP_ENTRY("basic.nack", BOOLEAN, .boolean = 1),
     };
-    amqp_table_t capabilities = {sizeof flags / sizeof *flags, flags};
+    amqp_table_t capabilities = {COUNT_OF(flags), flags};
     amqp_table_entry_t entries[] = {
         AMQP_ENTRY("product", UTF8, .bytes = amqp_cstring_bytes("rabbitmq-c")),
         AMQP_ENTRY("connection_name", UTF8, .bytes = amqp_cstring_bytes(session->name)),
@@ -278,7 +278,7 @@ static int answer_start(struct amqp_session *session, const amqp_connection_star
     };
     char login[2 * AMQP_URL_PART + 1];
     int length = snprintf(login, sizeof login, "%c%s%c%s", 0, session->url->user, 0, session->url->password);
-    amqp_connection_start_ok_t answer = {.client_properties = {sizeof entries / sizeof *entries, entries},
+    amqp_connection_start_ok_t answer = {.client_properties = {COUNT_OF(entries), entries},
                                          .mechanism = amqp_cstring_bytes("PLAIN"),
                                          .response = {(size_t)length, login},
                                          .locale = amqp_cstring_bytes("en_US")};

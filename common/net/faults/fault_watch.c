@@ -40,7 +40,7 @@ bool fault_watch_take_timeout(struct fault_watch *watch)
     watch->timeout_until_ms = 0;
     stop_or_start_clock(watch);
     if (log_begin(watch->log, LOG_INFO, "fault")) {
-        log_text(watch->log, "fault", text_of(fault_order_name(FAULT_TIMEOUT)));
+        log_string(watch->log, "fault", fault_order_name(FAULT_TIMEOUT));
         log_int(watch->log, "number", watch->last_timeout);
         log_end(watch->log);
     }
@@ -52,9 +52,9 @@ bool fault_watch_take_timeout(struct fault_watch *watch)
 static void log_held(struct fault_watch *watch, const char *fault, struct held_message *message)
 {
     if (log_begin(watch->log, LOG_INFO, "fault")) {
-        log_text(watch->log, "fault", text_of(fault));
+        log_string(watch->log, "fault", fault);
         log_int(watch->log, "number", message->number);
-        log_text(watch->log, "kind", text_of(message->kind));
+        log_string(watch->log, "kind", message->kind);
         message->describe(message, watch->log);
         log_end(watch->log);
     }
@@ -99,7 +99,7 @@ static void follow_orders(struct fault_watch *watch)
     struct held_message *message;
 
     while (watch->timeout_until_ms == 0 && fault_next_take(&list, &next)) {
-        if (!text_equal(next.process, text_of(watch->log->options.node))) {
+        if (!text_is(next.process, watch->log->options.node)) {
             continue;
         }
         if (next.order != FAULT_TIMEOUT) {
@@ -152,16 +152,16 @@ void fault_watch_set(struct fault_watch *watch, const struct fault_settings *set
     if (log_begin(watch->log, LOG_INFO, "fault")) {
         char delay[32];
         snprintf(delay, sizeof delay, "%u-%u", settings->delay_min_ms, settings->delay_max_ms);
-        log_text(watch->log, "fault", text_of("settings"));
-        log_text(watch->log, "delay_ms", text_of(delay));
+        log_string(watch->log, "fault", "settings");
+        log_string(watch->log, "delay_ms", delay);
         log_double(watch->log, "loss", settings->loss);
         log_double(watch->log, "duplicate", settings->duplicate);
         if (settings->reorder > 0) {
             log_double(watch->log, "reorder", settings->reorder);
         }
-        log_text(watch->log, "partition", text_of(settings->partition));
+        log_string(watch->log, "partition", settings->partition);
         if (settings->hold[0] != '\0') {
-            log_text(watch->log, "hold", text_of(settings->hold));
+            log_string(watch->log, "hold", settings->hold);
         }
         log_end(watch->log);
     }

@@ -144,13 +144,13 @@ static int on_header(void *call, struct text name, struct text value)
         error_set(&error, ERROR_TOO_LONG, "the reply's headers are too long");
         cancel_stream(request);
         fail(request, GRPC_INTERNAL, &error, true);
-    } else if (text_equal(name, text_of("grpc-status"))) {
+    } else if (text_is(name, "grpc-status")) {
         request->grpc_status = read_status(value);
-    } else if (text_equal(name, text_of(":status"))) {
+    } else if (text_is(name, ":status")) {
         request->http_status = read_status(value);
-    } else if (text_equal(name, text_of("content-type"))) {
+    } else if (text_is(name, "content-type")) {
         request->is_grpc = grpc_content_type_is_grpc(value);
-    } else if (text_equal(name, text_of("grpc-message"))) {
+    } else if (text_is(name, "grpc-message")) {
         buffer_clear(&request->sentence);
         grpc_sentence_decode(&request->sentence, value);
     }
@@ -407,8 +407,8 @@ static bool submit(struct grpc_client_connection *connection, struct grpc_reques
     };
     nghttp2_data_provider provider = {.read_callback = on_frame_wanted};
 
-    request->stream_id = nghttp2_submit_request(connection->http2.session, NULL, headers,
-                                                sizeof headers / sizeof *headers, &provider, request);
+    request->stream_id = nghttp2_submit_request(connection->http2.session, NULL, headers, COUNT_OF(headers),
+                                                &provider, request);
     if (request->stream_id < 0) {
         return false;
     }

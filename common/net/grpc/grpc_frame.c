@@ -101,7 +101,7 @@ bool grpc_timeout_read(struct text text, uint64_t *timeout_ms)
         !text_to_int((struct text){text.bytes, text.length - 1}, 0, INT64_MAX, &count)) {
         return false;
     }
-    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+    for (size_t i = 0; i < COUNT_OF(units); i++) {
         if (units[i].letter == text.bytes[text.length - 1]) {
             *timeout_ms = ((uint64_t)count * units[i].ms + units[i].per - 1) / units[i].per;
             return true;

@@ -195,7 +195,7 @@ void grpc_call_reply(struct grpc_call *call, struct text message)
         connection->read_ms = loop_time(connection); /* the time-out for reading starts now */
     }
     connection->reply_bytes += call->unsent.length;
-    respond(call, headers, sizeof headers / sizeof *headers, &provider);
+    respond(call, headers, COUNT_OF(headers), &provider);
 }
 
 void grpc_call_fail(struct grpc_call *call, enum grpc_status status, const char *sentence)
@@ -242,16 +242,16 @@ static int on_header(void *context, struct text name, struct text value)
         tcp_server_report(&call->connection->http2.wire, "headers without end");
         return NGHTTP2_ERR_CALLBACK_FAILURE;
     }
-    if (text_equal(name, text_of(":path"))) {
+    if (text_is(name, ":path")) {
         call->method_length = value.length;
         memcpy(call->method, value.bytes, value.length < METHOD_MAX ? value.length : METHOD_MAX);
-    } else if (text_equal(name, text_of(":method"))) {
-        call->is_post = text_equal(value, text_of("POST"));
-    } else if (text_equal(name, text_of("content-type"))) {
+    } else if (text_is(name, ":method")) {
+        call->is_post = text_is(value, "POST");
+    } else if (text_is(name, "content-type")) {
         call->is_grpc = grpc_content_type_is_grpc(value);
-    } else if (text_equal(name, text_of("te"))) {
-        call->has_te = text_equal(value, text_of("trailers"));
-    } else if (text_equal(name, text_of("grpc-timeout"))) {
+    } else if (text_is(name, "te")) {
+        call->has_te = text_is(value, "trailers");
+    } else if (text_is(name, "grpc-timeout")) {
         call->bad_timeout = !grpc_timeout_read(value, &timeout_ms);
         call->deadline_ms = call->bad_timeout ? UINT64_MAX : loop_time(call->connection) + timeout_ms;
     }

@@ -86,8 +86,8 @@ void http2_open(struct http2 *http2, const struct http2_role *role)
     nghttp2_option_del(option);
 
     http2->role = role;
-    or_exit(nghttp2_submit_settings(http2->session, NGHTTP2_FLAG_NONE, role->settings,
-                                    sizeof role->settings / sizeof *role->settings));
+    or_exit(
+        nghttp2_submit_settings(http2->session, NGHTTP2_FLAG_NONE, role->settings, COUNT_OF(role->settings)));
     or_exit(nghttp2_session_set_local_window_size(http2->session, NGHTTP2_FLAG_NONE, 0, role->window));
     wire_touch(&http2->wire);
 }

@@ -379,7 +379,7 @@ void http_client_call(struct http_client *client, struct http_call *call, const 
         buffer_add_int(out, (int64_t)body.length);
     }
     buffer_add_string(out, "\r\n\r\n");
-    buffer_add(out, body.bytes, body.length);
+    buffer_add_text(out, body);
     DL_APPEND(client->waiting, call);
     client->waiting_count++;
     alarm_add(&client->hub.alarm, &call->deadline, uv_now(client->loop) + timeout_ms);

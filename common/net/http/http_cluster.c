@@ -34,7 +34,7 @@ static size_t target_of_location(struct http_cluster *cluster, struct text locat
     if (!text_skip(&location, "http://")) {
         return SIZE_MAX;
     }
-    snprintf(authority, sizeof authority, "%.*s", (int)location.length, location.bytes);
+    text_copy(authority, sizeof authority, location);
     authority[strcspn(authority, "/")] = '\0';
     for (size_t i = 0; i < cluster->count; i++) {
         if (strcmp(cluster->targets[i].target.authority, authority) == 0) {
@@ -125,7 +125,7 @@ static void record_failure(struct cluster_ask *ask, const struct http_response *
         json_object_read(&body, response->body, NULL) == 0 ? json_object_get(&body, "error") : NULL;
     struct text reason = error != NULL && !text_has_control(error->text) ? error->text : response->body;
 
-    snprintf(sentence, sizeof sentence, "%.*s", (int)reason.length, reason.bytes);
+    text_copy(sentence, sizeof sentence, reason);
     json_object_free(&body);
     sentence[strcspn(sentence, "\n")] = '\0';
     if (response->status > 0) {
@@ -206,7 +206,7 @@ void http_cluster_ask(struct http_cluster *cluster, struct cluster_ask *ask, con
     ask->deadline_ms = uv_now(cluster->loop) + timeout_ms;
     ask->pause_ms = PAUSE_MIN_MS;
     buffer_clear(&ask->body);
-    buffer_add(&ask->body, body.bytes, body.length);
+    buffer_add_text(&ask->body, body);
     send_ask(ask, cluster->leader);
 }
 

@@ -37,7 +37,7 @@ bool http_is_cross_site(struct text headers, struct text method)
     struct text site = http_header_get(headers, "sec-fetch-site");
 
     if (site.length > 0) {
-        bool follows_link = text_equal(http_header_get(headers, "sec-fetch-mode"), text_of("navigate")) &&
+        bool follows_link = text_is(http_header_get(headers, "sec-fetch-mode"), "navigate") &&
                             text_is_one_of(method, "GET HEAD");
         return !follows_link && !text_is_one_of(site, "same-origin none");
     }

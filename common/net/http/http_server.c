@@ -125,7 +125,7 @@ void http_add_header(struct http_exchange *exchange, const char *name, struct te
     }
     buffer_add_string(&exchange->added, name);
     buffer_add_string(&exchange->added, ": ");
-    buffer_add(&exchange->added, value.bytes, value.length);
+    buffer_add_text(&exchange->added, value);
     buffer_add_string(&exchange->added, "\r\n");
 }
 
@@ -175,7 +175,7 @@ static void write_head(struct http_exchange *exchange, enum http_status status, 
         buffer_add_int(out, (int64_t)length);
     }
     buffer_add_string(out, closes ? "\r\nConnection: close\r\n" : "\r\n");
-    buffer_add(out, exchange->added.bytes, exchange->added.length);
+    buffer_add_text(out, buffer_text(&exchange->added));
     buffer_add_string(out, "\r\n");
 }
 
@@ -195,7 +195,7 @@ void http_reply(struct http_exchange *exchange, enum http_status status, const c
     }
     write_head(exchange, status, type, body.length);
     if (!exchange->is_head && status != HTTP_NO_CONTENT) {
-        buffer_add(&exchange->reply, body.bytes, body.length);
+        buffer_add_text(&exchange->reply, body);
     }
     connection->server->reply_bytes += exchange->reply.length;
     free_request(exchange);
@@ -551,7 +551,7 @@ bool http_query_get(struct text query, const char *name, struct buffer *out)
 {
     while (query.length > 0) {
         struct text value = text_take(&query, '&');
-        if (text_equal(text_take(&value, '='), text_of(name))) {
+        if (text_is(text_take(&value, '='), name)) {
             return http_decode(value, true, out);
         }
     }

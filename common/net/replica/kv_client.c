@@ -74,11 +74,11 @@ bool kv_client_reply(struct buffer *out, struct text reply, struct json_object *
     if (text_has_control(reply)) {
         write_object(out, object);
     } else {
-        buffer_add(out, reply.bytes, reply.length);
+        buffer_add_text(out, reply);
     }
     buffer_add_char(out, '\n');
     const struct json_member *status = json_object_get(object, "status");
-    return status != NULL && status->kind == JSON_STRING && text_equal(status->text, text_of("ok"));
+    return status != NULL && status->kind == JSON_STRING && text_is(status->text, "ok");
 }
 
 /* ---- the client ---- */
@@ -231,7 +231,7 @@ static void record_failure(struct kv_client *client, int status, struct text rep
     if (client->call.error != NULL) {
         error_because_of(&client->trouble, client->call.error);
     } else {
-        snprintf(sentence, sizeof sentence, "%.*s", (int)reply.length, reply.bytes);
+        text_copy(sentence, sizeof sentence, reply);
         error_because(&client->trouble, sentence);
     }
 }

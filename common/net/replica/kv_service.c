@@ -51,7 +51,7 @@ static int read_wait(struct kv_request *request, const struct json_object *objec
     if (member == NULL) {
         return 0;
     }
-    request->wait = text_equal(member->text, text_of("true"));
+    request->wait = text_is(member->text, "true");
     return json_expect(member, "wait", JSON_BOOLEAN, error);
 }
 
@@ -167,8 +167,8 @@ static bool find_method(struct text method, enum command_type *type)
                    {"/kv.KvService/Get", COMMAND_GET},
                    {"/kv.KvService/Print", COMMAND_PRINT}};
 
-    for (size_t i = 0; i < sizeof methods / sizeof *methods; i++) {
-        if (text_equal(method, text_of(methods[i].path))) {
+    for (size_t i = 0; i < COUNT_OF(methods); i++) {
+        if (text_is(method, methods[i].path)) {
             *type = methods[i].type;
             return true;
         }

@@ -88,7 +88,7 @@ static void end_transfer(struct transfer *transfer)
 static bool has_transfer(const struct recovery *recovery, struct text reply_to)
 {
     for (const struct transfer *transfer = recovery->transfers; transfer != NULL; transfer = transfer->next) {
-        if (text_equal(reply_to, text_of(transfer->queue))) {
+        if (text_is(reply_to, transfer->queue)) {
             return true;
         }
     }
@@ -110,7 +110,7 @@ static void write_state(struct transfer *transfer)
 {
     begin_note(transfer->recovery, "state", transfer->epoch, "seq", transfer->seq);
     buffer_add_string(&transfer->recovery->out, ",\"snapshot\":");
-    buffer_add(&transfer->recovery->out, transfer->snapshot.bytes, transfer->snapshot.length);
+    buffer_add_text(&transfer->recovery->out, buffer_text(&transfer->snapshot));
     transfer->sent = transfer->snapshot.length;
 }
 
@@ -164,7 +164,7 @@ void recovery_answer(struct recovery *recovery, const struct recovery_note *ask,
                                   .epoch = epoch,
                                   .seq = seq,
                                   .in_pieces = in_pieces};
-    buffer_add(&transfer->snapshot, snapshot.bytes, snapshot.length);
+    buffer_add_text(&transfer->snapshot, snapshot);
     LL_PREPEND(recovery->transfers, transfer);
     send_next(transfer);
 }
@@ -221,15 +221,15 @@ static int read_note(const struct recovery *recovery, struct text type, struct r
                      struct error *error)
 {
     const struct json_object *object = &recovery->note;
-    bool is_ask = text_equal(type, text_of("ask"));
+    bool is_ask = text_is(type, "ask");
     const struct json_member *pieces = json_object_get(object, "pieces");
 
-    note->takes_pieces = pieces != NULL && text_equal(pieces->text, text_of("true"));
+    note->takes_pieces = pieces != NULL && text_is(pieces->text, "true");
     if (need_node(object, note, error) != 0 || need_count(object, "epoch", &note->epoch, error) != 0 ||
         need_count(object, is_ask ? "from_seq" : "seq", &note->seq, error) != 0) {
         return error->code;
     }
-    if (text_equal(type, text_of("state"))) {
+    if (text_is(type, "state")) {
         const struct json_member *snapshot = need(object, "snapshot", JSON_OBJECT, error);
         if (snapshot == NULL) {
             return error->code;
@@ -280,20 +280,20 @@ int recovery_receive(struct recovery *recovery, const struct amqp_delivery *deli
     if (type == NULL || read_note(recovery, type->text, &note, error) != 0) {
         return error->code;
     }
-    bool is_ask = text_equal(type->text, text_of("ask"));
+    bool is_ask = text_is(type->text, "ask");
     if (text_equal(note.node, recovery->node)) {
         if (is_ask && recovery->on_echo != NULL) {
             recovery->on_echo(recovery);
         }
     } else if (is_ask) {
         recovery->on_ask(recovery, &note);
-    } else if (text_equal(type->text, text_of("state")) && recovery->on_state != NULL) {
+    } else if (text_is(type->text, "state") && recovery->on_state != NULL) {
         recovery->on_state(recovery, &note);
-    } else if (text_equal(type->text, text_of("piece")) && recovery->on_state != NULL) {
+    } else if (text_is(type->text, "piece") && recovery->on_state != NULL) {
         return take_piece(recovery, &note, error);
-    } else if (text_equal(type->text, text_of("has")) && recovery->on_told != NULL) {
+    } else if (text_is(type->text, "has") && recovery->on_told != NULL) {
         recovery->on_told(recovery, &note);
-    } else if (text_equal(type->text, text_of("leader")) && recovery->on_leader != NULL) {
+    } else if (text_is(type->text, "leader") && recovery->on_leader != NULL) {
         recovery->on_leader(recovery, &note);
     }
     return 0;
@@ -315,7 +315,7 @@ bool assembly_is_under_way(const struct assembly *assembly, uint64_t now_ms)
 
 static bool is_next(const struct assembly *assembly, const struct piece *piece)
 {
-    return text_equal(piece->node, text_of(assembly->node)) && piece->epoch == assembly->epoch &&
+    return text_is(piece->node, assembly->node) && piece->epoch == assembly->epoch &&
            piece->seq == assembly->seq && piece->size == assembly->size &&
            piece->at == (int64_t)assembly->text.length;
 }
@@ -323,7 +323,7 @@ static bool is_next(const struct assembly *assembly, const struct piece *piece)
 bool assembly_add(struct assembly *assembly, const struct piece *piece, uint64_t now_ms)
 {
     if (piece->at == 0 && !assembly_is_under_way(assembly, now_ms)) {
-        snprintf(assembly->node, sizeof assembly->node, "%.*s", (int)piece->node.length, piece->node.bytes);
+        text_copy(assembly->node, sizeof assembly->node, piece->node);
         assembly->epoch = piece->epoch;
         assembly->seq = piece->seq;
         assembly->size = piece->size;
@@ -331,7 +331,7 @@ bool assembly_add(struct assembly *assembly, const struct piece *piece, uint64_t
     } else if (assembly->heard_ms == 0 || !is_next(assembly, piece)) {
         return false;
     }
-    buffer_add(&assembly->text, piece->text.bytes, piece->text.length);
+    buffer_add_text(&assembly->text, piece->text);
     bool complete = (int64_t)assembly->text.length >= assembly->size;
     assembly->heard_ms = complete ? 0 : now_ms;
     return complete;

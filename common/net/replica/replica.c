@@ -383,7 +383,7 @@ static void on_delivery(struct amqp_link *link, const struct amqp_delivery *deli
     struct error error;
     int code = 0;
 
-    if (text_equal(delivery->queue, text_of(replica->control_queue))) {
+    if (text_is(delivery->queue, replica->control_queue)) {
         code = recovery_receive(&replica->recovery, delivery, &error);
     } else {
         message = replica->group.control != NULL ? replica_decode_ordered(delivery->body, &error)
@@ -452,13 +452,13 @@ int replica_join(struct replica *replica, const struct amqp_step *target, bool l
     }
     if (replica->group.control != NULL) {
         memcpy(&steps[count], notes, sizeof notes);
-        count += sizeof notes / sizeof *notes;
+        count += COUNT_OF(notes);
     } else {
         publisher_count += list_member_queues(replica, &publisher[publisher_count]);
     }
     if (listens) {
         memcpy(&steps[count], commands, sizeof commands);
-        count += sizeof commands / sizeof *commands;
+        count += COUNT_OF(commands);
     }
     replica->consumer.on_delivery = on_delivery;
     replica->faults.on_message = on_message;
@@ -571,7 +571,7 @@ static int read_names(struct replica *replica, struct error *error)
              "another process already uses the name %s: stop it, or set another NODE_ID", replica->id);
     for (size_t i = 0; i < replica->member_count && !recovers; i++) {
         char name[sizeof replica->id];
-        snprintf(name, sizeof name, "%.*s", (int)replica->members[i].length, replica->members[i].bytes);
+        text_copy(name, sizeof name, replica->members[i]);
         if (replica_queue(replica->member_queues[i], name, group->queue, error) != 0) {
             return error->code;
         }
@@ -671,7 +671,7 @@ static bool wants_usage(int argc)
 {
     static const char *const settings[] = {"NODE_ID", "ROLE", "AMQP_URL", "RPC_PORT"};
 
-    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
+    for (size_t i = 0; i < COUNT_OF(settings); i++) {
         if (config_text(settings[i], NULL) != NULL) {
             return false;
         }
