@@ -5,11 +5,13 @@
 #include <string.h>
 #include <time.h>
 
+#define SECOND INT64_C(1000000)
+
 static int64_t microseconds(clockid_t clock)
 {
     struct timespec now;
     clock_gettime(clock, &now);
-    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
+    return (int64_t)now.tv_sec * SECOND + now.tv_nsec / 1000;
 }
 
 int64_t clock_wall_us(void)
@@ -32,46 +34,38 @@ uint64_t clock_boottime_ms(void)
     return (uint64_t)microseconds(CLOCK_BOOTTIME) / 1000;
 }
 
-static void write_digits(char *out, int64_t number, int count)
-{
-    for (int i = count - 1; i >= 0; i--) {
-        out[i] = (char)('0' + number % 10);
-        number /= 10;
-    }
-}
-
 void clock_format(int64_t wall_us, char out[CLOCK_TEXT_LENGTH + 1])
 {
     /* gmtime_r is the expensive step, so its result is cached: most log lines fall into the same second. */
     static _Thread_local int64_t cached_second = 0;
     static _Thread_local char cached_text[] = "1970-01-01T00:00:00.000000Z";
-    int64_t micro = wall_us % 1000000;
-    int64_t second = wall_us / 1000000;
+    int64_t micro = wall_us % SECOND;
+    int64_t second = wall_us / SECOND;
 
     if (micro < 0) { /* before 1970 the fraction still counts forward */
-        micro += 1000000;
+        micro += SECOND;
         second--;
     }
     if (second != cached_second) {
         time_t whole = (time_t)second;
         struct tm tm;
         gmtime_r(&whole, &tm);
-        write_digits(cached_text, tm.tm_year + 1900, 4);
-        write_digits(cached_text + 5, tm.tm_mon + 1, 2);
-        write_digits(cached_text + 8, tm.tm_mday, 2);
-        write_digits(cached_text + 11, tm.tm_hour, 2);
-        write_digits(cached_text + 14, tm.tm_min, 2);
-        write_digits(cached_text + 17, tm.tm_sec, 2);
+        snprintf(cached_text, 5, "%04u", (unsigned)(tm.tm_year + 1900) % 10000); /* %Y does not pad */
+        strftime(cached_text + 4, sizeof cached_text - 4, "-%m-%dT%T.000000Z", &tm);
         cached_second = second;
     }
     memcpy(out, cached_text, sizeof cached_text);
-    write_digits(out + 20, micro, 6);
+    for (char *digit = out + CLOCK_TEXT_LENGTH - 2; micro > 0; micro /= 10) {
+        *digit-- = (char)('0' + micro % 10);
+    }
 }
 
 void clock_format_epoch(int64_t wall_us, char out[CLOCK_EPOCH_LENGTH + 1])
 {
-    snprintf(out, CLOCK_EPOCH_LENGTH + 1, "%" PRId64 ".%06d", wall_us / 1000000, (int)(wall_us % 1000000));
+    snprintf(out, CLOCK_EPOCH_LENGTH + 1, "%" PRId64 ".%06d", wall_us / SECOND, (int)(wall_us % SECOND));
 }
+
+/* ---- parsing Ordem's own format ---- */
 
 static bool read_digits(const char *digits, size_t count, int64_t *number)
 {
@@ -89,9 +83,11 @@ static int64_t days_from_civil(int64_t year, int64_t month, int64_t day)
     return era * 146097 + day_of_era - 719468;
 }
 
-static int64_t days_in_month(int64_t year, int64_t month)
+static bool is_date(int64_t year, int64_t month, int64_t day)
 {
-    return month == 12 ? 31 : days_from_civil(year, month + 1, 1) - days_from_civil(year, month, 1);
+    int64_t next_month = month == 12 ? days_from_civil(year + 1, 1, 1) : days_from_civil(year, month + 1, 1);
+
+    return month >= 1 && month <= 12 && day >= 1 && days_from_civil(year, month, day) < next_month;
 }
 
 bool clock_parse(struct text text, int64_t *wall_us)
@@ -109,11 +105,148 @@ bool clock_parse(struct text text, int64_t *wall_us)
         s[16] != ':' || s[19] != '.' || s[26] != 'Z' || !read_digits(s, 4, &year) ||
         !read_digits(s + 5, 2, &month) || !read_digits(s + 8, 2, &day) || !read_digits(s + 11, 2, &hour) ||
         !read_digits(s + 14, 2, &minute) || !read_digits(s + 17, 2, &second) ||
-        !read_digits(s + 20, 6, &micro) || month < 1 || month > 12 || day < 1 ||
-        day > days_in_month(year, month) || hour > 23 || minute > 59 || second > 59) {
+        !read_digits(s + 20, 6, &micro) || !is_date(year, month, day) || hour > 23 || minute > 59 ||
+        second > 59) {
         return false;
     }
     *wall_us =
-        (((days_from_civil(year, month, day) * 24 + hour) * 60 + minute) * 60 + second) * 1000000 + micro;
+        (((days_from_civil(year, month, day) * 24 + hour) * 60 + minute) * 60 + second) * SECOND + micro;
     return true;
+}
+
+/* ---- parsing the formats of other programs ---- */
+
+/* Consumes up to `most` digits. Returns false if there are fewer than `least`. */
+static bool take_digits(struct text *text, size_t least, size_t most, int64_t *number)
+{
+    size_t count = 0;
+
+    *number = 0;
+    while (count < most && count < text->length && text->bytes[count] >= '0' && text->bytes[count] <= '9') {
+        *number = *number * 10 + (text->bytes[count++] - '0');
+    }
+    text->bytes += count;
+    text->length -= count;
+    return count >= least;
+}
+
+static bool take_one_of(struct text *text, const char *characters)
+{
+    if (text->length == 0 || strchr(characters, text->bytes[0]) == NULL || text->bytes[0] == '\0') {
+        return false;
+    }
+    text->bytes++;
+    text->length--;
+    return true;
+}
+
+/* Consumes any number of decimals, and returns them as microseconds. */
+static int64_t take_fraction(struct text *text)
+{
+    int64_t fraction = 0;
+    int64_t digit;
+    int64_t unit = SECOND;
+
+    while (take_digits(text, 1, 1, &digit)) {
+        unit /= 10;
+        fraction += digit * unit;
+    }
+    return fraction;
+}
+
+/* "Z", "+01:00", "-0300", or nothing. */
+static bool take_zone(struct text *text, int64_t *east_us)
+{
+    int64_t hours = 0;
+    int64_t minutes = 0;
+
+    *east_us = 0;
+    take_one_of(text, " ");
+    if (text->length == 0 || take_one_of(text, "Zz")) {
+        return true;
+    }
+    bool west = text->bytes[0] == '-';
+    if (!take_one_of(text, "+-") || !take_digits(text, 2, 2, &hours)) {
+        return false;
+    }
+    take_one_of(text, ":");
+    take_digits(text, 0, 2, &minutes);
+    *east_us = (west ? -1 : 1) * (hours * 60 + minutes) * 60 * SECOND;
+    return hours < 24 && minutes < 60;
+}
+
+/* Converts "2026-11-21T" or "2026/11/21 " to days since 1970. */
+static bool take_date(struct text *text, int64_t *days)
+{
+    int64_t year;
+    int64_t month;
+    int64_t day;
+
+    if (!take_digits(text, 4, 4, &year) || !take_one_of(text, "-/") || !take_digits(text, 1, 2, &month) ||
+        !take_one_of(text, "-/") || !take_digits(text, 1, 2, &day) || !take_one_of(text, "Tt _")) {
+        return false;
+    }
+    *days = days_from_civil(year, month, day);
+    return is_date(year, month, day);
+}
+
+static bool read_calendar(struct text text, int64_t *wall_us)
+{
+    int64_t days = 0;
+    int64_t hour;
+    int64_t minute;
+    int64_t second = 0;
+    int64_t fraction = 0;
+    int64_t east_us;
+
+    if (text.length > 4 && strchr("-/", text.bytes[4]) != NULL && !take_date(&text, &days)) {
+        return false;
+    }
+    if (!take_digits(&text, 1, 2, &hour) || !take_one_of(&text, ":") || !take_digits(&text, 2, 2, &minute)) {
+        return false;
+    }
+    if (take_one_of(&text, ":") && !take_digits(&text, 2, 2, &second)) {
+        return false;
+    }
+    if (take_one_of(&text, ".,")) {
+        fraction = take_fraction(&text);
+    }
+    if (!take_zone(&text, &east_us) || text.length > 0 || hour > 23 || minute > 59 || second > 60) {
+        return false;
+    }
+    *wall_us = (((days * 24 + hour) * 60 + minute) * 60 + second) * SECOND + fraction - east_us;
+    return true;
+}
+
+/* A time since 1970. The number of digits determines the unit. */
+static bool read_number(struct text text, int64_t *wall_us)
+{
+    size_t length = text.length;
+    int64_t number;
+
+    if (!take_digits(&text, 9, 18, &number)) {
+        return false;
+    }
+    take_one_of(&text, "0123456789"); /* drop a 19th digit: it could overflow `number` */
+    size_t digits = length - text.length;
+    int64_t fraction = take_one_of(&text, ".,") ? take_fraction(&text) : 0;
+    if (text.length > 0) {
+        return false;
+    }
+    if (digits <= 11) {
+        *wall_us = number * SECOND + fraction;
+    } else if (digits <= 14) {
+        *wall_us = number * 1000 + fraction / 1000;
+    } else if (digits <= 17) {
+        *wall_us = number;
+    } else {
+        *wall_us = number / (digits == 19 ? 100 : 1000);
+    }
+    return true;
+}
+
+bool clock_parse_any(struct text text, int64_t *wall_us)
+{
+    return clock_parse(text, wall_us) || read_calendar(text_trim(text), wall_us) ||
+           read_number(text_trim(text), wall_us);
 }

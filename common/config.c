@@ -70,18 +70,7 @@ int config_choice(const char *name, const char *const *choices, int standard, in
 
 bool config_is_node_id(struct text text)
 {
-    if (text.length == 0 || text.length > 64) {
-        return false;
-    }
-    for (size_t i = 0; i < text.length; i++) {
-        char c = text.bytes[i];
-        bool allowed = (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
-                       c == '.' || c == '_' || c == '-';
-        if (!allowed) {
-            return false;
-        }
-    }
-    return true;
+    return text_is_name(text, 64, "._-");
 }
 
 int config_node_id(const char *name, char out[65], struct error *error)

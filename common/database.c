@@ -1,6 +1,7 @@
 #include "common/database.h"
 
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/words.h"
 
 #include <errno.h>
@@ -24,15 +25,13 @@ static bool is_empty(const char *path)
 /* SQLite treats an empty file as a new database and discards its write-ahead log. Refuse that. */
 static int check_lost(const char *path, struct error *error)
 {
-    char wal[4096 + 64];
-
-    snprintf(wal, sizeof wal, "%s-wal", path);
-    return !is_empty(path) || is_empty(wal)
-               ? 0
-               : error_set(error, ERROR_FILE,
-                           "%.140s is empty or gone, and with it what this member has promised: bring it "
-                           "back, or remove its whole folder to begin anew",
-                           path);
+    if (is_empty(path) && !is_empty(PATH_OF("%s-wal", path))) {
+        return error_set(error, ERROR_FILE,
+                         "%.140s is empty or gone, and with it what this member has promised: bring it "
+                         "back, or remove its whole folder to begin anew",
+                         path);
+    }
+    return 0;
 }
 
 /* SQLite reports ENOLCK (NFS without a lock service) as a lock that another process holds. This function tries a lock on
@@ -54,14 +53,10 @@ int database_open(struct database *database, const char *folder, const char *fil
                   int chunk, struct error *error)
 {
     char path[4096 + 32];
-    int code = directory_make(folder, "DATA_DIR", error);
 
     snprintf(path, sizeof path, "%s/%s", folder, file);
-    if (code == 0) {
-        code = check_lost(path, error);
-    }
-    if (code != 0) {
-        return code;
+    if (directory_make(folder, "DATA_DIR", error) != 0 || check_lost(path, error) != 0) {
+        return ERROR_FILE;
     }
     int status = sqlite3_open(path, &database->sqlite);
     if (status == SQLITE_OK && chunk > 0) {

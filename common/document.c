@@ -25,8 +25,7 @@ cJSON *document_add(cJSON *parent, const char *name, cJSON *item)
 /* Frees `json`. */
 static void add_raw(cJSON *parent, const char *name, struct buffer *json)
 {
-    buffer_add_char(json, '\0');
-    document_add(parent, name, cJSON_CreateRaw(json->bytes));
+    document_add(parent, name, cJSON_CreateRaw(buffer_string(json)));
     buffer_free(json);
 }
 

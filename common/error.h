@@ -26,12 +26,12 @@ enum error_code {
     ERROR_PROCESS = -14,
 };
 
-#define ERROR_COUNT (1 - ERROR_PROCESS) /* of codes, including ERROR_NONE */
+#define ERROR_COUNT (1 - ERROR_PROCESS) /* includes ERROR_NONE */
 
 struct error {
     enum error_code code;
     char text[320];  /* one sentence without a full stop, in English, UTF-8, no control characters */
-    char words[400]; /* the same, in the user's language */
+    char words[400]; /* `text` in the user's language */
 };
 
 /* Fills `error`, which may be NULL, and returns `code`. The format is a whole English sentence; this function looks up

@@ -6,8 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* json_scan finds the values; the reader converts them to canonical form. */
-
 /* A member of a nested object, as written so far: `"name":value`. */
 struct json_nested {
     size_t start, end; /* offsets into the text */

@@ -25,7 +25,7 @@ struct json_member {
     struct text text; /* a decoded string, or canonical JSON */
     enum json_kind kind;
     size_t depth;                    /* levels of arrays and objects in its value */
-    size_t name_offset, text_offset; /* into the object's buffer, while it is being read */
+    size_t name_offset, text_offset; /* private: positions in the object's buffer */
 };
 
 struct json_nested;
@@ -38,7 +38,7 @@ struct json_object {
     /* Private: memory for nested values, reused between reads. */
     struct json_nested *nested; /* members of all nested objects that are open */
     size_t nested_count, nested_capacity;
-    struct buffer names; /* their decoded names; escapes would sort differently */
+    struct buffer names; /* the decoded names of `nested`, for sorting */
     struct buffer scratch;
     size_t deepest; /* levels of the member that is being read */
 };

@@ -388,8 +388,7 @@ bool log_shorten(struct buffer *out, struct text json, size_t columns)
                 add_short_field(&line, field, shows_all ? SIZE_MAX : columns);
             }
         }
-        buffer_add_char(&line, '\0');
-        text_make_printable(line.bytes);
+        text_make_printable(buffer_string(&line));
         buffer_add_string(out, line.bytes);
     }
     buffer_free(&line);

@@ -59,9 +59,9 @@ struct log {
 
     enum log_level level;
     const char *event;
-    bool to_sinks, to_watcher; /* its destinations */
-    bool as_json, as_text;     /* the forms that these need */
-    struct buffer json, line;  /* the event in these forms */
+    bool to_sinks, to_watcher; /* the destinations that want the event */
+    bool as_json, as_text;     /* the forms that the destinations need */
+    struct buffer json, line;  /* the event as JSON, and as text */
     struct buffer line_end;    /* fields that come last on the screen */
     struct buffer number;      /* the digits of a field */
 };

@@ -19,7 +19,7 @@ struct log_book {
     char path[4096];
     struct log_sink sink;
     struct buffer lines[LOG_BOOK_KEPT]; /* a ring */
-    size_t kept;                        /* lines that were ever put into it */
+    size_t kept;                        /* the number of lines ever added to the ring */
 };
 
 /* Opens or creates the file and loads its last lines. ERROR_FILE. */

@@ -9,11 +9,11 @@
 #define LOG_LIMIT_BURST     5 /* lines written in each window */
 #define LOG_LIMIT_WINDOW_MS 10000
 
-/* The limit of one kind of warning. Initialise with zeros. */
+/* Counts one kind of warning in the current window. Initialise with zeros. */
 struct log_limit {
     uint64_t window_end_ms;
-    unsigned written;    /* in this window */
-    uint64_t suppressed; /* in this window */
+    unsigned written;
+    uint64_t suppressed;
 };
 
 /* True if the warning may be written; otherwise counts it as suppressed. */

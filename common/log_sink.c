@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -119,12 +118,11 @@ static bool names_our_file(const struct log_sink *sink, const struct stat *ours)
 /* Several processes may write to one file. The lock lets one of them rename it; the others only reopen it. */
 static void rotate(struct log_sink *sink, const struct stat *ours, const char *node)
 {
-    char old[PATH_MAX];
+    const char *old = PATH_OF("%s.1", sink->path);
 
-    bool fits = snprintf(old, sizeof old, "%s.1", sink->path) < (int)sizeof old;
     (void)flock(sink->descriptor, LOCK_EX);
     bool renames = names_our_file(sink, ours);
-    if (renames && (!fits || rename(sink->path, old) != 0)) {
+    if (renames && rename(sink->path, old) != 0) {
         (void)flock(sink->descriptor, LOCK_UN);
         sink->max = (uint64_t)ours->st_size * 2; /* retry later */
         return;

@@ -18,7 +18,7 @@ struct log_sink {
     uint64_t max;          /* the file's size limit in bytes; 0 for none */
     bool failed;           /* the last write failed */
     bool torn;             /* the last write stopped in the middle of a line */
-    uint64_t lost_lines;   /* since it failed */
+    uint64_t lost_lines;   /* lines dropped since the failure */
 };
 
 /* Opens a file for appending. If a crash has cut its last line, the sink ends that line first. ERROR_FILE. */

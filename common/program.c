@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Otherwise the next socket or data file would get the stream's descriptor, and with it the program's output. */
+/* A socket or a data file could get the descriptor of a closed stream, and would then receive the program's output. */
 static void open_closed_streams(void)
 {
     for (int stream = STDIN_FILENO; stream <= STDERR_FILENO; stream++) {

@@ -13,7 +13,7 @@
 struct recent_entry {
     uint8_t uuid[16];
     int64_t number;
-    uint32_t next; /* in its bucket */
+    uint32_t next; /* the next entry of the same bucket */
 };
 
 static size_t bucket_of(const struct recent *recent, const uint8_t uuid[16])

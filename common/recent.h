@@ -14,9 +14,9 @@ struct recent_entry;
 
 /* Initialise with zeros. */
 struct recent {
-    struct recent_entry *ring; /* by age; owned */
-    uint32_t *buckets;         /* by UUID, two for each place in the ring; owned */
-    uint32_t size;             /* of the ring: grows to RECENT_MAX */
+    struct recent_entry *ring; /* in order of insertion; owned */
+    uint32_t *buckets;         /* a hash table with 2 * size buckets; owned */
+    uint32_t size;             /* the ring grows up to RECENT_MAX entries */
     uint64_t added;
 };
 

@@ -28,12 +28,12 @@ static size_t utf8_sequence(const unsigned char *s, size_t left)
         length = 2;
     } else if (s[0] >= 0xE0 && s[0] <= 0xEF) {
         length = 3;
-        low = s[0] == 0xE0 ? 0xA0 : 0x80;  /* else an overlong form */
-        high = s[0] == 0xED ? 0x9F : 0xBF; /* else a surrogate */
+        low = s[0] == 0xE0 ? 0xA0 : 0x80;  /* excludes overlong forms */
+        high = s[0] == 0xED ? 0x9F : 0xBF; /* excludes surrogates */
     } else if (s[0] >= 0xF0 && s[0] <= 0xF4) {
         length = 4;
         low = s[0] == 0xF0 ? 0x90 : 0x80;
-        high = s[0] == 0xF4 ? 0x8F : 0xBF; /* else above U+10FFFF */
+        high = s[0] == 0xF4 ? 0x8F : 0xBF; /* excludes code points above U+10FFFF */
     } else {
         return 0;
     }
@@ -209,6 +209,31 @@ bool text_is_one_of(struct text text, const char *words)
         }
     }
     return false;
+}
+
+bool text_unescape(struct text text, size_t *at, char *byte)
+{
+    int high = *at + 2 < text.length ? text_hex_digit(text.bytes[*at + 1]) : -1;
+    int low = *at + 2 < text.length ? text_hex_digit(text.bytes[*at + 2]) : -1;
+
+    if (high < 0 || low < 0) {
+        return false;
+    }
+    *byte = (char)(high * 16 + low);
+    *at += 2;
+    return true;
+}
+
+bool text_is_name(struct text text, size_t most, const char *more)
+{
+    for (size_t i = 0; i < text.length; i++) {
+        char c = text.bytes[i];
+        bool is_alphanumeric = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+        if (!is_alphanumeric && (c == '\0' || strchr(more, c) == NULL)) {
+            return false;
+        }
+    }
+    return text.length > 0 && text.length <= most;
 }
 
 void text_copy(char *room, size_t size, struct text text)

@@ -43,6 +43,12 @@ static inline int text_hex_digit(char c)
     return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
+/* Decodes the percent escape at `*at` ("%2F"), and moves `*at` to its last digit. Returns false if it is invalid. */
+bool text_unescape(struct text text, size_t *at, char *byte);
+
+/* True for 1 to `most` ASCII letters, digits or characters of `more`. */
+bool text_is_name(struct text text, size_t most, const char *more);
+
 /* The precision with which "%.*s" prints at most `most` bytes of the text. */
 static inline int text_precision(struct text text, size_t most)
 {

@@ -1,8 +1,9 @@
 #include "common/words.h"
 
 #include "common/config.h"
+#include "common/file.h"
 
-#include <limits.h>
+#include <libgen.h>
 #include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,25 +48,21 @@ static bool wants_portuguese(void)
  * `lab try` compiles use the lab's catalogue. */
 static void bind_catalogue(void)
 {
-    static const char *const places[] = {"/locale", "/../share/locale"};
-    char path[PATH_MAX + sizeof "/../share/locale"];
-    char file[sizeof path + sizeof "/" LANGUAGE "/LC_MESSAGES/" DOMAIN ".mo"];
+    static const char *const places[] = {"locale", "../share/locale"};
     const char *beside = getenv(WORDS_PROGRAM_VARIABLE);
-    bool found = false;
+    char program[PATH_MAX];
 
-    if (realpath(beside != NULL ? beside : "/proc/self/exe", path) == NULL) {
+    if (realpath(beside != NULL ? beside : "/proc/self/exe", program) == NULL) {
         return;
     }
-    char *folder_end = strrchr(path, '/');
-    for (size_t i = 0; !found && i < COUNT_OF(places); i++) {
-        memcpy(folder_end, places[i], strlen(places[i]) + 1);
-        snprintf(file, sizeof file, "%s/" LANGUAGE "/LC_MESSAGES/" DOMAIN ".mo", path);
-        found = access(file, R_OK) == 0;
+    const char *folder = dirname(program);
+    for (size_t i = 0; !is_portuguese && i < COUNT_OF(places); i++) {
+        const char *place = PATH_OF("%s/%s", folder, places[i]);
+        bindtextdomain(DOMAIN, place);
+        is_portuguese = access(PATH_OF("%s/" LANGUAGE "/LC_MESSAGES/" DOMAIN ".mo", place), R_OK) == 0;
     }
-    bindtextdomain(DOMAIN, path);
     bind_textdomain_codeset(DOMAIN, "UTF-8");
     textdomain(DOMAIN);
-    is_portuguese = found;
 }
 
 /* Containers and many machines have no Portuguese locale, only C.UTF-8. With LANGUAGE, gettext translates in any

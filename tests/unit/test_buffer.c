@@ -118,7 +118,21 @@ static void a_format_may_be_longer_than_the_room_that_there_is(void **state)
     }
 }
 
-UNIT_MAIN(cmocka_unit_test(an_unused_buffer_is_an_empty_text_and_may_be_freed),
+static void the_nul_of_a_string_is_not_part_of_the_content(void **state)
+{
+    (void)state;
+    struct buffer buffer = {0};
+    assert_string_equal(buffer_string(&buffer), "");
+    buffer_add_string(&buffer, "abc");
+    buffer.length = 2;
+    assert_string_equal(buffer_string(&buffer), "ab");
+    buffer_add_char(&buffer, 'd');
+    assert_string_equal(buffer_string(&buffer), "abd");
+    buffer_free(&buffer);
+}
+
+UNIT_MAIN(cmocka_unit_test(the_nul_of_a_string_is_not_part_of_the_content),
+          cmocka_unit_test(an_unused_buffer_is_an_empty_text_and_may_be_freed),
           cmocka_unit_test(a_hundred_thousand_bytes_keep_their_order),
           cmocka_unit_test(a_nul_is_a_byte_like_any_other),
           cmocka_unit_test(a_cleared_buffer_keeps_its_memory),

@@ -243,7 +243,35 @@ static void a_whole_number_is_digits_and_nothing_else(void **state)
     assert_number("-9223372036854775809", INT64_MIN, 0, false, 0);
 }
 
-UNIT_MAIN(cmocka_unit_test(a_whole_number_is_digits_and_nothing_else),
+static void a_percent_escape_needs_two_digits_within_the_text(void **state)
+{
+    size_t at = 1;
+    char byte = 'x';
+    (void)state;
+
+    assert_false(text_unescape((struct text){"a%2F", 3}, &at, &byte));
+    assert_false(text_unescape(text_of("a%2G"), &at, &byte));
+    assert_true(at == 1 && byte == 'x');
+    assert_true(text_unescape(text_of("a%2f"), &at, &byte));
+    assert_true(at == 3 && byte == '/');
+}
+
+static void a_copy_is_cut_to_its_room(void **state)
+{
+    char room[4];
+    (void)state;
+
+    text_copy(room, sizeof room, text_of("abcdef"));
+    assert_string_equal(room, "abc");
+    text_copy(room, sizeof room, (struct text){"abcdef", 2});
+    assert_string_equal(room, "ab");
+    text_copy(room, sizeof room, (struct text){0});
+    assert_string_equal(room, "");
+}
+
+UNIT_MAIN(cmocka_unit_test(a_percent_escape_needs_two_digits_within_the_text),
+          cmocka_unit_test(a_copy_is_cut_to_its_room),
+          cmocka_unit_test(a_whole_number_is_digits_and_nothing_else),
           cmocka_unit_test(every_code_point_is_utf8_and_surrogates_are_not),
           cmocka_unit_test(every_form_of_two_to_four_bytes_is_judged_as_the_definition_does),
           cmocka_unit_test(overlong_forms_are_refused), cmocka_unit_test(nothing_above_10ffff_is_utf8),

@@ -25,12 +25,12 @@ struct amqp_broker {
     const struct amqp_url *url;
 
     struct target_lookup *lookup; /* NULL unless one is running */
-    uint64_t lookup_at_ms;        /* uv_now at its start */
-    unsigned waited_ms;           /* for its result */
-    struct addrinfo *addresses;   /* its result, until a session takes it; owned */
-    const char *unresolved;       /* or the reason why it has none */
+    uint64_t lookup_at_ms;        /* when the look-up started */
+    unsigned waited_ms;           /* how long the link has waited for the look-up */
+    struct addrinfo *addresses;   /* owned, until a session takes them */
+    const char *unresolved;       /* the reason why the look-up failed, or NULL */
 
-    char failure[320]; /* the last one that was reported */
+    char failure[320]; /* the last failure that the link has reported */
     uint64_t failure_at_ms;
 };
 
@@ -47,19 +47,19 @@ struct amqp_client {
     struct amqp_options options;
     enum { LINK_PAUSED, LINK_RESOLVING, LINK_CONNECTING, LINK_SERVING, LINK_LEAVING } phase;
     uv_prepare_t flush;
-    uv_timer_t tick;     /* also ends a pause */
-    uv_timer_t deadline; /* of batched acknowledgements; later of amqp_link_close */
+    uv_timer_t tick;     /* checks time-outs; while paused, starts the next attempt */
+    uv_timer_t deadline; /* sends batched acknowledgements; while closing, limits the wait */
     struct closing handles;
 
     struct amqp_url_list urls;
     struct amqp_broker *brokers; /* one for each URL */
-    struct amqp_broker *broker;  /* the current one */
-    size_t failures;             /* since the last stable connection */
+    struct amqp_broker *broker;  /* the broker that the link uses or tries */
+    size_t failures;             /* failed attempts since the last stable connection */
     uint64_t backoff_ms;
     struct random random;
 
     struct amqp_window window;
-    size_t pending, pending_bytes; /* publishes */
+    size_t pending, pending_bytes; /* publishes that are not complete */
 
     /* The current connection. */
     uint64_t connection; /* counts from 1 */
@@ -68,8 +68,8 @@ struct amqp_client {
     bool blamed;  /* the broker has closed the channel because of a publish */
     struct amqp_content content;
     struct amqp_acks acks;
-    uint64_t ack_tag;   /* the last one of the batched acknowledgements, */
-    unsigned ack_count; /* and their number */
+    uint64_t ack_tag;   /* the newest delivery in the batch of acknowledgements */
+    unsigned ack_count; /* the size of that batch */
     struct amqp_setup setup;
     struct amqp_session session;
 };
@@ -153,7 +153,7 @@ static void on_note(struct amqp_setup *setup, const char *message)
 
 /* ---- publishing ---- */
 
-#define BATCH_BYTES (64 * 1024) /* of output for one write, about */
+#define BATCH_BYTES (64 * 1024) /* the link writes when it has this much output */
 
 int amqp_link_publish(struct amqp_link *link, struct amqp_publish *publish, const char *exchange,
                       const char *routing_key, struct text reply_to, struct text body, struct error *error)
@@ -284,9 +284,10 @@ static int take_block(struct amqp_client *client, const amqp_connection_blocked_
 
 /* ---- acknowledging ---- */
 
-/* An acknowledgement costs the broker nearly as much as a delivery. */
-#define ACK_DELAY_MS 5 /* So they are batched for this long, */
-#define ACK_SHARE    8 /* or until they cover 1/8 of the prefetch. */
+/* An acknowledgement costs the broker nearly as much as a delivery. So the link batches acknowledgements for 5 ms, or until
+ * they cover 1/8 of the prefetch. */
+#define ACK_DELAY_MS 5
+#define ACK_SHARE    8
 
 static void send_ack(struct amqp_client *client, uint64_t tag, bool multiple)
 {
@@ -614,7 +615,7 @@ static int on_open(struct amqp_session *session)
     return amqp_setup_begin(&container_of(session, struct amqp_client, session)->setup);
 }
 
-/* Uses up the result of the current broker's look-up. */
+/* Connects to the addresses that the look-up has found, or reports that it has failed. */
 static void open_session(struct amqp_client *client)
 {
     struct amqp_broker *broker = client->broker;
@@ -688,7 +689,7 @@ static void on_pause_over(uv_timer_t *timer)
 /* ---- closing ---- */
 
 #define CLOSE_MS   1000 /* how long a closing link waits for confirms */
-#define GOODBYE_MS 500  /* and then for the end of the connection */
+#define GOODBYE_MS 500  /* how long it then waits for the broker to end the connection */
 
 static void on_handles_closed(struct closing *handles)
 {

@@ -32,10 +32,10 @@ struct amqp_session {
     struct addrinfo *addresses, *next_address; /* owned */
     int socket;
     uv_poll_t *poll; /* owned; NULL without a socket */
-    int events;      /* that `poll` watches */
+    int events;      /* the events that `poll` watches */
     struct ssl_st *tls;
     amqp_connection_state_t decoder;
-    size_t written;   /* bytes at the start of `output` */
+    size_t written;   /* bytes of `output` that the socket has accepted */
     char request[96]; /* describes the request that waits for its answer; "" if there is none */
     /* The time since the last request, input and heartbeat. They count ticks, so a pause of this process does not count. */
     unsigned waited_ms, silent_ms, beat_ms;

@@ -34,7 +34,7 @@ static int expect(struct amqp_setup *setup, const char *what, amqp_channel_t cha
     return 0;
 }
 
-/* The same for a request of the current step. Error messages name the step after `kind`. */
+/* Waits for the answer to a request of the current step. Error messages show `kind` and the step's name. */
 static int expect_for_step(struct amqp_setup *setup, const char *kind, amqp_channel_t channel,
                            amqp_method_number_t id, amqp_then_fn *then)
 {

@@ -26,14 +26,14 @@ struct amqp_wait {
 struct amqp_lock {
     bool held;
     bool asked;         /* a token has not come back yet */
-    unsigned waited_ms; /* for that token */
+    unsigned waited_ms; /* how long the token has been under way */
 };
 
 struct amqp_setup {
     /* The owner sets these once. */
     struct amqp_session *session;
     struct amqp_step *steps;
-    struct amqp_lock *locks; /* room for one for each step */
+    struct amqp_lock *locks; /* one for each step */
     size_t step_count;
     void (*on_note)(struct amqp_setup *, const char *message); /* for the log */
     void (*on_ready)(struct amqp_setup *);                     /* the main channel is open, in confirm mode */
@@ -42,15 +42,15 @@ struct amqp_setup {
 
     /* Private. */
 
-    size_t step;            /* the index of the current one */
+    size_t step;            /* the index of the current step */
     amqp_channel_t channel; /* the current channel for steps */
     bool has_lock_channel;
     struct amqp_wait wait;
     const amqp_method_t *answer; /* valid during on_answer */
     uint32_t unread;             /* AMQP_LOOK: deliveries that are still to come */
-    bool looked;                 /* AMQP_LOOK: all have come */
+    bool looked;                 /* AMQP_LOOK: all deliveries have come */
     unsigned look_ms;            /* AMQP_LOOK: how long the queue has had a consumer */
-    unsigned renewed_ms;         /* since the last tokens */
+    unsigned renewed_ms;         /* time since the link last published its tokens */
 };
 
 /* Call amqp_setup_reset before the session opens, and amqp_setup_begin after its login. */

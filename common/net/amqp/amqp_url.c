@@ -41,19 +41,6 @@ static struct text cut(struct text text, char separator, struct text *rest)
     return place != NULL ? before(text, place) : text;
 }
 
-static bool is_made_of(struct text text, const char *more)
-{
-    for (size_t i = 0; i < text.length; i++) {
-        char c = text.bytes[i];
-        bool allowed = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                       (c != '\0' && strchr(more, c) != NULL);
-        if (!allowed) {
-            return false;
-        }
-    }
-    return text.length > 0;
-}
-
 static bool read_port(struct text text, uint16_t *port)
 {
     int64_t number = 0;
@@ -111,11 +98,8 @@ static bool decode(struct text text, char out[AMQP_URL_PART])
 
     for (size_t i = 0; i < text.length; i++) {
         char c = text.bytes[i];
-        if (c == '%') {
-            int high = i + 2 < text.length ? text_hex_digit(text.bytes[i + 1]) : -1;
-            int low = i + 2 < text.length ? text_hex_digit(text.bytes[i + 2]) : -1;
-            c = (char)(high >= 0 && low >= 0 ? high * 16 + low : 0);
-            i += 2;
+        if (c == '%' && !text_unescape(text, &i, &c)) {
+            return false;
         }
         if (c == '\0' || length + 1 == AMQP_URL_PART) {
             return false;
@@ -126,25 +110,19 @@ static bool decode(struct text text, char out[AMQP_URL_PART])
     return true;
 }
 
-/* This function and the next one return NULL or an error message. */
+/* Reads "host:port". Returns NULL, or an error message. */
 static const char *read_place(struct amqp_url *url, struct text place)
 {
-    struct text port = {0};
-    struct text host;
-    const char *end = find(place, ']');
-    bool brackets = place.length > 0 && place.bytes[0] == '[';
+    bool brackets = text_skip(&place, "[");
+    struct text port;
+    struct text host = cut(place, brackets ? ']' : ':', &port);
 
-    if (brackets) {
-        if (end == NULL || (end + 1 < place.bytes + place.length && end[1] != ':')) {
-            return N_("write an IPv6 address in [ ]");
-        }
-        host = before(from(place, place.bytes + 1), end);
-        port = from(place, end + 1);
-        port = port.length > 0 ? from(port, port.bytes + 1) : (struct text){0};
-    } else {
-        host = cut(place, ':', &port);
+    if (brackets && port.bytes != NULL && port.length == 0) {
+        port.bytes = NULL;
+    } else if (brackets && !text_skip(&port, ":")) {
+        return N_("write an IPv6 address in [ ]");
     }
-    if (!is_made_of(host, brackets ? ":.-_%" : ".-_") || host.length >= AMQP_URL_PART) {
+    if (!text_is_name(host, AMQP_URL_PART - 1, brackets ? ":.-_%" : ".-_")) {
         return N_("the host is not a valid name or address");
     }
     if (port.bytes != NULL && !read_port(port, &url->port)) {
@@ -157,19 +135,19 @@ static const char *read_place(struct amqp_url *url, struct text place)
     return decode(host, url->host) ? NULL : N_("the host has a wrong escape");
 }
 
+/* Returns NULL, or an error message. */
 static const char *read_url(struct amqp_url *url, struct text text)
 {
     struct text path;
     struct text password;
-    size_t scheme = strlen("amqp://");
+    struct text rest = text;
 
-    url->tls = text.length >= scheme + 1 && memcmp(text.bytes, "amqps://", scheme + 1) == 0;
-    if (!url->tls && (text.length < scheme || memcmp(text.bytes, "amqp://", scheme) != 0)) {
+    url->tls = text_skip(&rest, "amqps://");
+    if (!url->tls && !text_skip(&rest, "amqp://")) {
         return text.length == 0 ? N_("an address is empty")
                                 : N_("it does not start with amqp:// or amqps://");
     }
     url->port = url->tls ? 5671 : 5672;
-    struct text rest = from(text, text.bytes + scheme + (url->tls ? 1 : 0));
     if (find(rest, '?') != NULL || find(rest, '#') != NULL) {
         return N_("options after ? are not supported (use variables such as AMQP_HEARTBEAT)");
     }

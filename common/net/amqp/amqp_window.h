@@ -21,9 +21,9 @@ struct amqp_job {
     struct amqp_job *prev, *next;
     struct amqp_publish *publish;
     bool expendable; /* see amqp_link.h */
-    uint64_t tag;    /* once it is sent */
-    int code;        /* once it is done */
-    size_t size;     /* of the job and its texts, in bytes */
+    uint64_t tag;    /* set when the job is sent */
+    int code;        /* set when the job is done */
+    size_t size;     /* bytes, including the texts */
     struct text exchange, routing_key, reply_to, body;
 };
 
