@@ -7,9 +7,9 @@
  * The ROUTER prefixes each request with its client's address. The broker replaces that address by a request number,
  * which returns with the answer. The answer may come from any server, so servers can forward requests to each other.
  *
- * A server that disconnects or misses heartbeats gets no more requests, and those that it had are lost. Our clients
+ * A server that disconnects or misses heartbeats gets no more requests, and its open requests are lost. Our clients
  * retry with the same request id. A REQ socket would wait for ever, so the broker itself refuses requests that stay
- * unanswered. Without any server it queues ZMQ_WAITING_MAX requests and refuses further ones. */
+ * unanswered. Without any server the broker queues ZMQ_WAITING_MAX requests and refuses further ones. */
 #include "common/clock.h"
 #include "common/container_of.h"
 #include "common/memory.h"
@@ -21,10 +21,10 @@
 
 #define PENDING_BYTES_MAX ((size_t)64 * 1024 * 1024)
 
-/* A request that waits for its answer. Its number reveals duplicate and late answers. */
+/* A request that waits for its answer. An answer with an unknown number is a duplicate or is late. */
 struct pending_request {
     uint64_t number, since_ms;
-    size_t bytes; /* of this allocation */
+    size_t bytes; /* the size of this allocation */
     UT_hash_handle hh;
     size_t count;
     struct text frames[]; /* the bytes follow the array */

@@ -1,7 +1,7 @@
 /* `parte5 give-up`: tells the servers to stop waiting for servers that are lost for good (rules/replication_sets.c).
  *
- * It first asks the named servers for the time, and stops if one answers. Then it asks all others to give them up.
- * The server that is taking over agrees; the rest refuse. */
+ * It first asks the named servers for the time, and stops if one answers. Then it asks the other servers to give
+ * them up. The server that is taking over agrees; the rest refuse. */
 #include "common/clock.h"
 #include "common/config.h"
 #include "common/container_of.h"
@@ -20,9 +20,9 @@ struct give_up {
     struct chat_members members;
     struct zmq_socket sockets[SERVERS_MAX + 1];
     struct buffer names; /* "server2,server3" */
-    uint64_t named;      /* the same, as a set */
-    bool told;           /* the second phase has begun */
-    uint64_t until_ms;   /* the end of the current phase */
+    uint64_t named;      /* the same servers as a set */
+    bool second_phase;
+    uint64_t until_ms; /* the end of the current phase */
     char refusal[300];
     int status;
 };
@@ -76,8 +76,8 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     if (now_ms < command->until_ms) {
         return;
     }
-    if (!command->told) {
-        command->told = true;
+    if (!command->second_phase) {
+        command->second_phase = true;
         ask(command, SERVICE_GIVE_UP, false);
         return;
     }
@@ -95,7 +95,7 @@ static int read_names(struct give_up *command, char *const names[], size_t count
     }
     for (size_t i = 0; i < count; i++) {
         unsigned number = members_find(&command->members, text_of(names[i]));
-        command->named |= number != NO_SERVER ? SERVER_BIT(number) : 0; /* it may have left SERVERS */
+        command->named |= number != NO_SERVER ? SERVER_BIT(number) : 0; /* SERVERS may no longer list it */
         buffer_add_string(&command->names, i > 0 ? "," : "");
         buffer_add_string(&command->names, names[i]);
     }

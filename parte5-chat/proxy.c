@@ -7,7 +7,7 @@
  * servers' memory. libzmq keeps them at the proxy, without a limit, while the client is connected.
  *
  * A slow subscriber loses publications once ZMQ_HIGH_WATER of them are queued for it. Other subscribers are not
- * affected. It can fetch the missed messages with `history`. */
+ * affected. The slow one can fetch the missed messages with `history`. */
 #include "common/container_of.h"
 #include "parte5-chat/process/process.h"
 #include "parte5-chat/rules/names.h"
@@ -19,28 +19,26 @@
 struct proxy {
     struct chat_process process;
     struct zmq_socket servers, clients;
-    uint64_t logged; /* overflows that are logged already */
 };
 
 static void on_publication(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct proxy *proxy = container_of(socket, struct proxy, servers);
 
-    (void)zmq_socket_send(&proxy->clients, frames, count, NULL); /* the socket counts losses */
+    (void)zmq_socket_send(&proxy->clients, frames, count, NULL); /* on_tick logs the losses */
 }
 
 static void on_tick(struct chat_process *process, uint64_t now_ms)
 {
-    struct proxy *proxy = container_of(process, struct proxy, process);
-    uint64_t overflowed = proxy->clients.counters.overflowed;
+    struct zmq_socket *clients = &container_of(process, struct proxy, process)->clients;
 
     (void)now_ms;
-    if (overflowed > proxy->logged && log_begin(&process->log, LOG_WARNING, "discard")) {
+    if (clients->overflows > 0 && log_begin(&process->log, LOG_WARNING, "discard")) {
         log_string(&process->log, "reason", "a subscriber does not read as fast as others publish");
-        log_int(&process->log, "times", (int64_t)(overflowed - proxy->logged));
+        log_int(&process->log, "times", (int64_t)clients->overflows);
         log_end(&process->log);
     }
-    proxy->logged = overflowed;
+    clients->overflows = 0;
 }
 
 int proxy_main(void)

@@ -25,14 +25,14 @@
 struct reference_process {
     struct chat_process process;
     struct zmq_socket servers;
-    struct bad_network network; /* on the way from the servers */
+    struct bad_network network; /* applies to messages from the servers */
     struct reference rule;
-    char path[512]; /* of ranks.txt */
-    char differs[CHAT_REASON_MAX];
+    char path[512];                /* DATA_DIR/ranks.txt */
+    char warning[CHAT_REASON_MAX]; /* the text of the last answer about different SERVERS */
 };
 
-static char server_lists[SERVERS_MAX + 1]
-                        [MEMBERS_NAMES_MAX]; /* by rank: the SERVERS that each server reports */
+/* By rank: the names in SERVERS, as each server reports them. */
+static char server_lists[SERVERS_MAX + 1][MEMBERS_NAMES_MAX];
 
 /* ---- ranks.txt ---- */
 
@@ -57,7 +57,7 @@ static int write_ranks(const struct reference_process *reference, struct error *
     return file_result(reference, reason, error);
 }
 
-/* Ignores a last line that a crash of an earlier version cut off. Its rank was never sent. */
+/* Ignores a last line that a crash of an earlier version cut off. That rank was never sent to a server. */
 static int read_ranks(struct reference_process *reference, struct error *error)
 {
     struct buffer lines = {0};
@@ -153,11 +153,11 @@ static void compare_lists(struct reference_process *reference, const struct chat
     for (unsigned i = 1; i <= reference->rule.count; i++) {
         struct text other = text_of(server_lists[i]);
         if ((alive & SERVER_BIT(i)) && other.length > 0 && !text_equal(other, list)) {
-            snprintf(reference->differs, sizeof reference->differs,
+            snprintf(reference->warning, sizeof reference->warning,
                      "SERVERS differs: here it has %.*s, but a live %s has %s", (int)list.length, list.bytes,
                      reference->rule.servers[i - 1].name, server_lists[i]);
-            text_make_printable(reference->differs); /* a name may have been cut */
-            answer->description = text_of(reference->differs);
+            text_make_printable(reference->warning); /* a name may have been cut */
+            answer->description = text_of(reference->warning);
         }
     }
     text_copy(server_lists[rank], MEMBERS_NAMES_MAX, list);

@@ -22,7 +22,7 @@ struct bot {
     enum chat_service step; /* the current request */
     char name[24], channel[NAME_MAX_LENGTH + 1];
     const char *password; /* ignored by a chat without passwords */
-    unsigned published;   /* messages in this channel */
+    unsigned published;   /* the messages published since it chose the channel */
 };
 
 /* ---- the log ---- */
@@ -103,12 +103,12 @@ static void start_over(struct bot *bot, bool refused)
 static void on_answer(struct chat_session *session, const struct chat_message *answer)
 {
     struct bot *bot = container_of(session, struct bot, session);
-    bool made_meanwhile = bot->step == SERVICE_CHANNEL && answer != NULL; /* by another bot */
+    bool channel_exists = bot->step == SERVICE_CHANNEL && answer != NULL; /* a refusal: another bot made it */
 
     if (bot->step == SERVICE_PUBLISH) {
         log_complete(bot, answer != NULL && answer->status != STATUS_ERROR);
     }
-    if (answer != NULL && (answer->status != STATUS_ERROR || made_meanwhile)) {
+    if (answer != NULL && (answer->status != STATUS_ERROR || channel_exists)) {
         bot->step = advance(bot, &answer->channels);
     } else {
         start_over(bot, answer != NULL);

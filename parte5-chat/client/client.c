@@ -44,19 +44,19 @@ struct chat_console {
     struct chat_process process;
     struct chat_session session;
     struct prompt prompt;
-    struct line_queue lines; /* typed ahead */
+    struct line_queue lines; /* the lines that wait to be run */
     bool ended, failed;
-    struct change *write; /* the current request, if a repetition must reuse its id; else NULL; a reference */
+    struct change *write; /* a reference to the current write if a repetition must reuse its id; else NULL */
     struct change_list unsettled; /* earlier writes that are possibly done */
 
     char user[NAME_MAX_LENGTH + 1];       /* "" before the login */
-    const struct verb *verb;              /* of the current request */
+    const struct verb *verb;              /* the current request's command */
     char subject[NAME_MAX_LENGTH + 1];    /* the user or channel of the current request */
-    bool has_extra_words;                 /* it is a login with several words after the name */
+    bool has_extra_words;                 /* the current login has several words after the name */
     bool shown_history;                   /* `older` has a history to continue */
-    char history_of[NAME_MAX_LENGTH + 1]; /* the channel; "" for private messages */
+    char history_of[NAME_MAX_LENGTH + 1]; /* that history's channel; "" for private messages */
     bool has_seqs;                        /* third-party servers may omit seq */
-    int64_t oldest_seq;                   /* of the oldest printed message; 0: none is older */
+    int64_t oldest_seq;                   /* the oldest printed message; 0 if there is no older one */
     bool wants_password;                  /* the prompt is reading a password */
 };
 
@@ -224,7 +224,7 @@ static int check_line(const struct chat_console *client, const struct verb *verb
                               : error_set(error, ERROR_NOT_UTF8, "the line is not valid UTF-8");
 }
 
-/* Builds the request for a valid line. Its texts point into the line. Each service encodes only its own fields. */
+/* Builds the request for a valid line. Its texts point into the line. The encoder skips unneeded fields. */
 static struct chat_message request_of(const struct chat_console *client, struct text name, struct text rest)
 {
     if (client->verb->needs == NAME_AND_PASSWORD) {
@@ -252,7 +252,7 @@ static size_t find_unsettled(const struct chat_console *client, const struct cha
     return client->unsettled.count;
 }
 
-/* A write that is possibly done and is typed again keeps its request id, so it takes effect once. Repeating login,
+/* If the user repeats a write that is possibly done, it keeps its request id and takes effect once. Repeating login,
  * register, join or leave is harmless anyway. */
 static void choose_request_id(struct chat_console *client, struct chat_message *request)
 {
@@ -295,7 +295,7 @@ static void send_request(struct chat_console *client, struct chat_message *reque
     }
 }
 
-/* Takes the name that the line is about off `rest`. */
+/* Takes the name of the user or channel off `rest`. */
 static struct text name_of(const struct chat_console *client, const struct verb *verb, struct text *rest)
 {
     if (verb->needs == NAME_AND_TEXT || verb->needs == NAME_AND_PASSWORD) {

@@ -5,7 +5,6 @@
 #include "common/memory.h"
 #include "parte5-chat/wire/refusal.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #define WAIT_FOR_PRIMARY_MS 200
@@ -52,7 +51,7 @@ int session_ask(struct chat_session *session, struct chat_message *request, stru
         process_trace_sent(session->process, request, buffer_text(&session->request));
         uint64_t now_ms = clock_monotonic_ms();
         session->asking = true;
-        session->told_wait = false;
+        session->reported_wait = false;
         session->asked_us = clock_monotonic_us();
         session->give_up_at_ms = now_ms + SESSION_TRIES * session->timeout_ms;
         send_request(session, now_ms);
@@ -65,10 +64,10 @@ void session_tick(struct chat_session *session, uint64_t now_ms)
     if (!session->asking) {
         return;
     }
-    if (!session->told_wait && session->on_wait != NULL &&
+    if (!session->reported_wait && session->on_wait != NULL &&
         clock_monotonic_us() - session->asked_us >= session->timeout_ms * 1000) {
-        session->told_wait = true;
-        session->on_wait(session, session->requests.waiting_count == 0); /* see session_open */
+        session->reported_wait = true;
+        session->on_wait(session, session->requests.waiting_count == 0); /* see `immediate` below */
     }
     if (now_ms >= session->retry_at_ms && now_ms < session->give_up_at_ms) {
         send_request(session, now_ms);
@@ -85,8 +84,7 @@ static void keep_token(struct chat_session *session)
     bool refused = received->status == STATUS_ERROR;
 
     if (received->service == SERVICE_LOGIN && !refused) {
-        snprintf(session->token.text, sizeof session->token.text, "%.*s", (int)received->token.length,
-                 received->token.length > 0 ? received->token.bytes : "");
+        text_copy(session->token.text, sizeof session->token.text, received->token);
     } else if (refused && text_is(refusal_reason(received), CHAT_LOGIN_AGAIN)) {
         session->token.text[0] = '\0';
     }
@@ -154,8 +152,8 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
 {
     struct chat_session *session = container_of(socket, struct chat_session, publications);
     const struct chat_message *received = &session->process->received;
-    bool subscribed =
-        find_topic(session, frames[0]) < session->topic_count; /* libzmq also matches prefixes */
+    /* libzmq also delivers topics that only begin with a subscription. */
+    bool subscribed = find_topic(session, frames[0]) < session->topic_count;
 
     if (subscribed && process_receive(session->process, CHAT_REQUEST, frames[count - 1], "a server") &&
         (received->service == SERVICE_PUBLICATION || received->service == SERVICE_PRIVATE_MESSAGE)) {

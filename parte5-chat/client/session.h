@@ -6,7 +6,7 @@
 #include "parte5-chat/process/process.h"
 #include "parte5-chat/secrets/tokens.h"
 
-#define SESSION_BROKER "127.0.0.1:5555" /* unless BROKER says otherwise */
+#define SESSION_BROKER "127.0.0.1:5555" /* the default of BROKER */
 #define SESSION_TRIES  10               /* time-outs before a request is given up */
 
 struct chat_session {
@@ -14,7 +14,7 @@ struct chat_session {
     struct zmq_socket requests;   /* ZMQ_DEALER at the broker: [][request], [][answer] */
     struct zmq_socket publications;
     enum chat_encoding encoding;
-    uint64_t timeout_ms;                 /* of each try */
+    uint64_t timeout_ms;                 /* the time until a retry */
     char (*topics)[NAME_MAX_LENGTH + 1]; /* the subscriptions; owned */
     size_t topic_count, topic_capacity;
 
@@ -22,9 +22,9 @@ struct chat_session {
     struct uuid request_id; /* the same in every retry */
     enum chat_service service;
     uint64_t retry_at_ms, give_up_at_ms;
-    bool told_wait;        /* on_wait was called for this request */
+    bool reported_wait;    /* on_wait was called for this request */
     struct buffer request; /* the encoded request */
-    uint64_t asked_us;     /* the first attempt, by the monotonic clock */
+    uint64_t asked_us;     /* the time of the first attempt, by the monotonic clock */
     struct token token;    /* from the last login; "" without passwords */
 
     /* `answer` is NULL after the last time-out. The callback may send the next request. */

@@ -1,6 +1,5 @@
 #include "parte5-chat/disk/store.h"
 
-#include "common/clock.h"
 #include "common/directory.h"
 #include "common/file.h"
 #include "common/json.h"
@@ -12,11 +11,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
-#define PROBE_BYTES (64 * 1024) /* for each file, so that a nearly full disk does not flap */
+#define PROBE_BYTES (64 * 1024) /* must fit into each file, or a nearly full disk would fail again at once */
 #define COPY_CHUNK  (64 * 1024) /* bytes */
 #define STORE_MODE  0600        /* the files hold private messages and password hashes */
 
@@ -28,30 +28,17 @@ static const unsigned file_of[CHANGE_TYPE_COUNT] = {
     [CHANGE_REGISTER] = 0,  [CHANGE_LOGIN] = 0, [CHANGE_REIGN] = 0,   [CHANGE_CHANNEL] = 1,
     [CHANGE_SUBSCRIBE] = 1, [CHANGE_LEAVE] = 1, [CHANGE_PUBLISH] = 2, [CHANGE_MESSAGE] = 3};
 
-struct disk_path disk_path(const char *folder, const char *name)
-{
-    struct disk_path path;
-
-    snprintf(path.text, sizeof path.text, "%.700s/%.255s", folder, name);
-    return path;
-}
-
 int store_code_of(int reason)
 {
     return reason == ENOSPC || reason == EDQUOT || reason == EFBIG ? ERROR_FULL : ERROR_FILE;
 }
 
-static int refuse(const struct chat_store *store, const char *name, int reason, struct error *error)
+/* Turns `reason`, which is 0 or an errno, into the result of an operation on the file `name`. */
+static int result_of(const struct chat_store *store, const char *name, int reason, struct error *error)
 {
-    return error_set_errno(error, store_code_of(reason), reason, "%.200s/%s cannot be read or written",
-                           store->folder, name);
-}
-
-static int open_file(const struct chat_store *store, const char *name, int flags, struct error *error)
-{
-    int descriptor = open(disk_path(store->folder, name).text, flags | O_CLOEXEC, STORE_MODE);
-
-    return descriptor >= 0 ? descriptor : refuse(store, name, errno, error);
+    return reason == 0 ? 0
+                       : error_set_errno(error, store_code_of(reason), reason,
+                                         "%.200s/%s cannot be read or written", store->folder, name);
 }
 
 /* Copies up to the current end. An old leader may still append to the source. */
@@ -60,7 +47,7 @@ int store_copy(int from, off_t at, const char *path)
     char bytes[COPY_CHUNK];
     ssize_t length;
     int reason = 0;
-    int to = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, STORE_MODE);
+    int to = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, STORE_MODE);
 
     if (to < 0) {
         return errno;
@@ -74,27 +61,20 @@ int store_copy(int from, off_t at, const char *path)
     return reason;
 }
 
-/* Returns 0 or an errno. */
-static int write_and_flush(int descriptor, const struct buffer *bytes)
-{
-    int reason = file_write(descriptor, buffer_text(bytes));
-
-    return reason == 0 && fdatasync(descriptor) != 0 ? errno : reason;
-}
-
+/* Cuts the file to its `length`. Returns 0 or an errno. */
 static int truncate_file(const struct store_file *file)
 {
     return ftruncate(file->descriptor, file->length) != 0 || fdatasync(file->descriptor) != 0 ? errno : 0;
 }
 
-/* Returns the offset of the last `lines` lines, or -1 with errno set. */
-static off_t find_end(const struct store_file *file, size_t lines)
+/* Returns the offset at which the last `lines` lines begin, or -1 with errno set. */
+static off_t find_last_lines(const struct store_file *file, size_t lines)
 {
     char bytes[COPY_CHUNK];
     off_t at = file->length;
 
     while (at > 0) {
-        size_t length = at < COPY_CHUNK ? (size_t)at : COPY_CHUNK;
+        size_t length = MIN((size_t)at, sizeof bytes);
         at -= (off_t)length;
         if (pread(file->descriptor, bytes, length, at) != (ssize_t)length) {
             errno = errno != 0 ? errno : EIO;
@@ -118,12 +98,9 @@ static int write_epoch(struct chat_store *store, struct error *error)
     char json[40];
 
     snprintf(json, sizeof json, "{\"epoch\":%lld}\n", (long long)store->promise);
-    int reason = file_replace(disk_path(store->folder, epoch_name).text, text_of(json), STORE_MODE);
-    if (reason != 0) {
-        return refuse(store, epoch_name, reason, error);
-    }
-    store->promised = store->promise;
-    return 0;
+    int reason = file_replace(PATH_OF("%s/%s", store->folder, epoch_name), text_of(json), STORE_MODE);
+    store->promised = reason == 0 ? store->promise : store->promised;
+    return result_of(store, epoch_name, reason, error);
 }
 
 /* A missing file means that there was no promise yet. */
@@ -131,7 +108,7 @@ static int read_epoch(struct chat_store *store, struct error *error)
 {
     struct buffer bytes = {0};
     struct json_object object = {0};
-    int reason = file_read(disk_path(store->folder, epoch_name).text, 100, &bytes);
+    int reason = file_read(PATH_OF("%s/%s", store->folder, epoch_name), 100, &bytes);
 
     if (reason == 0 && (json_object_read(&object, buffer_text(&bytes), NULL) != 0 ||
                         !json_object_int(&object, "epoch", 0, EPOCH_MAX, &store->promised))) {
@@ -139,23 +116,23 @@ static int read_epoch(struct chat_store *store, struct error *error)
     }
     json_object_free(&object);
     buffer_free(&bytes);
-    return reason == 0 || reason == ENOENT ? 0 : refuse(store, epoch_name, reason, error);
+    return reason == ENOENT ? 0 : result_of(store, epoch_name, reason, error);
 }
 
 /* ---- loading ---- */
 
-#define CHANGES_BETWEEN 4096 /* between calls of on_progress */
+#define PROGRESS_STEP 4096 /* changes between two calls of on_progress */
 
 static void report_progress(struct chat_store *store, size_t changes)
 {
-    if (store->on_progress != NULL && changes % CHANGES_BETWEEN == 0) {
+    if (store->on_progress != NULL && changes % PROGRESS_STEP == 0) {
         store->on_progress(store);
     }
 }
 
 struct loaded_file {
     struct change_list changes;
-    size_t applied; /* the number of applied changes */
+    size_t applied; /* how many of them are in the chat */
     struct buffer unpacked;
 };
 
@@ -192,7 +169,7 @@ static int read_file(struct chat_store *store, unsigned number, struct loaded_fi
     FILE *file = copy >= 0 ? fdopen(copy, "r") : NULL;
 
     if (file == NULL) {
-        code = refuse(store, name, errno, error);
+        code = result_of(store, name, errno, error);
         if (copy >= 0) {
             close(copy);
         }
@@ -209,7 +186,7 @@ static int read_file(struct chat_store *store, unsigned number, struct loaded_fi
         }
     }
     if (code == 0 && ferror(file)) {
-        code = refuse(store, name, EIO, error);
+        code = result_of(store, name, EIO, error);
     } else if (code == 0 && length > 0) {
         log_say(log, LOG_WARNING, "recover", "%s: the last line was cut, and is dropped", name);
     }
@@ -221,61 +198,36 @@ static int read_file(struct chat_store *store, unsigned number, struct loaded_fi
 /* Applies the changes of all files in sequence, up to the first gap. */
 static void apply_all(struct chat_store *store, struct loaded_file *files, struct chat *chat)
 {
-    bool found = true;
-
-    while (found) {
-        found = false;
-        for (unsigned i = 0; i < STORE_FILES && !found; i++) {
-            struct loaded_file *loaded = &files[i];
-            if (loaded->applied < loaded->changes.count &&
-                loaded->changes.items[loaded->applied]->seq == chat_last_seq(chat) + 1) {
-                chat_apply(chat, loaded->changes.items[loaded->applied++]);
-                report_progress(store, chat->changes.count);
-                found = true;
-            }
+    for (struct loaded_file *file = files; file < files + STORE_FILES;) {
+        if (file->applied < file->changes.count &&
+            file->changes.items[file->applied]->seq == chat_last_seq(chat) + 1) {
+            chat_apply(chat, file->changes.items[file->applied++]);
+            report_progress(store, chat->changes.count);
+            file = files; /* the next change may be in any file */
+        } else {
+            file++;
         }
     }
 }
 
-/* Appends the changes after a gap to dropped.json. */
-static int keep_dropped(const struct chat_store *store, const struct loaded_file *loaded, struct error *error)
+/* Removes an incomplete last line, and moves the last `dropped` lines to dropped.json. */
+static int repair_file(const struct chat_store *store, struct store_file *file, size_t dropped,
+                       struct log *log, struct error *error)
 {
-    struct buffer lines = {0};
-    int descriptor = open_file(store, "dropped.json", O_WRONLY | O_CREAT | O_APPEND, error);
+    int reason = lseek(file->descriptor, 0, SEEK_END) != file->length ? truncate_file(file) : 0;
 
-    if (descriptor < 0) {
-        return descriptor;
+    if (reason != 0 || dropped == 0) {
+        return result_of(store, file->name, reason, error);
     }
-    for (size_t i = loaded->applied; i < loaded->changes.count; i++) {
-        change_to_json(loaded->changes.items[i], &lines);
-        buffer_add_char(&lines, '\n');
+    log_say(log, LOG_WARNING, "recover", "%s: %zu changes follow a gap, and are moved to dropped.json",
+            file->name, dropped);
+    file->length = find_last_lines(file, dropped);
+    if (file->length < 0) {
+        return result_of(store, file->name, errno, error);
     }
-    int reason = write_and_flush(descriptor, &lines);
-    close(descriptor);
-    buffer_free(&lines);
-    return reason == 0 ? 0 : refuse(store, "dropped.json", reason, error);
-}
-
-static int truncate_after_gap(struct chat_store *store, unsigned number, const struct loaded_file *loaded,
-                              struct log *log, struct error *error)
-{
-    struct store_file *file = &store->files[number];
-    size_t dropped = loaded->changes.count - loaded->applied;
-
-    if (dropped > 0) {
-        log_say(log, LOG_WARNING, "recover", "%s: %zu changes follow a gap, and are moved to dropped.json",
-                file->name, dropped);
-        int code = keep_dropped(store, loaded, error);
-        if (code != 0) {
-            return code;
-        }
-        file->length = find_end(file, dropped);
-    }
-    if (file->length < 0 ||
-        (lseek(file->descriptor, 0, SEEK_END) != file->length && truncate_file(file) != 0)) {
-        return refuse(store, file->name, errno, error);
-    }
-    return 0;
+    reason = store_copy(file->descriptor, file->length, PATH_OF("%s/dropped.json", store->folder));
+    return reason != 0 ? result_of(store, "dropped.json", reason, error)
+                       : result_of(store, file->name, truncate_file(file), error);
 }
 
 /* Loads the files into `chat`, and truncates them after the last applied change. */
@@ -291,7 +243,7 @@ static int load(struct chat_store *store, struct log *log, struct chat *chat, st
         apply_all(store, files, chat);
     }
     for (unsigned i = 0; i < STORE_FILES && code == 0; i++) {
-        code = truncate_after_gap(store, i, &files[i], log, error);
+        code = repair_file(store, &store->files[i], files[i].changes.count - files[i].applied, log, error);
     }
     for (unsigned i = 0; i < STORE_FILES; i++) {
         change_list_free(&files[i].changes);
@@ -308,7 +260,7 @@ static int load(struct chat_store *store, struct log *log, struct chat *chat, st
 /* Chooses an unused name from the date and time. */
 static void choose_folder(struct chat_store *store)
 {
-    time_t now = (time_t)(clock_wall_us() / 1000000);
+    time_t now = time(NULL);
     struct tm day;
     char moment[32];
 
@@ -336,7 +288,7 @@ const char *store_cut(struct chat_store *store, int64_t seq, const struct change
         }
     }
     store->recorded = seq;
-    store->flushed = seq < store->flushed ? seq : store->flushed; /* later changes need a new flush */
+    store->flushed = MIN(seq, store->flushed); /* later changes need a new flush */
     return store->kept;
 }
 
@@ -347,11 +299,11 @@ static int copy_surplus(const struct chat_store *store, off_t ends[STORE_FILES])
 
     for (unsigned i = 0; i < STORE_FILES && reason == 0; i++) {
         const struct store_file *file = &store->files[i];
-        ends[i] = find_end(file, file->surplus);
+        ends[i] = find_last_lines(file, file->surplus);
         if (ends[i] < 0) {
             reason = errno;
         } else if (ends[i] != file->length) {
-            reason = store_copy(file->descriptor, ends[i], disk_path(store->kept, file->name).text);
+            reason = store_copy(file->descriptor, ends[i], PATH_OF("%s/%s", store->kept, file->name));
         }
     }
     reason = reason == 0 ? directory_flush(store->kept) : reason;
@@ -369,7 +321,7 @@ static int set_aside(struct chat_store *store, struct error *error)
         if (made) {
             (void)directory_remove(store->kept, NULL); /* free the space of the partial copy */
         }
-        return refuse(store, strrchr(store->kept, '/') + 1, reason, error);
+        return result_of(store, strrchr(store->kept, '/') + 1, reason, error);
     }
     for (unsigned i = 0; i < STORE_FILES && reason == 0; i++) {
         store->files[i].length = ends[i];
@@ -385,55 +337,56 @@ static int set_aside(struct chat_store *store, struct error *error)
 
 /* ---- opening and closing ---- */
 
-void store_init(struct chat_store *store)
+/* Opens or creates the files, and locks the first one against other servers. */
+static int open_files(struct chat_store *store, const char *const names[STORE_FILES], struct error *error)
 {
-    *store = (struct chat_store){0};
     for (unsigned i = 0; i < STORE_FILES; i++) {
-        store->files[i].descriptor = -1;
+        int descriptor = open(PATH_OF("%s/%s", store->folder, names[i]),
+                              O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, STORE_MODE);
+        if (descriptor < 0) {
+            return result_of(store, names[i], errno, error);
+        }
+        store->files[i] = (struct store_file){names[i], descriptor};
     }
+    if (flock(store->files[0].descriptor, LOCK_EX | LOCK_NB) == 0) {
+        return 0;
+    }
+    return errno == EWOULDBLOCK
+               ? error_set(error, ERROR_FILE, "%.200s is in use by another server", store->folder)
+               : error_set_errno(error, ERROR_FILE, errno,
+                                 "%.180s cannot be locked; DATA_DIR needs a file system with locks",
+                                 store->folder);
 }
 
 int store_open(struct chat_store *store, const char *folder, const char *const names[STORE_FILES],
                struct log *log, struct chat *chat, struct error *error)
 {
     int code = directory_make(folder, "DATA_DIR", error);
-    void (*on_progress)(struct chat_store *) = store->on_progress;
 
-    store_init(store);
-    store->on_progress = on_progress;
-    if (code == 0) {
-        directory_warn(folder, log);
-    }
+    *store = (struct chat_store){.on_progress = store->on_progress};
     snprintf(store->folder, sizeof store->folder, "%.500s", folder);
-    for (unsigned i = 0; i < STORE_FILES && code == 0; i++) {
-        int descriptor = open_file(store, names[i], O_RDWR | O_CREAT | O_APPEND, error);
-        store->files[i] = (struct store_file){names[i], descriptor};
-        code = descriptor < 0 ? descriptor : 0;
+    if (code != 0) {
+        return code;
     }
-    if (code == 0 && flock(store->files[0].descriptor, LOCK_EX | LOCK_NB) != 0) {
-        code = errno == EWOULDBLOCK
-                   ? error_set(error, ERROR_FILE, "%.200s is in use by another server", store->folder)
-                   : error_set_errno(error, ERROR_FILE, errno,
-                                     "%.180s cannot be locked; DATA_DIR needs a file system with locks",
-                                     store->folder);
-    }
-    if (code == 0 && (code = read_epoch(store, error)) == 0 && (code = load(store, log, chat, error)) == 0) {
-        int reason = directory_flush(folder);
-        code = reason == 0 ? 0 : refuse(store, ".", reason, error);
+    directory_warn(folder, log);
+    if ((code = open_files(store, names, error)) != 0 || (code = read_epoch(store, error)) != 0 ||
+        (code = load(store, log, chat, error)) != 0) {
+        return code;
     }
     store->promise = store->promised;
     store->recorded = store->flushed = chat_last_seq(chat);
-    return code;
+    return result_of(store, ".", directory_flush(folder), error);
 }
 
 void store_close(struct chat_store *store)
 {
     for (unsigned i = 0; i < STORE_FILES; i++) {
-        if (store->files[i].descriptor >= 0) {
+        if (store->files[i].name != NULL) {
             close(store->files[i].descriptor);
         }
         buffer_free(&store->files[i].pending);
     }
+    *store = (struct chat_store){0};
 }
 
 /* ---- pending changes ---- */
@@ -478,8 +431,11 @@ static int write_everything(struct chat_store *store, struct error *error)
     }
     for (unsigned i = 0; i < STORE_FILES && code == 0; i++) {
         const struct store_file *file = &store->files[i];
-        int reason = file->pending.length > 0 ? write_and_flush(file->descriptor, &file->pending) : 0;
-        code = reason == 0 ? 0 : refuse(store, file->name, reason, error);
+        if (file->pending.length > 0) {
+            int reason = file_write(file->descriptor, buffer_text(&file->pending));
+            reason = reason == 0 && fdatasync(file->descriptor) != 0 ? errno : reason;
+            code = result_of(store, file->name, reason, error);
+        }
     }
     return code;
 }
@@ -509,7 +465,7 @@ int store_commit(struct chat_store *store, struct error *error)
 
 bool store_has_room(struct chat_store *store)
 {
-    char spaces[4096]; /* no newline: after a crash they count as a cut-off line */
+    char spaces[4096]; /* without a newline, they count as a cut-off line after a crash */
     bool room = !store->lost;
 
     memset(spaces, ' ', sizeof spaces);

@@ -36,13 +36,14 @@
 extern const char *const store_names[STORE_FILES];
 
 struct store_file {
-    const char *name;      /* not owned */
-    int descriptor;        /* -1 before it is open */
-    off_t length;          /* of the valid, flushed part */
+    const char *name; /* not owned; NULL while the file is closed */
+    int descriptor;
+    off_t length;          /* the bytes that are valid and flushed */
     size_t surplus;        /* lines that the next commit removes from the end */
-    struct buffer pending; /* lines that it then appends */
+    struct buffer pending; /* lines that the next commit appends */
 };
 
+/* A zeroed store is closed and has nothing to commit. */
 struct chat_store {
     char folder[STORE_PATH_MAX];
     void (*on_progress)(struct chat_store *); /* called during a long load; may be NULL */
@@ -55,15 +56,12 @@ struct chat_store {
     int64_t promise;                /* the epoch for the next commit */
 };
 
-/* Initialises a closed store, for which store_is_dirty and store_close are safe. Clears on_progress. */
-void store_init(struct chat_store *store);
-
-/* Opens the files and loads them into the empty `chat`. Keeps on_progress. ERROR_FILE names the damaged file and
- * line. */
+/* Opens the files and loads them into the empty `chat`. The caller may have set on_progress. ERROR_FILE names
+ * the damaged file and line. */
 int store_open(struct chat_store *store, const char *folder, const char *const names[STORE_FILES],
                struct log *log, struct chat *chat, struct error *error);
 
-/* The next commit writes these. */
+/* Queue a change or a promised epoch for the next commit. */
 void store_record(struct chat_store *store, const struct change *change);
 void store_promise(struct chat_store *store, int64_t epoch);
 
@@ -74,7 +72,6 @@ const char *store_cut(struct chat_store *store, int64_t seq, const struct change
 /* Returns true if the last promise is on disk. */
 bool store_has_promised(const struct chat_store *store);
 
-/* Returns true if a commit is needed. */
 bool store_is_dirty(const struct chat_store *store);
 
 /* Writes and flushes all pending changes, or none.
@@ -82,19 +79,12 @@ bool store_is_dirty(const struct chat_store *store);
  * ERROR_FILE: the store is lost. */
 int store_commit(struct chat_store *store, struct error *error);
 
-/* Probes for free space with a trial write. */
+/* Probes for free space: appends to each file, and cuts it back. */
 bool store_has_room(struct chat_store *store);
 
 void store_close(struct chat_store *store);
 
-struct disk_path {
-    char text[2 * STORE_PATH_MAX];
-};
-
-/* Returns "folder/name". */
-struct disk_path disk_path(const char *folder, const char *name);
-
-/* Copies a file from offset `at` to the new file `path`, and flushes it. Returns 0 or an errno. */
+/* Appends a file, from offset `at` on, to the file `path`, and flushes that. Returns 0 or an errno. */
 int store_copy(int from, off_t at, const char *path);
 
 /* Maps an errno to ERROR_FULL or ERROR_FILE. */

@@ -8,44 +8,40 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MARKER_PREFIX "volume-"
-#define RECORD_MAX    256 /* bytes */
+#define REIGN_PATH "%s/reign-%" PRId64 /* takes the volume and the fence */
+#define RECORD_MAX 256                 /* bytes */
 
-static const char *const names[STORE_FILES] = {"usuarios.json", "canais.json", "publicacoes.json",
-                                               "mensagens.json"};
-
-/* ---- names ---- */
-
-struct disk_path reign_path(const char *volume, int64_t fence, const char *name)
-{
-    char reign[100];
-
-    snprintf(reign, sizeof reign, "reign-%lld%s%.60s", (long long)fence, *name != '\0' ? "/" : "", name);
-    return disk_path(volume, reign);
-}
+/* The first STORE_FILES take the place of store_names. */
+static const char *const names[] = {"usuarios.json", "canais.json", "publicacoes.json", "mensagens.json",
+                                    "dropped.json"};
 
 int64_t reign_number(const char *name)
 {
-    const size_t prefix = strlen("reign-");
+    struct text digits = text_of(name);
     int64_t number = 0;
 
-    if (strncmp(name, "reign-", prefix) == 0 && name[prefix] > '0') { /* no sign or leading zero */
-        (void)text_to_int(text_of(name + prefix), 1, EPOCH_MAX, &number);
+    if (text_skip(&digits, "reign-") && digits.bytes[0] > '0') { /* no sign or leading zero */
+        (void)text_to_int(digits, 1, EPOCH_MAX, &number);
     }
     return number;
 }
 
-static int refuse(const char *path, int reason, struct error *error)
+/* Turns `reason`, which is 0 or an errno, into the result of an operation on `path`. */
+static int result_of(const char *path, int reason, struct error *error)
 {
-    return error_set_errno(error, ERROR_FILE, reason, "%.200s cannot be read or written", path);
+    return reason == 0 ? 0
+                       : error_set_errno(error, store_code_of(reason), reason,
+                                         "%.200s cannot be read or written", path);
 }
 
-/* Finds the last reign below `before` whose folder contains `with` (unless that is ""), or 0. ERROR_FILE. */
-static int find_last_reign(const char *volume, int64_t before, const char *with, int64_t *fence,
+/* Finds the last reign below `before`, or 0. With `needs_data`, skips the reigns that have no complete copy of the
+ * files. ERROR_FILE. */
+static int find_last_reign(const char *volume, int64_t before, bool needs_data, int64_t *fence,
                            struct error *error)
 {
     DIR *folder = opendir(volume);
@@ -53,66 +49,58 @@ static int find_last_reign(const char *volume, int64_t before, const char *with,
 
     *fence = 0;
     if (folder == NULL) {
-        return refuse(volume, errno, error);
+        return result_of(volume, errno, error);
     }
     errno = 0;
     while ((entry = readdir(folder)) != NULL) {
         int64_t number = reign_number(entry->d_name);
         if (number > *fence && number < before &&
-            (*with == '\0' || access(reign_path(volume, number, with).text, F_OK) == 0)) {
+            (!needs_data || access(PATH_OF(REIGN_PATH "/data", volume, number), F_OK) == 0)) {
             *fence = number;
         }
         errno = 0;
     }
     int reason = errno;
     closedir(folder);
-    return reason == 0 ? 0 : refuse(volume, reason, error);
+    return result_of(volume, reason, error);
 }
 
 /* ---- the identity of the volume ---- */
 
-static struct disk_path marker_path(const struct lock_file *file)
-{
-    char name[sizeof MARKER_PREFIX + UUID_LENGTH];
-
-    snprintf(name, sizeof name, MARKER_PREFIX "%s", file->id);
-    return disk_path(file->folder, name);
-}
-
 static int check_volume(const struct lock_file *file, struct error *error)
 {
-    if (access(marker_path(file).text, F_OK) == 0) {
+    if (access(PATH_OF("%s/volume-%s", file->folder, file->id), F_OK) == 0) {
         return 0;
     }
     return errno == ENOENT
                ? error_set(error, ERROR_FILE,
                            "the volume is gone: %.180s has no file volume-%s; mount the volume again",
                            file->folder, file->id)
-               : refuse(file->folder, errno, error);
+               : result_of(file->folder, errno, error);
 }
 
 /* Servers that start together may each create a marker. That is harmless: any of them identifies the volume. */
 static int create_marker(struct lock_file *file, struct error *error)
 {
     memcpy(file->id, uuid_new().text, UUID_LENGTH);
-    int descriptor = open(marker_path(file).text, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+    int descriptor =
+        open(PATH_OF("%s/volume-%s", file->folder, file->id), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
     int reason = descriptor < 0 || close(descriptor) != 0 ? errno : directory_flush(file->folder);
-    return reason == 0 ? 0 : refuse(file->folder, reason, error);
+    return result_of(file->folder, reason, error);
 }
 
 static int identify_volume(struct lock_file *file, struct error *error)
 {
-    const size_t prefix = strlen(MARKER_PREFIX);
     DIR *folder = opendir(file->folder);
     const struct dirent *entry;
 
     if (folder == NULL) {
-        return refuse(file->folder, errno, error);
+        return result_of(file->folder, errno, error);
     }
     while ((entry = readdir(folder)) != NULL) {
-        if (strncmp(entry->d_name, MARKER_PREFIX, prefix) == 0 &&
-            uuid_is_valid(text_of(entry->d_name + prefix))) {
-            memcpy(file->id, entry->d_name + prefix, UUID_LENGTH);
+        struct text id = text_of(entry->d_name);
+        if (text_skip(&id, "volume-") && uuid_is_valid(id)) {
+            memcpy(file->id, id.bytes, UUID_LENGTH);
         }
     }
     closedir(folder);
@@ -143,9 +131,9 @@ int lock_file_open(struct lock_file *file, const char *folder, const char *id,
 
 int lock_file_last(const struct lock_file *file, int64_t *fence, struct error *error)
 {
-    int code = find_last_reign(file->folder, INT64_MAX, "", fence, error);
+    int code = find_last_reign(file->folder, INT64_MAX, false, fence, error);
 
-    /* Check afterwards: the listing may be that of an empty mount point. */
+    /* Check the identity after the listing, which may have been that of an empty mount point. */
     return check_volume(file, error) != 0 ? ERROR_FILE : code;
 }
 
@@ -183,21 +171,19 @@ int lock_file_read(const struct lock_file *file, struct lock *lock, struct error
     if (code != 0 || lock->fence == 0) {
         return code;
     }
-    struct disk_path path = reign_path(file->folder, lock->fence, "leader.lock");
-    int reason = file_read(path.text, RECORD_MAX, &bytes);
-    if (reason == 0 && stat(path.text, &status) == 0 &&
-        !S_ISREG(status.st_mode)) { /* a pipe reads as empty */
-        reason = EINVAL;
+    const char *path = PATH_OF(REIGN_PATH "/leader.lock", file->folder, lock->fence);
+    int reason = file_read(path, RECORD_MAX, &bytes);
+    if (reason == 0 && stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
+        reason = EINVAL; /* a pipe reads as empty */
     }
     bool valid = reason == 0 && parse(file, buffer_text(&bytes), lock);
     buffer_free(&bytes);
-    if (valid || reason == ENOENT) { /* its owner has left */
+    if (valid || reason == ENOENT) { /* without the file, the owner has released the lock */
         return 0;
     }
     return reason == 0 || reason == EFBIG
-               ? error_set(error, ERROR_FILE, "%.200s is damaged: while no server leads, remove it",
-                           path.text)
-               : refuse(path.text, reason, error);
+               ? error_set(error, ERROR_FILE, "%.200s is damaged: while no server leads, remove it", path)
+               : result_of(path, reason, error);
 }
 
 /* ---- writing the lock ---- */
@@ -226,7 +212,7 @@ static int write_record(const struct lock_file *file, int descriptor, const stru
 static int prepare(const struct lock_file *file, const char *claim, const struct lock *wanted)
 {
     const int flags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC;
-    int descriptor = mkdir(claim, 0777) == 0 ? open(disk_path(claim, "leader.lock").text, flags, 0666) : -1;
+    int descriptor = mkdir(claim, 0777) == 0 ? open(PATH_OF("%s/leader.lock", claim), flags, 0666) : -1;
 
     if (descriptor < 0) {
         return errno;
@@ -239,48 +225,39 @@ static int prepare(const struct lock_file *file, const char *claim, const struct
     return reason == 0 ? directory_flush(claim) : reason;
 }
 
-/* Losing the race for the number is not an error. */
+/* If another server claims the number first, that is not an error. */
 static int begin_reign(struct lock_file *file, const struct lock *wanted, struct error *error)
 {
-    struct disk_path path = reign_path(file->folder, wanted->fence, "");
-    char claim[sizeof path.text];
-
-    snprintf(claim, sizeof claim, "%s/claim-%s", file->folder, uuid_new().text);
+    const char *path = PATH_OF(REIGN_PATH, file->folder, wanted->fence);
+    const char *claim = PATH_OF("%s/claim-%s", file->folder, uuid_new().text);
     int reason = prepare(file, claim, wanted);
-    if (reason == 0 && rename(claim, path.text) == 0) {
+
+    if (reason == 0 && rename(claim, path) == 0) {
         file->fence = wanted->fence;
-        reason = directory_flush(file->folder); /* the number must survive a power failure */
-        return reason == 0 ? 0 : refuse(file->folder, reason, error);
+        /* The number must survive a power failure. */
+        return result_of(file->folder, directory_flush(file->folder), error);
     }
     reason = reason == 0 ? errno : reason;
     (void)directory_remove(claim, NULL);
-    return reason == EEXIST || reason == ENOTEMPTY ? 0 : refuse(path.text, reason, error);
+    return reason == EEXIST || reason == ENOTEMPTY ? 0 : result_of(path, reason, error);
 }
 
-/* Opens the file each time: a descriptor would not survive a remount. Returns 0 or an errno. */
-static int renew(const struct lock_file *file, const char *path, const struct lock *wanted)
-{
-    int descriptor = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-
-    if (descriptor < 0) {
-        return errno;
-    }
-    int reason = write_record(file, descriptor, wanted);
-    close(descriptor);
-    return reason;
-}
-
+/* Opens the file each time, because a descriptor would not survive a remount. */
 static int renew_or_release(const struct lock_file *file, const struct lock *wanted, struct error *error)
 {
-    struct disk_path path = reign_path(file->folder, file->fence, "leader.lock");
-    int reason = 0;
+    const char *path = PATH_OF(REIGN_PATH "/leader.lock", file->folder, file->fence);
+    int descriptor;
+    int reason;
 
-    if (wanted->owner != NO_SERVER) {
-        reason = renew(file, path.text, wanted);
-    } else if (unlink(path.text) != 0) {
+    if (wanted->owner == NO_SERVER) {
+        reason = unlink(path) == 0 ? 0 : errno;
+    } else if ((descriptor = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)) < 0) {
         reason = errno;
+    } else {
+        reason = write_record(file, descriptor, wanted);
+        close(descriptor);
     }
-    return reason == 0 || reason == ENOENT ? 0 : refuse(path.text, reason, error);
+    return reason == ENOENT ? 0 : result_of(path, reason, error);
 }
 
 int lock_file_swap(struct lock_file *file, const struct lock *found, const struct lock *wanted,
@@ -299,56 +276,47 @@ int lock_file_swap(struct lock_file *file, const struct lock *found, const struc
     return code == 0 ? lock_file_read(file, holds, error) : code;
 }
 
-/* ---- copying the files ---- */
+/* ---- the files of a reign ---- */
 
-static int refuse_copy(const char *path, int reason, struct error *error)
+static int copy_if_present(const char *from, const char *to, struct error *error)
 {
-    (void)refuse(path, reason, error);
-    return store_code_of(reason);
-}
-
-static int copy_if_present(const char *from, const char *to, const char *name, struct error *error)
-{
-    int source = open(disk_path(from, name).text, O_RDONLY | O_CLOEXEC);
+    int source = open(from, O_RDONLY | O_CLOEXEC);
 
     if (source < 0) {
-        int reason = errno;
-        return reason == ENOENT ? 0 : refuse_copy(disk_path(from, name).text, reason, error);
+        return errno == ENOENT ? 0 : result_of(from, errno, error);
     }
-    int reason = store_copy(source, 0, disk_path(to, name).text);
+    int reason = store_copy(source, 0, to);
     close(source);
-    return reason == 0 ? 0 : refuse_copy(disk_path(to, name).text, reason, error);
+    return result_of(to, reason, error);
 }
 
+/* Copies the files of reign `source`, if that is not 0. The copy gets the name `data` only when it is complete. */
 static int copy_reign(const char *volume, int64_t source, int64_t fence, struct error *error)
 {
-    struct disk_path from = reign_path(volume, source, "data");
-    struct disk_path fresh = reign_path(volume, fence, "data.new");
-    struct disk_path to = reign_path(volume, fence, "data");
+    const char *fresh = PATH_OF(REIGN_PATH "/data.new", volume, fence);
+    const char *data = PATH_OF(REIGN_PATH "/data", volume, fence);
+    int code = 0;
 
-    if (mkdir(fresh.text, 0777) != 0) {
-        return refuse_copy(fresh.text, errno, error);
+    if (mkdir(fresh, 0777) != 0) {
+        return result_of(fresh, errno, error);
     }
-    int code = source > 0 ? copy_if_present(from.text, fresh.text, "dropped.json", error) : 0;
-    for (unsigned i = 0; source > 0 && i < STORE_FILES && code == 0; i++) {
-        code = copy_if_present(from.text, fresh.text, names[i], error);
+    for (unsigned i = 0; source > 0 && i < COUNT_OF(names) && code == 0; i++) {
+        code = copy_if_present(PATH_OF(REIGN_PATH "/data/%s", volume, source, names[i]),
+                               PATH_OF("%s/%s", fresh, names[i]), error);
     }
     if (code != 0) {
-        (void)directory_remove(fresh.text, NULL); /* free its space */
+        (void)directory_remove(fresh, NULL); /* free its space */
         return code;
     }
-    int reason = directory_flush(fresh.text);
+    int reason = directory_flush(fresh);
     if (reason == 0) {
-        reason =
-            rename(fresh.text, to.text) == 0 ? directory_flush(reign_path(volume, fence, "").text) : errno;
+        reason = rename(fresh, data) == 0 ? directory_flush(PATH_OF(REIGN_PATH, volume, fence)) : errno;
     }
-    return reason == 0 ? 0 : refuse_copy(to.text, reason, error);
+    return result_of(data, reason, error);
 }
 
-/* ---- opening a reign ---- */
-
 /* Removes abandoned claims and the reigns before `source`. The next leader needs only our files or those of
- * `source`. */
+ * `source`. It also removes whatever this call fails to remove. */
 static void remove_old(const char *volume, int64_t source)
 {
     DIR *folder = opendir(volume);
@@ -357,8 +325,7 @@ static void remove_old(const char *volume, int64_t source)
     while (folder != NULL && (entry = readdir(folder)) != NULL) {
         int64_t number = reign_number(entry->d_name);
         if ((number > 0 && number < source) || strncmp(entry->d_name, "claim-", 6) == 0) {
-            (void)directory_remove(disk_path(volume, entry->d_name).text,
-                                   NULL); /* the next leader tries again */
+            (void)directory_remove(PATH_OF("%s/%s", volume, entry->d_name), NULL);
         }
     }
     if (folder != NULL) {
@@ -369,11 +336,10 @@ static void remove_old(const char *volume, int64_t source)
 int reign_open(struct chat_store *store, const char *volume, int64_t fence, struct log *log,
                struct chat *chat, struct error *error)
 {
-    struct disk_path path = reign_path(volume, fence, "data");
+    const char *path = PATH_OF(REIGN_PATH "/data", volume, fence);
     int64_t source;
     struct error why;
-    int code =
-        find_last_reign(volume, fence, "data", &source, error); /* only a complete copy has that name */
+    int code = find_last_reign(volume, fence, true, &source, error);
 
     if (code == 0 && (code = copy_reign(volume, source, fence, error)) == ERROR_FULL) {
         remove_old(volume, source); /* make room */
@@ -382,10 +348,10 @@ int reign_open(struct chat_store *store, const char *volume, int64_t fence, stru
     if (code != 0) {
         return code;
     }
-    if (store_open(store, path.text, names, log, chat, &why) != 0) {
+    if (store_open(store, path, names, log, chat, &why) != 0) {
         store_close(store);
         chat_free(chat);
-        (void)directory_remove(path.text, NULL); /* only the copy; the originals stay unchanged */
+        (void)directory_remove(path, NULL); /* only the copy; the originals stay unchanged */
         error_set(error, ERROR_FILE, "the previous leader's files cannot be loaded");
         error_because_of(error, &why);
         return ERROR_FILE;
@@ -399,31 +365,28 @@ int reign_open(struct chat_store *store, const char *volume, int64_t fence, stru
 /* Replaces a link atomically. Returns 0 or an errno. */
 static int replace_link(const char *volume, const char *name, const char *target)
 {
-    struct disk_path path = disk_path(volume, name);
-    char fresh[sizeof path.text + 4];
+    const char *path = PATH_OF("%s/%s", volume, name);
+    const char *fresh = PATH_OF("%s.new", path);
     char held[100];
+    ssize_t length = readlink(path, held, sizeof held);
 
-    snprintf(fresh, sizeof fresh, "%s.new", path.text);
-    ssize_t length = readlink(path.text, held, sizeof held);
     if (length < 0 && errno != ENOENT) {
         return errno;
     }
-    if (length == (ssize_t)strlen(target) && memcmp(held, target, strlen(target)) == 0) {
+    if (length >= 0 && text_is((struct text){held, (size_t)length}, target)) {
         return 0;
     }
     (void)unlink(fresh); /* left by a crash */
-    return symlink(target, fresh) == 0 && rename(fresh, path.text) == 0 ? 0 : errno;
+    return symlink(target, fresh) == 0 && rename(fresh, path) == 0 ? 0 : errno;
 }
 
 int reign_show(const char *volume, int64_t fence, struct error *error)
 {
-    char target[40];
+    int reason = replace_link(volume, "current", PATH_OF("reign-%" PRId64, fence));
 
-    snprintf(target, sizeof target, "reign-%lld", (long long)fence);
-    int reason = replace_link(volume, "current", target);
     reason = reason == 0 ? replace_link(volume, "leader.lock", "current/leader.lock") : reason;
     for (unsigned i = 0; i < STORE_FILES && reason == 0; i++) {
-        reason = replace_link(volume, names[i], disk_path("current/data", names[i]).text);
+        reason = replace_link(volume, names[i], PATH_OF("current/data/%s", names[i]));
     }
-    return reason == 0 ? 0 : refuse(volume, reason, error);
+    return result_of(volume, reason, error);
 }

@@ -4,7 +4,7 @@
  *     reign-9/leader.lock          {"owner":"server2","fence":9,"beat":41,"renewed":1763689000250}
  *     reign-9/data/usuarios.json   and canais.json, publicacoes.json, mensagens.json: see store.h
  *     reign-8/                     the previous reign, with any writes that came too late
- *     current, leader.lock, *.json symbolic links into the last reign, for people only
+ *     current, leader.lock, *.json symbolic links into the last reign; no server reads them
  *
  * Every operation on the lock checks the identity. Otherwise an empty mount point would look like a new volume.
  *
@@ -31,15 +31,15 @@
 #define OTHER_SERVER (SERVERS_MAX + 1)
 
 struct lock_file {
-    char folder[STORE_PATH_MAX];        /* of the volume */
+    char folder[STORE_PATH_MAX];        /* the volume's mount point */
     const struct chat_members *members; /* not owned */
     unsigned self;
-    int64_t fence;            /* of the reign that this process began last; 0 before the first */
-    char id[UUID_LENGTH + 1]; /* of the volume */
+    int64_t fence;            /* the last reign that this process began; 0 before the first */
+    char id[UUID_LENGTH + 1]; /* the UUID of the volume */
 };
 
 /* Opens the volume with this `id`. If `id` is NULL, accepts the volume in the folder or creates one. `members` must
- * outlive the lock file. ERROR_CONFIG, ERROR_FILE. */
+ * outlive the lock file. ERROR_CONFIG, ERROR_FILE, ERROR_FULL. */
 int lock_file_open(struct lock_file *file, const char *folder, const char *id,
                    const struct chat_members *members, unsigned self, struct error *error);
 
@@ -47,15 +47,12 @@ int lock_file_open(struct lock_file *file, const char *folder, const char *id,
 int lock_file_read(const struct lock_file *file, struct lock *lock, struct error *error);
 
 /* Compare and swap: begins, renews or ends this server's reign. `holds` receives the resulting lock, which equals
- * `wanted` only if this process wrote it. ERROR_FILE: the outcome is unknown. */
+ * `wanted` only if this process wrote it. After ERROR_FILE or ERROR_FULL the outcome is unknown. */
 int lock_file_swap(struct lock_file *file, const struct lock *found, const struct lock *wanted,
                    struct lock *holds, struct error *error);
 
 /* Finds the number of the last reign, or 0. ERROR_FILE. */
 int lock_file_last(const struct lock_file *file, int64_t *fence, struct error *error);
-
-/* Returns "VOLUME/reign-9/name", or "VOLUME/reign-9" if `name` is "". */
-struct disk_path reign_path(const char *volume, int64_t fence, const char *name);
 
 /* Returns 9 for "reign-9", and 0 for a name of any other form. */
 int64_t reign_number(const char *name);

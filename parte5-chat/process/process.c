@@ -80,6 +80,18 @@ void process_trace_sent(struct chat_process *process, const struct chat_message 
 
 /* ---- leaving ---- */
 
+/* The loop calls this later, so that `stop` is the last line of the log. */
+static void on_tick_closed(uv_handle_t *tick)
+{
+    struct chat_process *process = container_of((uv_timer_t *)tick, struct chat_process, tick);
+
+    event_discard_summary(&process->log, &process->discards, clock_monotonic_ms(), true);
+    if (log_begin(&process->log, LOG_INFO, "stop")) {
+        log_end(&process->log);
+    }
+    runtime_close(&process->runtime);
+}
+
 static void shut_down(struct chat_process *process)
 {
     if (process->on_leave != NULL) {
@@ -88,6 +100,7 @@ static void shut_down(struct chat_process *process)
     for (unsigned i = 0; i < process->socket_count; i++) {
         zmq_socket_close(process->sockets[i]);
     }
+    uv_close((uv_handle_t *)&process->tick, on_tick_closed);
 }
 
 void process_leave(struct chat_process *process)
@@ -110,33 +123,14 @@ static void on_signal(struct runtime *runtime, const char *name)
     process_leave(process);
 }
 
-static void on_socket_closed(struct zmq_socket *socket)
-{
-    struct chat_process *process = container_of(socket->hub, struct chat_process, hub);
-
-    if (++process->closed_count == process->socket_count) {
-        event_discard_summary(&process->log, &process->discards, clock_monotonic_ms(), true);
-        if (log_begin(&process->log, LOG_INFO, "stop")) {
-            log_end(&process->log);
-        }
-        uv_close((uv_handle_t *)&process->tick, NULL);
-        runtime_close(&process->runtime);
-    }
-}
-
-static void on_housekeeping(struct runtime *runtime, uint64_t now_ms)
-{
-    struct chat_process *process = container_of(runtime, struct chat_process, runtime);
-
-    event_discard_summary(&process->log, &process->discards, now_ms, false);
-}
-
 static void on_tick(uv_timer_t *timer)
 {
     struct chat_process *process = container_of(timer, struct chat_process, tick);
+    uint64_t now_ms = clock_monotonic_ms();
 
-    if (process->on_tick != NULL && !process->leaving) {
-        process->on_tick(process, clock_monotonic_ms());
+    event_discard_summary(&process->log, &process->discards, now_ms, false);
+    if (process->on_tick != NULL) {
+        process->on_tick(process, now_ms);
     }
 }
 
@@ -213,7 +207,6 @@ void process_open(struct chat_process *process)
     process_require(process, log_options_read(&log_options, process->id, &error), &error);
     log_options.screen = process->quiet ? -1 : log_options.screen;
     process->runtime.on_signal = on_signal;
-    process->runtime.on_tick = on_housekeeping;
     process_require(process, log_open(&process->log, &log_options, &error), &error);
     process_require(process, runtime_open(&process->runtime, &process->log, &error), &error);
     process_require(process, zmq_hub_open(&process->hub, &process->runtime.loop, &error), &error);
@@ -226,7 +219,6 @@ void process_open_socket(struct chat_process *process, struct zmq_socket *socket
 {
     struct error error;
 
-    socket->on_closed = on_socket_closed;
     process_require(process, zmq_socket_open(socket, &process->hub, &options, &error), &error);
     process->sockets[process->socket_count++] = socket;
 }

@@ -11,14 +11,14 @@
 #include "parte5-chat/wire/chat_message.h"
 
 #define PROCESS_ENDPOINT_MAX (TARGET_HOST_MAX + 20)
-#define PROCESS_LINGER_MS    1000 /* the time for the last messages at exit */
-#define PROCESS_HEARTBEAT_MS 2000 /* between processes of one chat */
+#define PROCESS_LINGER_MS    1000 /* how long the last messages may take to leave at exit */
+#define PROCESS_HEARTBEAT_MS 2000 /* ZeroMQ's heartbeats on connections within the chat */
 
-#define NAME_OF_REFERENCE "reference" /* in NET_PARTITION, whatever its NODE_ID */
+#define NAME_OF_REFERENCE "reference" /* the reference server's name in NET_PARTITION, whatever its NODE_ID */
 
 struct chat_process {
     const char *role; /* not owned */
-    char id[65];      /* may be set to the default of NODE_ID, which is otherwise the role */
+    char id[65];      /* NODE_ID; its default is the initial value, or else the role */
     struct log log;
     struct runtime runtime;
     struct zmq_hub hub;
@@ -29,20 +29,19 @@ struct chat_process {
     struct chat_message received;                /* the last decoded message */
     struct buffer encoded;                       /* the last encoded message */
     struct zmq_socket *sockets[SERVERS_MAX + 4]; /* not owned */
-    unsigned socket_count, closed_count;
+    unsigned socket_count;
     bool quiet; /* do not log to the screen; set before opening */
     bool running, leaving;
 
     /* Set before opening; may be NULL. */
     void (*on_tick)(struct chat_process *, uint64_t now_ms);
-    void (*on_leave)(struct chat_process *); /* the process closes the sockets afterwards */
+    void (*on_leave)(struct chat_process *); /* called before the sockets are closed */
 };
 
 /* ---- starting ---- */
 
 /* A process cannot start after an error, so these functions print it and exit with status 1. */
 
-/* Continues only if `code` is 0. */
 void process_require(struct chat_process *process, int code, const struct error *error);
 
 /* Return a setting, as config_int and config_choice read it. The first choice is the default. */
@@ -50,7 +49,6 @@ int64_t process_read_int(struct chat_process *process, const char *variable, int
                          int64_t standard);
 int process_read_choice(struct chat_process *process, const char *variable, const char *const *choices);
 
-/* Sets `id` from NODE_ID. */
 void process_read_id(struct chat_process *process);
 
 /* Turns the "host:port" in a setting into an endpoint for zmq_socket_connect. */
@@ -78,7 +76,7 @@ void process_connect_to(struct chat_process *process, struct zmq_socket *socket,
 /* Logs `ready` and runs the loop until the process has left. */
 void process_run(struct chat_process *process);
 
-/* Begins the shutdown. During the start-up, process_run begins it later. Further calls do nothing. */
+/* Begins the shutdown, or during the start-up leaves that to process_run. Further calls do nothing. */
 void process_leave(struct chat_process *process);
 
 /* Logs a rate-limited warning about an invalid message. */
@@ -101,7 +99,7 @@ int process_decode(struct chat_process *process, enum chat_direction direction, 
 /* Advances the clock for the `received` message of a server, and traces it. */
 void process_follow(struct chat_process *process, struct text bytes);
 
-/* The same for a message from a client. ERROR_FIELD_VALUE: its clock is implausible. */
+/* Like process_follow, for the message of a client. ERROR_FIELD_VALUE: its clock is implausible. */
 int process_follow_client(struct chat_process *process, struct text bytes, struct error *error);
 
 /* Calls process_decode and process_follow. Returns false after discarding an invalid message. */
@@ -127,10 +125,10 @@ int give_up_main(char *const names[], size_t count); /* `parte5 give-up server3`
 
 /* The envelope is the frames before a request. They route the answer back to the client.
  *
- *     [address]…[][request]     each ROUTER on the way puts one address in front; REQ puts the empty frame
- *     [address][request]        a DEALER may leave that out; so will the answer
+ *     [address]…[][request]     each ROUTER on the way prepends an address; a REQ socket adds the empty frame
+ *     [address][request]        a DEALER may omit the empty frame; the answer then omits it too
  *
- * It is kept until the answer is sent, so its size is limited. */
+ * A server keeps the envelope until it answers, so the size is limited. */
 
 #define ENVELOPE_FRAMES_MAX  8
 #define ENVELOPE_ADDRESS_MAX 255 /* bytes; the limit of a ROUTER */

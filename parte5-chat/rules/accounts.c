@@ -6,18 +6,13 @@
  * It guarantees: bounded memory, because names are hashed into a fixed table; and answers that do not reveal which
  * users exist.
  *
- * It does not guarantee that only the guesser waits. The real user waits too, as do names with the same hash; so the
- * delay is short. A new leader starts counting at zero.
+ * It does not guarantee that only the guesser waits. The real user waits too, as do names with the same hash. That is
+ * why the delay is short. A new leader starts counting at zero.
  *
  * To break it: count only names that exist. The delay then reveals them. */
 #include "parte5-chat/rules/accounts.h"
 
 #include "common/random.h"
-
-void accounts_init(struct accounts *accounts, uint64_t seed)
-{
-    *accounts = (struct accounts){.seed = seed};
-}
 
 static unsigned slot_of(const struct accounts *accounts, struct text user)
 {
@@ -31,7 +26,7 @@ uint64_t accounts_wait_ms(const struct accounts *accounts, struct text user, uin
     return slot->free_ms > now_ms ? slot->free_ms - now_ms : 0;
 }
 
-void accounts_note(struct accounts *accounts, struct text user, bool right, uint64_t now_ms)
+void accounts_record(struct accounts *accounts, struct text user, bool right, uint64_t now_ms)
 {
     struct accounts_slot *slot = &accounts->slots[slot_of(accounts, user)];
 

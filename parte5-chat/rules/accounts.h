@@ -14,18 +14,16 @@ struct accounts_slot {
     uint64_t free_ms; /* the earliest time for the next attempt */
 };
 
+/* Starts zeroed, except for the seed. */
 struct accounts {
-    uint64_t seed;
-    struct accounts_slot slots[ACCOUNTS_SLOTS]; /* by a name's hash */
+    uint64_t seed;                              /* for the hash; must be unpredictable */
+    struct accounts_slot slots[ACCOUNTS_SLOTS]; /* indexed by the hash of a name */
 };
-
-/* `seed` must be unpredictable. */
-void accounts_init(struct accounts *accounts, uint64_t seed);
 
 /* Returns the time until a password for this name may be checked. It does not depend on whether the user exists. */
 uint64_t accounts_wait_ms(const struct accounts *accounts, struct text user, uint64_t now_ms);
 
 /* Records the result of a password check. */
-void accounts_note(struct accounts *accounts, struct text user, bool right, uint64_t now_ms);
+void accounts_record(struct accounts *accounts, struct text user, bool right, uint64_t now_ms);
 
 #endif

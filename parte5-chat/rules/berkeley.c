@@ -5,9 +5,9 @@
  * "the Berkeley algorithm"; Cristian 1989 for half the round trip).
  *
  * It guarantees: after a round, the corrected clocks differ by at most the longest round trip + 5 ms. Each reading
- * is wrong by at most half a round trip, and the rest is rounding. They then diverge by at most twice drift_ppm
- * (berkeley_bound_ms). A broken clock affects no other while the good clocks form the largest group; the
- * coordinator's group wins a tie.
+ * is wrong by at most half a round trip, and the 5 ms cover rounding. Until the next round the clocks diverge by at
+ * most twice their drift (berkeley_bound_ms). A broken clock affects no other while the good clocks form the largest
+ * group. The coordinator's group wins a tie.
  *
  * It does not guarantee the right time, or monotonic time. A fast clock is set back at once, so the chat orders
  * nothing by this clock.
@@ -33,11 +33,6 @@ bool berkeley_count(struct berkeley *berkeley)
     return !berkeley->polling;
 }
 
-static void note_clock(struct berkeley *berkeley, unsigned server, int64_t ahead_ms)
-{
-    berkeley->clocks[berkeley->count++] = (struct berkeley_clock){server, ahead_ms};
-}
-
 void berkeley_poll(struct berkeley *berkeley, uint64_t servers, int64_t now_ms)
 {
     berkeley->round++;
@@ -45,8 +40,8 @@ void berkeley_poll(struct berkeley *berkeley, uint64_t servers, int64_t now_ms)
     berkeley->asked_ms = now_ms;
     berkeley->awaited = servers & ~SERVER_BIT(berkeley->options.self);
     berkeley->rtt_ms = 0;
-    berkeley->count = 0;
-    note_clock(berkeley, berkeley->options.self, 0);
+    berkeley->clocks[0] = (struct berkeley_clock){berkeley->options.self, 0};
+    berkeley->count = 1;
 }
 
 /* Cristian: assume that the clock was read in the middle of the round trip. */
@@ -68,7 +63,8 @@ void berkeley_hear(struct berkeley *berkeley, unsigned server, int64_t round, in
     if (in_time && time_ms > -TIME_MAX_MS && time_ms < TIME_MAX_MS) {
         uint64_t rtt_ms = (uint64_t)(now_ms - berkeley->asked_ms);
         berkeley->rtt_ms = rtt_ms > berkeley->rtt_ms ? rtt_ms : berkeley->rtt_ms;
-        note_clock(berkeley, server, estimate(berkeley, time_ms, now_ms));
+        berkeley->clocks[berkeley->count++] =
+            (struct berkeley_clock){server, estimate(berkeley, time_ms, now_ms)};
     }
 }
 
@@ -80,13 +76,13 @@ static int compare_clocks(const void *a, const void *b)
     return (x->ahead_ms > y->ahead_ms) - (x->ahead_ms < y->ahead_ms);
 }
 
-/* Gusella and Zatti's fault-tolerant average: over the largest set of clocks within spread_max_ms. The clocks are
- * sorted. In a tie, as with two servers, the set with the coordinator's clock (0) wins. */
+/* Gusella and Zatti's fault-tolerant average: it uses the largest set of clocks within spread_max_ms. The clocks
+ * are sorted. In a tie, as with two servers, the set with the coordinator's clock (0) wins. */
 static int64_t average(const struct berkeley *berkeley, unsigned *size)
 {
     const struct berkeley_clock *clocks = berkeley->clocks;
     unsigned best = 0;
-    *size = 1; /* our own clock is always there */
+    *size = 1; /* the coordinator's own clock is always present */
 
     for (unsigned first = 0, after = 0; first < berkeley->count; first++) {
         while (after < berkeley->count &&
@@ -100,7 +96,7 @@ static int64_t average(const struct berkeley *berkeley, unsigned *size)
         }
     }
     int64_t base = berkeley->clocks[best].ahead_ms;
-    int64_t sum = 0; /* of offsets from `base`, so that it cannot overflow */
+    int64_t sum = 0; /* offsets from `base` cannot overflow */
     for (unsigned i = best; i < best + *size; i++) {
         sum += berkeley->clocks[i].ahead_ms - base;
     }

@@ -21,7 +21,7 @@ struct berkeley_clock {
 /* The coordinator's state. */
 struct berkeley {
     struct berkeley_options options;
-    unsigned messages; /* since the last round began */
+    unsigned messages; /* counted since the last round began */
     int64_t epoch;     /* separates the rounds of different coordinators */
     int64_t round;
     bool polling;
@@ -35,12 +35,11 @@ struct berkeley {
 /* The state of every server, including the coordinator. */
 struct berkeley_member {
     int64_t correction_ms; /* added to the machine's clock */
-    int64_t epoch, round;  /* the only round that may correct it; round 0: none */
+    int64_t epoch, round;  /* only this round may correct the clock; none if round is 0 */
 };
 
-/* The result of a round. */
 struct berkeley_corrections {
-    struct berkeley_clock by[SERVERS_MAX + 1]; /* `ahead_ms` is that server's correction */
+    struct berkeley_clock by[SERVERS_MAX + 1]; /* here `ahead_ms` is the time that the server must add */
     unsigned count;
     unsigned outliers; /* clocks that were corrected but not averaged */
     int64_t skew_ms;   /* the largest difference before the round */
@@ -57,11 +56,11 @@ bool berkeley_count(struct berkeley *berkeley);
  * corrected clock. */
 void berkeley_poll(struct berkeley *berkeley, uint64_t servers, int64_t now_ms);
 
-/* Records a server's answer: its corrected clock showed `time_ms`. */
+/* Records a server's answer. `time_ms` is the reading of its corrected clock. */
 void berkeley_hear(struct berkeley *berkeley, unsigned server, int64_t round, int64_t time_ms,
                    int64_t now_ms);
 
-/* Returns true and the corrections, once, when all servers have answered or the round has timed out. */
+/* Ends the round if all servers have answered or it has timed out. Then fills `out` and returns true. */
 bool berkeley_finish(struct berkeley *berkeley, int64_t now_ms, struct berkeley_corrections *out);
 
 /* Records that this server reports its time in this round. */

@@ -33,10 +33,9 @@ static bool is_another(const struct bully *bully, unsigned server)
 
 static void send(struct coordinations *out, enum notice_type type, unsigned to, const struct bully *bully)
 {
-    coordination_add(out, &(struct coordination){
-                              .type = COORDINATION_SEND,
-                              .to = to,
-                              .notice = {.type = type, .from = bully->options.self, .epoch = bully->epoch}});
+    struct notice notice = {.type = type, .from = bully->options.self, .epoch = bully->epoch};
+
+    coordination_add(out, (struct coordination){.type = COORDINATION_SEND, .to = to, .notice = notice});
 }
 
 static void begin_reign(struct bully *bully, struct coordinations *out)
@@ -44,18 +43,18 @@ static void begin_reign(struct bully *bully, struct coordinations *out)
     bully->epoch = (bully->epoch / EPOCHS_APART + 1) * EPOCHS_APART + bully->options.self;
     bully->leading = true;
     bully->electing = false;
-    coordination_add(out, &(struct coordination){.type = COORDINATION_LEAD, .epoch = bully->epoch});
+    coordination_add(out, (struct coordination){.type = COORDINATION_LEAD, .epoch = bully->epoch});
 }
 
 static void end_reign(struct bully *bully, struct coordinations *out)
 {
     if (bully->leading) {
         bully->leading = false;
-        coordination_add(out, &(struct coordination){.type = COORDINATION_STEP_DOWN});
+        coordination_add(out, (struct coordination){.type = COORDINATION_STEP_DOWN});
     }
 }
 
-/* Garcia-Molina's election: P asks all processes that are stronger than itself. */
+/* Garcia-Molina's election: a server asks all stronger servers whether they are alive. */
 static void begin_election(struct bully *bully, struct coordinations *out)
 {
     uint64_t stronger = bully->options.servers & stronger_than(bully->options.self);
@@ -73,7 +72,7 @@ static void begin_election(struct bully *bully, struct coordinations *out)
     }
 }
 
-/* A stronger process answers a weaker one that holds an election, and holds its own. */
+/* A stronger server answers the election of a weaker one, and starts an election itself. */
 static void hear_election(struct bully *bully, unsigned from, struct coordinations *out)
 {
     send(out, NOTICE_ELECTION_OK, from, bully);
@@ -125,7 +124,7 @@ void bully_hear(struct bully *bully, const struct notice *notice, uint64_t now_m
         }
         end_reign(bully, out);
         break;
-    default: /* for lease.c */
+    default: /* NOTICE_LOCK is for lease.c */
         break;
     }
 }
@@ -159,7 +158,7 @@ static void follow_reference(struct bully *bully, struct coordinations *out)
     }
 }
 
-/* While it is down, a server without a stronger leader holds elections until one leads. */
+/* While the reference server is down, a server without a stronger leader holds elections until one leads. */
 static void elect(struct bully *bully, struct coordinations *out)
 {
     const struct bully_options *options = &bully->options;

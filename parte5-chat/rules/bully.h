@@ -7,15 +7,15 @@
 struct bully_options {
     unsigned self;       /* this server's rank */
     uint64_t servers;    /* the set of all servers, including this one */
-    uint64_t timeout_ms; /* the allowed silence of the reference server or a leader */
-    uint64_t answer_ms;  /* the time for an answer; below timeout_ms */
-    int64_t epoch;       /* the highest one on disk, or 0 */
+    uint64_t timeout_ms; /* after this silence the reference server or a leader counts as dead */
+    uint64_t answer_ms;  /* the time-out of an election; less than timeout_ms */
+    int64_t epoch;       /* the highest epoch on disk, or 0 */
 };
 
 struct bully {
     struct bully_options options;
     bool leading;
-    int64_t epoch; /* the highest known */
+    int64_t epoch; /* the highest epoch that this server knows */
     uint64_t last_tick_ms;
 
     uint64_t alive; /* the reference server's last list */
@@ -39,7 +39,7 @@ void bully_tick(struct bully *bully, uint64_t now_ms, struct coordinations *out)
 /* Returns true if this server may accept a write now. */
 bool bully_may_serve(const struct bully *bully, uint64_t now_ms);
 
-/* This server is about to stop. */
+/* Steps down, because this server is about to stop. */
 void bully_leave(struct bully *bully, uint64_t now_ms, struct coordinations *out);
 
 #endif

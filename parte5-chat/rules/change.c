@@ -38,15 +38,6 @@ struct change *change_new(const struct change *fields)
     return change;
 }
 
-struct change *change_number(const struct change *change, int64_t seq, int64_t epoch)
-{
-    struct change fields = *change;
-
-    fields.seq = seq;
-    fields.epoch = epoch;
-    return change_new(&fields);
-}
-
 struct change *change_ref(struct change *change)
 {
     change->references++;

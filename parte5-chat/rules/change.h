@@ -28,34 +28,30 @@ struct change {
     struct text target;     /* the channel, or the receiver of a CHANGE_MESSAGE */
     struct text body;       /* the text; CHANGE_REGISTER: the password hash; CHANGE_REIGN: server names */
     int64_t timestamp_ms;   /* since 1970, by the primary's clock; no rule reads it */
-    int64_t clock;          /* Lamport's */
+    int64_t clock;          /* the primary's Lamport time */
 
     int64_t seq;   /* its position in the log, or CHANGE_NO_SEQ */
-    int64_t epoch; /* of the primary that numbered it */
+    int64_t epoch; /* the epoch of the primary that numbered it */
 };
 
-/* Returns true for a publication or a private message. */
 static inline bool change_is_message(const struct change *change)
 {
     return change->type == CHANGE_PUBLISH || change->type == CHANGE_MESSAGE;
 }
 
-/* Returns the name in files and logs: "login", "publish" … */
+/* Returns the type's name in files and logs: "login", "publish" … */
 const char *change_type_name(enum change_type type);
 
 /* Returns a copy of `fields` and its texts, with one reference. */
 struct change *change_new(const struct change *fields);
 
-/* Returns a numbered copy with one reference. */
-struct change *change_number(const struct change *change, int64_t seq, int64_t epoch);
-
-/* Returns its argument. */
+/* Adds a reference, and returns the change. */
 struct change *change_ref(struct change *change);
 
 /* Frees the change with its last reference. Accepts NULL. */
 void change_unref(struct change *change);
 
-/* A list of changes that holds a reference to each. Zeroed to start with. */
+/* A list of changes that holds a reference to each. Starts zeroed. */
 struct change_list {
     struct change **items;
     size_t count, capacity;

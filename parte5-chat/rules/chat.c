@@ -7,7 +7,7 @@
  * It guarantees: valid names; that a user and a channel never share a name, which would publish private messages in
  * the channel; and that the cost of a write or a history does not grow with the chat.
  *
- * It does not guarantee that a request is recognised after RECENT_MAX others. And a refused request may still take
+ * It does not guarantee that a request is recognised after RECENT_MAX others. A refused request may still take
  * effect if a delayed copy arrives after the state has changed.
  *
  * To break it: in chat_apply, leave recent_add out. A message that a client retries then appears twice. */
@@ -18,16 +18,11 @@
 
 #include <stdlib.h>
 
-void chat_init(struct chat *chat)
-{
-    *chat = (struct chat){0};
-}
-
 static void free_topics(struct chat_topic **table)
 {
     struct chat_topic *topic = *table;
 
-    HASH_CLEAR(hh, *table); /* the topics stay linked to each other */
+    HASH_CLEAR(hh, *table); /* frees only the index; the topics stay linked */
     while (topic != NULL) {
         struct chat_topic *next = topic->hh.next;
         change_list_free(&topic->messages);
@@ -42,7 +37,7 @@ void chat_free(struct chat *chat)
     free_topics(&chat->channels);
     recent_free(&chat->requests);
     change_list_free(&chat->changes);
-    chat_init(chat);
+    *chat = (struct chat){0};
 }
 
 /* ---- checking ---- */
@@ -92,7 +87,7 @@ static int check_parties(const struct chat *chat, const struct change *change, s
 
 static int check_texts(const struct change *change, struct error *error)
 {
-    bool is_entry = change->type == CHANGE_LOGIN || change->type == CHANGE_REGISTER;
+    bool has_target = change->type != CHANGE_LOGIN && change->type != CHANGE_REGISTER;
     bool is_anonymous = change->type == CHANGE_CHANNEL && change->user.length == 0;
     int code = 0;
 
@@ -102,7 +97,7 @@ static int check_texts(const struct change *change, struct error *error)
     if (!is_anonymous && (code = name_check(change->user, "user", error)) != 0) {
         return code;
     }
-    if (!is_entry &&
+    if (has_target &&
         (code = name_check(change->target, change->type == CHANGE_MESSAGE ? "dst" : "channel", error)) != 0) {
         return code;
     }
@@ -187,7 +182,7 @@ void chat_cut(struct chat *chat, int64_t seq)
     struct chat old = *chat;
     size_t count = change_list_below(&old.changes, seq + 1);
 
-    chat_init(chat);
+    *chat = (struct chat){0};
     for (size_t i = 0; i < count; i++) {
         chat_apply(chat, old.changes.items[i]);
     }

@@ -16,19 +16,20 @@
 /* A user or a channel. */
 struct chat_topic {
     struct text name;
-    const struct change *registered; /* a change in the log, or NULL; its body is the password hash */
+    const struct change *registered; /* the user's CHANGE_REGISTER, with the password hash; may be NULL */
     struct change_list messages;     /* publications in a channel; private messages from and to a user */
     UT_hash_handle hh;
 };
 
+/* A zeroed chat is empty. */
 struct chat {
     struct change_list changes;          /* the log, in sequence */
-    const struct change *reign;          /* the last CHANGE_REIGN among them; NULL before the first */
+    const struct change *reign;          /* the last CHANGE_REIGN in the log, or NULL */
     struct chat_topic *users, *channels; /* uthash tables by name, in order of creation; owned */
     struct recent requests;              /* maps recent request ids to seq */
 };
 
-void chat_init(struct chat *chat);
+/* Leaves the chat empty. */
 void chat_free(struct chat *chat);
 
 /* Checks that the change is valid in this state. ERROR_FIELD_VALUE, ERROR_TOO_LONG, ERROR_NOT_UTF8. */
@@ -45,18 +46,16 @@ void chat_cut(struct chat *chat, int64_t seq);
 int64_t chat_last_seq(const struct chat *chat);
 int64_t chat_last_epoch(const struct chat *chat);
 
-/* Returns true if the log has this seq with this epoch. Every log has (0, 0). */
+/* Returns true if the log has a change with this seq and this epoch. (0, 0) is the start of every log. */
 bool chat_has(const struct chat *chat, int64_t seq, int64_t epoch);
 
 /* Returns the change of a request among the last RECENT_MAX, or NULL. Adds no reference. */
 struct change *chat_find_request(const struct chat *chat, struct text request_id);
 
-/* ---- reads ---- */
-
 /* Finds a name in `users` or `channels`, or returns NULL. */
 struct chat_topic *chat_find(struct chat_topic *table, struct text name);
 
-/* Returns the newest `limit` messages with seq below `before` (0: no bound), oldest first, and their `*count`. They
+/* Returns the newest `limit` messages with seq below `before` (0: no bound), oldest first, and sets `*count`. They
  * are valid until the chat changes. `topic` may be NULL. */
 struct change *const *chat_history(const struct chat_topic *topic, size_t limit, int64_t before,
                                    size_t *count);

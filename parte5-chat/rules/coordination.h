@@ -4,24 +4,31 @@
 #ifndef ORDEM_COORDINATION_H
 #define ORDEM_COORDINATION_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "common/memory.h"
 
-#define SERVERS_MAX 63 /* so that a set of servers is one number */
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+#define SERVERS_MAX 63 /* a set of servers must fit into a uint64_t */
 #define NO_SERVER   0
 
 /* Sets of servers are bit masks. */
 #define SERVER_BIT(server) (UINT64_C(1) << (server))
 
-/* An epoch numbers a reign, the term of one leader. Epochs grow, and no two servers use the same one. The lease
- * counts them on the volume. With elections, epoch % EPOCHS_APART is the leader's number. */
-#define EPOCHS_APART (SERVERS_MAX + 1)
-#define EPOCH_MAX    (INT64_C(1) << 62) /* counting never gets here */
+/* An epoch numbers a reign, the term of one leader. Epochs grow, and no two servers use the same one. With a lease,
+ * the epoch is the fencing number. With elections, epoch % EPOCHS_APART is the leader's number. */
+#define EPOCHS_APART   (SERVERS_MAX + 1)
+#define EPOCH_MAX      (INT64_C(1) << 62) /* far beyond any real count of reigns */
+#define EPOCH_JUMP_MAX (INT64_C(1000000) * EPOCHS_APART)
 
-/* Rejects an epoch more than a million reigns above `known`; a server that knows none accepts more. An accepted
- * epoch is permanent, and one near EPOCH_MAX would prevent all later reigns. */
-bool epoch_is_credible(int64_t known, int64_t claimed);
+/* Rejects an epoch more than a million reigns above `known`. Epochs never go back, so one near EPOCH_MAX would prevent
+ * all later reigns. A server that knows no epoch yet must accept a larger jump. */
+static inline bool epoch_is_credible(int64_t known, int64_t claimed)
+{
+    return known == 0 ? claimed <= EPOCH_MAX / 2
+                      : claimed - known <= EPOCH_JUMP_MAX && claimed < EPOCH_MAX - EPOCH_JUMP_MAX;
+}
 
 /* One tick adds at most this to a time-out. A process that was paused must not conclude that the others were silent. */
 #define TICK_MAX_MS 100
@@ -29,7 +36,7 @@ bool epoch_is_credible(int64_t known, int64_t claimed);
 enum notice_type {
     NOTICE_LIST,        /* from the reference server: the live servers */
     NOTICE_ELECTION,    /* a weaker server holds an election */
-    NOTICE_ELECTION_OK, /* a stronger server answers it */
+    NOTICE_ELECTION_OK, /* a stronger server answers the election */
     NOTICE_COORDINATOR, /* the sender leads */
     NOTICE_DEPOSED,     /* from the replication: a higher epoch exists */
     NOTICE_LOCK,        /* from the volume: the content of leader.lock */
@@ -38,7 +45,7 @@ enum notice_type {
 /* The content of leader.lock. */
 struct lock {
     unsigned owner; /* NO_SERVER: there is no such file yet, or its owner has left */
-    int64_t fence;  /* the fencing number; it only grows */
+    int64_t fence;  /* the fencing number, which only grows */
     int64_t beat;   /* grows with every renewal */
 };
 
@@ -50,9 +57,9 @@ static inline bool lock_equal(const struct lock *a, const struct lock *b)
 struct notice {
     enum notice_type type;
     unsigned from;
-    int64_t epoch;    /* of NOTICE_COORDINATOR and NOTICE_DEPOSED */
-    uint64_t servers; /* of NOTICE_LIST: a set */
-    struct lock lock; /* of NOTICE_LOCK */
+    int64_t epoch;    /* NOTICE_COORDINATOR: the sender's epoch; NOTICE_DEPOSED: the higher epoch */
+    uint64_t servers; /* NOTICE_LIST: the set of live servers */
+    struct lock lock; /* NOTICE_LOCK: the content of the file */
 };
 
 enum coordination_type {
@@ -77,7 +84,15 @@ struct coordinations {
     size_t count, capacity;
 };
 
-void coordination_add(struct coordinations *list, const struct coordination *action);
-void coordination_free(struct coordinations *list);
+static inline void coordination_add(struct coordinations *list, struct coordination action)
+{
+    *memory_add(list->items, list->count, list->capacity) = action;
+}
+
+static inline void coordination_free(struct coordinations *list)
+{
+    free(list->items);
+    *list = (struct coordinations){0};
+}
 
 #endif

@@ -9,7 +9,7 @@
  *
  * It guarantees: if message a may have caused message b, then the time of a is below that of b.
  *
- * It does not guarantee the reverse. And different processes may use equal times; a total order also needs the name
+ * It does not guarantee the reverse. Different processes may use equal times, so a total order also needs the name
  * of the process.
  *
  * To break it: in lamport_receive, leave the clock alone. An answer may then have a smaller time than its request. */

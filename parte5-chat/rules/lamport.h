@@ -6,9 +6,9 @@
 #include <stdint.h>
 
 #define LAMPORT_JUMP_MAX (INT64_C(1) << 30) /* a client farther ahead is faulty or hostile */
-#define LAMPORT_FAR      (INT64_C(1) << 62) /* no clock gets there by counting */
+#define LAMPORT_FAR      (INT64_C(1) << 62) /* no clock reaches this time by counting */
 
-/* Zeroed to start with. */
+/* Starts zeroed. */
 struct lamport {
     int64_t time; /* the highest time sent or received */
 };
@@ -20,8 +20,8 @@ int64_t lamport_send(struct lamport *clock);
  * `*when` (may be NULL) is the time of the receipt, for the log. */
 bool lamport_receive(struct lamport *clock, int64_t received, int64_t *when);
 
-/* The same for a trusted sender, because a new process cannot know how far the others are. Limits a jump to
- * LAMPORT_FAR. */
+/* Like lamport_receive, for a trusted sender. It accepts a large jump, because a new process cannot know how far the
+ * others are, but only up to LAMPORT_FAR. */
 void lamport_follow(struct lamport *clock, int64_t received, int64_t *when);
 
 #endif

@@ -15,7 +15,7 @@
  * It does not guarantee service: there is no leader while the volume is gone, or for one lease after a crash.
  *
  * To break it: in lease_may_serve, return lease->leading. A leader that wakes late then serves beside its successor
- * until its next tick, and only the fence protects the files. To remove that too, return true in lease_admits (for
+ * until its next tick, and only the fence protects the files. To disable the fence too, return true in lease_admits (for
  * the real server: in holds_fence of server_shared.c). */
 #include "parte5-chat/rules/lease.h"
 
@@ -30,7 +30,7 @@ static void ask_to_read(struct lease *lease, uint64_t now_ms, struct coordinatio
 {
     lease->asked = LEASE_READ;
     lease->asked_ms = now_ms;
-    coordination_add(out, &(struct coordination){.type = COORDINATION_READ_LOCK});
+    coordination_add(out, (struct coordination){.type = COORDINATION_READ_LOCK});
 }
 
 static void ask_to_swap(struct lease *lease, struct lock wanted, uint64_t now_ms, struct coordinations *out)
@@ -38,26 +38,27 @@ static void ask_to_swap(struct lease *lease, struct lock wanted, uint64_t now_ms
     lease->asked = LEASE_SWAP;
     lease->asked_ms = now_ms;
     lease->wanted = wanted;
-    coordination_add(out, &(struct coordination){.type = COORDINATION_SWAP_LOCK,
-                                                 .found = lease->lock,
-                                                 .wanted = wanted});
+    coordination_add(out, (struct coordination){.type = COORDINATION_SWAP_LOCK,
+                                                .found = lease->lock,
+                                                .wanted = wanted});
 }
 
 static void begin_reign(struct lease *lease, struct coordinations *out)
 {
     lease->leading = true;
-    coordination_add(out, &(struct coordination){.type = COORDINATION_LEAD, .epoch = lease->lock.fence});
+    coordination_add(out, (struct coordination){.type = COORDINATION_LEAD, .epoch = lease->lock.fence});
 }
 
 static void end_reign(struct lease *lease, struct coordinations *out)
 {
     if (lease->leading) {
         lease->leading = false;
-        coordination_add(out, &(struct coordination){.type = COORDINATION_STEP_DOWN});
+        coordination_add(out, (struct coordination){.type = COORDINATION_STEP_DOWN});
     }
 }
 
-/* How long a follower must see the same renewal: the lease at the worst drift, plus 2 ms for rounding. */
+/* Returns how long the lock must stay unchanged before a follower takes it: one lease at the worst drift, plus 2 ms
+ * for rounding. */
 static uint64_t patience_ms(const struct lease_options *options)
 {
     return options->lease_ms * (MILLION + options->drift_ppm) / (MILLION - options->drift_ppm) + 2;
@@ -109,7 +110,7 @@ void lease_hear(struct lease *lease, const struct notice *notice, uint64_t now_m
     case NOTICE_DEPOSED:
         end_reign(lease, out);
         break;
-    default: /* for bully.c */
+    default: /* the other notices are for bully.c */
         break;
     }
 }

@@ -16,15 +16,15 @@ enum lease_question { LEASE_NOTHING, LEASE_READ, LEASE_SWAP };
 struct lease {
     struct lease_options options;
     bool leading;
-    uint64_t valid_until_ms; /* while leading */
+    uint64_t valid_until_ms; /* the end of this server's lease, while it leads */
 
     enum lease_question asked;
     uint64_t asked_ms;  /* the start of the last operation */
-    struct lock wanted; /* of LEASE_SWAP */
+    struct lock wanted; /* the content that the last LEASE_SWAP tried to write */
 
     bool seen; /* `lock` has been read */
     struct lock lock;
-    uint64_t seen_ms; /* when this content was first seen */
+    uint64_t seen_ms; /* when this server first read the current content of `lock` */
 };
 
 void lease_init(struct lease *lease, const struct lease_options *options, uint64_t now_ms);
@@ -38,11 +38,10 @@ void lease_tick(struct lease *lease, uint64_t now_ms, struct coordinations *out)
 /* Returns true if this server may accept a write now. */
 bool lease_may_serve(const struct lease *lease, uint64_t now_ms);
 
-/* This server is about to stop. */
+/* Steps down, because this server is about to stop. */
 void lease_leave(struct lease *lease, uint64_t now_ms, struct coordinations *out);
 
-/* The volume's side: returns true if a write with `fence` is allowed, and updates `*highest`, the highest fence
- * seen. */
+/* The volume's check: returns true if it accepts a write with `fence`. `*highest` is the highest fence so far. */
 bool lease_admits(int64_t *highest, int64_t fence);
 
 #endif

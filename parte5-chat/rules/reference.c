@@ -48,7 +48,8 @@ int reference_rank(struct reference *reference, struct text name, struct error *
         }
         server = &reference->servers[reference->count++];
         memcpy(server->name, name.bytes, name.length);
-        server->name[name.length] = '\0'; /* the slot may hold a longer, rolled-back name */
+        server->name[name.length] =
+            '\0'; /* a longer name may have been here, whose rank could not be stored */
     }
     server->quiet_ms = 0;
     return (int)(server - reference->servers) + 1;

@@ -6,8 +6,8 @@
 #include "parte5-chat/rules/names.h"
 
 struct reference_server {
-    char name[NAME_MAX_LENGTH + 1]; /* NUL-terminated */
-    uint64_t quiet_ms;              /* since its last heartbeat */
+    char name[NAME_MAX_LENGTH + 1];
+    uint64_t quiet_ms; /* the time since its last heartbeat */
 };
 
 struct reference {

@@ -11,7 +11,7 @@
  * It guarantees: no acknowledged write is lost, in whatever order servers die and return (replication_sets.c); a
  * request that is repeated with its id takes effect once; all servers end with the same log.
  *
- * It does not guarantee this if the last in-sync server is given up, or if a partition creates two primaries
+ * These guarantees do not hold if the last in-sync server is given up, or if a partition creates two primaries
  * (bully.c). The old primary then continues alone, and later sets aside the writes that it acknowledged. A read may
  * show an unacknowledged write. When a primary dies, a subscriber may miss a publication or get it twice, with the
  * same seq.
@@ -53,27 +53,22 @@ struct replication_action *replication_add(struct replication_actions *out, enum
     return action;
 }
 
-void replication_send(struct replication *replication, unsigned to, struct replication_note note,
-                      struct replication_actions *out)
+struct replication_note *replication_send(struct replication *replication, unsigned to,
+                                          enum replication_note_type type, struct replication_actions *out)
 {
-    note.from = replication->options.self;
-    note.epoch = replication->epoch;
-    note.last_epoch = chat_last_epoch(replication->chat);
-    note.seq = chat_last_seq(replication->chat);
     struct replication_action *action = replication_add(out, REPLICATION_SEND, NULL);
-    action->to = to;
-    action->note = note;
-}
 
-void replication_note_free(struct replication_note *note)
-{
-    change_list_free(&note->changes);
+    action->to = to;
+    action->note = (struct replication_note){type, replication->options.self, replication->epoch,
+                                             .seq = chat_last_seq(replication->chat),
+                                             .last_epoch = chat_last_epoch(replication->chat)};
+    return &action->note;
 }
 
 void replication_actions_free(struct replication_actions *actions)
 {
     for (size_t i = 0; i < actions->count; i++) {
-        replication_note_free(&actions->items[i].note);
+        change_list_free(&actions->items[i].note.changes);
         change_unref(actions->items[i].change);
     }
     free(actions->items);
@@ -102,24 +97,24 @@ static void adopt_epoch(struct replication *replication, int64_t epoch, struct r
 
 static void fetch(struct replication *replication, struct replication_actions *out)
 {
-    replication->counts_until_ms = 0;
+    replication->in_sync_until_ms = 0;
     replication->fetching_ms = replication->options.patience_ms;
     replication_fetch(replication, replication->primary, out);
 }
 
 static void acknowledge(struct replication *replication, struct replication_actions *out)
 {
-    struct replication_note note = {.type = NOTE_ACK, .said_ms = (int64_t)replication->last_tick_ms};
-
-    replication_send(replication, replication->primary, note, out);
+    replication_send(replication, replication->primary, NOTE_ACK, out)->ack_ms =
+        (int64_t)replication->last_tick_ms;
 }
 
 /* A lease for reads, as in lease.c. The primary drops a backup no sooner than patience_ms after its last ACK. The
- * backup counts from when it sent that ACK, and leaves half the time as a margin for ticks and drift (hear_ping). */
+ * backup measures from the moment it sent that ACK, and keeps half the time as a margin for ticks and drift
+ * (hear_ping). */
 bool replication_is_current(const struct replication *replication, uint64_t now_ms)
 {
     return replication->role == ROLE_BACKUP && replication->is_prefix &&
-           now_ms < replication->counts_until_ms;
+           now_ms < replication->in_sync_until_ms;
 }
 
 /* Budhiraja et al.: a backup takes the primary's updates in the order in which the primary made them. */
@@ -145,15 +140,15 @@ static void hear_ping(struct replication *replication, const struct replication_
 {
     bool same = chat_last_seq(replication->chat) == note->seq &&
                 chat_last_epoch(replication->chat) == note->last_epoch;
-    /* A time in the future stems from before this machine's reboot. */
-    int64_t said_ms = note->said_ms <= (int64_t)replication->last_tick_ms ? note->said_ms : 0;
+    /* The monotonic clock restarts at a reboot, so a time in the future belongs to an ACK from before it. */
+    int64_t ack_ms = note->ack_ms <= (int64_t)replication->last_tick_ms ? note->ack_ms : 0;
 
     replication->committed =
         note->committed > replication->committed ? note->committed : replication->committed;
-    replication->counts |= said_ms > (int64_t)replication->since_ms;
+    replication->in_sync |= ack_ms > (int64_t)replication->since_ms;
     if (same && note->counted) {
-        if (said_ms > 0) {
-            replication->counts_until_ms = (uint64_t)said_ms + replication->options.patience_ms / 2;
+        if (ack_ms > 0) {
+            replication->in_sync_until_ms = (uint64_t)ack_ms + replication->options.patience_ms / 2;
         }
         acknowledge(replication, out);
     } else if (replication->fetching_ms == 0) {
@@ -198,7 +193,7 @@ void replication_hear(struct replication *replication, const struct replication_
     }
     doubt_after_pause(replication, now_ms);
     if (note->type == NOTE_PING && !note->counted && note->epoch >= chat_last_epoch(replication->chat)) {
-        replication->counts = false; /* even if the sender's epoch is outdated */
+        replication->in_sync = false; /* even if the sender's epoch is outdated */
         replication->since_ms = now_ms;
     }
     if (note->epoch > replication->epoch) {
@@ -206,15 +201,14 @@ void replication_hear(struct replication *replication, const struct replication_
     }
     if (note->epoch < replication->epoch) { /* this fences off an old primary */
         if (note->type != NOTE_REFUSE) {
-            replication_send(replication, note->from, (struct replication_note){.type = NOTE_REFUSE}, out);
+            replication_send(replication, note->from, NOTE_REFUSE, out);
         }
         return;
     }
     if (note->type == NOTE_ASK) {
-        struct replication_note answer = {.type = NOTE_ANSWER,
-                                          .committed = replication->committed,
-                                          .counted = replication_vouches(replication)};
-        replication_send(replication, note->from, answer, out);
+        struct replication_note *answer = replication_send(replication, note->from, NOTE_ANSWER, out);
+        answer->committed = replication->committed;
+        answer->counted = replication_vouches(replication);
     } else if (replication->role == ROLE_PRIMARY) {
         replication_hear_as_primary(replication, note, out);
     } else if (replication->role == ROLE_TAKING_OVER) {

@@ -2,7 +2,7 @@
  *
  *     note      a message of this protocol
  *     reign     the term of one primary, numbered by its epoch
- *     counted   in sync: the primary waits for this server before it acknowledges a write (replication_sets.c) */
+ *     in sync   the primary waits for this server before it acknowledges a write (replication_sets.c) */
 #ifndef ORDEM_REPLICATION_H
 #define ORDEM_REPLICATION_H
 
@@ -10,14 +10,14 @@
 #include "parte5-chat/rules/chat.h"
 #include "parte5-chat/rules/coordination.h"
 
-#define REPLICATION_CHANGES_MAX 64 /* in one note: at most about a megabyte */
+#define REPLICATION_CHANGES_MAX 64 /* changes in one note, which then has at most about a megabyte */
 
 /* The peer number of a shared volume, which then acts as the only backup. */
 #define VOLUME 0
 
 enum replication_note_type {
     NOTE_ASK,     /* candidate to all: a new epoch begins; report your last change */
-    NOTE_ANSWER,  /* the report, and a promise to reject earlier epochs */
+    NOTE_ANSWER,  /* answers an ASK, and promises to reject earlier epochs */
     NOTE_FETCH,   /* requests the changes after `seq` */
     NOTE_CHANGES, /* answers a FETCH, or carries new changes to a backup */
     NOTE_ACK,     /* the backup has flushed all changes up to `seq` */
@@ -25,8 +25,8 @@ enum replication_note_type {
     NOTE_PING,    /* the primary's heartbeat */
 };
 
-/* `epoch` is the sender's highest. (`seq`, `last_epoch`) is its last change, or in a FETCH the one that it asks
- * about. */
+/* `epoch` is the highest epoch that the sender knows. `seq` and `last_epoch` identify its last change. In a FETCH they
+ * identify the change after which the answer must start. */
 struct replication_note {
     enum replication_note_type type;
     unsigned from;
@@ -36,15 +36,14 @@ struct replication_note {
     int64_t committed;
     /* PING: the receiver gets all changes. ANSWER: the sender has all acknowledged changes. */
     bool counted;
-    /* ACK: the time of sending, by the backup's clock. PING: that time of the receiver's last ACK if it is in sync,
-     * else 0. */
-    int64_t said_ms;
+    /* ACK: the time of sending, by the backup's clock.
+     * PING: the ack_ms of the receiver's last ACK, or 0 if the receiver is not in sync. */
+    int64_t ack_ms;
 
-    /* CHANGES: they start at the beginning, because the sender lacks the requested change. Otherwise they follow
-     * `after_seq`. */
+    /* CHANGES: the sender lacks the change that the FETCH named, so `changes` starts at the beginning of its log. */
     bool whole;
-    int64_t after_seq, after_epoch;
-    struct change_list changes; /* at most REPLICATION_CHANGES_MAX, in sequence */
+    int64_t after_seq, after_epoch; /* CHANGES: the change that precedes `changes` */
+    struct change_list changes;     /* at most REPLICATION_CHANGES_MAX, in sequence */
 };
 
 enum replication_action_type {
@@ -78,25 +77,25 @@ enum replication_role { ROLE_BACKUP, ROLE_TAKING_OVER, ROLE_PRIMARY };
 
 /* The primary's view of a peer. */
 enum member_state {
-    MEMBER_OUT,     /* it gets pings only */
-    MEMBER_JOINING, /* it gets all changes, but the primary does not wait for it */
-    MEMBER_COUNTED, /* no change is acknowledged to a client before this one has it */
+    MEMBER_OUT,     /* the peer gets only pings */
+    MEMBER_JOINING, /* the peer gets all changes, but the primary does not wait for it */
+    MEMBER_IN_SYNC, /* the primary acknowledges a change only after the peer has it */
 };
 
 struct replication_member {
     enum member_state state;
-    int64_t acked;           /* it has all changes up to this one */
-    uint64_t waited_ms;      /* how long it has owed an acknowledgement */
-    int64_t said_ms;         /* the time of its last ACK, by its own clock */
-    bool witness;            /* it was in sync before this reign */
-    int64_t seq, last_epoch; /* takeover: its last change */
+    int64_t acked;           /* the peer has all changes up to this seq */
+    uint64_t waited_ms;      /* how long the peer has owed an ACK */
+    int64_t ack_ms;          /* the time of the peer's last ACK, by the peer's clock */
+    bool witness;            /* the peer was in sync before this reign */
+    int64_t seq, last_epoch; /* during a takeover: the peer's last change */
 };
 
 struct replication_options {
     unsigned self;
-    uint64_t peers;       /* a set, without this server */
+    uint64_t peers;       /* the set of the other servers */
     uint64_t patience_ms; /* the time-out for a peer's answer */
-    bool never_drops;     /* for a volume, which is indispensable */
+    bool never_drops;     /* true with a volume: the primary cannot continue without it */
     /* The names of all servers, by number; not owned. NULL with a volume. */
     const struct text *names;
     /* A write is acknowledged only when more than half of all servers have it. */
@@ -108,11 +107,11 @@ struct replication {
     struct replication_options options;
     struct chat *chat; /* not owned */
     enum replication_role role;
-    int64_t epoch; /* the highest known */
+    int64_t epoch; /* the highest epoch that this server knows */
     uint64_t last_tick_ms;
-    bool counts;       /* as far as it knows, this server has all acknowledged changes */
-    uint64_t since_ms; /* only ACKs after this time can establish `counts` */
-    uint64_t doubt_ms; /* after a pause: the time until `counts` is trusted again */
+    bool in_sync;      /* as far as it knows, this server has all acknowledged changes */
+    uint64_t since_ms; /* a ping sets `in_sync` only if it repeats an ACK sent after this time */
+    uint64_t doubt_ms; /* after a pause: the time until `in_sync` is trusted again */
 
     /* primary */
     struct replication_member members[SERVERS_MAX + 1];
@@ -123,20 +122,20 @@ struct replication {
 
     /* taking over */
     uint64_t answered; /* the set of peers that have promised, and reported their last change */
-    uint64_t vouching; /* those of them that have all acknowledged changes */
-    unsigned source;   /* the peer to fetch from; its own number: none */
+    uint64_t vouching; /* the set of peers that answered that they are in sync */
+    unsigned source;   /* the peer to fetch from; options.self if there is none */
     uint64_t waited_ms;
-    uint64_t waits_for; /* the set of the last REPLICATION_WAITING */
-    bool gives_up;      /* the operator has given them up */
+    uint64_t waits_for; /* the set of servers that the last REPLICATION_WAITING reported */
+    bool gives_up;      /* the operator has given up the missing servers */
 
     /* the binary search for the point where two logs diverge */
-    int64_t agreed, disputed; /* the peer has the first seq and lacks the second; 0: no search */
+    int64_t agreed, disputed; /* the peer has seq `agreed` and lacks seq `disputed`; both 0: no search */
 
     /* backup */
-    unsigned primary;         /* its own number while no primary is known */
-    bool is_prefix;           /* this log is a prefix of the primary's */
-    uint64_t fetching_ms;     /* the remaining time-out of a FETCH */
-    uint64_t counts_until_ms; /* the primary cannot drop this backup before then */
+    unsigned primary;          /* options.self while no primary is known */
+    bool is_prefix;            /* this log is a prefix of the primary's */
+    uint64_t fetching_ms;      /* the remaining time-out of a FETCH */
+    uint64_t in_sync_until_ms; /* the primary cannot drop this backup before then */
 };
 
 /* `chat` holds the changes from the disk. */
@@ -146,13 +145,13 @@ void replication_init(struct replication *replication, const struct replication_
 /* Starts a takeover. REPLICATION_LEADING signals its end. */
 void replication_lead(struct replication *replication, int64_t epoch, struct replication_actions *out);
 
-/* Makes this server a backup. */
 void replication_step_down(struct replication *replication);
 
 /* Called after a failed commit has removed unacknowledged changes from the chat. Only for a primary without peers. */
 void replication_rewind(struct replication *replication);
 
-/* Returns true for a primary with enough in-sync servers. Before each write, ask the coordination too. */
+/* Returns true for a primary with enough in-sync servers. A write also needs bully_may_serve or
+ * lease_may_serve. */
 bool replication_leads(const struct replication *replication);
 
 /* Returns true if this backup certainly has all changes acknowledged so far. */
@@ -166,7 +165,7 @@ bool replication_missing(const struct replication *replication, struct buffer *n
 int replication_give_up(struct replication *replication, struct text names, struct replication_actions *out,
                         struct error *error);
 
-/* Submits a copy of a client's write or retry. After 0, REPLICATION_ANSWER follows now or later. Errors: those of
+/* Submits a copy of a client's write or retry. On success, REPLICATION_ANSWER follows now or later. Errors: those of
  * chat_check, or ERROR_NETWORK at a backup. */
 int replication_submit(struct replication *replication, const struct change *change,
                        struct replication_actions *out, struct error *error);
@@ -179,6 +178,5 @@ void replication_hear(struct replication *replication, const struct replication_
 void replication_tick(struct replication *replication, uint64_t now_ms, struct replication_actions *out);
 
 void replication_actions_free(struct replication_actions *actions);
-void replication_note_free(struct replication_note *note);
 
 #endif

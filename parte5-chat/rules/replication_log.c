@@ -2,7 +2,7 @@
  *
  * After a crash or a partition, a server's log may end with changes that the new primary lacks. The server finds the
  * common prefix by binary search and keeps it. It removes a change only after the peer has sent a different one with
- * the same seq, because a late answer proves nothing. */
+ * the same seq. An answer that merely lacks the change may be outdated. */
 #include "parte5-chat/rules/replication_parts.h"
 
 /* ---- sending changes ---- */
@@ -12,16 +12,15 @@ bool replication_answer_fetch(struct replication *replication, const struct repl
 {
     const struct change_list *all = &replication->chat->changes;
     bool has_change = chat_has(replication->chat, fetch->seq, fetch->last_epoch);
-    struct replication_note note = {.type = NOTE_CHANGES,
-                                    .whole = !has_change,
-                                    .after_seq = has_change ? fetch->seq : CHANGE_NO_SEQ,
-                                    .after_epoch = has_change ? fetch->last_epoch : 0};
-    size_t from = change_list_below(all, note.after_seq + 1);
+    struct replication_note *note = replication_send(replication, fetch->from, NOTE_CHANGES, out);
 
-    for (size_t i = from; i < all->count && i - from < REPLICATION_CHANGES_MAX; i++) {
-        change_list_add(&note.changes, all->items[i]);
+    note->whole = !has_change;
+    note->after_seq = has_change ? fetch->seq : CHANGE_NO_SEQ;
+    note->after_epoch = has_change ? fetch->last_epoch : 0;
+    for (size_t i = change_list_below(all, note->after_seq + 1);
+         i < all->count && note->changes.count < REPLICATION_CHANGES_MAX; i++) {
+        change_list_add(&note->changes, all->items[i]);
     }
-    replication_send(replication, fetch->from, note, out);
     return has_change;
 }
 
@@ -37,12 +36,11 @@ static int64_t seq_to_ask(const struct replication *replication)
 void replication_fetch(struct replication *replication, unsigned from, struct replication_actions *out)
 {
     const struct change_list *all = &replication->chat->changes;
-    int64_t seq = seq_to_ask(replication);
-    size_t below = change_list_below(all, seq);
+    struct replication_note *note = replication_send(replication, from, NOTE_FETCH, out);
 
-    replication_send(replication, from, (struct replication_note){.type = NOTE_FETCH}, out);
-    out->items[out->count - 1].note.seq = seq;
-    out->items[out->count - 1].note.last_epoch = below < all->count ? all->items[below]->epoch : 0;
+    note->seq = seq_to_ask(replication);
+    size_t below = change_list_below(all, note->seq);
+    note->last_epoch = below < all->count ? all->items[below]->epoch : 0;
 }
 
 /* Checks that the changes have no gap, and no epoch above the sender's. */
@@ -68,8 +66,8 @@ static bool is_valid(const struct replication_note *note)
 static void cut(struct replication *replication, int64_t seq, struct replication_actions *out)
 {
     const struct change_list *all = &replication->chat->changes;
-
     struct replication_note *note = &replication_add(out, REPLICATION_CUT, NULL)->note;
+
     note->seq = seq;
     change_list_copy(&note->changes, all, change_list_below(all, seq + 1));
     chat_cut(replication->chat, seq);

@@ -8,37 +8,31 @@
 struct replication_action *replication_add(struct replication_actions *out, enum replication_action_type type,
                                            struct change *change);
 
-/* Returns the first peer with this number or a higher one, or SERVERS_MAX + 1. */
-static inline unsigned peer_from(const struct replication *replication, unsigned number)
+/* Returns the lowest peer whose number is greater than `peer`, or SERVERS_MAX + 1. */
+static inline unsigned next_peer(const struct replication *replication, unsigned peer)
 {
-    while (number <= SERVERS_MAX && !(replication->options.peers & SERVER_BIT(number))) {
-        number++;
-    }
-    return number;
+    uint64_t higher = replication->options.peers >> peer >> 1;
+
+    return higher != 0 ? peer + 1 + (unsigned)__builtin_ctzll(higher) : SERVERS_MAX + 1;
 }
 
 static inline unsigned first_peer(const struct replication *replication)
 {
-    return peer_from(replication, 0);
+    return replication->options.peers & SERVER_BIT(VOLUME) ? VOLUME : next_peer(replication, VOLUME);
 }
 
-static inline unsigned next_peer(const struct replication *replication, unsigned peer)
-{
-    return peer_from(replication, peer + 1);
-}
-
-/* Returns true if this server can vouch that it has all acknowledged changes. */
+/* Returns true if this server is sure that it has all acknowledged changes. */
 static inline bool replication_vouches(const struct replication *replication)
 {
-    return replication->counts && replication->doubt_ms == 0;
+    return replication->in_sync && replication->doubt_ms == 0;
 }
 
 /* Enters the epoch, and stores it before any note mentions it. */
 void replication_enter_epoch(struct replication *replication, int64_t epoch, struct replication_actions *out);
 
-/* Fills in the common fields and sends the note. Takes ownership of its changes. */
-void replication_send(struct replication *replication, unsigned to, struct replication_note note,
-                      struct replication_actions *out);
+/* Appends a REPLICATION_SEND and returns its note, with the common fields set. The caller adds the other fields. */
+struct replication_note *replication_send(struct replication *replication, unsigned to,
+                                          enum replication_note_type type, struct replication_actions *out);
 
 /* ---- replication_log.c ---- */
 
@@ -51,7 +45,7 @@ void replication_fetch(struct replication *replication, unsigned from, struct re
 
 enum logs_relation {
     LOGS_APART,     /* the note does not connect to this log */
-    LOGS_SEARCHING, /* it narrowed the search: fetch again */
+    LOGS_SEARCHING, /* the note narrowed the search: fetch again */
     LOGS_JOINED,    /* this log is a prefix of the peer's */
 };
 
@@ -63,12 +57,12 @@ enum logs_relation replication_install(struct replication *replication, const st
 
 /* Returns the last in-sync set in this log. Appends members that are not in SERVERS to `unknown`, which may be
  * NULL. */
-uint64_t replication_counted(const struct replication *replication, struct buffer *unknown);
+uint64_t replication_last_set(const struct replication *replication, struct buffer *unknown);
 
 /* Returns true if the set is a majority, or if none is required. */
 bool replication_is_enough(const struct replication *replication, uint64_t servers);
 
-/* Returns true if the servers that answered must have all acknowledged changes. */
+/* Returns true if every acknowledged change is certainly at this server or at one that has answered. */
 bool replication_has_all(const struct replication *replication);
 
 /* Appends the names of these servers, with `between` after each but the last. Appends nothing with a volume. */
@@ -88,13 +82,13 @@ void replication_tick_candidate(struct replication *replication, uint64_t passed
 
 /* ---- replication_primary.c ---- */
 
-/* The takeover is done. */
+/* Makes the candidate the primary. */
 void replication_begin_reign(struct replication *replication, struct replication_actions *out);
 void replication_hear_as_primary(struct replication *replication, const struct replication_note *note,
                                  struct replication_actions *out);
 /* `slept_ms` is the length of a pause of this process before the tick, or 0. After a pause the peers' answers may
  * still be queued, so `passed_ms` is 0 and no peer is dropped. A long pause breaks connections and restarts the
- * time-outs. A short one does not, or frequent pauses would keep a dead peer for ever. */
+ * time-outs. A short one does not restart them: with frequent pauses a dead peer would never be dropped. */
 void replication_tick_primary(struct replication *replication, uint64_t passed_ms, uint64_t slept_ms,
                               struct replication_actions *out);
 

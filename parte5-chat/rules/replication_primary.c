@@ -5,28 +5,14 @@
 
 /* ---- taking writes ---- */
 
-static void send_changes(struct replication *replication, struct change *change, int64_t after_seq,
-                         int64_t after_epoch, struct replication_actions *out)
-{
-    for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
-        struct replication_note note = {.type = NOTE_CHANGES,
-                                        .after_seq = after_seq,
-                                        .after_epoch = after_epoch};
-        if (replication->members[peer].state != MEMBER_OUT) {
-            change_list_add(&note.changes, change);
-            replication_send(replication, peer, note, out);
-        }
-    }
-}
-
-/* Acknowledge nothing until a server of the previous in-sync set has recorded this reign. Otherwise that set could
- * restart without knowing of it. */
+/* Acknowledge nothing until a server of the previous in-sync set has recorded this reign. Otherwise the servers
+ * of that set could restart and continue without the writes of this reign. */
 static bool is_witnessed(struct replication *replication)
 {
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
         const struct replication_member *member = &replication->members[peer];
         if (!replication->witnessed && member->witness && member->acked >= replication->reign_seq) {
-            replication->witnessed = replication->counts = true;
+            replication->witnessed = replication->in_sync = true;
         }
     }
     return replication->witnessed;
@@ -34,12 +20,12 @@ static bool is_witnessed(struct replication *replication)
 
 static uint64_t in_sync_servers(const struct replication *replication)
 {
-    uint64_t counted = SERVER_BIT(replication->options.self);
+    uint64_t servers = SERVER_BIT(replication->options.self);
 
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
-        counted |= replication->members[peer].state == MEMBER_COUNTED ? SERVER_BIT(peer) : 0;
+        servers |= replication->members[peer].state == MEMBER_IN_SYNC ? SERVER_BIT(peer) : 0;
     }
-    return counted;
+    return servers;
 }
 
 /* Acknowledges and publishes, in order, the changes that every in-sync backup has flushed. */
@@ -50,7 +36,7 @@ static void advance(struct replication *replication, struct replication_actions 
 
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
         const struct replication_member *member = &replication->members[peer];
-        if (member->state == MEMBER_COUNTED && member->acked < least) {
+        if (member->state == MEMBER_IN_SYNC && member->acked < least) {
             least = member->acked;
         }
     }
@@ -70,15 +56,23 @@ static void advance(struct replication *replication, struct replication_actions 
 
 /* Sends before it records, so that all disks flush in parallel. If the primary dies in between, the write is
  * unacknowledged, and a successor may still adopt it. */
-static void append_write(struct replication *replication, const struct change *fields,
+static void append_write(struct replication *replication, struct change fields,
                          struct replication_actions *out)
 {
-    int64_t after_seq = chat_last_seq(replication->chat);
     int64_t after_epoch = chat_last_epoch(replication->chat);
-    struct change *change = change_number(fields, after_seq + 1, replication->epoch);
 
+    fields.seq = chat_last_seq(replication->chat) + 1;
+    fields.epoch = replication->epoch;
+    struct change *change = change_new(&fields);
     chat_apply(replication->chat, change);
-    send_changes(replication, change, after_seq, after_epoch, out);
+    for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
+        if (replication->members[peer].state != MEMBER_OUT) {
+            struct replication_note *note = replication_send(replication, peer, NOTE_CHANGES, out);
+            note->after_seq = change->seq - 1;
+            note->after_epoch = after_epoch;
+            change_list_add(&note->changes, change);
+        }
+    }
     replication_add(out, REPLICATION_RECORD, change);
     change_unref(change);
     advance(replication, out);
@@ -91,7 +85,7 @@ static void append_in_sync_set(struct replication *replication, struct replicati
 
     replication_add_names(replication, in_sync_servers(replication), ",", &set);
     replication->set_seq = chat_last_seq(replication->chat) + 1;
-    append_write(replication, &(struct change){.type = CHANGE_REIGN, .body = buffer_text(&set)}, out);
+    append_write(replication, (struct change){.type = CHANGE_REIGN, .body = buffer_text(&set)}, out);
     buffer_free(&set);
 }
 
@@ -110,7 +104,7 @@ int replication_submit(struct replication *replication, const struct change *cha
     }
     int code = chat_check(replication->chat, change, error);
     if (code == 0) {
-        append_write(replication, change, out);
+        append_write(replication, *change, out);
     }
     return code;
 }
@@ -126,12 +120,11 @@ bool replication_leads(const struct replication *replication)
 static void ping(struct replication *replication, unsigned peer, struct replication_actions *out)
 {
     const struct replication_member *member = &replication->members[peer];
-    struct replication_note note = {.type = NOTE_PING,
-                                    .committed = replication->committed,
-                                    .counted = member->state != MEMBER_OUT,
-                                    .said_ms = member->state == MEMBER_COUNTED ? member->said_ms : 0};
+    struct replication_note *note = replication_send(replication, peer, NOTE_PING, out);
 
-    replication_send(replication, peer, note, out);
+    note->committed = replication->committed;
+    note->counted = member->state != MEMBER_OUT;
+    note->ack_ms = member->state == MEMBER_IN_SYNC ? member->ack_ms : 0;
 }
 
 /* The servers that answered form the new in-sync set. The epoch's first change makes this log more advanced than any
@@ -139,19 +132,19 @@ static void ping(struct replication *replication, unsigned peer, struct replicat
 void replication_begin_reign(struct replication *replication, struct replication_actions *out)
 {
     int64_t last_seq = chat_last_seq(replication->chat);
-    uint64_t counted = replication_counted(replication, NULL);
+    uint64_t previous = replication_last_set(replication, NULL);
 
     replication->role = ROLE_PRIMARY;
     replication->witnessed = replication->options.names == NULL || replication->options.majority ||
-                             replication->gives_up || (counted & SERVER_BIT(replication->options.self));
-    replication->counts = replication->witnessed;
+                             replication->gives_up || (previous & SERVER_BIT(replication->options.self));
+    replication->in_sync = replication->witnessed;
     replication->gives_up = false;
     replication->reign_seq = last_seq + 1;
     replication->committed = replication->committed < last_seq ? replication->committed : last_seq;
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
-        enum member_state state = replication->answered & SERVER_BIT(peer) ? MEMBER_COUNTED : MEMBER_OUT;
+        enum member_state state = replication->answered & SERVER_BIT(peer) ? MEMBER_IN_SYNC : MEMBER_OUT;
         replication->members[peer] =
-            (struct replication_member){state, .witness = counted & SERVER_BIT(peer)};
+            (struct replication_member){state, .witness = previous & SERVER_BIT(peer)};
     }
     replication_add(out, REPLICATION_LEADING, NULL);
     append_in_sync_set(replication, out);
@@ -166,29 +159,30 @@ static void hear_ack(struct replication *replication, const struct replication_n
     struct replication_member *member = &replication->members[note->from];
 
     if (note->seq > chat_last_seq(replication->chat)) {
-        return; /* an impossible ACK */
+        return; /* the peer cannot have more than the primary */
     }
-    bool counted = member->state == MEMBER_COUNTED && member->said_ms > 0;
-    member->said_ms = note->said_ms;
+    bool was_confirmed = member->state == MEMBER_IN_SYNC && member->ack_ms > 0;
+    member->ack_ms = note->ack_ms;
     if (note->seq > member->acked) {
         member->acked = note->seq;
         member->waited_ms = 0;
     }
     if (member->state == MEMBER_JOINING && member->acked >= replication->committed &&
         member->acked >= replication->reign_seq) {
-        member->state = MEMBER_COUNTED;
+        member->state = MEMBER_IN_SYNC;
         replication_add(out, REPLICATION_RETURNED, NULL)->to = note->from;
         if (replication->options.names != NULL) {
             append_in_sync_set(replication, out);
         }
     }
-    if (member->state == MEMBER_COUNTED && !counted) { /* it must know this before the first OK */
+    if (member->state == MEMBER_IN_SYNC &&
+        !was_confirmed) { /* the backup must learn that it is in sync before a client gets OK */
         ping(replication, note->from, out);
     }
     advance(replication, out);
 }
 
-/* Budhiraja et al.: a server that returns is given the state before it is a backup again. */
+/* Budhiraja et al.: a returning server gets the state before it becomes a backup again. */
 static void hear_fetch(struct replication *replication, const struct replication_note *note,
                        struct replication_actions *out)
 {
@@ -234,7 +228,7 @@ void replication_tick_primary(struct replication *replication, uint64_t passed_m
                 replication_begin_takeover(replication, out);
                 return;
             }
-            dropped |= member->state == MEMBER_COUNTED;
+            dropped |= member->state == MEMBER_IN_SYNC;
             *member = (struct replication_member){.state = MEMBER_OUT, .witness = member->witness};
             replication_add(out, REPLICATION_DROPPED, NULL)->to = peer;
         }

@@ -10,7 +10,7 @@
  * answer.
  *
  * The price: while the last in-sync server is down, the others answer only reads, until an operator gives it up
- * (replication_give_up). And it does not help against a partition: see bully.c.
+ * (replication_give_up). The sets do not help against a partition: see bully.c.
  *
  * With `majority` the sets are not needed. More than half of all servers must store each write and answer each
  * takeover. Any two majorities share a server (Gifford 1979), so two primaries cannot both acknowledge writes.
@@ -67,11 +67,11 @@ void replication_add_names(const struct replication *replication, uint64_t serve
 /* ---- the last set in the log ---- */
 
 /* If the log has no set (a new chat, or data of an earlier version), any server may have been in sync. */
-uint64_t replication_counted(const struct replication *replication, struct buffer *unknown)
+uint64_t replication_last_set(const struct replication *replication, struct buffer *unknown)
 {
     const struct change *reign = replication->chat->reign;
     struct text set = reign != NULL ? reign->body : (struct text){0};
-    uint64_t counted = 0;
+    uint64_t servers = 0;
 
     if (set.length == 0 || replication->options.names == NULL || replication->options.majority) {
         return all_servers(replication);
@@ -80,12 +80,12 @@ uint64_t replication_counted(const struct replication *replication, struct buffe
         struct text name = text_take(&set, ',');
         unsigned server = find_server(replication, name);
         if (server != NO_SERVER) {
-            counted |= SERVER_BIT(server);
+            servers |= SERVER_BIT(server);
         } else if (unknown != NULL) {
             add_name(unknown, name, ", ");
         }
     }
-    return counted;
+    return servers;
 }
 
 static uint64_t present_servers(const struct replication *replication)
@@ -110,14 +110,14 @@ bool replication_has_all(const struct replication *replication)
     if (replication->options.names == NULL || replication->gives_up) {
         return true;
     }
-    return (replication_counted(replication, NULL) & (replication->vouching | self)) != 0 ||
+    return (replication_last_set(replication, NULL) & (replication->vouching | self)) != 0 ||
            !replication_missing(replication, NULL);
 }
 
 bool replication_missing(const struct replication *replication, struct buffer *names)
 {
     struct buffer missing = {0};
-    uint64_t absent = replication_counted(replication, &missing) & ~present_servers(replication);
+    uint64_t absent = replication_last_set(replication, &missing) & ~present_servers(replication);
 
     replication_add_names(replication, absent, ", ", &missing);
     bool any = missing.length > 0;

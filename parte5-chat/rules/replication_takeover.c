@@ -1,5 +1,5 @@
 /* The takeover. The candidate asks all servers, which then reject earlier epochs. It adopts the most advanced log,
- * and leads once that must contain all acknowledged changes (replication_sets.c). */
+ * and leads once that log certainly contains all acknowledged changes (replication_sets.c). */
 #include "parte5-chat/rules/replication_parts.h"
 
 static bool is_further(const struct replication_member *member, int64_t epoch, int64_t seq)
@@ -10,7 +10,7 @@ static bool is_further(const struct replication_member *member, int64_t epoch, i
 /* Reports the set of missing servers whenever it changes. */
 static void wait_for_others(struct replication *replication, struct replication_actions *out)
 {
-    uint64_t needed = SERVER_BIT(replication->options.self) | replication_counted(replication, NULL);
+    uint64_t needed = SERVER_BIT(replication->options.self) | replication_last_set(replication, NULL);
     uint64_t waits_for = needed & ~replication->answered;
 
     if (waits_for != replication->waits_for) {
@@ -48,7 +48,7 @@ static void choose_log(struct replication *replication, struct replication_actio
 static void ask_all(struct replication *replication, struct replication_actions *out)
 {
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
-        replication_send(replication, peer, (struct replication_note){.type = NOTE_ASK}, out);
+        replication_send(replication, peer, NOTE_ASK, out);
     }
 }
 
@@ -82,7 +82,7 @@ void replication_step_down(struct replication *replication)
     replication->primary = replication->options.self;
     replication->is_prefix = false;
     replication->fetching_ms = 0;
-    replication->counts_until_ms = 0;
+    replication->in_sync_until_ms = 0;
     replication->agreed = replication->disputed = 0;
     replication->waits_for = 0;
     replication->gives_up = false;
@@ -98,7 +98,7 @@ static void hear_answer(struct replication *replication, const struct replicatio
     replication->vouching |= note->counted ? SERVER_BIT(note->from) : 0;
     member->seq = note->seq;
     member->last_epoch = note->last_epoch;
-    if (note->committed > replication->committed) { /* avoids publishing them again */
+    if (note->committed > replication->committed) { /* committed changes are not published again */
         replication->committed = note->committed;
     }
     if (replication->answered == replication->options.peers || replication->waits_for != 0) {
@@ -149,8 +149,8 @@ void replication_tick_candidate(struct replication *replication, uint64_t passed
     }
 }
 
-/* A server that is given up may have led in several unknown epochs. Skip past them, so that its log loses if it
- * returns. */
+/* A server that is given up may have led in several unknown epochs. The new epoch skips past them, so that its
+ * log is never adopted if it returns. */
 #define UNKNOWN_REIGNS_MAX 1000
 
 int replication_give_up(struct replication *replication, struct text names, struct replication_actions *out,

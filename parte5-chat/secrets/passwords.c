@@ -5,7 +5,7 @@
 #include <sodium.h>
 #include <utlist.h>
 
-_Static_assert(PASSWORD_HASH_SIZE == crypto_pwhash_STRBYTES, "the text of a hash");
+_Static_assert(PASSWORD_HASH_SIZE == crypto_pwhash_STRBYTES, "an encoded hash must fit");
 
 static const unsigned long long operations = crypto_pwhash_OPSLIMIT_INTERACTIVE;
 static const size_t memory = crypto_pwhash_MEMLIMIT_INTERACTIVE;
@@ -53,7 +53,7 @@ static void compare(struct password_task *task)
     if (read_base64(text_take(&rest, '$'), salt, sizeof salt) && read_base64(rest, stored, sizeof stored)) {
         task->no_memory = crypto_pwhash(computed, sizeof computed, task->password, task->length, salt,
                                         operations, memory, crypto_pwhash_ALG_ARGON2ID13) != 0;
-        task->done = !task->no_memory && sodium_memcmp(computed, stored, sizeof stored) == 0;
+        task->succeeded = !task->no_memory && sodium_memcmp(computed, stored, sizeof stored) == 0;
     }
 }
 
@@ -62,9 +62,9 @@ static void work(uv_work_t *request)
     struct password_task *task = container_of(request, struct password_task, request);
 
     if (task->makes_hash) {
-        task->done = crypto_pwhash_str_alg(task->hash, task->password, task->length, operations, memory,
-                                           crypto_pwhash_ALG_ARGON2ID13) == 0;
-        task->no_memory = !task->done;
+        task->succeeded = crypto_pwhash_str_alg(task->hash, task->password, task->length, operations, memory,
+                                                crypto_pwhash_ALG_ARGON2ID13) == 0;
+        task->no_memory = !task->succeeded;
     } else {
         compare(task);
     }

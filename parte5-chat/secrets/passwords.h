@@ -9,7 +9,7 @@
 
 #include <uv.h>
 
-#define PASSWORD_HASH_SIZE 128 /* bytes of the text of a hash, with its NUL */
+#define PASSWORD_HASH_SIZE 128 /* bytes of an encoded hash, with its NUL */
 #define PASSWORDS_AT_ONCE  2   /* 64 MiB each */
 #define PASSWORDS_WAITING  200
 
@@ -17,12 +17,12 @@
 struct password_task {
     uv_work_t request;
     struct passwords *passwords;
-    struct password_task *prev, *next; /* while it waits for its turn */
+    struct password_task *prev, *next; /* links the queue */
     char password[CHAT_PASSWORD_MAX + 1];
     size_t length;
-    bool makes_hash;               /* else it compares with one */
+    bool makes_hash;               /* false: the task compares the password with `hash` */
     char hash[PASSWORD_HASH_SIZE]; /* the result, or the hash to compare with */
-    bool done;                     /* the hash was made, or the password matches */
+    bool succeeded;                /* the hash was made, or the password matches */
     bool no_memory;                /* the hash could not be computed, so the password may be right */
 
     /* Called once on the loop, after the password is wiped. May free the task. */

@@ -1,6 +1,7 @@
 #include "parte5-chat/secrets/tokens.h"
 
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/json.h"
 #include "common/uuid.h"
 #include "common/words.h"
@@ -8,7 +9,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <jwt.h>
-#include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,13 +30,13 @@ static bool set_user(struct claims *claims, const char *name)
     return true;
 }
 
-/* libjwt 3 replaced the whole API, so two functions exist twice. sign returns a token that the caller frees, or NULL.
- * verify checks the signature and reads `user` and `exp`. */
+/* libjwt 3 replaced the whole API, so sign and verify exist twice. sign returns a token that the caller frees, or
+ * NULL. verify checks the signature and reads `user` and `exp`. */
 #if defined(JWT_VERSION_MAJOR) && JWT_VERSION_MAJOR >= 3
 
 /* ---- libjwt 3 ---- */
 
-/* It accepts keys only as JSON Web Keys (RFC 7517). */
+/* This version accepts keys only as JSON Web Keys (RFC 7517). */
 static jwk_set_t *import_key(const struct token_key *key)
 {
     char base64[2 * TOKEN_KEY_MAX];
@@ -115,7 +115,7 @@ static char *sign(const struct token_key *key, const struct claims *claims)
 }
 
 /* These versions use the algorithm that the token names, even `none`, and would read the secret as an RSA key. So the
- * header is checked first, and without libjwt: version 2 decodes no signed token without a key. */
+ * header is checked first, and without libjwt, because version 2 decodes no signed token without a key. */
 static bool names_hs256(struct text token)
 {
     struct text base64 = text_take(&token, '.');
@@ -189,7 +189,7 @@ bool token_check(const struct token_key *key, struct text token, int64_t now_s,
 /* ---- the secret ---- */
 
 #define FILE_KEY_LENGTH 32
-#define FILE_LENGTH     (2 * FILE_KEY_LENGTH + 1) /* in hexadecimal digits, and a line break */
+#define FILE_LENGTH     (2 * FILE_KEY_LENGTH + 1) /* the key in hexadecimal digits, and a line break */
 
 int token_key_from_text(struct token_key *key, struct text secret, struct error *error)
 {
@@ -212,41 +212,25 @@ static int refuse_errno(const char *path, int reason, struct error *error)
     return error_set_errno(error, ERROR_FILE, reason, "%.240s cannot be used", path);
 }
 
-static int write_fresh(int descriptor)
+/* Writes a random key to a temporary file and links that to `path`. Readers never see a partial file, and the first of
+ * several writers wins. Returns 0 or an errno. */
+static int make_file(const char *folder, const char *path)
 {
+    const char *fresh = PATH_OF("%s.%s", path, uuid_new().text);
     unsigned char bytes[FILE_KEY_LENGTH];
-    char digits[FILE_LENGTH + 1];
+    char digits[FILE_LENGTH];
 
     randombytes_buf(bytes, sizeof bytes);
     sodium_bin2hex(digits, sizeof digits, bytes, sizeof bytes);
     digits[FILE_LENGTH - 1] = '\n';
-    errno = EIO; /* a short write sets no errno */
-    bool written = write(descriptor, digits, FILE_LENGTH) == FILE_LENGTH && fsync(descriptor) == 0;
-    int reason = written ? 0 : errno;
+    int reason = file_replace(fresh, (struct text){digits, FILE_LENGTH}, 0600);
     sodium_memzero(bytes, sizeof bytes);
     sodium_memzero(digits, sizeof digits);
-    return reason;
-}
-
-/* Writes a temporary file and links it to `jwt_secret`. Readers never see a partial file, and the first of several
- * writers wins. */
-static int make_file(const char *folder, const char *path, struct error *error)
-{
-    char fresh[PATH_MAX];
-
-    snprintf(fresh, sizeof fresh, "%s/jwt_secret.%s", folder, uuid_new().text);
-    int descriptor = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (descriptor < 0) {
-        return refuse_errno(path, errno, error);
-    }
-    int reason = write_fresh(descriptor);
-    close(descriptor);
     if (reason == 0 && link(fresh, path) != 0 && errno != EEXIST) {
         reason = errno;
     }
     unlink(fresh);
-    reason = reason == 0 ? directory_flush(folder) : reason;
-    return reason == 0 ? 0 : refuse_errno(path, reason, error);
+    return reason == 0 ? directory_flush(folder) : reason;
 }
 
 static int read_key(int descriptor, const char *path, struct token_key *key, struct error *error)
@@ -278,14 +262,11 @@ int token_key_from_folder(struct token_key *key, const char *folder, struct erro
     if (snprintf(path, sizeof path, "%s/jwt_secret", folder) > (int)sizeof path - UUID_LENGTH - 2) {
         return refuse_errno(folder, ENAMETOOLONG, error);
     }
-    int descriptor = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    if (descriptor < 0 && errno == ENOENT) {
-        int code = make_file(folder, path, error);
-        if (code != 0) {
-            return code;
-        }
-        descriptor = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    int reason = access(path, F_OK) != 0 && errno == ENOENT ? make_file(folder, path) : 0;
+    if (reason != 0) {
+        return refuse_errno(path, reason, error);
     }
+    int descriptor = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (descriptor < 0) {
         return refuse_errno(path, errno, error);
     }

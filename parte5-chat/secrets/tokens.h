@@ -8,7 +8,7 @@
 #include "parte5-chat/rules/names.h"
 #include "parte5-chat/wire/chat_message.h"
 
-#define TOKEN_KEY_MIN 32 /* bytes: as many as the signature has (RFC 7518, section 3.2) */
+#define TOKEN_KEY_MIN 32 /* bytes; a key must be as long as the signature (RFC 7518, section 3.2) */
 #define TOKEN_KEY_MAX 1024
 
 struct token_key {

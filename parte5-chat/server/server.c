@@ -1,7 +1,6 @@
 #include "parte5-chat/server/server.h"
 
 #include "common/container_of.h"
-#include "common/memory.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -20,7 +19,7 @@ const struct zmq_options server_clients_options = {.type = ZMQ_DEALER,
  *
  * On a full disk, memory is rolled back to match the files. To other servers this looks like a crash and a restart.
  * A replicating server falls silent, so that the others continue without it. The leader of a shared volume stays,
- * because no other server has more space. Both resume when space is available.
+ * because no other server has more space. In both modes writes resume when space is available.
  *
  * After any other failure a replicating server needs a restart on a working disk. */
 
@@ -78,7 +77,7 @@ const char *server_refusal_reason(const struct server *server)
     uint64_t since_ms = now_ms - server->disk_since_ms;
 
     if (server->waits_since_ms > 0 && now_ms - server->waits_since_ms >= 2 * server->timeout_ms) {
-        return server->wait_refusal;
+        return server->majority ? CHAT_NO_MAJORITY : server->wait_refusal;
     }
     if (server->disk == DISK_WRITABLE ||
         (server->mute && server->members.count > 1 && since_ms < 2 * server->timeout_ms)) {
@@ -136,7 +135,7 @@ static void trace_change(struct server *server, const struct change *change)
     }
 }
 
-/* The current epoch may be later than the change's. */
+/* Logs the current epoch, which may be later than the change's. */
 static void log_reply(struct server *server, const struct change *change)
 {
     struct log *log = &server->process.log;
@@ -180,7 +179,7 @@ void server_send_frames(struct server *server, struct zmq_socket *to, const stru
 
 void server_depends_on(struct server *server, int64_t seq)
 {
-    server->outgoing->prev->depends_on = seq; /* the last of the list */
+    server->outgoing->prev->depends_on = seq; /* in utlist, the head's prev is the last item */
 }
 
 void server_send(struct server *server, struct zmq_socket *to, const struct text *frames, size_t count,
@@ -252,8 +251,8 @@ static void send_outgoing(struct server *server, int64_t seq)
     for (struct outgoing *outgoing = server->outgoing, *next; outgoing != NULL; outgoing = next) {
         next = outgoing->next;
         if (outgoing->depends_on <= seq) {
-            /* The socket counts messages that cannot be sent. */
-            (void)zmq_socket_send(outgoing->to, outgoing->frames, outgoing->count, NULL);
+            (void)zmq_socket_send(outgoing->to, outgoing->frames, outgoing->count,
+                                  NULL); /* as if the network lost it */
             forget_outgoing(server, outgoing);
         }
     }
@@ -265,7 +264,7 @@ static void commit(struct server *server)
     server_send_batches(server);
     if (server->disk == DISK_WRITABLE && store_is_dirty(&server->store)) {
         log_flush(&server->process.log); /* the log must have every change that reaches the disk */
-        send_outgoing(server, server->store.flushed); /* these need not wait */
+        send_outgoing(server, server->store.flushed); /* these messages need not wait for the flush */
         write_all(server);
     }
     for (size_t i = 0; i < server->answered.count; i++) {
@@ -351,7 +350,7 @@ static void log_member(struct server *server, unsigned number, enum log_level le
     }
 }
 
-/* Sets aside the changes after `seq`. */
+/* Sets aside `gone`, the changes after `seq`. */
 static void cut(struct server *server, int64_t seq, const struct change_list *gone)
 {
     const char *kept = store_cut(&server->store, seq, gone);
@@ -376,7 +375,6 @@ static void count_majority(struct server *server)
         server->waits_since_ms = 0;
     } else if (server->majority && server->waits_since_ms == 0) {
         server->waits_since_ms = server_rules_ms(server);
-        snprintf(server->wait_refusal, sizeof server->wait_refusal, "%s", CHAT_NO_MAJORITY);
     }
 }
 
@@ -399,13 +397,9 @@ static void report_missing_servers(struct server *server)
     }
     buffer_add_string(&names, server->loading_peers != 0 ? ")" : "");
     server->waits_since_ms = server->waits_since_ms > 0 ? server->waits_since_ms : server_rules_ms(server);
-    if (server->majority) {
-        snprintf(server->wait_refusal, sizeof server->wait_refusal, "%s", reason);
-    } else {
-        snprintf(server->wait_refusal, sizeof server->wait_refusal,
-                 "nothing is written until these are back, which may have what was acknowledged last: %.*s",
-                 (int)(names.length < 200 ? names.length : 200), names.bytes);
-    }
+    snprintf(server->wait_refusal, sizeof server->wait_refusal,
+             "nothing is written until these are back, which may have what was acknowledged last: %.200s",
+             buffer_string(&names));
     text_make_printable(server->wait_refusal); /* a name may have been cut */
     if (log_begin(&server->process.log, LOG_WARNING, "elect")) {
         log_string(&server->process.log, "state", "waits");

@@ -38,7 +38,7 @@ struct server_mode {
      * server writes to its disk. */
     bool (*holds_fence)(const struct server *);
 
-    /* Called for COORDINATION_LEAD and COORDINATION_STEP_DOWN. */
+    /* Carry out COORDINATION_LEAD and COORDINATION_STEP_DOWN. */
     void (*lead)(struct server *, int64_t epoch);
     void (*step_down)(struct server *);
     /* Called after a failed commit. */
@@ -53,7 +53,7 @@ extern const struct server_mode server_replicated, server_shared;
 struct taking_over {
     uv_work_t work;
     bool busy;
-    int64_t fence; /* of the new reign */
+    int64_t fence; /* the number of the new reign */
 
     /* Owned by the thread while `busy` is set. */
     struct chat_store store;
@@ -68,7 +68,7 @@ struct server_clock {
     int64_t drift_ppm; /* microseconds gained per second */
     int64_t since_us;
     struct berkeley_member member;
-    int64_t epoch, round;   /* of the last correction */
+    int64_t epoch, round;   /* the round of the last correction */
     struct berkeley rounds; /* used while this server is the coordinator */
 };
 
@@ -85,17 +85,17 @@ struct server_accounts {
 enum server_disk {
     DISK_WRITABLE,
     DISK_FULL,
-    DISK_LOST, /* its content is unknown: see store.h */
+    DISK_LOST, /* the content of the disk is unknown: see store.h */
 };
 
 struct server {
     const struct server_mode *mode;
     struct chat_process process;
     struct chat_members members;
-    struct text names[SERVERS_MAX + 1]; /* of the members, by number */
+    struct text names[SERVERS_MAX + 1]; /* the members' names, by number */
     unsigned self;                      /* this server's number */
-    uint64_t timeout_ms, patience_ms;
-    bool majority; /* QUORUM=majority */
+    uint64_t timeout_ms, patience_ms;   /* HEARTBEAT_TIMEOUT_MS, REPLICATION_TIMEOUT_MS */
+    bool majority;                      /* QUORUM=majority */
 
     struct zmq_socket clients;                /* ZMQ_DEALER at the broker: [client][][request or answer] */
     struct zmq_socket publisher;              /* ZMQ_PUB at the proxy: [topic][publication] */
@@ -108,24 +108,24 @@ struct server {
     struct replication replication;
     struct chat_store store;
     enum server_disk disk;
-    uint64_t disk_since_ms, next_try_ms; /* the failed commit; the next probe for space */
-    bool mute;                           /* out of election and replication after a failed commit */
-    uint64_t waits_since_ms;             /* since when it waits for other servers; else 0 */
-    char wait_refusal[300];              /* the refusal that clients get meanwhile */
+    uint64_t disk_since_ms, next_try_ms; /* the times of the failed commit and of the next probe for space */
+    bool mute;               /* after a failed commit: takes no part in elections and replication */
+    uint64_t waits_since_ms; /* when this server began to wait for missing servers; else 0 */
+    char wait_refusal[300];  /* the refusal that names the missing servers */
     struct server_clock clock;
-    uint64_t recorded;          /* clients' changes since the start */
-    uv_prepare_t commit;        /* before the loop waits */
-    struct bad_network network; /* on the way from other servers and the reference server */
+    uint64_t recorded;          /* the number of clients' changes since the start */
+    uv_prepare_t commit;        /* commits before the loop waits */
+    struct bad_network network; /* applies to messages from other servers and the reference server */
     uint64_t next_heartbeat_ms;
     bool ranked;                         /* the reference server has confirmed the rank */
-    char lists_warning[CHAT_REASON_MAX]; /* its last warning about different SERVERS */
+    char lists_warning[CHAT_REASON_MAX]; /* the reference server's last warning about SERVERS */
     bool loading;                        /* this server is loading its files */
-    uint64_t loading_peers;              /* the set of peers that are loading theirs */
+    uint64_t loading_peers;              /* the set of peers that are loading their files */
 
     struct pending_write *pending_writes;             /* a uthash table, by request id; owned */
-    struct outgoing *outgoing;                        /* a list, sent after the next commit; owned */
+    struct outgoing *outgoing;                        /* a list of messages that wait for the commit; owned */
     struct change_list answered;                      /* the changes that `outgoing` acknowledges */
-    struct replication_note batches[SERVERS_MAX + 1]; /* the batch for each peer */
+    struct replication_note batches[SERVERS_MAX + 1]; /* the note that is being collected for each peer */
     uint64_t batched;                                 /* the set of peers that have a batch */
     int64_t sent_seq[SERVERS_MAX + 1];                /* the last change sent to each peer */
 
@@ -157,7 +157,6 @@ extern const struct zmq_options server_clients_options;
 /* Advances the Lamport clock to that of the stored changes. */
 void server_restore_clock(struct server *server);
 
-/* Returns the reason why writes are refused now. */
 const char *server_refusal_reason(const struct server *server);
 
 void server_do_replication(struct server *server, struct replication_actions *list);
@@ -168,8 +167,8 @@ void server_log_epoch(struct server *server, const char *event, const char *stat
 void server_send_frames(struct server *server, struct zmq_socket *to, const struct text *frames,
                         size_t count);
 
-/* Declares that the last message of server_send_frames depends only on changes up to `seq`. If these are flushed, it leaves
- * before the commit. */
+/* Declares that the last message of server_send_frames depends only on the changes up to `seq`. If they are flushed,
+ * the message is sent before the commit. */
 void server_depends_on(struct server *server, int64_t seq);
 
 /* Stamps and encodes the message, and passes it to server_send_frames after `frames`. */
@@ -179,7 +178,6 @@ void server_send(struct server *server, struct zmq_socket *to, const struct text
 /* Logs the acknowledgement of a change, once the change is on disk. */
 void server_trace_reply(struct server *server, struct change *change);
 
-/* Discards the messages that wait for the commit. */
 void server_drop_outgoing(struct server *server);
 
 /* ---- server_clients.c ---- */
@@ -196,8 +194,8 @@ void server_forget_pending_writes(struct server *server, bool all);
 /* Forgets all pending writes, and refuses those that are not in the chat. */
 void server_refuse_pending_writes(struct server *server, const char *why);
 
-/* Reads ACCOUNTS, TOKEN_HOURS and JWT_SECRET, or exits. Without JWT_SECRET the secret is a file in `folder`, which
- * must then not be NULL. */
+/* Reads ACCOUNTS, TOKEN_HOURS and JWT_SECRET, or exits. Without JWT_SECRET the secret is a file in `folder`.
+ * If `folder` is NULL, JWT_SECRET is required. */
 void server_open_accounts(struct server *server, const char *folder);
 
 /* ---- server_peers.c ---- */
@@ -221,7 +219,6 @@ bool server_forward(struct server *server, const struct text *frames, size_t cou
 /* Copies the note and sends it after the next commit, possibly in a batch. */
 void server_send_note(struct server *server, unsigned to, const struct replication_note *note);
 
-/* Discards all batches. */
 void server_drop_batches(struct server *server);
 
 /* Sends the batches that need not wait for an acknowledgement. */

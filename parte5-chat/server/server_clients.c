@@ -129,7 +129,7 @@ struct pending_write {
     enum chat_service service;
     enum chat_encoding encoding;
     bool has_client_id;                   /* the client chose the id, so the answer repeats it */
-    char login_user[NAME_MAX_LENGTH + 1]; /* for a login with a password: the user of the token; else "" */
+    char login_user[NAME_MAX_LENGTH + 1]; /* the user who gets a token in the answer, or "" */
     uint64_t since_ms;
     size_t count;
     struct text frames[ZMQ_FRAMES_MAX]; /* the bytes follow the struct */
@@ -169,11 +169,10 @@ void server_forget_pending_writes(struct server *server, bool all)
 
 static struct chat_message answer_to(const struct pending_write *pending)
 {
-    return (
-        struct chat_message){.service = pending->service,
-                             .encoding = pending->encoding,
-                             .request_id = {pending->request_id, pending->has_client_id ? UUID_LENGTH : 0},
-                             .status = STATUS_OK};
+    struct text request_id = {pending->request_id, pending->has_client_id ? UUID_LENGTH : 0};
+
+    return (struct chat_message){pending->service, pending->encoding, .request_id = request_id,
+                                 .status = STATUS_OK};
 }
 
 void server_refuse_pending_writes(struct server *server, const char *why)
@@ -183,7 +182,7 @@ void server_refuse_pending_writes(struct server *server, const char *why)
         if (!is_applied(server, text_of(pending->request_id))) {
             struct chat_message answer = answer_to(pending);
             answer = chat_message_refusal(&answer, why);
-            refusal_set_outcome(&answer, true); /* a backup may have it */
+            refusal_set_outcome(&answer, true); /* a backup may have the change */
             server_send(server, &server->clients, pending->frames, pending->count, &answer, CHAT_ANSWER);
         }
     }
@@ -271,7 +270,7 @@ static bool server_leads(const struct server *server)
     return server->mode->may_serve(server) && replication_leads(&server->replication);
 }
 
-/* Forwards a request to the leader, at most once. */
+/* Forwards a request to the leader, unless a backup has forwarded it already. */
 static bool forward(struct server *server, const struct client_request *request)
 {
     return !request->forwarded && server_forward(server, request->frames, request->count);
@@ -299,7 +298,7 @@ static void answer_request(struct server *server, const struct client_request *r
         submit_write(server, request, change);
     } else if (writes) {
         forward_or_refuse(server, request);
-    } else if (request->forwarded && !leads) { /* a newer primary may have more */
+    } else if (request->forwarded && !leads) { /* a newer primary may have later changes */
         refuse(server, request, CHAT_NO_PRIMARY);
     } else if (leads || replication_is_current(&server->replication, server_rules_ms(server)) ||
                !forward(server, request)) {
@@ -310,7 +309,7 @@ static void answer_request(struct server *server, const struct client_request *r
 /* ---- passwords ---- */
 
 /* With ACCOUNTS=passwords, the leader hashes the password of `register` and `login` in another thread (passwords.c).
- * Afterwards it checks again that it leads. The content of these requests is never logged. */
+ * Afterwards the server checks that it still leads. The content of these requests is never logged. */
 
 #define PASSWORD_REQUEST_MAX 16384 /* bytes */
 
@@ -323,7 +322,7 @@ struct password_request {
     char request_id[UUID_LENGTH + 1], user[NAME_MAX_LENGTH + 1];
     size_t count;
     struct text frames[ZMQ_FRAMES_MAX]; /* the envelope and the request */
-    char *bytes;                        /* of the frames; owned */
+    char *bytes;                        /* the frames' content; owned */
 };
 
 /* A JSON request leaves a copy of its password in `unpacked`. */
@@ -352,7 +351,7 @@ static void forget_entry(struct password_request *entry)
     free(entry);
 }
 
-/* A retry must have the same password, because it receives the answer. */
+/* A retry receives the answer to the first attempt, so it must have the same password. */
 static struct password_request *find_retry(struct password_request *entry, const struct chat_message *message)
 {
     for (; entry != NULL && message->request_id.length > 0; entry = entry->next) {
@@ -394,8 +393,8 @@ static void finish_password_request(struct server *server, const struct client_r
         change.body = text_of(task->hash);
         submit_write(server, request, change);
     } else if (!must_wait(server, request)) { /* checked again, or parallel guesses would bypass the delay */
-        accounts_note(&server->accounts.tries, change.user, task->done, clock_monotonic_ms());
-        if (task->done) {
+        accounts_record(&server->accounts.tries, change.user, task->succeeded, clock_monotonic_ms());
+        if (task->succeeded) {
             submit_write(server, request, change);
         } else { /* one text for both causes, so that it does not reveal which users exist */
             refuse(server, request, "wrong user or password");
@@ -429,10 +428,8 @@ static void check_password(struct server *server, const struct client_request *r
     *entry = (struct password_request){.server = server,
                                        .service = message->service,
                                        .task.on_done = on_password_checked};
-    memcpy(entry->user, message->user.bytes, message->user.length);
-    if (message->request_id.length > 0) {
-        memcpy(entry->request_id, message->request_id.bytes, UUID_LENGTH);
-    }
+    text_copy(entry->user, sizeof entry->user, message->user);
+    text_copy(entry->request_id, sizeof entry->request_id, message->request_id);
     keep_frames(entry, request);
     DL_APPEND(server->accounts.hashing, entry);
     int code = message->service == SERVICE_REGISTER
@@ -457,7 +454,7 @@ static void hear_password_request(struct server *server, const struct client_req
         refuse(server, request, "far more than a name and a password");
     } else if (!server_leads(server)) {
         forward_or_refuse(server, request);
-    } else if (retried != NULL) { /* its envelope may be new */
+    } else if (retried != NULL) { /* the retry may have a new envelope */
         free_frames(retried);
         keep_frames(retried, request);
     } else if (registers && is_applied(server, message->request_id) &&
@@ -489,15 +486,13 @@ void server_open_accounts(struct server *server, const char *folder)
     struct chat_process *process = &server->process;
     struct server_accounts *accounts = &server->accounts;
     struct error error;
-    uint64_t seed;
 
     accounts->on = process_read_choice(process, "ACCOUNTS", kinds) == 1;
     accounts->token_s = 3600 * process_read_int(process, "TOKEN_HOURS", 1, 24 * 366, 8);
     if (accounts->on) {
         process_require(process, passwords_open(&accounts->passwords, &process->runtime.loop, &error),
                         &error);
-        randombytes_buf(&seed, sizeof seed);
-        accounts_init(&accounts->tries, seed);
+        randombytes_buf(&accounts->tries.seed, sizeof accounts->tries.seed);
         process_require(process, open_key(&accounts->key, folder, &error), &error);
     }
 }

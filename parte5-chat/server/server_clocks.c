@@ -19,6 +19,7 @@
 #include "parte5-chat/wire/chat_message_table.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define CLOCK_SPREAD_MS  10000 /* a clock farther from the others is not averaged */
 #define CLOCK_NOTABLE_MS 20
@@ -51,8 +52,7 @@ int64_t server_now_ms(const struct server *server)
     int64_t wall_us = clock_wall_us();
     int64_t now_ms = wall_us / 1000 + ahead_ms(&server->clock, wall_us);
 
-    now_ms = now_ms > 0 ? now_ms : 0; /* stay within the range of a timestamp */
-    return now_ms < MOMENT_MAX ? now_ms : MOMENT_MAX;
+    return MIN(MAX(now_ms, 0), MOMENT_MAX); /* the range of a timestamp */
 }
 
 static enum log_level level_of(int64_t off_ms)

@@ -42,7 +42,7 @@ static bool join(struct replication_note *batch, const struct replication_note *
         return true;
     }
     if (note->type == NOTE_ACK) {
-        *batch = *note; /* it has no changes */
+        *batch = *note; /* an ACK owns no changes */
         return true;
     }
     return false;
@@ -76,14 +76,14 @@ static void flush_batch(struct server *server, unsigned to)
     if (server->batched & SERVER_BIT(to)) {
         server->batched &= ~SERVER_BIT(to);
         send_note(server, to, &server->batches[to]);
-        replication_note_free(&server->batches[to]);
+        change_list_free(&server->batches[to].changes);
     }
 }
 
 void server_drop_batches(struct server *server)
 {
     for (unsigned to = 1; to <= server->members.count; to++) {
-        replication_note_free(&server->batches[to]);
+        change_list_free(&server->batches[to].changes);
         server->sent_seq[to] = CHANGE_NO_SEQ;
     }
     server->batched = 0;
@@ -182,7 +182,7 @@ static void hear_note(struct server *server, const struct replication_note *note
     server->loading_peers &= ~SERVER_BIT(note->from);
     if (!server->mute) {
         if (note->type == NOTE_FETCH) {
-            server->sent_seq[note->from] = CHANGE_NO_SEQ; /* it owes no acknowledgement */
+            server->sent_seq[note->from] = CHANGE_NO_SEQ; /* a fetching peer owes no ACK */
         }
         replication_hear(&server->replication, note, server_rules_ms(server), &actions);
         server_do_replication(server, &actions);
@@ -307,8 +307,7 @@ static void log_lists_warning(struct server *server, struct text warning)
     if (warning.length >= sizeof server->lists_warning || text_is(warning, server->lists_warning)) {
         return;
     }
-    memcpy(server->lists_warning, warning.bytes, warning.length);
-    server->lists_warning[warning.length] = '\0';
+    text_copy(server->lists_warning, sizeof server->lists_warning, warning);
     if (log_begin(&server->process.log, LOG_WARNING, "discard")) {
         log_string(&server->process.log, "from", NAME_OF_REFERENCE);
         log_text(&server->process.log, "reason", warning);
@@ -330,7 +329,7 @@ static void hear_reference(struct server *server, struct text bytes)
     if (answer->service == SERVICE_RANK && answer->status != STATUS_ERROR) {
         hear_rank(server, answer->rank);
     } else if (answer->service == SERVICE_HEARTBEAT && answer->status == STATUS_ERROR) {
-        server->ranked = false; /* it has lost its ranks: ask again */
+        server->ranked = false; /* the reference server has lost its ranks: ask again */
     } else if (server->ranked && !server->mute && notice_from_message(answer, CHAT_ANSWER, &notice)) {
         server_hear_notice(server, &notice);
     }
@@ -364,7 +363,7 @@ static struct text sender_of(struct server *server, const struct zmq_socket *soc
     return server->names[server->process.received.from];
 }
 
-/* The answer does not wait for a commit. */
+/* Answers at once, because commits start only after the load. */
 static void refuse_while_loading(struct server *server, const struct text *frames, size_t count)
 {
     const struct chat_message *request = &server->process.received;
@@ -392,7 +391,7 @@ static void on_message(struct zmq_socket *socket, const struct text *frames, siz
     }
 }
 
-/* Peers answer on this socket only while they load their files. */
+/* A peer answers on this socket only while it loads its files. */
 static void on_peer_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct server *server = container_of(socket->hub, struct server, process.hub);

@@ -6,6 +6,7 @@
 
 #include "common/config.h"
 #include "common/container_of.h"
+#include "common/file.h"
 
 /* ---- starting ---- */
 
@@ -35,14 +36,13 @@ static void on_progress(struct chat_store *store)
 static const char *open_data(struct server *server)
 {
     struct log *log = &server->process.log;
-    struct disk_path standard = disk_path("data", server->process.id);
+    const char *folder = config_text("DATA_DIR", PATH_OF("data/%s", server->process.id));
     struct error error;
 
     server_listen(server);
     server->loading = true;
     server->store.on_progress = on_progress;
-    int code = store_open(&server->store, config_text("DATA_DIR", standard.text), store_names, log,
-                          &server->chat, &error);
+    int code = store_open(&server->store, folder, store_names, log, &server->chat, &error);
     process_require(&server->process, code, &error);
     server->loading = false;
     if (log_begin(log, LOG_INFO, "recover")) {
@@ -58,25 +58,23 @@ static void start_rules(struct server *server)
 {
     uint64_t all = SERVER_BIT(server->members.count + 1) - 2;
     uint64_t now_ms = server_rules_ms(server);
+    struct bully_options bully = {.self = server->self,
+                                  .servers = all,
+                                  .timeout_ms = server->timeout_ms,
+                                  .answer_ms = server->patience_ms,
+                                  .epoch = server->store.promised};
+    struct replication_options replication = {.self = server->self,
+                                              .peers = all & ~SERVER_BIT(server->self),
+                                              .patience_ms = server->patience_ms,
+                                              .names = server->names,
+                                              .majority = server->majority,
+                                              .promised = server->store.promised};
 
     for (unsigned i = 1; i <= server->members.count; i++) {
         server->names[i] = text_of(server->members.items[i].name);
     }
-    bully_init(&server->bully,
-               &(struct bully_options){.self = server->self,
-                                       .servers = all,
-                                       .timeout_ms = server->timeout_ms,
-                                       .answer_ms = server->patience_ms,
-                                       .epoch = server->store.promised},
-               now_ms);
-    replication_init(&server->replication,
-                     &(struct replication_options){.self = server->self,
-                                                   .peers = all & ~SERVER_BIT(server->self),
-                                                   .patience_ms = server->patience_ms,
-                                                   .names = server->names,
-                                                   .majority = server->majority,
-                                                   .promised = server->store.promised},
-                     &server->chat, now_ms);
+    bully_init(&server->bully, &bully, now_ms);
+    replication_init(&server->replication, &replication, &server->chat, now_ms);
 }
 
 static void start(struct server *server)

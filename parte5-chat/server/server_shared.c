@@ -29,7 +29,6 @@ static const char *open_data(struct server *server)
                               config_text("VOLUME_ID", NULL), &server->members, server->self, &error);
 
     process_require(&server->process, code, &error);
-    store_init(&server->store);
     return server->lock.folder;
 }
 
@@ -50,7 +49,7 @@ static void start(struct server *server)
 
 /* ---- the lease ---- */
 
-/* A `count` of 0 is left out. */
+/* Logs `count` only if it is not 0. */
 static void log_problem(struct server *server, const char *state, const char *reason, uint64_t count)
 {
     if (log_begin(&server->process.log, LOG_ERROR, "elect")) {
@@ -71,8 +70,8 @@ static void log_failure(struct server *server, const struct error *error)
     }
 }
 
-/* After a failure, the next tick repeats a renewal, which also repairs a damaged file. After any other operation it
- * reads the lock to learn the outcome. */
+/* If a renewal fails, the next tick repeats it, which also repairs a damaged file. If another operation fails, the
+ * next tick reads the lock to learn the outcome. */
 void server_ask_lock(struct server *server, const struct coordination *action)
 {
     struct notice notice = {.type = NOTICE_LOCK};
@@ -204,7 +203,7 @@ static void on_taken_over(uv_work_t *work, int status)
     struct server *server = container_of(taken, struct server, taking_over);
     bool wanted = !server->process.leaving && may_serve(server);
 
-    (void)status; /* it is never cancelled */
+    (void)status; /* the work is never cancelled */
     taken->busy = false;
     if (wanted && taken->fence == server->lock.fence && taken->code == 0) {
         begin_to_lead(server);
@@ -223,10 +222,10 @@ static void lead(struct server *server, int64_t epoch)
 {
     struct taking_over *taking_over = &server->taking_over;
 
-    if (!taking_over->busy) { /* else on_taken_over starts again */
+    if (!taking_over->busy) { /* otherwise on_taken_over calls this function again */
         taking_over->busy = true;
         taking_over->fence = epoch;
-        chat_init(&taking_over->chat);
+        taking_over->chat = (struct chat){0};
         uv_queue_work(&server->process.runtime.loop, &taking_over->work, take_over, on_taken_over);
     }
 }
@@ -239,7 +238,6 @@ static void step_down(struct server *server)
     server_drop_outgoing(server);
     zmq_socket_disconnect(&server->clients, server->broker);
     store_close(&server->store);
-    store_init(&server->store);
     chat_free(&server->chat);
     memory_give_back(); /* the next takeover may use another thread's malloc arena */
     start_replication(server);

@@ -57,25 +57,18 @@ static int check_text(const struct field *field, struct text text, struct error 
     return text_is_utf8(text) ? 0 : error_set(error, ERROR_NOT_UTF8, "%s: not valid UTF-8", field->name);
 }
 
-/* Converts to an integer. Returns false if the value is out of range, or has a fraction that may not be dropped. */
-static bool whole_number(const struct pack_value *value, bool drop_fraction, int64_t *number)
-{
-    if (value->kind == PACK_INTEGER) {
-        *number = value->integer;
-        return true;
-    }
-    if (!(value->number >= -EXACT_MAX && value->number <= EXACT_MAX)) { /* NaN fails too */
-        return false;
-    }
-    *number = (int64_t)value->number;
-    return drop_fraction || (double)*number == value->number;
-}
-
+/* A float counts if it is a whole number. A moment may have a fraction, which is dropped. */
 static int read_number(const struct field *field, const struct pack_value *value, int64_t *number,
                        struct error *error)
 {
-    if (!whole_number(value, field->kind == FIELD_MOMENT, number) || *number < field->least ||
-        *number > field->most) {
+    bool valid = value->kind == PACK_INTEGER;
+
+    *number = value->integer;
+    if (!valid && value->number >= -EXACT_MAX && value->number <= EXACT_MAX) { /* false for NaN */
+        *number = (int64_t)value->number;
+        valid = field->kind == FIELD_MOMENT || (double)*number == value->number;
+    }
+    if (!valid || *number < field->least || *number > field->most) {
         return error_set(error, ERROR_FIELD_VALUE,
                          "%s: a whole number from %" PRId64 " to %" PRId64 " is allowed", field->name,
                          field->least, field->most);
@@ -146,7 +139,7 @@ static int add_change(enum field_kind kind, const struct chat_message *item, str
 {
     struct change fields = change_from_item(item);
 
-    if (kind == FIELD_HISTORY) { /* its items look like publications */
+    if (kind == FIELD_HISTORY) { /* the items of a history have the fields of publications */
         bool private = item->source.bytes != NULL;
         fields.type = private ? CHANGE_MESSAGE : CHANGE_PUBLISH;
         fields.user = private ? item->source : item->user;

@@ -23,15 +23,15 @@
 #define CHAT_TOKEN_MAX    4096              /* bytes */
 #define CHAT_REASON_MAX   1024              /* bytes of a description */
 
-/* Clients compare the following texts, so they must not change.
- *
- * A takeover is in progress: retry a little later. */
+/* Clients compare the following texts, so they must not change. */
+
+/* A takeover is in progress: retry a little later. */
 #define CHAT_NO_PRIMARY "no primary at this moment: try again"
 
 /* The only answer of a server that is still loading. */
 #define CHAT_READS_FILES "this server reads its files"
 
-/* From the broker, for a request without an id. */
+/* The broker's refusal of an unanswered request that has no id. */
 #define CHAT_NO_ANSWER "no server answers: it may have taken effect, or not"
 
 /* No server can write. */
@@ -42,9 +42,9 @@
 /* The description of an empty history. It is not a refusal, so older clients show an empty history. */
 #define CHAT_NO_CHANNEL "this channel does not exist"
 
-/* With ACCOUNTS=passwords: the password is missing; the token is missing, invalid or expired. */
+/* Only with ACCOUNTS=passwords. */
 #define CHAT_PASSWORD_NEEDED "a password is needed"
-#define CHAT_LOGIN_AGAIN     "no valid token: log in"
+#define CHAT_LOGIN_AGAIN     "no valid token: log in" /* the token is missing, invalid or expired */
 
 /* The `outcome` of a refused write. After CHAT_POSSIBLY_DONE, a client must repeat the write with the same request id. */
 #define CHAT_NOT_DONE      "not done"
@@ -55,53 +55,47 @@ enum chat_encoding { CHAT_MESSAGEPACK, CHAT_JSON };
 /* Publications use CHAT_REQUEST. */
 enum chat_direction { CHAT_REQUEST, CHAT_ANSWER };
 
-/* code, name on the wire */
-#define CHAT_SERVICES(X)                                                                                     \
-    /* clients ask servers */                                                                                \
-    X(SERVICE_LOGIN, "login")                                                                                \
-    X(SERVICE_REGISTER, "register")                                                                          \
-    X(SERVICE_USERS, "users")                                                                                \
-    X(SERVICE_CHANNEL, "channel")                                                                            \
-    X(SERVICE_CHANNELS, "channels")                                                                          \
-    X(SERVICE_SUBSCRIBE, "subscribe")                                                                        \
-    X(SERVICE_LEAVE, "leave")                                                                                \
-    X(SERVICE_PUBLISH, "publish")                                                                            \
-    X(SERVICE_MESSAGE, "message")                                                                            \
-    X(SERVICE_HISTORY, "history")                                                                            \
-    X(SERVICE_TIME, "time")                                                                                  \
-    /* servers publish */                                                                                    \
-    X(SERVICE_PUBLICATION, "publication")                                                                    \
-    X(SERVICE_PRIVATE_MESSAGE, "private_message")                                                            \
-    X(SERVICE_SERVERS, "servers")                                                                            \
-    /* servers ask the reference server */                                                                   \
-    X(SERVICE_RANK, "rank")                                                                                  \
-    X(SERVICE_LIST, "list")                                                                                  \
-    X(SERVICE_HEARTBEAT, "heartbeat")                                                                        \
-    /* servers ask each other */                                                                             \
-    X(SERVICE_CLOCK, "clock")                                                                                \
-    X(SERVICE_CORRECT, "correct")                                                                            \
-    X(SERVICE_ELECTION, "election")                                                                          \
-    /* from parte5 give-up */                                                                                \
-    X(SERVICE_GIVE_UP, "give_up")                                                                            \
-    /* replication notes, which are one-way */                                                               \
-    X(SERVICE_REPLICATE_LOGIN, "replicate_login")                                                            \
-    X(SERVICE_REPLICATE_CHANNEL, "replicate_channel")                                                        \
-    X(SERVICE_REPLICATE_PUBLISH, "replicate_publish")                                                        \
-    X(SERVICE_REPLICATE_MESSAGE, "replicate_message")                                                        \
-    X(SERVICE_REPLICATE_CHANGES, "replicate_changes") /* any other batch; state transfer */                  \
-    X(SERVICE_REPLICATE_ASK, "replicate_ask")                                                                \
-    X(SERVICE_REPLICATE_ANSWER, "replicate_answer")                                                          \
-    X(SERVICE_REPLICATE_FETCH, "replicate_fetch")                                                            \
-    X(SERVICE_REPLICATE_ACK, "replicate_ack")                                                                \
-    X(SERVICE_REPLICATE_REFUSE, "replicate_refuse")                                                          \
-    X(SERVICE_REPLICATE_PING, "replicate_ping")                                                              \
-    X(SERVICE_ERROR, "error") /* answers an unknown service */
-
 enum chat_service {
-#define X(code, name) code,
-    CHAT_SERVICES(X)
-#undef X
-        SERVICE_COUNT,
+    /* Writes of clients. Each has the value of the change that it causes. */
+    SERVICE_REGISTER = CHANGE_REGISTER,
+    SERVICE_LOGIN = CHANGE_LOGIN,
+    SERVICE_CHANNEL = CHANGE_CHANNEL,
+    SERVICE_SUBSCRIBE = CHANGE_SUBSCRIBE,
+    SERVICE_LEAVE = CHANGE_LEAVE,
+    SERVICE_PUBLISH = CHANGE_PUBLISH,
+    SERVICE_MESSAGE = CHANGE_MESSAGE,
+    /* Reads of clients. */
+    SERVICE_USERS,
+    SERVICE_CHANNELS,
+    SERVICE_HISTORY,
+    SERVICE_TIME,
+    /* Publications of servers. */
+    SERVICE_PUBLICATION,
+    SERVICE_PRIVATE_MESSAGE,
+    SERVICE_SERVERS,
+    /* Requests to the reference server. */
+    SERVICE_RANK,
+    SERVICE_LIST,
+    SERVICE_HEARTBEAT,
+    /* Requests to a server, from another server or from `parte5 give-up`. */
+    SERVICE_CLOCK,
+    SERVICE_CORRECT,
+    SERVICE_ELECTION,
+    SERVICE_GIVE_UP,
+    /* Replication notes, which get no answer. */
+    SERVICE_REPLICATE_LOGIN,
+    SERVICE_REPLICATE_CHANNEL,
+    SERVICE_REPLICATE_PUBLISH,
+    SERVICE_REPLICATE_MESSAGE,
+    SERVICE_REPLICATE_CHANGES, /* several changes, or one of another type */
+    SERVICE_REPLICATE_ASK,
+    SERVICE_REPLICATE_ANSWER,
+    SERVICE_REPLICATE_FETCH,
+    SERVICE_REPLICATE_ACK,
+    SERVICE_REPLICATE_REFUSE,
+    SERVICE_REPLICATE_PING,
+    SERVICE_ERROR, /* the refusal of an unknown service */
+    SERVICE_COUNT,
 };
 
 enum chat_status {
@@ -130,25 +124,25 @@ struct chat_ranks {
  * change.h, replication.h, coordination.h and berkeley.h explain the fields. */
 struct chat_message {
     enum chat_service service;
-    enum chat_encoding encoding; /* of a received message, and of its answer */
+    enum chat_encoding encoding; /* an answer uses the encoding of its request */
 
     int64_t timestamp_ms, clock; /* in every message */
     struct text request_id;      /* a UUID; the same in every retry and in the answer */
-    struct text token;           /* from the login */
+    struct text token;           /* the answer to a login has it; later requests repeat it */
 
     struct text user, channel, source, receiver, password;
     struct text message;   /* the text; in an answer, the reason of a refusal */
-    int64_t limit, before; /* of a history */
+    int64_t limit, before; /* history: at most `limit` messages with a seq below `before` */
     struct text after;     /* users, channels: start after this name */
 
-    enum chat_status status; /* of an answer */
+    enum chat_status status;
     struct text description;
-    struct text outcome; /* of a refused write: CHAT_NOT_DONE or CHAT_POSSIBLY_DONE */
+    struct text outcome; /* a refused write: CHAT_NOT_DONE or CHAT_POSSIBLY_DONE */
     struct chat_names users, channels;
     bool more;                   /* another page of names follows */
     struct change_list messages; /* a history: publications and private messages */
 
-    int64_t time, round, add; /* of clocks, in milliseconds */
+    int64_t time, round, add; /* Berkeley's rounds; `time` and `add` are milliseconds */
     struct text election;     /* "OK" */
     struct text coordinator;  /* a server's name */
     struct text name;
@@ -156,11 +150,12 @@ struct chat_message {
     struct chat_ranks list;
 
     int64_t to_rank; /* the server that the sender wants to reach */
-    int64_t from, epoch, seq, last_epoch, committed, said_ms, after_seq, after_epoch; /* of a note */
+    int64_t from, epoch, seq, last_epoch, committed, ack_ms, after_seq,
+        after_epoch; /* see replication_note */
     bool counted, whole;
     struct change_list changes;
 
-    enum change_type type; /* of one change */
+    enum change_type type; /* only in an item of `changes`, as are `target` and `body` */
     struct text target, body;
 
     struct buffer unpacked; /* a JSON message as MessagePack; the texts point into it */
@@ -168,8 +163,8 @@ struct chat_message {
 
 const char *chat_service_name(enum chat_service service);
 
-/* Decodes at most `limit` bytes into a message that is zeroed or was decoded before. The texts are valid as long as
- * `bytes`, until the next decode or chat_message_free.
+/* Decodes at most `limit` bytes into a message that is zeroed or was decoded before. The texts point into
+ * `bytes` or `unpacked`. They are valid until the next decode or chat_message_free.
  *
  * Errors name the field: ERROR_TOO_LONG, ERROR_NOT_MESSAGEPACK, ERROR_NOT_JSON, ERROR_NOT_UTF8, ERROR_FIELD_MISSING,
  * ERROR_FIELD_TYPE, ERROR_FIELD_VALUE. The message then keeps only the fields for chat_message_refusal: the encoding,

@@ -1,29 +1,22 @@
 #include "parte5-chat/wire/chat_message_change.h"
 
+#define OVERHEAD_MAX 512 /* bytes of an answer without its list, or of an item without its texts */
+
 /* ---- changes ---- */
 
 bool change_from_request(const struct chat_message *request, struct change *fields)
 {
-    static const struct {
-        enum chat_service service;
-        enum change_type type;
-    } writes[] = {{SERVICE_REGISTER, CHANGE_REGISTER}, {SERVICE_LOGIN, CHANGE_LOGIN},
-                  {SERVICE_CHANNEL, CHANGE_CHANNEL},   {SERVICE_SUBSCRIBE, CHANGE_SUBSCRIBE},
-                  {SERVICE_LEAVE, CHANGE_LEAVE},       {SERVICE_PUBLISH, CHANGE_PUBLISH},
-                  {SERVICE_MESSAGE, CHANGE_MESSAGE}};
+    bool private = request->service == SERVICE_MESSAGE;
 
-    for (size_t i = 0; i < COUNT_OF(writes); i++) {
-        if (request->service == writes[i].service) {
-            bool private = request->service == SERVICE_MESSAGE;
-            *fields = (struct change){.type = writes[i].type,
-                                      .request_id = request->request_id,
-                                      .user = private ? request->source : request->user,
-                                      .target = private ? request->receiver : request->channel,
-                                      .body = request->message};
-            return true;
-        }
+    if (request->service > SERVICE_MESSAGE) { /* the last write in the enum */
+        return false;
     }
-    return false;
+    *fields = (struct change){.type = (enum change_type)request->service,
+                              .request_id = request->request_id,
+                              .user = private ? request->source : request->user,
+                              .target = private ? request->receiver : request->channel,
+                              .body = request->message};
+    return true;
 }
 
 struct chat_message message_from_change(const struct change *change)
@@ -50,14 +43,14 @@ struct chat_message message_from_change(const struct change *change)
 size_t history_that_fits(struct change *const *changes, size_t count, enum chat_encoding encoding,
                          size_t limit)
 {
-    size_t around = 512; /* upper bound for an item without its texts, and for the header */
-    size_t longest = encoding == CHAT_JSON ? 6 : 1; /* an escaped byte: \u0000 */
-    size_t left = limit > around ? limit - around : 0;
+    size_t escaped = encoding == CHAT_JSON ? 6 : 1; /* a byte may become \u0000 */
+    size_t left = limit > OVERHEAD_MAX ? limit - OVERHEAD_MAX : 0;
     size_t fitting = 0;
 
     while (fitting < count) {
         const struct change *change = changes[count - 1 - fitting];
-        size_t size = around + longest * (change->user.length + change->target.length + change->body.length);
+        size_t size =
+            OVERHEAD_MAX + escaped * (change->user.length + change->target.length + change->body.length);
         if (size > left) {
             break;
         }
@@ -96,7 +89,7 @@ struct chat_message message_from_note(const struct replication_note *note)
                                  .last_epoch = note->last_epoch,
                                  .committed = note->committed,
                                  .counted = note->counted,
-                                 .said_ms = note->said_ms,
+                                 .ack_ms = note->ack_ms,
                                  .whole = note->whole,
                                  .after_seq = note->after_seq,
                                  .after_epoch = note->after_epoch,
@@ -121,7 +114,7 @@ bool note_from_message(const struct chat_message *message, struct replication_no
                                       .last_epoch = message->last_epoch,
                                       .committed = message->committed,
                                       .counted = message->counted,
-                                      .said_ms = message->said_ms,
+                                      .ack_ms = message->ack_ms,
                                       .whole = message->whole,
                                       .after_seq = message->after_seq,
                                       .after_epoch = message->after_epoch,
@@ -131,7 +124,7 @@ bool note_from_message(const struct chat_message *message, struct replication_no
 
 /* ---- notices of the coordination ---- */
 
-/* Each service encodes only its own fields. */
+/* The encoder skips the fields that the service does not have. */
 struct chat_message message_from_notice(const struct notice *notice, struct text self)
 {
     enum chat_service service = notice->type == NOTICE_COORDINATOR ? SERVICE_SERVERS : SERVICE_ELECTION;
@@ -190,7 +183,7 @@ int names_answer(const struct chat *chat, const struct chat_message *request, st
 {
     struct chat_topic *topic = request->service == SERVICE_USERS ? chat->users : chat->channels;
     struct chat_names *names = request->service == SERVICE_USERS ? &answer->users : &answer->channels;
-    size_t size = 512; /* an upper bound for the rest of the answer */
+    size_t size = OVERHEAD_MAX;
 
     if (request->after.length > 0) {
         topic = chat_find(topic, request->after);

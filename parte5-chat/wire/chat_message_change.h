@@ -6,8 +6,6 @@
 #include "parte5-chat/rules/replication.h"
 #include "parte5-chat/wire/chat_message.h"
 
-/* ---- changes ---- */
-
 /* Extracts a client's write, or returns false for a read. The leader adds the timestamp, the clock and the
  * body of a CHANGE_REGISTER. */
 bool change_from_request(const struct chat_message *request, struct change *fields);
@@ -24,23 +22,17 @@ size_t history_that_fits(struct change *const *changes, size_t count, enum chat_
 void change_to_json(const struct change *change, struct buffer *out);
 int change_from_json(struct text json, struct change *fields, struct buffer *unpacked, struct error *error);
 
-/* ---- notes of the replication ---- */
-
 struct chat_message message_from_note(const struct replication_note *note);
 
 /* Returns false if the message is not a note. */
 bool note_from_message(const struct chat_message *message, struct replication_note *note);
 
-/* ---- notices of the coordination ---- */
-
-/* For NOTICE_ELECTION, NOTICE_ELECTION_OK (which is a CHAT_ANSWER) and NOTICE_COORDINATOR. `self` is the sender's name. */
+/* Converts NOTICE_ELECTION, NOTICE_ELECTION_OK (a CHAT_ANSWER) or NOTICE_COORDINATOR. `self` is the sender's name. */
 struct chat_message message_from_notice(const struct notice *notice, struct text self);
 
-/* Reads these notices and the reference server's list. Returns false for other messages, and if `from` is missing. */
+/* Converts those three notices and NOTICE_LIST. Returns false for other messages, and if `from` is missing. */
 bool notice_from_message(const struct chat_message *message, enum chat_direction direction,
                          struct notice *notice);
-
-/* ---- pages of names ---- */
 
 /* Adds one page of users or channels to the answer, and sets `more`. The caller frees the answer.
  * ERROR_FIELD_VALUE: `after` is unknown. */

@@ -1,4 +1,4 @@
-/* The fields of each service.
+/* The name and the fields of each service.
  *
  * Every message may also have `timestamp`, `clock` and `request_id`, and every answer `status`, `description` and
  * `outcome`. The names follow the course's published format. */
@@ -13,17 +13,6 @@ const struct field chat_fields[FIELD_COUNT] = {
 #undef X
 };
 
-static const char *const service_names[] = {
-#define X(code, name) [code] = (name),
-    CHAT_SERVICES(X)
-#undef X
-};
-
-const char *chat_service_name(enum chat_service service)
-{
-    return service_names[service];
-}
-
 #define BIT(code)    (UINT64_C(1) << FIELD_CODE_##code)
 #define ALWAYS       (BIT(TIMESTAMP) | BIT(CLOCK) | BIT(REQUEST_ID))
 #define ALL_ANSWERS  (BIT(STATUS) | BIT(DESCRIPTION) | BIT(OUTCOME))
@@ -31,51 +20,61 @@ const char *chat_service_name(enum chat_service service)
 #define NOTE_CHANGES (NOTE | BIT(AFTER_SEQ) | BIT(AFTER_EPOCH) | BIT(CHANGES))
 
 struct service_fields {
+    const char *name;
     uint64_t request, request_optional;
     uint64_t answer, answer_optional;
 };
 
 static const struct service_fields services[SERVICE_COUNT] = {
-    [SERVICE_LOGIN] = {BIT(USER), BIT(PASSWORD), BIT(STATUS), BIT(TOKEN)},
-    [SERVICE_REGISTER] = {BIT(USER) | BIT(PASSWORD), 0, BIT(STATUS), 0},
-    [SERVICE_USERS] = {0, BIT(AFTER) | BIT(TOKEN), BIT(USERS), BIT(MORE)},
-    [SERVICE_CHANNEL] = {BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), 0},
-    [SERVICE_CHANNELS] = {0, BIT(AFTER) | BIT(TOKEN), BIT(CHANNELS), BIT(MORE)},
-    [SERVICE_SUBSCRIBE] = {BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), 0},
-    [SERVICE_LEAVE] = {BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), 0},
-    [SERVICE_PUBLISH] = {BIT(USER) | BIT(CHANNEL) | BIT(MESSAGE), BIT(TOKEN), BIT(STATUS), BIT(MESSAGE)},
-    [SERVICE_MESSAGE] = {BIT(SRC) | BIT(DST) | BIT(MESSAGE), BIT(TOKEN), BIT(STATUS), BIT(MESSAGE)},
-    [SERVICE_HISTORY] = {0, BIT(CHANNEL) | BIT(USER) | BIT(LIMIT) | BIT(BEFORE) | BIT(TOKEN), BIT(MESSAGES),
-                         0},
-    [SERVICE_TIME] = {0, BIT(TOKEN), BIT(TIME), 0},
+    [SERVICE_LOGIN] = {"login", BIT(USER), BIT(PASSWORD), BIT(STATUS), BIT(TOKEN)},
+    [SERVICE_REGISTER] = {"register", BIT(USER) | BIT(PASSWORD), 0, BIT(STATUS), 0},
+    [SERVICE_USERS] = {"users", 0, BIT(AFTER) | BIT(TOKEN), BIT(USERS), BIT(MORE)},
+    [SERVICE_CHANNEL] = {"channel", BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), 0},
+    [SERVICE_CHANNELS] = {"channels", 0, BIT(AFTER) | BIT(TOKEN), BIT(CHANNELS), BIT(MORE)},
+    [SERVICE_SUBSCRIBE] = {"subscribe", BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), 0},
+    [SERVICE_LEAVE] = {"leave", BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), 0},
+    [SERVICE_PUBLISH] = {"publish", BIT(USER) | BIT(CHANNEL) | BIT(MESSAGE), BIT(TOKEN), BIT(STATUS),
+                         BIT(MESSAGE)},
+    [SERVICE_MESSAGE] = {"message", BIT(SRC) | BIT(DST) | BIT(MESSAGE), BIT(TOKEN), BIT(STATUS),
+                         BIT(MESSAGE)},
+    [SERVICE_HISTORY] = {"history", 0, BIT(CHANNEL) | BIT(USER) | BIT(LIMIT) | BIT(BEFORE) | BIT(TOKEN),
+                         BIT(MESSAGES), 0},
+    [SERVICE_TIME] = {"time", 0, BIT(TOKEN), BIT(TIME), 0},
 
-    [SERVICE_PUBLICATION] = {BIT(USER) | BIT(CHANNEL) | BIT(MESSAGE), BIT(SEQ) | BIT(EPOCH), 0, 0},
-    [SERVICE_PRIVATE_MESSAGE] = {BIT(SRC) | BIT(DST) | BIT(MESSAGE), BIT(SEQ) | BIT(EPOCH), 0, 0},
-    [SERVICE_SERVERS] = {BIT(COORDINATOR), BIT(FROM) | BIT(EPOCH), 0, 0},
+    [SERVICE_PUBLICATION] = {"publication", BIT(USER) | BIT(CHANNEL) | BIT(MESSAGE), BIT(SEQ) | BIT(EPOCH), 0,
+                             0},
+    [SERVICE_PRIVATE_MESSAGE] = {"private_message", BIT(SRC) | BIT(DST) | BIT(MESSAGE), BIT(SEQ) | BIT(EPOCH),
+                                 0, 0},
+    [SERVICE_SERVERS] = {"servers", BIT(COORDINATOR), BIT(FROM) | BIT(EPOCH), 0, 0},
 
-    [SERVICE_RANK] = {BIT(USER), BIT(MESSAGE), BIT(RANK), 0},
-    [SERVICE_LIST] = {0, 0, BIT(LIST), 0},
-    [SERVICE_HEARTBEAT] = {BIT(USER), BIT(MESSAGE), 0, 0},
+    [SERVICE_RANK] = {"rank", BIT(USER), BIT(MESSAGE), BIT(RANK), 0},
+    [SERVICE_LIST] = {"list", 0, 0, BIT(LIST), 0},
+    [SERVICE_HEARTBEAT] = {"heartbeat", BIT(USER), BIT(MESSAGE), 0, 0},
 
-    [SERVICE_CLOCK] = {0, BIT(FROM) | BIT(EPOCH) | BIT(ROUND), BIT(TIME),
+    [SERVICE_CLOCK] = {"clock", 0, BIT(FROM) | BIT(EPOCH) | BIT(ROUND), BIT(TIME),
                        BIT(FROM) | BIT(EPOCH) | BIT(ROUND)},
-    [SERVICE_CORRECT] = {BIT(EPOCH) | BIT(ROUND) | BIT(ADD), BIT(FROM), BIT(STATUS), 0},
-    [SERVICE_ELECTION] = {0, BIT(FROM) | BIT(EPOCH), BIT(ELECTION), BIT(FROM) | BIT(EPOCH)},
-    [SERVICE_GIVE_UP] = {BIT(MESSAGE), 0, BIT(STATUS), BIT(MESSAGE)},
+    [SERVICE_CORRECT] = {"correct", BIT(EPOCH) | BIT(ROUND) | BIT(ADD), BIT(FROM), BIT(STATUS), 0},
+    [SERVICE_ELECTION] = {"election", 0, BIT(FROM) | BIT(EPOCH), BIT(ELECTION), BIT(FROM) | BIT(EPOCH)},
+    [SERVICE_GIVE_UP] = {"give_up", BIT(MESSAGE), 0, BIT(STATUS), BIT(MESSAGE)},
 
-    [SERVICE_REPLICATE_LOGIN] = {NOTE_CHANGES, BIT(WHOLE), 0, 0},
-    [SERVICE_REPLICATE_CHANNEL] = {NOTE_CHANGES, BIT(WHOLE), 0, 0},
-    [SERVICE_REPLICATE_PUBLISH] = {NOTE_CHANGES, BIT(WHOLE), 0, 0},
-    [SERVICE_REPLICATE_MESSAGE] = {NOTE_CHANGES, BIT(WHOLE), 0, 0},
-    [SERVICE_REPLICATE_CHANGES] = {NOTE_CHANGES, BIT(WHOLE), 0, 0},
-    [SERVICE_REPLICATE_ASK] = {NOTE, 0, 0, 0},
-    [SERVICE_REPLICATE_ANSWER] = {NOTE, BIT(COUNTED) | BIT(COMMITTED), 0, 0},
-    [SERVICE_REPLICATE_FETCH] = {NOTE, 0, 0, 0},
-    [SERVICE_REPLICATE_ACK] = {NOTE | BIT(STATUS), BIT(SAID), 0, 0},
-    [SERVICE_REPLICATE_REFUSE] = {NOTE, 0, 0, 0},
-    [SERVICE_REPLICATE_PING] = {NOTE | BIT(COMMITTED) | BIT(COUNTED), BIT(SAID), 0, 0},
-    [SERVICE_ERROR] = {0, 0, BIT(STATUS), 0},
+    [SERVICE_REPLICATE_LOGIN] = {"replicate_login", NOTE_CHANGES, BIT(WHOLE), 0, 0},
+    [SERVICE_REPLICATE_CHANNEL] = {"replicate_channel", NOTE_CHANGES, BIT(WHOLE), 0, 0},
+    [SERVICE_REPLICATE_PUBLISH] = {"replicate_publish", NOTE_CHANGES, BIT(WHOLE), 0, 0},
+    [SERVICE_REPLICATE_MESSAGE] = {"replicate_message", NOTE_CHANGES, BIT(WHOLE), 0, 0},
+    [SERVICE_REPLICATE_CHANGES] = {"replicate_changes", NOTE_CHANGES, BIT(WHOLE), 0, 0},
+    [SERVICE_REPLICATE_ASK] = {"replicate_ask", NOTE, 0, 0, 0},
+    [SERVICE_REPLICATE_ANSWER] = {"replicate_answer", NOTE, BIT(COUNTED) | BIT(COMMITTED), 0, 0},
+    [SERVICE_REPLICATE_FETCH] = {"replicate_fetch", NOTE, 0, 0, 0},
+    [SERVICE_REPLICATE_ACK] = {"replicate_ack", NOTE | BIT(STATUS), BIT(SAID), 0, 0},
+    [SERVICE_REPLICATE_REFUSE] = {"replicate_refuse", NOTE, 0, 0, 0},
+    [SERVICE_REPLICATE_PING] = {"replicate_ping", NOTE | BIT(COMMITTED) | BIT(COUNTED), BIT(SAID), 0, 0},
+    [SERVICE_ERROR] = {"error", 0, 0, BIT(STATUS), 0},
 };
+
+const char *chat_service_name(enum chat_service service)
+{
+    return services[service].name;
+}
 
 struct field_sets chat_field_sets(enum chat_service service, enum chat_direction direction, bool refused)
 {

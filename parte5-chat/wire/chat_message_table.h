@@ -5,19 +5,18 @@
 #include "parte5-chat/wire/chat_message.h"
 
 enum field_kind {
-    FIELD_TEXT,   /* a string of at most `most` bytes */
-    FIELD_NAME,   /* a string that name_check accepts */
-    FIELD_UUID,   /* a string: the text of a UUID */
-    FIELD_NUMBER, /* an integer, `least` to `most` */
-    FIELD_MOMENT, /* the same, or a float, or an ISO 8601 string */
-    FIELD_FLAG,   /* a boolean */
-    FIELD_STATUS, /* a string, as an enum chat_status */
-    FIELD_TYPE,   /* a string, as an enum change_type */
-    /* and the lists: */
+    FIELD_TEXT,    /* a string of at most `most` bytes */
+    FIELD_NAME,    /* a string that name_check accepts */
+    FIELD_UUID,    /* a string: the text of a UUID */
+    FIELD_NUMBER,  /* an integer, `least` to `most` */
+    FIELD_MOMENT,  /* milliseconds since 1970: an integer, a float, or an ISO 8601 string */
+    FIELD_FLAG,    /* a boolean */
+    FIELD_STATUS,  /* a string, as an enum chat_status */
+    FIELD_TYPE,    /* a string, as an enum change_type */
     FIELD_NAMES,   /* an array of names */
-    FIELD_RANKS,   /* an array of maps: see chat_item_sets */
-    FIELD_HISTORY, /* likewise, with the fields of publications */
-    FIELD_CHANGES, /* likewise, with the fields of changes */
+    FIELD_RANKS,   /* an array of maps with a name and a rank */
+    FIELD_HISTORY, /* an array of maps with the fields of publications */
+    FIELD_CHANGES, /* an array of maps with the fields of changes */
 };
 
 /* code, name on the wire, kind, member of struct chat_message, least, most */
@@ -56,7 +55,7 @@ enum field_kind {
     X(SEQ, "seq", FIELD_NUMBER, seq, 0, INT64_MAX)                                                           \
     X(LAST_EPOCH, "last_epoch", FIELD_NUMBER, last_epoch, 0, EPOCH_MAX)                                      \
     X(COMMITTED, "committed", FIELD_NUMBER, committed, 0, INT64_MAX)                                         \
-    X(SAID, "said", FIELD_NUMBER, said_ms, 0, INT64_MAX)                                                     \
+    X(SAID, "said", FIELD_NUMBER, ack_ms, 0, INT64_MAX)                                                      \
     X(AFTER_SEQ, "after_seq", FIELD_NUMBER, after_seq, 0, INT64_MAX)                                         \
     X(AFTER_EPOCH, "after_epoch", FIELD_NUMBER, after_epoch, 0, EPOCH_MAX)                                   \
     X(COUNTED, "counted", FIELD_FLAG, counted, 0, 0)                                                         \
@@ -82,7 +81,7 @@ struct field {
     const char *name;
     size_t name_length;
     enum field_kind kind;
-    size_t offset; /* of the member */
+    size_t offset; /* where its member is in struct chat_message */
     int64_t least, most;
 };
 

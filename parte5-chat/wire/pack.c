@@ -299,14 +299,12 @@ int pack_from_json(struct text json, struct buffer *out, struct error *error)
     } else {
         from.scan.wrong = N_("it must be an object");
     }
-    bool whole = json_scan_end(&from.scan);
     buffer_free(&from.string);
-    if (!whole) {
-        error_set(error, ERROR_NOT_JSON, "not JSON: wrong at byte %zu",
-                  (size_t)(from.scan.at - from.scan.start));
-        error_because(error, from.scan.wrong);
+    if (json_scan_end(&from.scan)) {
+        return 0;
     }
-    return whole ? 0 : ERROR_NOT_JSON;
+    return error_set_because(error, ERROR_NOT_JSON, from.scan.wrong, "not JSON: wrong at byte %zu",
+                             (size_t)(from.scan.at - from.scan.start));
 }
 
 /* ---- to JSON ---- */

@@ -34,11 +34,11 @@ struct pack_value {
     bool boolean;
     int64_t integer;
     double number;
-    struct text text; /* of a string or bytes; points into the input; may not be UTF-8 */
-    uint32_t count;   /* values of an array, pairs of a map; else 0 */
+    struct text text; /* a string or bytes; points into the input; not checked for UTF-8 */
+    uint32_t count;   /* the number of an array's values or a map's pairs; else 0 */
 };
 
-/* The part that is left to read. */
+/* The input that is not read yet. */
 struct pack_reader {
     const char *at;
     const char *end;
@@ -58,8 +58,6 @@ msgpack_packer pack_onto(struct buffer *out);
 
 void pack_text(msgpack_packer *packer, struct text text);
 void pack_boolean(msgpack_packer *packer, bool value);
-
-/* ---- JSON ---- */
 
 /* JSON messages are converted to MessagePack after receiving and from it before sending, so one codec serves both. */
 

@@ -5,7 +5,7 @@
 
 #define HOLES_MAX 2
 
-/* Reasons that concern the request itself. Each %s is a hole for a name or a number. */
+/* Reasons that concern the request itself. Each %s is a hole: it matches a name or a number. */
 static const char *const rejections[] = {
     N_("user %s has the name of a channel"),
     N_("user %s exists already"),

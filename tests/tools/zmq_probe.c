@@ -31,6 +31,7 @@ static struct zmq_socket probe;
 static uv_pipe_t input;
 static struct buffer line;
 static bool echo, quiet;
+static uint64_t received, malformed, accepted, refused, unreachable; /* messages */
 
 /* ---- messages ---- */
 
@@ -53,13 +54,33 @@ static void print_message(const struct text *frames, size_t count)
     buffer_free(&out);
 }
 
+static int send_counted(const struct text *frames, size_t count)
+{
+    int code = zmq_socket_send(&probe, frames, count, NULL);
+
+    accepted += code == 0;
+    refused += code == ERROR_FULL;
+    unreachable += code == ERROR_NETWORK;
+    return code;
+}
+
+static void on_malformed(struct zmq_socket *socket, const struct text *frames, size_t count)
+{
+    (void)socket;
+    (void)frames;
+    (void)count;
+    malformed++;
+}
+
 static void on_message(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
+    (void)socket;
+    received++;
     if (!quiet) {
         print_message(frames, count);
     }
     if (echo) {
-        (void)zmq_socket_send(socket, frames, count, NULL); /* the counters tell what became of it */
+        (void)send_counted(frames, count);
     }
 }
 
@@ -75,7 +96,6 @@ static void on_closed(struct zmq_socket *socket)
 static void send_words(char *words)
 {
     struct text frames[ZMQ_FRAMES_MAX];
-    struct error error = {0};
     size_t count = 0;
     char *rest = NULL;
 
@@ -83,10 +103,11 @@ static void send_words(char *words)
          word = strtok_r(NULL, " ", &rest)) {
         frames[count++] = text_of(strcmp(word, "-") == 0 ? "" : word);
     }
-    if (count > 0 && zmq_socket_send(&probe, frames, count, &error) == 0) {
+    int code = count > 0 ? send_counted(frames, count) : ERROR_COMMAND;
+    if (code == 0) {
         puts("{\"sent\":true}");
     } else {
-        printf("{\"sent\":false,\"error\":\"%s\"}\n", error_name(error.code));
+        printf("{\"sent\":false,\"error\":\"%s\"}\n", error_name(code));
     }
 }
 
@@ -105,7 +126,7 @@ static void flood(const char *words)
         int length = snprintf(bytes, size + 16, "%u ", i);
         struct text frames[] = {text_of(topic), {bytes, size > (size_t)length ? size : (size_t)length}};
         bool has_topic = topic[0] != '\0';
-        taken += zmq_socket_send(&probe, has_topic ? frames : frames + 1, has_topic ? 2 : 1, NULL) == 0;
+        taken += send_counted(has_topic ? frames : frames + 1, has_topic ? 2 : 1) == 0;
     }
     free(bytes);
     printf("{\"flooded\":%u}\n", taken);
@@ -113,12 +134,10 @@ static void flood(const char *words)
 
 static void print_counters(void)
 {
-    const struct zmq_counters *counters = &probe.counters;
-
     printf("{\"received\":%" PRIu64 ",\"sent\":%" PRIu64 ",\"refused\":%" PRIu64 ",\"unreachable\":%" PRIu64
            ",\"overflowed\":%" PRIu64 ",\"malformed\":%" PRIu64 ",\"waiting\":%zu}\n",
-           counters->received, counters->sent, counters->refused, counters->unreachable, counters->overflowed,
-           counters->malformed, probe.waiting_count);
+           received, accepted - probe.waiting_count, refused, unreachable, probe.overflows, malformed,
+           probe.waiting_count);
 }
 
 static void report(int code, const struct error *error)
@@ -234,6 +253,7 @@ static int open_probe(int argc, char **argv, struct error *error)
         set_option(&options, argv[i]);
     }
     probe.on_message = on_message;
+    probe.on_malformed = on_malformed;
     probe.on_closed = on_closed;
     int code = zmq_hub_open(&hub, &loop, error);
     if (code == 0) {

@@ -30,7 +30,7 @@ static void name_of(int number, char name[NAME_MAX_LENGTH + 1])
 
 static void fill(struct chat *chat, bool users)
 {
-    chat_init(chat);
+    *chat = (struct chat){0};
     for (int i = 0; i < MANY; i++) {
         char name[NAME_MAX_LENGTH + 1];
         name_of(i, name);
@@ -97,7 +97,7 @@ static void a_page_after_an_unknown_name_is_refused(void **state)
     struct chat_message question = {.service = SERVICE_USERS, .after = TEXT("geral")};
     (void)state;
 
-    chat_init(&chat);
+    chat = (struct chat){0};
     apply(&chat, (struct change){.type = CHANGE_LOGIN, .user = TEXT("ana")});
     apply(&chat, (struct change){.type = CHANGE_CHANNEL, .target = TEXT("geral")});
     assert_int_equal(names_answer(&chat, &question, &answer, &error), ERROR_FIELD_VALUE);
@@ -136,7 +136,7 @@ static void what_the_rules_refuse_can_be_translated(void **state)
     struct chat chat;
     (void)state;
 
-    chat_init(&chat);
+    chat = (struct chat){0};
     apply(&chat, (struct change){.type = CHANGE_REGISTER, .user = ana, .body = TEXT("$argon2id$1")});
     apply(&chat, (struct change){.type = CHANGE_CHANNEL, .target = room});
     memset(long_text, 'x', sizeof long_text);

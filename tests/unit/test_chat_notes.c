@@ -71,7 +71,7 @@ static void assert_notes_equal(const struct replication_note *a, const struct re
         assert_true(a->committed == b->committed && a->counted == b->counted);
     }
     if (a->type == NOTE_PING || a->type == NOTE_ACK) {
-        assert_true(a->said_ms == b->said_ms);
+        assert_true(a->ack_ms == b->ack_ms);
     }
     if (a->type == NOTE_CHANGES) {
         assert_true(a->whole == b->whole && a->after_seq == b->after_seq && a->after_epoch == b->after_epoch);
@@ -110,14 +110,14 @@ static void every_note_reaches_its_peer(void **state)
                                         .last_epoch = 130,
                                         .committed = 9,
                                         .counted = true,
-                                        .said_ms = 8,
+                                        .ack_ms = 8,
                                         .after_seq = 7,
                                         .after_epoch = 66};
         carry_note(*state, &note, services[type]);
         note.from = VOLUME; /* and with nothing in it */
         note.epoch = note.seq = note.last_epoch = note.committed = note.after_seq = note.after_epoch = 0;
         note.counted = false;
-        note.said_ms = 0;
+        note.ack_ms = 0;
         carry_note(*state, &note, services[type]);
     }
 }
@@ -134,7 +134,7 @@ static void one_change_has_a_service_of_its_own(void **state)
         struct replication_note note = {.type = NOTE_CHANGES, .from = 1, .epoch = 65};
         add_change(&note.changes, (enum change_type)type, 8);
         carry_note(*state, &note, services[type]);
-        replication_note_free(&note);
+        change_list_free(&note.changes);
     }
 }
 
@@ -158,7 +158,7 @@ static void the_longest_note_fits(void **state)
         change_unref(change);
     }
     carry_note(*state, &note, SERVICE_REPLICATE_CHANGES);
-    replication_note_free(&note);
+    change_list_free(&note.changes);
 }
 
 static void what_is_no_note_is_none(void **state)

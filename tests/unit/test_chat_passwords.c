@@ -27,7 +27,7 @@ static bool compare(struct passwords *passwords, const char *password, struct te
     assert_int_equal(passwords_compare(passwords, &asked.task, text_of(password), hash, NULL), 0);
     uv_run(passwords->loop, UV_RUN_DEFAULT);
     assert_true(asked.answered);
-    return asked.task.done;
+    return asked.task.succeeded;
 }
 
 static void test_a_password_and_its_hash(void **state)
@@ -42,7 +42,7 @@ static void test_a_password_and_its_hash(void **state)
     assert_int_equal(passwords_hash(&passwords, &asked.task, TEXT("segredo"), NULL), 0);
     assert_false(asked.answered); /* not within the call: the loop goes on */
     uv_run(&loop, UV_RUN_DEFAULT);
-    assert_true(asked.answered && asked.task.done);
+    assert_true(asked.answered && asked.task.succeeded);
     assert_memory_equal(asked.task.hash, "$argon2id$", 10);
     assert_null(strstr(asked.task.hash, "segredo"));
 
@@ -80,7 +80,7 @@ static void test_the_line_is_bounded_and_ends(void **state)
     uv_run(&loop, UV_RUN_DEFAULT);
     for (size_t i = 0; i + 1 < started; i++) {
         assert_true(asked[i].answered);
-        assert_int_equal(asked[i].task.done, i < PASSWORDS_AT_ONCE);
+        assert_int_equal(asked[i].task.succeeded, i < PASSWORDS_AT_ONCE);
     }
     assert_false(asked[started - 1].answered);
     assert_int_equal(uv_loop_close(&loop), 0);

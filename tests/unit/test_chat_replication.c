@@ -82,7 +82,7 @@ static void a_returning_backup_counts_once_it_has_caught_up(void **state)
     acknowledge(f, 3, 1);
     assert_int_equal(f->replication.members[3].state, MEMBER_JOINING);
     acknowledge(f, 3, 2);
-    assert_int_equal(f->replication.members[3].state, MEMBER_COUNTED);
+    assert_int_equal(f->replication.members[3].state, MEMBER_IN_SYNC);
 }
 
 static void a_diverged_backup_gets_the_whole_log(void **state)

@@ -91,10 +91,10 @@ static bool vouches(struct fixture *f)
     return f->out.items[0].note.counted;
 }
 
-static void ping(struct fixture *f, bool counted, int64_t said_ms)
+static void ping(struct fixture *f, bool counted, int64_t ack_ms)
 {
     hear(f, (struct replication_note){
-                .type = NOTE_PING, .from = 2, .epoch = EPOCH, .counted = counted, .said_ms = said_ms});
+                .type = NOTE_PING, .from = 2, .epoch = EPOCH, .counted = counted, .ack_ms = ack_ms});
 }
 
 static void a_backup_knows_whether_it_counts(void **state)
@@ -219,7 +219,7 @@ static void only_what_the_primary_does_not_have_goes(void **state)
     struct chat chat;
     struct replication primary;
 
-    chat_init(&chat);
+    chat = (struct chat){0};
     write_line(&chat, LONG + 5, EPOCH);
     write_line(&f->chat, LONG + 9, 3);
     replication_init(&primary, &(struct replication_options){.self = 2}, &chat, 0);

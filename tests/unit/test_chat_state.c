@@ -52,7 +52,7 @@ static int setup(void **state)
     static struct fixture f;
 
     f = (struct fixture){.requests = 0};
-    chat_init(&f.chat);
+    f.chat = (struct chat){0};
     apply(&f, CHANGE_LOGIN, TEXT("ana"), TEXT(""), TEXT(""));
     apply(&f, CHANGE_LOGIN, TEXT("rui"), TEXT(""), TEXT(""));
     apply(&f, CHANGE_CHANNEL, TEXT("ana"), TEXT("geral"), TEXT(""));
@@ -256,20 +256,20 @@ static void wrong_passwords_slow_down_and_right_ones_do_not(void **state)
     uint64_t last = 0;
 
     (void)state;
-    accounts_init(&accounts, 42);
+    accounts = (struct accounts){.seed = 42};
     for (unsigned i = 0; i < ACCOUNTS_FREE_TRIES; i++) {
-        accounts_note(&accounts, TEXT("ana"), false, 1000);
+        accounts_record(&accounts, TEXT("ana"), false, 1000);
         assert_int_equal(accounts_wait_ms(&accounts, TEXT("ana"), 1000), 0);
     }
     for (unsigned i = 0; i < 100; i++) {
-        accounts_note(&accounts, TEXT("ana"), false, 1000);
+        accounts_record(&accounts, TEXT("ana"), false, 1000);
         uint64_t wait = accounts_wait_ms(&accounts, TEXT("ana"), 1000);
         assert_true(wait > last || wait == ACCOUNTS_WAIT_MAX_MS);
         last = wait;
     }
     assert_int_equal(last, ACCOUNTS_WAIT_MAX_MS);
     assert_int_equal(accounts_wait_ms(&accounts, TEXT("ana"), 1000 + ACCOUNTS_WAIT_MAX_MS), 0);
-    accounts_note(&accounts, TEXT("ana"), true, 1000);
+    accounts_record(&accounts, TEXT("ana"), true, 1000);
     assert_int_equal(accounts_wait_ms(&accounts, TEXT("ana"), 1000), 0);
 }
 

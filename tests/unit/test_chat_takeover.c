@@ -13,7 +13,7 @@ static void a_candidate_with_short_pauses_still_takes_over(void **state)
     assert_int_equal(wanted(f, REPLICATION_LEADING), 0);
     stutter(f, 1);
     assert_int_equal(wanted(f, REPLICATION_LEADING), 1);
-    assert_int_equal(f->replication.members[2].state, MEMBER_COUNTED);
+    assert_int_equal(f->replication.members[2].state, MEMBER_IN_SYNC);
     assert_int_equal(f->replication.members[3].state, MEMBER_OUT);
 }
 
@@ -85,7 +85,7 @@ static void a_backup_follows_and_asks_for_what_it_misses(void **state)
     assert_int_equal(chat_last_seq(&f->chat), 1);
 }
 
-static void count_in(struct fixture *f, int64_t said_ms)
+static void count_in(struct fixture *f, int64_t ack_ms)
 {
     hear(f, (struct replication_note){.type = NOTE_PING,
                                       .from = 2,
@@ -93,7 +93,7 @@ static void count_in(struct fixture *f, int64_t said_ms)
                                       .seq = 1,
                                       .last_epoch = EPOCH,
                                       .counted = true,
-                                      .said_ms = said_ms});
+                                      .ack_ms = ack_ms});
 }
 
 static bool is_current(const struct fixture *f)
@@ -134,9 +134,9 @@ static void an_acknowledgement_of_before_the_machine_started_is_no_proof(void **
 
     wait(f, 1000);
     count_in(f, 1000000);
-    assert_false(f->replication.counts); /* or it would vouch for what it does not have */
+    assert_false(f->replication.in_sync); /* or it would vouch for what it does not have */
     count_in(f, 1000);
-    assert_true(f->replication.counts);
+    assert_true(f->replication.in_sync);
 }
 
 static void nonsense_is_not_installed(void **state)

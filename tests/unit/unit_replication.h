@@ -23,7 +23,6 @@ static inline int setup(void **state)
     static struct fixture f;
 
     f = (struct fixture){.now_ms = 0};
-    chat_init(&f.chat);
     replication_init(&f.replication,
                      &(struct replication_options){.self = 1,
                                                    .peers = SERVER_BIT(2) | SERVER_BIT(3),
@@ -45,7 +44,7 @@ static inline int teardown(void **state)
 static inline void hear(struct fixture *f, struct replication_note note)
 {
     replication_hear(&f->replication, &note, f->now_ms, &f->out);
-    replication_note_free(&note);
+    change_list_free(&note.changes);
 }
 
 static inline void wait(struct fixture *f, uint64_t ms)

@@ -85,7 +85,8 @@ static inline void lead(struct fixture *f, unsigned self)
 
 static inline void path_of(const struct fixture *f, int64_t fence, const char *name, char path[PATH_MAX])
 {
-    snprintf(path, PATH_MAX, "%s", reign_path(f->folder, fence, name).text);
+    snprintf(path, PATH_MAX, "%s/reign-%lld%s%s", f->folder, (long long)fence, *name != '\0' ? "/" : "",
+             name);
 }
 
 static inline void write_file(const char *path, struct text bytes)

@@ -4,6 +4,8 @@
 
 #include "parte5-chat/rules/berkeley.h"
 
+#include <sys/param.h>
+
 #define SERVERS    5
 #define ROUNDS     8
 #define RTT_MAX_MS 40
@@ -20,7 +22,7 @@ struct clock_world {
     struct berkeley berkeley;
 };
 
-/* A server's corrected clock at that moment. */
+/* Returns a server's corrected clock at the true time `now_ms`. */
 static int64_t clock_of(const struct clock_world *world, unsigned server, double now_ms)
 {
     return (int64_t)(now_ms * world->rate[server] + world->offset_ms[server]) +
@@ -35,7 +37,7 @@ static double message_delay(struct clock_world *world)
 
 static void begin(struct clock_world *world, uint64_t seed, enum chat_variant variant)
 {
-    struct berkeley_options options = {.self = 1, .rtt_max_ms = RTT_MAX_MS, .spread_max_ms = SPREAD_MS};
+    struct berkeley_options options = {.self = 1};
 
     *world = (struct clock_world){.variant = variant, .random = {random_mix(seed, 0)}, .now_ms = 1e6};
     options.spread_max_ms = variant == CHAT_TRUSTS_ALL_CLOCKS ? 2 * BROKEN_MS : SPREAD_MS;
@@ -62,7 +64,7 @@ static void poll(struct clock_world *world)
                       clock_of(world, i, world->now_ms + there_ms),
                       clock_of(world, 1, world->now_ms + back_ms));
         TRACE(TRACE_MAIN, _("server%u reports its time; the round trip takes %.0f ms"), i, back_ms);
-        latest_ms = back_ms > latest_ms ? back_ms : latest_ms;
+        latest_ms = MAX(back_ms, latest_ms);
     }
     world->now_ms += latest_ms;
 }
@@ -85,15 +87,14 @@ static void correct(struct clock_world *world, const struct berkeley_clock *by)
 static void check(struct clock_world *world, const struct berkeley_corrections *corrections,
                   uint64_t since_ms)
 {
-    uint64_t rtt_ms = corrections->rtt_ms < RTT_MAX_MS ? corrections->rtt_ms : RTT_MAX_MS;
-    int64_t bound_ms = berkeley_bound_ms(rtt_ms, DRIFT_PPM, since_ms);
+    int64_t bound_ms = berkeley_bound_ms(MIN(corrections->rtt_ms, RTT_MAX_MS), DRIFT_PPM, since_ms);
     int64_t first = INT64_MAX;
     int64_t last = INT64_MIN;
 
     for (unsigned i = 0; i < corrections->count; i++) {
         int64_t shown = clock_of(world, corrections->by[i].server, world->now_ms);
-        first = shown < first ? shown : first;
-        last = shown > last ? shown : last;
+        first = MIN(shown, first);
+        last = MAX(shown, last);
     }
     if (last - first > bound_ms) {
         trace_violation(CHAT_CLOCKS, _("the clocks are %lld ms apart, but the bound is %lld ms"),

@@ -2,6 +2,8 @@
  * rules. */
 #include "common/lab/cluster/chat_world.h"
 
+#include <sys/param.h>
+
 #define RETRY_MS 400
 #define HOPS_MAX 2
 
@@ -24,11 +26,6 @@ static bool may_serve(const struct chat_world *world, const struct chat_server *
 static bool accepts_writes(const struct chat_world *world, const struct chat_server *server)
 {
     return may_serve(world, server) && replication_leads(&server->replication);
-}
-
-static uint64_t all_servers(const struct chat_world *world)
-{
-    return SERVER_BIT(world->options.servers + 1) - SERVER_BIT(1);
 }
 
 /* ---- clients: each logs in, creates the channel and posts; after a time-out it retries at another server ---- */
@@ -118,7 +115,7 @@ static void handle_publication(struct chat_world *world, const struct change *ch
 
 /* ---- checks ---- */
 
-/* The server has each acknowledged request, and no request twice. */
+/* Checks that the server has each acknowledged request, and no request twice. */
 static void check_requests(const struct chat_world *world, const struct chat_server *server)
 {
     unsigned counts[CHAT_CLIENTS][CHAT_REQUESTS] = {0};
@@ -276,34 +273,21 @@ static void send_note(struct chat_world *world, unsigned from, struct replicatio
     action->note = (struct replication_note){0}; /* the event owns it now */
 }
 
-void chat_volume_start(struct chat_world *world)
-{
-    struct chat_volume *volume = &world->volume;
-    struct replication_options options = {.self = VOLUME,
-                                          .peers = all_servers(world),
-                                          .patience_ms = CHAT_PATIENCE_MS};
-
-    chat_init(&volume->chat);
-    replication_init(&volume->replication, &options, &volume->chat, world->now_ms);
-}
-
 static void handle_lock(struct chat_world *world, const struct chat_event *event)
 {
-    struct chat_volume *volume = &world->volume;
-    struct lock *lock = &volume->lock;
+    const struct coordination *action = &event->on_lock;
+    struct lock *lock = &world->volume.lock;
 
-    if (event->kind == EVENT_SWAP_LOCK && lock->owner == event->found.owner &&
-        lock->fence == event->found.fence && lock->beat == event->found.beat) {
-        if (event->wanted.fence < lock->fence) {
+    if (action->type == COORDINATION_SWAP_LOCK && lock_equal(lock, &action->found)) {
+        if (action->wanted.fence < lock->fence) {
             trace_violation(CHAT_ONE_LEADER, _("the fencing number went back to %lld"),
-                            (long long)event->wanted.fence);
+                            (long long)action->wanted.fence);
         }
-        *lock = event->wanted;
-        lease_admits(&volume->fence, lock->fence);
+        *lock = action->wanted;
+        lease_admits(&world->volume.fence, lock->fence);
     }
     const struct chat_event answer = {.kind = EVENT_NOTICE, .notice = {.type = NOTICE_LOCK, .lock = *lock}};
-    chat_send(world, VOLUME, event->from, &answer)->life =
-        event->life; /* lost if the server has crashed since */
+    chat_send(world, VOLUME, event->from, &answer)->life = event->life; /* a crash since then loses it */
 }
 
 static void handle_note_at_volume(struct chat_world *world, const struct chat_event *event)
@@ -315,10 +299,10 @@ static void handle_note_at_volume(struct chat_world *world, const struct chat_ev
 
     replication_tick(&volume->replication, world->now_ms, &(struct replication_actions){0});
     if (world->options.variant == CHAT_NO_FENCING) {
-        note.epoch = note.epoch > volume->replication.epoch ? note.epoch : volume->replication.epoch;
+        note.epoch = MAX(note.epoch, volume->replication.epoch);
         volume->replication.primary = event->from;
     } else if (!lease_admits(&volume->fence, note.epoch)) {
-        note.epoch = -1; /* is refused */
+        note.epoch = -1; /* the replication refuses an outdated epoch */
     }
     replication_hear(&volume->replication, &note, world->now_ms, &actions);
     if (volume->chat.changes.count != before && event->note.epoch < volume->lock.fence) {
@@ -363,13 +347,9 @@ static void do_coordination(struct chat_world *world, struct chat_server *server
                       &(struct chat_event){.kind = EVENT_NOTICE, .notice = action->notice});
             break;
         case COORDINATION_READ_LOCK:
-            chat_send(world, server->number, VOLUME, &(struct chat_event){.kind = EVENT_READ_LOCK});
-            break;
         case COORDINATION_SWAP_LOCK:
             chat_send(world, server->number, VOLUME,
-                      &(struct chat_event){.kind = EVENT_SWAP_LOCK,
-                                           .found = action->found,
-                                           .wanted = action->wanted});
+                      &(struct chat_event){.kind = EVENT_LOCK, .on_lock = *action});
             break;
         case COORDINATION_LEAD:
             TRACE(TRACE_MESSAGE, _("server%u starts to take over, in epoch %lld"), server->number,
@@ -400,8 +380,7 @@ static void answer(struct chat_world *world, const struct chat_server *server, c
         TRACE(TRACE_MAIN, _("server%u acknowledges request %u of client%u"), server->number, request.number,
               request.client);
         world->acknowledged[request.client][request.number] = true;
-        world->acknowledged_seq =
-            change->seq > world->acknowledged_seq ? change->seq : world->acknowledged_seq;
+        world->acknowledged_seq = MAX(change->seq, world->acknowledged_seq);
         for (unsigned i = 1; i <= world->options.servers; i++) {
             check_reader(world, &world->servers[i]);
         }
@@ -411,7 +390,8 @@ static void answer(struct chat_world *world, const struct chat_server *server, c
               &(struct chat_event){.kind = EVENT_ANSWER, .request = request});
 }
 
-/* A server that was paused during its takeover may lead after its successor has started. It will be refused. */
+/* A server that was paused during its takeover may lead after its successor has started. The other
+ * servers then reject it. */
 static void begin_leading(struct chat_world *world, const struct chat_server *server)
 {
     TRACE(TRACE_MAIN, _("%s is the primary"), server->name);
@@ -509,7 +489,7 @@ static void hear_note(struct chat_world *world, struct chat_server *server, cons
         return;
     }
     if (world->options.variant == CHAT_TRUSTS_PINGS && note.type == NOTE_PING && note.counted) {
-        note.said_ms = (int64_t)server->replication.last_tick_ms;
+        note.ack_ms = (int64_t)server->replication.last_tick_ms;
     }
     if (note.changes.count > 0) {
         if (world->loses_copies) {
@@ -607,43 +587,35 @@ static void start_rules(struct chat_world *world, struct chat_server *server)
     static const struct text names[SERVERS_MAX + 1] = {{"", 0},        {"server1", 7}, {"server2", 7},
                                                        {"server3", 7}, {"server4", 7}, {"server5", 7}};
     uint64_t now_ms = local_ms(world, server);
-    uint64_t all = all_servers(world);
-    uint64_t drift_ppm = world->options.variant == CHAT_IMPATIENT_LEASE ? 0 : CHAT_DRIFT_PPM;
-    bool ignores_in_sync = world->options.leased || world->options.variant == CHAT_IGNORES_IN_SYNC ||
-                           world->options.variant == CHAT_SKIPS_FETCH;
+    uint64_t all = chat_all_servers(world);
+    bool leased = world->options.leased;
+    enum chat_variant variant = world->options.variant;
+    bool ignores_in_sync = leased || variant == CHAT_IGNORES_IN_SYNC || variant == CHAT_SKIPS_FETCH;
+    struct bully_options bully = {server->number, all, CHAT_TIMEOUT_MS, .answer_ms = CHAT_PATIENCE_MS};
+    struct lease_options lease = {server->number, CHAT_LEASE_MS,
+                                  variant == CHAT_IMPATIENT_LEASE ? 0 : CHAT_DRIFT_PPM};
+    struct replication_options replication = {.self = server->number,
+                                              .peers = leased ? SERVER_BIT(VOLUME)
+                                                              : all & ~SERVER_BIT(server->number),
+                                              .patience_ms = CHAT_PATIENCE_MS,
+                                              .never_drops = leased,
+                                              .majority = world->options.majority,
+                                              .names = ignores_in_sync ? NULL : names,
+                                              .promised = leased ? 0 : server->promised};
 
-    chat_init(&server->chat);
+    chat_free(&server->chat);
     for (size_t i = 0; i < server->disk.count; i++) {
         chat_apply(&server->chat, server->disk.items[i]);
     }
-    bully_init(&server->bully,
-               &(struct bully_options){.self = server->number,
-                                       .servers = all,
-                                       .timeout_ms = CHAT_TIMEOUT_MS,
-                                       .answer_ms = CHAT_PATIENCE_MS},
-               now_ms);
-    lease_init(&server->lease,
-               &(struct lease_options){.self = server->number,
-                                       .lease_ms = CHAT_LEASE_MS,
-                                       .drift_ppm = drift_ppm},
-               now_ms);
-    replication_init(&server->replication,
-                     &(struct replication_options){.self = server->number,
-                                                   .peers = world->options.leased
-                                                                ? SERVER_BIT(VOLUME)
-                                                                : all & ~SERVER_BIT(server->number),
-                                                   .patience_ms = CHAT_PATIENCE_MS,
-                                                   .never_drops = world->options.leased,
-                                                   .majority = world->options.majority,
-                                                   .names = ignores_in_sync ? NULL : names,
-                                                   .promised = world->options.leased ? 0 : server->promised},
-                     &server->chat, now_ms);
+    bully_init(&server->bully, &bully, now_ms);
+    lease_init(&server->lease, &lease, now_ms);
+    replication_init(&server->replication, &replication, &server->chat, now_ms);
+    server->full = false;
 }
 
 void chat_server_start(struct chat_world *world, struct chat_server *server)
 {
     server->up = true;
-    server->full = false;
     start_rules(world, server);
     tick_later(world, server, random_below(&world->random, CHAT_TICK_MS));
 }
@@ -674,8 +646,6 @@ static void handle_at_server(struct chat_world *world, struct chat_server *serve
     }
     if (server->up && server->full) { /* like the real server, it reloads its state from the disk */
         TRACE(TRACE_MAIN, _("server%u has a full disk for a moment"), server->number);
-        server->full = false;
-        chat_free(&server->chat);
         start_rules(world, server);
     }
     check_reader(world, server);

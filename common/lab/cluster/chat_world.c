@@ -4,6 +4,7 @@
 #include "common/memory.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 #include <utlist.h>
 
 #define DELAY_MS  40  /* the longest normal delay, one way */
@@ -44,7 +45,7 @@ static void free_events(struct chat_event *events)
 {
     for (struct chat_event *event = events, *next; event != NULL; event = next) {
         next = event->next;
-        replication_note_free(&event->note);
+        change_list_free(&event->note.changes);
         change_unref(event->change);
         free(event);
     }
@@ -74,7 +75,7 @@ struct chat_event *chat_send(struct chat_world *world, unsigned from, unsigned t
     uint64_t *last_ms = &world->last_ms[from][to];
 
     at_ms += is_slow ? random_below(&world->random, 3 * CHAT_LEASE_MS) : 0;
-    *last_ms = at_ms > *last_ms ? at_ms : *last_ms;
+    *last_ms = MAX(at_ms, *last_ms);
     struct chat_event *sent = chat_later(world, *last_ms - world->now_ms, event);
     sent->from = from;
     sent->to = to;
@@ -132,7 +133,7 @@ static bool any_server_is_cut(const struct chat_world *world)
     return cut;
 }
 
-/* The primary, unless another running server leads or is taking over. */
+/* Returns the primary, or NULL if another running server also leads or is taking over. */
 static const struct chat_server *sole_primary(const struct chat_world *world)
 {
     const struct chat_server *leader = NULL;
@@ -213,7 +214,7 @@ static void cause_fault(struct chat_world *world)
 
     if (world->options.split) {
         split(world);
-        return; /* once */
+        return; /* a run has only one split */
     }
     if (!world->options.leased && once_in(world, 6)) {
         if (world->reference_down || !any_server_is_cut(world)) {
@@ -242,7 +243,7 @@ static void stall(struct chat_world *world)
                &(struct chat_event){.kind = EVENT_STALL});
 }
 
-/* The overdue tick comes before or after the waiting messages. */
+/* Queues the server's inbox again. The overdue tick comes before or after the messages. */
 static void wake(struct chat_world *world, struct chat_server *server)
 {
     bool tick_first = once_in(world, 2);
@@ -278,13 +279,13 @@ static bool has_synced_backup(const struct chat_world *world, const struct chat_
 
     for (unsigned i = 1; i <= world->options.servers; i++) {
         const struct chat_server *server = &world->servers[i];
-        found |= server != leader && runs(server) && server->replication.counts &&
-                 leader->replication.members[i].state == MEMBER_COUNTED && server->replication.doubt_ms == 0;
+        found |= server != leader && runs(server) && server->replication.in_sync &&
+                 leader->replication.members[i].state == MEMBER_IN_SYNC && server->replication.doubt_ms == 0;
     }
     return found;
 }
 
-/* In half of the runs the primary then crashes for good, so that another server must replace it. */
+/* Ends all faults. In half of the runs the primary then crashes for good, so that another server must replace it. */
 static void heal(struct chat_world *world)
 {
     TRACE(TRACE_DETAIL, _("the faults stop"));
@@ -366,10 +367,11 @@ static void run_for(struct chat_world *world, uint64_t time_ms)
 #define OLD_EPOCH   EPOCHS_APART /* belongs to no current server */
 #define OLD_HISTORY 5            /* requests of each client */
 
-static void record_old(struct chat_world *world, struct change *fields, int64_t seq)
+/* Takes over the reference. */
+static void record_old(struct chat_world *world, struct change *change, int64_t seq)
 {
-    struct change *change = change_number(fields, seq, OLD_EPOCH);
-
+    change->seq = seq;
+    change->epoch = OLD_EPOCH;
     for (unsigned i = 2; i <= world->options.servers; i++) {
         change_list_add(&world->servers[i].disk, change);
     }
@@ -382,13 +384,10 @@ static void load_old_data(struct chat_world *world)
 {
     int64_t seq = 1;
 
-    record_old(world, &(struct change){.type = CHANGE_REIGN}, seq++);
+    record_old(world, change_new(&(struct change){.type = CHANGE_REIGN}), seq++);
     for (unsigned number = 0; number < OLD_HISTORY; number++) {
         for (unsigned client = 0; client < CHAT_CLIENTS; client++) {
-            struct change *change =
-                chat_request_change(world, &(struct chat_request){.client = client, .number = number});
-            record_old(world, change, seq++);
-            change_unref(change);
+            record_old(world, chat_request_change(world, &(struct chat_request){client, number}), seq++);
             world->acknowledged[client][number] = true;
             world->clients[client].number = number + 1;
         }
@@ -403,8 +402,9 @@ static void begin(struct chat_world *world, const struct chat_options *options)
                                  .faulty = !options->calm};
     world->fault_gap_ms = 200U << 2 * random_below(&world->random, 3);
     world->quick_lock = once_in(world, 2);
+    struct replication_options volume = {VOLUME, chat_all_servers(world), CHAT_PATIENCE_MS};
     reference_init(&world->reference, CHAT_TIMEOUT_MS, world->now_ms);
-    chat_volume_start(world);
+    replication_init(&world->volume.replication, &volume, &world->volume.chat, world->now_ms);
     bool is_old = !options->leased && !options->split && chat_fails(world, 3);
     if (is_old) {
         load_old_data(world);
@@ -446,7 +446,7 @@ static bool has_waiting_client(const struct chat_world *world)
 /* Heals the chat, gives its clients up to `patience_ms` to finish, checks it, and frees it. */
 static void finish(struct chat_world *world, uint64_t patience_ms)
 {
-    bool stays_idle = once_in(world, 8); /* some runs use all the time, which is slow */
+    bool stays_idle = once_in(world, 8); /* only some runs wait the whole time, because that is slow */
 
     if (!trace.failed) {
         heal(world);
@@ -488,7 +488,7 @@ static void post(struct chat_world *world, const struct chat_server *primary)
     trace_scene("ana pub sala m%u", world->clients[0].requests);
     trace_scene("expect m%u at server%u", world->clients[0].requests, primary->number);
     world->clients[0].requests++;
-    world->clients[0].server = primary->number - 1; /* the client asks the next one */
+    world->clients[0].server = primary->number - 1; /* the client asks the server after this one */
     chat_client_ask(world, 0);
 }
 

@@ -13,7 +13,7 @@
 
 #define CHAT_SERVERS_MAX 5
 #define CHAT_CLIENTS     3
-#define CHAT_REQUESTS    80 /* of each client */
+#define CHAT_REQUESTS    80 /* requests of each client */
 
 /* Processes: the volume is 0, the servers count from 1. */
 #define CHAT_REFERENCE  (CHAT_SERVERS_MAX + 1)
@@ -40,7 +40,7 @@ enum chat_variant {
     CHAT_TRUSTS_PINGS,      /* a backup measures its right to serve reads from a ping's arrival */
     CHAT_IGNORES_IN_SYNC,   /* a new primary does not wait for the last in-sync servers */
     CHAT_TRUSTS_ALL_CLOCKS, /* the average includes a broken clock */
-    CHAT_TRUSTS_SLOW,       /* an answer counts, however long it took */
+    CHAT_TRUSTS_SLOW,       /* Berkeley's coordinator accepts slow answers */
     CHAT_CORRECTS_TWICE,    /* a duplicated correction is added twice */
 };
 
@@ -50,7 +50,7 @@ struct chat_options {
     bool leased;   /* a shared volume and a lease; else a reference server, elections and backups */
     bool calm;     /* nothing fails */
     bool scripted; /* clients wait for the steps of a script */
-    bool majority; /* of the servers must have each change */
+    bool majority; /* QUORUM=majority */
     bool split;    /* once, the primary is cut off from the servers and from the reference server */
     enum chat_variant variant;
 };
@@ -68,8 +68,7 @@ enum chat_event_kind {
     EVENT_NOTICE,      /* at a server */
     EVENT_REQUEST,     /* at a server */
     EVENT_HEARTBEAT,   /* at the reference server */
-    EVENT_READ_LOCK,   /* at the volume */
-    EVENT_SWAP_LOCK,   /* at the volume */
+    EVENT_LOCK,        /* at the volume */
     EVENT_ANSWER,      /* at a client */
     EVENT_RETRY,       /* a client's time-out */
     EVENT_PUBLICATION, /* at the subscriber */
@@ -83,11 +82,11 @@ struct chat_event {
     uint64_t at_ms;
     enum chat_event_kind kind;
     unsigned from, to; /* processes */
-    unsigned life;     /* of the server that it concerns; an event for an earlier life is lost */
+    unsigned life;     /* the server's life; an event for an earlier life is lost */
     int64_t clock;     /* the Lamport time of a message under way; otherwise 0 */
     struct notice notice;
     struct replication_note note; /* owned, with its changes */
-    struct lock found, wanted;
+    struct coordination on_lock;  /* EVENT_LOCK: the read or the swap */
     struct chat_request request;
     struct change *change; /* a reference, or NULL */
 };
@@ -95,14 +94,14 @@ struct chat_event {
 struct chat_server {
     unsigned number;
     char name[16];
-    unsigned life; /* counts its crashes */
+    unsigned life; /* grows with each crash */
     bool up, paused;
-    bool cut;                 /* from the other servers, and if `options.split` from the reference server */
+    bool cut;                 /* cut off from the other servers; in a split also from the reference server */
     bool full;                /* the disk is full, so the current event is undone */
-    int64_t drift_ppm;        /* of its clock */
+    int64_t drift_ppm;        /* how fast its clock gains time */
     struct chat_event *inbox; /* the events that wait until it runs again */
     struct change_list disk;
-    int64_t promised; /* on the disk as well */
+    int64_t promised; /* the epoch on its disk */
     struct chat chat;
     struct bully bully;
     struct lease lease;
@@ -111,16 +110,16 @@ struct chat_server {
 
 struct chat_volume {
     struct lock lock;
-    int64_t fence; /* the highest that it has seen */
+    int64_t fence; /* the highest fencing number that it has seen */
     struct chat chat;
     struct replication replication; /* keeps the files, as a backup would */
 };
 
 struct chat_client {
-    unsigned requests; /* how many it makes */
+    unsigned requests; /* the number of requests that it makes */
     unsigned number;   /* its current request */
-    unsigned attempt;  /* how often it has asked */
-    unsigned server;   /* the last one that it asked */
+    unsigned attempt;  /* how often it has sent that request */
+    unsigned server;   /* the server that it asked last */
 };
 
 struct chat_world {
@@ -131,7 +130,7 @@ struct chat_world {
     uint64_t last_ms[CHAT_PROCESSES][CHAT_PROCESSES]; /* keeps each connection FIFO */
     struct lamport clocks[CHAT_PROCESSES];
     bool faulty;           /* random faults happen */
-    unsigned fault_gap_ms; /* the longest random time between them */
+    unsigned fault_gap_ms; /* the longest time between two faults */
     bool quick_lock;       /* the volume answers at once, so that only the rule separates two leases */
     bool reference_down;
     uint64_t cut_until_ms; /* until then, a reconnected server may still be catching up */
@@ -141,11 +140,11 @@ struct chat_world {
     struct chat_client clients[CHAT_CLIENTS];
     bool acknowledged[CHAT_CLIENTS][CHAT_REQUESTS]; /* some server said OK */
     bool refused[CHAT_CLIENTS][CHAT_REQUESTS];      /* some server refused; the client then continues */
-    int64_t acknowledged_seq;                       /* the highest one */
+    int64_t acknowledged_seq;                       /* the highest acknowledged seq */
     int64_t heard_seq;                              /* the last publication that the subscriber received */
     unsigned heard[CHAT_CLIENTS];                   /* for each client, its last published request plus 1 */
-    bool after_fault; /* a scene must not hold messages now: that would also stop the election */
-    bool loses_copies, repeats_requests; /* during one scripted step */
+    bool after_fault; /* the last step was a fault, so a hold in the scene would stop the election */
+    bool loses_copies, repeats_requests; /* faults that last for one scripted step */
     int64_t last_epoch;                  /* the highest epoch that had a primary */
     bool two_primaries;
 };
@@ -155,6 +154,11 @@ bool chat_world_run(const struct chat_options *options);
 void chat_clocks_run(uint64_t seed, enum chat_variant variant);
 
 /* ---- shared by the files chat_*.c ---- */
+
+static inline uint64_t chat_all_servers(const struct chat_world *world)
+{
+    return SERVER_BIT(world->options.servers + 1) - SERVER_BIT(1);
+}
 
 /* chat_world.c. chat_send schedules a message, chat_later another event. Both take over the event's references,
  * and return the queued copy. */
@@ -171,7 +175,6 @@ bool chat_tolerates_crash(const struct chat_world *world);
 void chat_handle(struct chat_world *world, const struct chat_event *event);
 void chat_server_start(struct chat_world *world, struct chat_server *server);
 void chat_server_crash(struct chat_server *server);
-void chat_volume_start(struct chat_world *world);
 void chat_client_ask(struct chat_world *world, unsigned client);
 struct change *chat_request_change(const struct chat_world *world, const struct chat_request *request);
 void chat_check_lease(const struct chat_world *world);

@@ -85,16 +85,9 @@ static bool receive(struct zmq_socket *socket)
     if (count == 0) {
         return false;
     }
-    if (too_many || more) {
-        socket->counters.malformed++;
-        if (socket->on_malformed != NULL) {
-            socket->on_malformed(socket, frames, count);
-        }
-    } else {
-        socket->counters.received++;
-        if (socket->on_message != NULL) {
-            socket->on_message(socket, frames, count);
-        }
+    zmq_frames_fn *callback = too_many || more ? socket->on_malformed : socket->on_message;
+    if (callback != NULL) {
+        callback(socket, frames, count);
     }
     for (size_t i = 0; i < count; i++) {
         zmq_msg_close(&parts[i]);
@@ -134,12 +127,12 @@ static int send_frames(const struct zmq_socket *socket, const struct text *frame
 
 /* libzmq silently drops publications for a slow subscriber. With ZMQ_XPUB_NODROP it reports the full queue, but then
  * sends to no subscriber. So the first attempt detects the overflow, and the second serves the other subscribers. */
-static int publish(struct zmq_socket *socket, const struct text *frames, size_t count)
+static int send_now(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     int status = send_frames(socket, frames, count);
 
-    if (status == EAGAIN) {
-        socket->counters.overflowed++;
+    if (status == EAGAIN && (socket->options.type == ZMQ_PUB || socket->options.type == ZMQ_XPUB)) {
+        socket->overflows++;
         (void)set(socket, ZMQ_XPUB_NODROP, 0);
         status = send_frames(socket, frames, count);
         (void)set(socket, ZMQ_XPUB_NODROP, 1);
@@ -147,19 +140,9 @@ static int publish(struct zmq_socket *socket, const struct text *frames, size_t 
     return status;
 }
 
-static int send_now(struct zmq_socket *socket, const struct text *frames, size_t count)
-{
-    bool publishes = socket->options.type == ZMQ_PUB || socket->options.type == ZMQ_XPUB;
-    int status = publishes ? publish(socket, frames, count) : send_frames(socket, frames, count);
-
-    socket->counters.sent += status == 0;
-    return status;
-}
-
 static int enqueue(struct zmq_socket *socket, const struct text *frames, size_t count, struct error *error)
 {
     if (socket->waiting_count == socket->options.waiting_max) {
-        socket->counters.refused++;
         return error_set(error, ERROR_FULL, "%zu messages wait to be sent already", socket->waiting_count);
     }
     struct zmq_message *message = memory_new(sizeof *message + texts_length(frames, count));
@@ -179,26 +162,20 @@ static void forget_first(struct zmq_socket *socket)
     free(first);
 }
 
-/* Returns true if the first message has left the queue. */
+/* Returns true if a message has left the queue. */
 static bool send_waiting(struct zmq_socket *socket)
 {
     const struct zmq_message *first = socket->waiting;
-    int status = send_now(socket, first->frames, first->count);
 
-    if (status == EAGAIN) {
+    if (socket->closing || first == NULL || !(poll_events(socket) & ZMQ_POLLOUT) ||
+        send_now(socket, first->frames, first->count) == EAGAIN) {
         return false;
     }
-    socket->counters.refused += status != 0;
     forget_first(socket);
     return true;
 }
 
 /* ---- a turn ---- */
-
-static bool may_send(const struct zmq_socket *socket)
-{
-    return !socket->closing && socket->waiting != NULL && (poll_events(socket) & ZMQ_POLLOUT);
-}
 
 /* Receives messages and sends queued ones, at most ZMQ_TURN_MAX each. Returns false if no work is left; the
  * descriptor then signals new work. A callback may close the socket. */
@@ -211,11 +188,11 @@ static bool run_turn(struct zmq_socket *socket)
         received++;
     }
     /* After EAGAIN, libzmq signals the next message on the descriptor. */
-    bool dry = received < ZMQ_TURN_MAX && !socket->closing && errno == EAGAIN && socket->waiting == NULL;
-    while (sent < ZMQ_TURN_MAX && may_send(socket) && send_waiting(socket)) {
+    bool drained = received < ZMQ_TURN_MAX && !socket->closing && errno == EAGAIN && socket->waiting == NULL;
+    while (sent < ZMQ_TURN_MAX && send_waiting(socket)) {
         sent++;
     }
-    if (socket->closing || dry) {
+    if (socket->closing || drained) {
         return false;
     }
     /* Read both events in one call: a second call could consume a signal that libzmq does not repeat. */
@@ -259,7 +236,7 @@ static int set_by_type(const struct zmq_socket *socket)
     case ZMQ_REQ: /* allow a new request after a lost answer */
         return set(socket, ZMQ_REQ_RELAXED, 1) | set(socket, ZMQ_REQ_CORRELATE, 1);
     case ZMQ_PUB:
-    case ZMQ_XPUB: /* see publish */
+    case ZMQ_XPUB: /* see send_now */
         return set(socket, ZMQ_XPUB_NODROP, 1);
     default:
         return 0;
@@ -295,8 +272,8 @@ static void on_turn(uv_idle_t *handle)
     }
 }
 
-/* Schedules a poll of the socket before the loop waits. */
-static void touch(struct zmq_socket *socket)
+/* Makes the loop poll the socket before it waits. */
+static void schedule_turn(struct zmq_socket *socket)
 {
     uv_idle_start(&socket->turn, on_turn);
 }
@@ -305,7 +282,7 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 {
     (void)status;
     (void)events;
-    touch(container_of(handle, struct zmq_socket, poll));
+    schedule_turn(container_of(handle, struct zmq_socket, poll));
 }
 
 /* Starts watching libzmq's descriptor. Returns false on failure. */
@@ -320,23 +297,18 @@ static bool watch(struct zmq_socket *socket)
     }
     (void)uv_poll_start(&socket->poll, UV_READABLE, on_readable); /* fails only on a closing handle */
     uv_idle_init(socket->hub->loop, &socket->turn);
-    touch(socket);
+    schedule_turn(socket);
     return true;
 }
 
 int zmq_socket_open(struct zmq_socket *socket, struct zmq_hub *hub, const struct zmq_options *options,
                     struct error *error)
 {
-    socket->hub = hub;
-    socket->options = *options;
+    *socket = (struct zmq_socket){hub, *options, .on_message = socket->on_message,
+                                  .on_malformed = socket->on_malformed, .on_closed = socket->on_closed};
     socket->options.frame_max = options->frame_max > 0 ? options->frame_max : ZMQ_FRAME_MAX;
     socket->options.high_water = options->high_water > 0 ? options->high_water : ZMQ_HIGH_WATER;
     socket->options.waiting_max = options->waiting_max > 0 ? options->waiting_max : ZMQ_WAITING_MAX;
-    socket->counters = (struct zmq_counters){0};
-    socket->closing = false;
-    socket->waiting = NULL;
-    socket->waiting_count = 0;
-    socket->peers = NULL;
     socket->raw = zmq_socket(hub->context, options->type);
     if (socket->raw != NULL && set_all(socket) == 0 && watch(socket)) {
         return 0;
@@ -353,11 +325,9 @@ int zmq_socket_open(struct zmq_socket *socket, struct zmq_hub *hub, const struct
 /* Returns the "host:port" of tcp://host:port, or NULL. */
 static const char *address_of(const char *endpoint)
 {
-    const size_t prefix = strlen("tcp://");
+    struct text rest = text_of(endpoint);
 
-    return strncmp(endpoint, "tcp://", prefix) == 0 && strlen(endpoint) < ZMQ_ENDPOINT_LENGTH
-               ? endpoint + prefix
-               : NULL;
+    return rest.length < ZMQ_ENDPOINT_LENGTH && text_skip(&rest, "tcp://") ? rest.bytes : NULL;
 }
 
 /* `reason` is libzmq's errno. */
@@ -383,7 +353,7 @@ int zmq_socket_bind(struct zmq_socket *socket, const char *endpoint, struct erro
     if (address_of(endpoint) == NULL || !is_port(strrchr(endpoint, ':') + 1)) {
         return refuse_endpoint(endpoint, EINVAL, error);
     }
-    touch(socket);
+    schedule_turn(socket);
     return zmq_bind(socket->raw, endpoint) == 0 ? 0 : refuse_endpoint(endpoint, errno, error);
 }
 
@@ -400,7 +370,7 @@ unsigned zmq_socket_port(const struct zmq_socket *socket)
 /* ---- peers ---- */
 
 /* libzmq resolves a name in its only I/O thread, at every reconnect, so one slow look-up would stall all sockets of the
- * process. It therefore gets numeric addresses only. The name is resolved here, and periodically, because a restarted
+ * process. So libzmq gets numeric addresses only. The name is resolved here, and periodically, because a restarted
  * container may have a new address. A failed look-up keeps the last address. */
 #define RESOLVE_AGAIN_MS 1000
 
@@ -410,13 +380,13 @@ struct zmq_peer {
     struct target target;
     struct target_lookup *lookup; /* NULL between look-ups */
     uv_timer_t timer;
-    char endpoint[ZMQ_ENDPOINT_LENGTH]; /* numeric, as libzmq has it; "" while there is none */
+    char endpoint[ZMQ_ENDPOINT_LENGTH]; /* the numeric address that libzmq is connected to, or "" */
 };
 
 /* Replaces the peer's endpoint. "" only disconnects. Returns 0 or an errno. */
 static int move_peer(struct zmq_peer *peer, const char *endpoint)
 {
-    touch(peer->socket);
+    schedule_turn(peer->socket);
     if (peer->endpoint[0] != '\0') {
         (void)zmq_disconnect(peer->socket->raw, peer->endpoint);
     }
@@ -541,7 +511,7 @@ static void remove_peer(struct zmq_socket *socket, struct zmq_peer *peer)
 void zmq_socket_disconnect(struct zmq_socket *socket, const char *endpoint)
 {
     for (struct zmq_peer *peer = socket->peers; peer != NULL; peer = peer->next) {
-        if (text_equal(text_of(peer->target.authority), text_of(address_of(endpoint)))) {
+        if (text_is(text_of(peer->target.authority), address_of(endpoint))) {
             (void)move_peer(peer, "");
             remove_peer(socket, peer);
             return;
@@ -583,7 +553,7 @@ void zmq_socket_close(struct zmq_socket *socket)
 
 static int set_topic(struct zmq_socket *socket, int option, struct text topic, struct error *error)
 {
-    touch(socket);
+    schedule_turn(socket);
     if (zmq_setsockopt(socket->raw, option, topic.length > 0 ? topic.bytes : "", topic.length) == 0) {
         return 0;
     }
@@ -605,7 +575,7 @@ int zmq_socket_send(struct zmq_socket *socket, const struct text *frames, size_t
     if (socket->closing) {
         return error_set(error, ERROR_NETWORK, "the peer is gone");
     }
-    touch(socket);
+    schedule_turn(socket);
     int status = socket->waiting == NULL ? send_now(socket, frames, count) : EAGAIN;
     if (status == 0) {
         return 0;
@@ -614,11 +584,9 @@ int zmq_socket_send(struct zmq_socket *socket, const struct text *frames, size_t
         return enqueue(socket, frames, count, error);
     }
     if (status == EAGAIN) {
-        socket->counters.refused++;
         return error_set(error, ERROR_FULL, "the peer's queue is full");
     }
     if (status == EHOSTUNREACH) {
-        socket->counters.unreachable++;
         return error_set(error, ERROR_NETWORK, "the peer is gone");
     }
     return error_set_because(error, ERROR_NETWORK, zmq_strerror(status), "a message cannot be sent");

@@ -27,52 +27,44 @@
 /* The libzmq context of a process. */
 struct zmq_hub {
     uv_loop_t *loop;
-    void *context; /* libzmq's */
+    void *context;
 };
 
 struct zmq_options {
     int type;           /* ZMQ_ROUTER, ZMQ_DEALER, ZMQ_REP, ZMQ_REQ, ZMQ_PUB, ZMQ_SUB, ZMQ_XPUB or ZMQ_XSUB */
     size_t frame_max;   /* bytes; a longer frame disconnects its sender. 0: ZMQ_FRAME_MAX */
-    int high_water;     /* messages for each peer, each way, within libzmq; 0: ZMQ_HIGH_WATER */
-    size_t waiting_max; /* messages that wait here; 0: ZMQ_WAITING_MAX */
-    bool immediate;     /* without a connection, messages wait here and not within libzmq */
+    int high_water;     /* messages that libzmq queues per peer and direction; 0: ZMQ_HIGH_WATER */
+    size_t waiting_max; /* the limit of the queue `waiting`; 0: ZMQ_WAITING_MAX */
+    bool immediate;     /* without a connection, messages stay in `waiting` instead of in libzmq */
     int linger_ms;      /* how long sent messages may take to leave after the close */
     /* After three missed heartbeats a peer is disconnected, then retried ten times a second. 0: no heartbeats, and
      * reconnects back off. */
     int heartbeat_ms;
 };
 
-/* Messages since the socket was opened. */
-struct zmq_counters {
-    uint64_t received, sent;
-    uint64_t refused;     /* not sent because a queue was full */
-    uint64_t unreachable; /* ZMQ_ROUTER: the peer was gone */
-    uint64_t overflowed;  /* ZMQ_PUB, ZMQ_XPUB: a subscriber's queue was full */
-    uint64_t malformed;   /* discarded for more than ZMQ_FRAMES_MAX frames */
-};
+struct zmq_socket;
 
-struct zmq_message;
-struct zmq_peer;
+/* The frames are valid during the call. The callback may use and close the socket. */
+typedef void zmq_frames_fn(struct zmq_socket *, const struct text *frames, size_t count);
 
 struct zmq_socket {
     struct zmq_hub *hub;
     struct zmq_options options;
     void *raw; /* libzmq's socket; NULL once it is closed */
-    struct zmq_counters counters;
+    uint64_t
+        overflows; /* ZMQ_PUB, ZMQ_XPUB: how often a subscriber's queue was full; the owner may reset it */
     bool closing;
 
-    /* The frames are valid during the call. The callback may use and close the socket. May be NULL. */
-    void (*on_message)(struct zmq_socket *, const struct text *frames, size_t count);
-    /* Gets the first ZMQ_FRAMES_MAX frames of a longer message. May be NULL. */
-    void (*on_malformed)(struct zmq_socket *, const struct text *frames, size_t count);
-    /* The socket may now be freed. May be NULL. */
-    void (*on_closed)(struct zmq_socket *);
+    /* Each callback may be NULL. */
+    zmq_frames_fn *on_message;
+    zmq_frames_fn *on_malformed;            /* gets the first ZMQ_FRAMES_MAX frames of a longer message */
+    void (*on_closed)(struct zmq_socket *); /* may free the socket */
 
     /* Private. */
 
-    uv_poll_t poll;              /* on libzmq's descriptor */
+    uv_poll_t poll;              /* watches libzmq's descriptor */
     uv_idle_t turn;              /* active while the socket needs polling */
-    struct zmq_message *waiting; /* a list, owned */
+    struct zmq_message *waiting; /* the messages that libzmq has not taken yet; owned */
     size_t waiting_count;
     struct zmq_peer *peers; /* a list, owned */
     struct closing handles;
@@ -81,8 +73,8 @@ struct zmq_socket {
 /* Also raises the soft limit of open files. ERROR_PROCESS. */
 int zmq_hub_open(struct zmq_hub *hub, uv_loop_t *loop, struct error *error);
 
-/* Saves a page of memory per connection and costs a copy per received message: for many quiet peers. Call it before
- * opening sockets. */
+/* Makes libzmq copy each received message. That saves a page of memory per connection, which suits many quiet peers.
+ * Call it before opening sockets. */
 void zmq_hub_copy_received(struct zmq_hub *hub);
 
 /* Call it after all sockets are closed and the loop has ended. Blocks for at most their linger time. */
