@@ -116,7 +116,9 @@ static int read_type(const struct field *field, struct text text, enum change_ty
 
 /* ---- decoding lists and maps ---- */
 
-/* An item of a list is decoded like a message. It has a subset of a message's fields, and no lists. */
+/* These functions read MessagePack that read_outer_map or pack_from_json has checked, so pack_read cannot fail.
+ *
+ * An item of a list is decoded like a message. It has a subset of a message's fields, and no lists. */
 
 static int read_fields(struct pack_reader *reader, uint32_t pairs, struct field_sets sets,
                        struct chat_message *into, struct error *error);
@@ -162,12 +164,8 @@ static int add_change(enum field_kind kind, const struct chat_message *item, str
 static int read_item(struct pack_reader *reader, const struct field *field, void *list, struct error *error)
 {
     enum pack_kind allowed = field->kind == FIELD_NAMES ? PACK_STRING : PACK_MAP;
-    struct pack_value value;
-    int code = pack_read(reader, &value, error);
+    struct pack_value value = pack_read(reader);
 
-    if (code != 0) {
-        return code;
-    }
     if (value.kind != allowed) {
         return error_set(error, ERROR_FIELD_TYPE, "%s has an item of type %s, it must be of type %s",
                          field->name, pack_kind_name(value.kind), pack_kind_name(allowed));
@@ -178,7 +176,7 @@ static int read_item(struct pack_reader *reader, const struct field *field, void
         return name_check(value.text, field->name, error);
     }
     struct chat_message item = {0};
-    code = read_fields(reader, value.count, chat_item_sets(field->kind), &item, error);
+    int code = read_fields(reader, value.count, chat_item_sets(field->kind), &item, error);
     if (field->kind == FIELD_RANKS) {
         struct chat_ranks *ranks = list;
         *memory_add(ranks->items, ranks->count, ranks->capacity) = (struct chat_rank){item.name, item.rank};
@@ -243,17 +241,16 @@ static int read_field(struct pack_reader *reader, const struct field *field, con
     return code;
 }
 
-/* Reads a key and the head of its value. `name` is empty unless the key is a string. */
-static int read_pair(struct pack_reader *reader, struct text *name, struct pack_value *value,
-                     struct error *error)
+/* Reads a key of a map. Returns no text unless it is a string. */
+static struct text read_key(struct pack_reader *reader)
 {
-    int code = pack_read(reader, value, error);
+    struct pack_value key = pack_read(reader);
 
-    if (code != 0 || (value->count > 0 && (code = pack_skip(reader, value, error)) != 0)) {
-        return code;
+    if (key.kind == PACK_STRING) {
+        return key.text;
     }
-    *name = value->kind == PACK_STRING ? value->text : (struct text){0};
-    return pack_read(reader, value, error);
+    pack_skip(reader, &key);
+    return (struct text){0};
 }
 
 /* Returns the allowed field with this name, or NULL. */
@@ -273,19 +270,14 @@ static int read_fields(struct pack_reader *reader, uint32_t pairs, struct field_
                        struct chat_message *into, struct error *error)
 {
     for (uint32_t i = 0; i < pairs; i++) {
-        struct text name;
-        struct pack_value value;
-        int code = read_pair(reader, &name, &value, error);
-        if (code != 0) {
-            return code;
-        }
-        const struct field *field = find_field(name, sets.allowed);
+        const struct field *field = find_field(read_key(reader), sets.allowed);
+        struct pack_value value = pack_read(reader);
         if (field == NULL || value.kind == PACK_NIL) {
-            code = pack_skip(reader, &value, error);
-        } else {
-            sets.needed &= ~FIELD_BIT(field - chat_fields);
-            code = read_field(reader, field, &value, field_member(field, into), error);
+            pack_skip(reader, &value);
+            continue;
         }
+        sets.needed &= ~FIELD_BIT(field - chat_fields);
+        int code = read_field(reader, field, &value, field_member(field, into), error);
         if (code != 0) {
             return code;
         }
@@ -302,32 +294,30 @@ struct outer_map {
     struct pack_reader data_reader;  /* at the content of `data` */
 };
 
-static int read_outer_map(struct pack_reader *reader, struct outer_map *outer, struct error *error)
+/* Also checks that the whole input is valid MessagePack. */
+static int read_outer_map(struct text packed, struct outer_map *outer, struct error *error)
 {
-    struct pack_value head;
-    int code = pack_read(reader, &head, error);
+    struct pack_reader reader = {packed.bytes, packed.bytes + packed.length, error};
+    struct pack_value head = pack_read(&reader);
 
-    if (code == 0 && head.kind != PACK_MAP) {
-        code = error_set(error, ERROR_NOT_MESSAGEPACK, "not a map, neither in MessagePack nor in JSON");
+    if (reader.code == 0 && head.kind != PACK_MAP) {
+        return error_set(error, ERROR_NOT_MESSAGEPACK, "not a map, neither in MessagePack nor in JSON");
     }
-    for (uint32_t i = 0; code == 0 && i < head.count; i++) {
-        struct text name;
-        struct pack_value value;
-        if ((code = read_pair(reader, &name, &value, error)) != 0) {
-            break;
-        }
+    for (uint32_t i = 0; i < head.count && reader.code == 0; i++) {
+        struct text name = read_key(&reader);
+        struct pack_value value = pack_read(&reader);
         if (text_is(name, "service")) {
             outer->service = value;
         } else if (text_is(name, "data")) {
             outer->data = value;
-            outer->data_reader = *reader;
+            outer->data_reader = reader;
         }
-        code = pack_skip(reader, &value, error);
+        pack_skip(&reader, &value);
     }
-    if (code != 0) {
-        return code;
+    if (reader.code != 0) {
+        return reader.code;
     }
-    if (reader->at != reader->end) {
+    if (reader.at != reader.end) {
         return error_set(error, ERROR_NOT_MESSAGEPACK, "there are extra bytes after the message");
     }
     if (outer->service.kind == PACK_NIL || outer->data.kind == PACK_NIL) {
@@ -353,14 +343,13 @@ static int find_service(struct text name, enum chat_service *service, struct err
 static int read_message(struct chat_message *message, enum chat_direction direction, struct text packed,
                         struct error *error)
 {
-    struct pack_reader reader = {packed.bytes, packed.bytes + packed.length};
     struct outer_map outer = {0};
-    int code = read_outer_map(&reader, &outer, error);
+    int code = read_outer_map(packed, &outer, error);
 
     if (code != 0 || (code = find_service(outer.service.text, &message->service, error)) != 0) {
         return code;
     }
-    reader = outer.data_reader;
+    struct pack_reader reader = outer.data_reader;
     code = read_fields(&reader, outer.data.count, chat_field_sets(message->service, direction, false),
                        message, error);
     if (code != 0) { /* the refusal needs the request id, even if it follows the bad field */
@@ -424,13 +413,12 @@ int chat_message_decode(struct chat_message *message, enum chat_direction direct
 int change_from_json(struct text json, struct change *fields, struct buffer *unpacked, struct error *error)
 {
     struct chat_message item = {0};
-    struct pack_value head;
 
     buffer_clear(unpacked);
     int code = pack_from_json(json, unpacked, error);
-    struct pack_reader reader = {unpacked->bytes, unpacked->bytes + unpacked->length};
-    if (code == 0 && (code = pack_read(&reader, &head, error)) == 0) {
-        code = read_fields(&reader, head.count, chat_item_sets(FIELD_CHANGES), &item, error);
+    if (code == 0) {
+        struct pack_reader reader = {unpacked->bytes, unpacked->bytes + unpacked->length};
+        code = read_fields(&reader, pack_read(&reader).count, chat_item_sets(FIELD_CHANGES), &item, error);
     }
     *fields = change_from_item(&item);
     return code;

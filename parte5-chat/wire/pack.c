@@ -56,9 +56,19 @@ static const struct pack_format {
     {PACK_MAP, 4},
 };
 
-static int cut_short(struct error *error)
+/* Ends the input after an error. */
+static struct pack_value fail(struct pack_reader *reader, int code)
 {
-    return error_set(error, ERROR_NOT_MESSAGEPACK, "not MessagePack: cut short");
+    reader->code = code;
+    reader->at = reader->end;
+    return (struct pack_value){PACK_NIL};
+}
+
+static struct pack_value cut_short(struct pack_reader *reader)
+{
+    struct error *error = reader->code == 0 ? reader->error : NULL; /* keep the first error */
+
+    return fail(reader, error_set(error, ERROR_NOT_MESSAGEPACK, "not MessagePack: cut short"));
 }
 
 static size_t left(const struct pack_reader *reader)
@@ -95,87 +105,78 @@ static double float_of(uint64_t bits, size_t size)
 }
 
 /* Reads `length` bytes, or the head of a container with `length` items. Every item needs at least one byte. */
-static int read_sized(struct pack_reader *reader, enum pack_kind kind, uint64_t length,
-                      struct pack_value *value, struct error *error)
+static struct pack_value read_sized(struct pack_reader *reader, enum pack_kind kind, uint64_t length)
 {
     if (left(reader) < (kind == PACK_MAP ? 2 * length : length)) {
-        return cut_short(error);
+        return cut_short(reader);
     }
     if (kind == PACK_MAP || kind == PACK_ARRAY) {
-        *value = (struct pack_value){.kind = kind, .count = (uint32_t)length};
-    } else {
-        *value = (struct pack_value){.kind = kind, .text = {reader->at, length}};
-        reader->at += length;
+        return (struct pack_value){kind, .count = (uint32_t)length};
     }
-    return 0;
+    reader->at += length;
+    return (struct pack_value){kind, .text = {reader->at - length, length}};
 }
 
-static int read_format(struct pack_reader *reader, unsigned char head, struct pack_value *value,
-                       struct error *error)
+static struct pack_value read_format(struct pack_reader *reader, unsigned char head)
 {
     const struct pack_format *format = &formats[head - 0xc0];
     uint64_t number = 0;
 
     if (head == 0xc1) {
-        return error_set(error, ERROR_NOT_MESSAGEPACK, "not MessagePack: byte 0xc1 has no meaning");
+        return fail(reader, error_set(reader->error, ERROR_NOT_MESSAGEPACK,
+                                      "not MessagePack: byte 0xc1 has no meaning"));
     }
     if (left(reader) < format->size) {
-        return cut_short(error);
+        return cut_short(reader);
     }
     for (size_t i = 0; i < format->size; i++) {
         number = number << 8 | (unsigned char)*reader->at++;
     }
-    if (format->kind == PACK_NIL || format->kind == PACK_BOOLEAN) {
-        *value = (struct pack_value){.kind = format->kind, .boolean = head == 0xc3};
-    } else if (format->kind == PACK_INTEGER) {
-        *value = integer_of(number, format->size, head >= 0xd0);
-    } else if (format->kind == PACK_FLOAT) {
-        *value = (struct pack_value){.kind = PACK_FLOAT, .number = float_of(number, format->size)};
-    } else {
-        return read_sized(reader, format->kind, number + format->extra, value, error);
+    switch (format->kind) {
+    case PACK_NIL:
+    case PACK_BOOLEAN:
+        return (struct pack_value){format->kind, .boolean = head == 0xc3};
+    case PACK_INTEGER:
+        return integer_of(number, format->size, head >= 0xd0);
+    case PACK_FLOAT:
+        return (struct pack_value){PACK_FLOAT, .number = float_of(number, format->size)};
+    default:
+        return read_sized(reader, format->kind, number + format->extra);
     }
-    return 0;
 }
 
-int pack_read(struct pack_reader *reader, struct pack_value *value, struct error *error)
+struct pack_value pack_read(struct pack_reader *reader)
 {
     if (reader->at == reader->end) {
-        return cut_short(error);
+        return cut_short(reader);
     }
     unsigned char head = (unsigned char)*reader->at++;
     if (head < 0x80 || head >= 0xe0) {
-        *value = (struct pack_value){.kind = PACK_INTEGER, .integer = (signed char)head};
-        return 0;
+        return (struct pack_value){PACK_INTEGER, .integer = (signed char)head};
     }
     if (head < 0xa0) {
-        return read_sized(reader, head < 0x90 ? PACK_MAP : PACK_ARRAY, head & 0x0f, value, error);
+        return read_sized(reader, head < 0x90 ? PACK_MAP : PACK_ARRAY, head & 0x0f);
     }
-    if (head < 0xc0) {
-        return read_sized(reader, PACK_STRING, head & 0x1f, value, error);
-    }
-    return read_format(reader, head, value, error);
+    return head < 0xc0 ? read_sized(reader, PACK_STRING, head & 0x1f) : read_format(reader, head);
 }
 
-static int skip(struct pack_reader *reader, uint64_t count, unsigned depth, struct error *error)
+static void skip(struct pack_reader *reader, uint64_t count, unsigned depth)
 {
-    int code = 0;
-
     if (depth > PACK_DEPTH_MAX) {
-        return error_set(error, ERROR_NOT_MESSAGEPACK, "nested deeper than %d levels", PACK_DEPTH_MAX);
+        fail(reader,
+             error_set(reader->error, ERROR_NOT_MESSAGEPACK, "nested deeper than %d levels", PACK_DEPTH_MAX));
     }
-    for (uint64_t i = 0; i < count && code == 0; i++) {
-        struct pack_value value = {0};
-        code = pack_read(reader, &value, error);
-        if (code == 0 && value.count > 0) {
-            code = skip(reader, values_in(&value), depth + 1, error);
+    for (uint64_t i = 0; i < count && reader->code == 0; i++) {
+        struct pack_value value = pack_read(reader);
+        if (value.count > 0) {
+            skip(reader, values_in(&value), depth + 1);
         }
     }
-    return code;
 }
 
-int pack_skip(struct pack_reader *reader, const struct pack_value *head, struct error *error)
+void pack_skip(struct pack_reader *reader, const struct pack_value *head)
 {
-    return skip(reader, values_in(head), 1, error);
+    skip(reader, values_in(head), 1);
 }
 
 /* ---- writing ---- */
@@ -311,10 +312,9 @@ int pack_from_json(struct text json, struct buffer *out, struct error *error)
 
 static void write_json(struct pack_reader *reader, struct buffer *out)
 {
-    struct pack_value value = {.kind = PACK_NIL};
-
-    (void)pack_read(reader, &value, NULL);
+    struct pack_value value = pack_read(reader);
     bool is_map = value.kind == PACK_MAP;
+
     switch (value.kind) {
     case PACK_MAP:
     case PACK_ARRAY:

@@ -38,20 +38,20 @@ struct pack_value {
     uint32_t count;   /* the number of an array's values or a map's pairs; else 0 */
 };
 
-/* The input that is not read yet. */
+/* After an error every further value is nil, so the caller needs to check `code` only at the end. */
 struct pack_reader {
-    const char *at;
-    const char *end;
+    const char *at, *end; /* the input that is not read yet */
+    struct error *error;  /* receives the first error; may be NULL */
+    int code;             /* ERROR_NOT_MESSAGEPACK: the input is truncated, invalid or nested too deeply */
 };
 
 /* Returns "string", "array" … for error messages. */
 const char *pack_kind_name(enum pack_kind kind);
 
-/* Reads the next value. ERROR_NOT_MESSAGEPACK: the input is truncated or invalid. */
-int pack_read(struct pack_reader *reader, struct pack_value *value, struct error *error);
+struct pack_value pack_read(struct pack_reader *reader);
 
-/* Skips the items of the array or map whose head was just read. ERROR_NOT_MESSAGEPACK, also beyond PACK_DEPTH_MAX. */
-int pack_skip(struct pack_reader *reader, const struct pack_value *head, struct error *error);
+/* Skips the items of the array or map whose head was just read. Does nothing for other values. */
+void pack_skip(struct pack_reader *reader, const struct pack_value *head);
 
 /* Returns a packer that appends to `out`, which must not move. */
 msgpack_packer pack_onto(struct buffer *out);

@@ -1,4 +1,4 @@
-/* parte5-chat/wire/pack and pack_json: every form of MessagePack, and bytes that lie. */
+/* parte5-chat/wire/pack: every form of MessagePack, and invalid input. */
 #include "parte5-chat/wire/pack.h"
 
 #include "tests/unit/unit.h"
@@ -9,21 +9,21 @@
 static struct pack_value read_one(struct text bytes)
 {
     struct pack_reader reader = {bytes.bytes, bytes.bytes + bytes.length};
-    struct pack_value value = {0};
+    struct pack_value value = pack_read(&reader);
 
-    assert_int_equal(pack_read(&reader, &value, NULL), 0);
-    assert_int_equal(pack_skip(&reader, &value, NULL), 0);
+    pack_skip(&reader, &value);
+    assert_int_equal(reader.code, 0);
     assert_ptr_equal(reader.at, reader.end);
     return value;
 }
 
 static int try_whole(struct text bytes, struct error *error)
 {
-    struct pack_reader reader = {bytes.bytes, bytes.bytes + bytes.length};
-    struct pack_value value = {0};
-    int code = pack_read(&reader, &value, error);
+    struct pack_reader reader = {bytes.bytes, bytes.bytes + bytes.length, error};
+    struct pack_value value = pack_read(&reader);
 
-    return code != 0 ? code : pack_skip(&reader, &value, error);
+    pack_skip(&reader, &value);
+    return reader.code;
 }
 
 static void integers_of_every_width_are_read(void **state)
