@@ -96,6 +96,17 @@ static void hear_coordinator(struct bully *bully, const struct notice *notice, s
     end_reign(bully, out);
 }
 
+/* The server that began the later epoch is alive, even if the last list lacks it. Otherwise a deposed leader would take
+ * over again at its next tick, and a returning stronger server would do the same, until the next list arrives. */
+static void hear_deposed(struct bully *bully, int64_t epoch, struct coordinations *out)
+{
+    if (epoch > bully->epoch && epoch <= EPOCH_MAX) {
+        bully->epoch = epoch;
+        bully->alive |= SERVER_BIT(epoch % EPOCHS_APART) & bully->options.servers;
+    }
+    end_reign(bully, out);
+}
+
 void bully_hear(struct bully *bully, const struct notice *notice, uint64_t now_ms, struct coordinations *out)
 {
     (void)now_ms;
@@ -119,10 +130,7 @@ void bully_hear(struct bully *bully, const struct notice *notice, uint64_t now_m
         hear_coordinator(bully, notice, out);
         break;
     case NOTICE_DEPOSED:
-        if (notice->epoch > bully->epoch && notice->epoch <= EPOCH_MAX) {
-            bully->epoch = notice->epoch;
-        }
-        end_reign(bully, out);
+        hear_deposed(bully, notice->epoch, out);
         break;
     default: /* NOTICE_LOCK is for lease.c */
         break;

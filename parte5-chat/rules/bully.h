@@ -18,7 +18,7 @@ struct bully {
     int64_t epoch; /* the highest epoch that this server knows */
     uint64_t last_tick_ms;
 
-    uint64_t alive; /* the reference server's last list */
+    uint64_t alive; /* the reference server's last list, and any server that has deposed this one since */
     uint64_t reference_quiet_ms;
 
     unsigned coordinator; /* the last announced leader, or NO_SERVER */

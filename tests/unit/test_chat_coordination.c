@@ -151,6 +151,31 @@ static void a_later_epoch_ends_a_reign_and_an_earlier_one_does_not(void **state)
     coordination_free(&out);
 }
 
+/* server1 has returned and takes over. It sends no pings yet, and server2's last list lacks it. */
+static void a_deposed_leader_leaves_the_takeover_to_a_stronger_server(void **state)
+{
+    const struct notice without_server1 = {.type = NOTICE_LIST, .servers = SERVER_BIT(2) | SERVER_BIT(3)};
+    struct bully bully;
+    struct coordinations out = {0};
+
+    (void)state;
+    begin_bully(&bully, 2);
+    bully_hear(&bully, &without_server1, 0, &out);
+    bully_tick(&bully, 50, &out);
+    EXPECT(&out, COORDINATION_LEAD);
+    bully_hear(&bully, &(struct notice){.type = NOTICE_DEPOSED, .epoch = 2 * EPOCHS_APART + 1}, 60, &out);
+    EXPECT(&out, COORDINATION_STEP_DOWN);
+    bully_wait(&bully, 50, 400, &out);
+    expect_nothing(&out);
+    bully_hear(&bully, &without_server1, 400, &out); /* server1 has died again */
+    bully_tick(&bully, 450, &out);
+    EXPECT(&out, COORDINATION_LEAD);
+    bully_hear(&bully, &(struct notice){.type = NOTICE_DEPOSED, .epoch = 4 * EPOCHS_APART + 3}, 460, &out);
+    bully_tick(&bully, 500, &out); /* it does not wait for a weaker server */
+    EXPECT(&out, COORDINATION_STEP_DOWN, COORDINATION_LEAD);
+    coordination_free(&out);
+}
+
 static void an_implausible_value_is_rejected(void **state)
 {
     struct bully bully;
@@ -380,6 +405,7 @@ UNIT_MAIN(cmocka_unit_test(the_lowest_live_rank_leads),
           cmocka_unit_test(a_leader_that_is_heard_is_alive_whatever_an_older_list_says),
           cmocka_unit_test(a_weaker_server_is_told_to_leave_it),
           cmocka_unit_test(a_later_epoch_ends_a_reign_and_an_earlier_one_does_not),
+          cmocka_unit_test(a_deposed_leader_leaves_the_takeover_to_a_stronger_server),
           cmocka_unit_test(an_implausible_value_is_rejected),
           cmocka_unit_test(a_long_pause_causes_no_time_out),
           cmocka_unit_test(a_lease_lasts_from_before_it_was_asked_for),
