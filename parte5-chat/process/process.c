@@ -80,7 +80,7 @@ void process_trace_sent(struct chat_process *process, const struct chat_message 
 
 /* ---- leaving ---- */
 
-/* The loop calls this later, so that `stop` is the last line of the log. */
+/* Runs after the callback that began the shutdown has returned, so `stop` follows all lines of that callback. */
 static void on_tick_closed(uv_handle_t *tick)
 {
     struct chat_process *process = container_of((uv_timer_t *)tick, struct chat_process, tick);

@@ -47,9 +47,7 @@ int reference_rank(struct reference *reference, struct text name, struct error *
             return error_set(error, ERROR_FULL, "there are %d servers already", SERVERS_MAX);
         }
         server = &reference->servers[reference->count++];
-        memcpy(server->name, name.bytes, name.length);
-        server->name[name.length] =
-            '\0'; /* a longer name may have been here, whose rank could not be stored */
+        text_copy(server->name, sizeof server->name, name);
     }
     server->quiet_ms = 0;
     return (int)(server - reference->servers) + 1;

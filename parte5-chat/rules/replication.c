@@ -104,8 +104,9 @@ static void fetch(struct replication *replication, struct replication_actions *o
 
 static void acknowledge(struct replication *replication, struct replication_actions *out)
 {
-    replication_send(replication, replication->primary, NOTE_ACK, out)->ack_ms =
-        (int64_t)replication->last_tick_ms;
+    struct replication_note *ack = replication_send(replication, replication->primary, NOTE_ACK, out);
+
+    ack->ack_ms = (int64_t)replication->last_tick_ms;
 }
 
 /* A lease for reads, as in lease.c. The primary drops a backup no sooner than patience_ms after its last ACK. The

@@ -175,9 +175,8 @@ static void hear_ack(struct replication *replication, const struct replication_n
             append_in_sync_set(replication, out);
         }
     }
-    if (member->state == MEMBER_IN_SYNC &&
-        !was_confirmed) { /* the backup must learn that it is in sync before a client gets OK */
-        ping(replication, note->from, out);
+    if (member->state == MEMBER_IN_SYNC && !was_confirmed) {
+        ping(replication, note->from, out); /* tells the backup that it is in sync, before a client gets OK */
     }
     advance(replication, out);
 }

@@ -251,8 +251,7 @@ static void send_outgoing(struct server *server, int64_t seq)
     for (struct outgoing *outgoing = server->outgoing, *next; outgoing != NULL; outgoing = next) {
         next = outgoing->next;
         if (outgoing->depends_on <= seq) {
-            (void)zmq_socket_send(outgoing->to, outgoing->frames, outgoing->count,
-                                  NULL); /* as if the network lost it */
+            (void)zmq_socket_send(outgoing->to, outgoing->frames, outgoing->count, NULL); /* it may be lost */
             forget_outgoing(server, outgoing);
         }
     }

@@ -150,8 +150,7 @@ struct chat_message {
     struct chat_ranks list;
 
     int64_t to_rank; /* the server that the sender wants to reach */
-    int64_t from, epoch, seq, last_epoch, committed, ack_ms, after_seq,
-        after_epoch; /* see replication_note */
+    int64_t from, epoch, seq, last_epoch, committed, ack_ms, after_seq, after_epoch; /* a note's fields */
     bool counted, whole;
     struct change_list changes;
 

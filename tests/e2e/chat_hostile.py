@@ -20,15 +20,14 @@ def services():
     """{service: {field: kind}}: all that a question may hold."""
     header, source = read_source("chat_message_table.h"), read_source("chat_message_table.c")
     fields = {code: (name, kind) for code, name, kind in re.findall(r'X\((\w+), "(\w+)", FIELD_(\w+),', header)}
-    names = dict(re.findall(r'X\((SERVICE_\w+), "(\w+)"\)', read_source("chat_message.h")))
     sums = dict(re.findall(r"#define (NOTE\w*)\s+\((.*)\)", source))
     table = {}
-    for code, sets in re.findall(r"^    \[(SERVICE_\w+)\] = \{([^}]*)\}", source, re.M):
+    for name, sets in re.findall(r'^    \[SERVICE_\w+\] = \{"(\w+)",([^}]*)\}', source, re.M):
         asked = ",".join(sets.split(",")[:2])
         while (known := re.search(r"\bNOTE\w*", asked)) is not None:
             asked = asked.replace(known[0], sums[known[0]], 1)
         codes = ["TIMESTAMP", "CLOCK", "REQUEST_ID"] + re.findall(r"BIT\((\w+)\)", asked)
-        table[names[code]] = dict(fields[field] for field in codes)
+        table[name] = dict(fields[field] for field in codes)
     return table
 
 

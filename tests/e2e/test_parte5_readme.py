@@ -185,10 +185,10 @@ def fields_of(code):
 
 def services():
     """For each service what is needed and allowed, in the question and in the answer."""
-    names = dict(re.findall(r'X\((SERVICE_\w+), "(\w+)"\)', read("wire/chat_message.h")))
-    rows = re.findall(r"^    \[(SERVICE_\w+)\] = \{(.*?)\},\n", read("wire/chat_message_table.c"), re.S | re.M)
-    assert {name for name, _ in rows} == set(names) and len(rows) > 25
-    return {names[name]: [fields_of(part) for part in " ".join(code.split()).split(",")] for name, code in rows}
+    declared = set(re.findall(r"^    (SERVICE_\w+)", read("wire/chat_message.h"), re.M)) - {"SERVICE_COUNT"}
+    rows = re.findall(r'^    \[(SERVICE_\w+)\] = \{"(\w+)",(.*?)\},\n', read("wire/chat_message_table.c"), re.S | re.M)
+    assert {service for service, _, _ in rows} == declared and len(rows) > 25
+    return {name: [fields_of(part) for part in " ".join(code.split()).split(",")] for _, name, code in rows}
 
 
 def test_the_tables_of_messages_are_those_of_the_program():

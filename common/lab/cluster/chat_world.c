@@ -402,7 +402,7 @@ static void begin(struct chat_world *world, const struct chat_options *options)
                                  .faulty = !options->calm};
     world->fault_gap_ms = 200U << 2 * random_below(&world->random, 3);
     world->quick_lock = once_in(world, 2);
-    struct replication_options volume = {VOLUME, chat_all_servers(world), CHAT_PATIENCE_MS};
+    struct replication_options volume = {VOLUME, chat_all_servers(world), .patience_ms = CHAT_PATIENCE_MS};
     reference_init(&world->reference, CHAT_TIMEOUT_MS, world->now_ms);
     replication_init(&world->volume.replication, &volume, &world->volume.chat, world->now_ms);
     bool is_old = !options->leased && !options->split && chat_fails(world, 3);
