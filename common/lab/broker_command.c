@@ -11,6 +11,7 @@
 #include "common/lab/run/run_host.h"
 #include "common/words.h"
 
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -19,25 +20,17 @@
 
 struct broker_session {
     struct run_host host;
-    union {
-        uv_handle_t handle;
-        uv_stream_t stream;
-        uv_pipe_t pipe;
-        uv_tty_t tty;
-    } input;
-    char byte; /* the input is read byte by byte */
+    bool has_input;
     char line[LINE_SIZE];
     size_t line_length;
 };
-
-/* ---- commands ---- */
 
 static int act_on_node(struct rabbitmq *broker, const char *verb, unsigned number, struct error *error)
 {
     static const struct {
         const char *verb;
         int signal;
-        const char *done; /* NULL: on_change answers after the exit */
+        const char *done; /* the answer; for a kill, on_change answers after the exit */
     } signals[] = {{"kill", SIGKILL, NULL}, {"pause", SIGSTOP, "paused"}, {"resume", SIGCONT, "resumed"}};
 
     for (size_t i = 0; i < COUNT_OF(signals); i++) {
@@ -83,51 +76,56 @@ static void run_line(struct broker_session *session, char *line)
     printf("error %s\n", error.words);
 }
 
-static void make_room(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
+static void read_commands(struct broker_session *session)
 {
-    struct broker_session *session = handle->data;
+    char bytes[4096];
 
-    (void)suggested;
-    *room = uv_buf_init(&session->byte, 1);
-}
-
-static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
-{
-    struct broker_session *session = stream->data;
-
-    (void)bytes;
-    if (length < 0) {
+    if (!session->has_input || poll(&(struct pollfd){STDIN_FILENO, POLLIN}, 1, 0) <= 0) {
+        return;
+    }
+    ssize_t length = read(STDIN_FILENO, bytes, sizeof bytes);
+    if (length <= 0) {
         session->host.interrupts++;
-    } else if (length > 0 && session->byte == '\n') {
-        session->line[session->line_length] = '\0';
-        session->line_length = 0;
-        run_line(session, session->line);
-    } else if (length > 0 && session->line_length < LINE_SIZE - 1) {
-        session->line[session->line_length++] = session->byte;
+    }
+    for (ssize_t i = 0; i < length; i++) {
+        if (bytes[i] == '\n') {
+            session->line[session->line_length] = '\0';
+            session->line_length = 0;
+            run_line(session, session->line);
+        } else if (session->line_length < LINE_SIZE - 1) {
+            session->line[session->line_length++] = bytes[i];
+        }
     }
 }
 
 static void on_change(struct broker_node *node)
 {
-    printf("%s %u\n", node->state == BROKER_NODE_UP ? "started" : "killed", node->number);
+    if (node->broker->error.code == ERROR_NONE) {
+        printf("%s %u\n", node->state == BROKER_NODE_UP ? "started" : "killed", node->number);
+    }
 }
 
-/* Reads commands from a pipe, or from a terminal in the foreground. Other input, such as /dev/null, is
- * ignored. */
-static void open_input(struct broker_session *session)
+static void serve(struct broker_session *session, const char *address)
 {
-    uv_handle_type kind = uv_guess_handle(STDIN_FILENO);
-    int status = UV_EINVAL;
+    struct run_host *host = &session->host;
 
-    if (kind == UV_NAMED_PIPE) {
-        uv_pipe_init(&session->host.loop, &session->input.pipe, 0);
-        status = uv_pipe_open(&session->input.pipe, STDIN_FILENO);
-    } else if (kind == UV_TTY && tcgetpgrp(STDIN_FILENO) == getpgrp()) {
-        status = uv_tty_init(&session->host.loop, &session->input.tty, STDIN_FILENO, 1);
+    while (run_host_await_broker(host)) {
+        read_commands(session);
     }
-    if (status == 0) {
-        session->input.handle.data = session;
-        uv_read_start(&session->input.stream, make_room, on_read);
+    if (host->url == NULL || host->interrupts > 0) {
+        return;
+    }
+    printf("AMQP_URL=%s\n", host->url);
+    if (address != NULL && ntohl(host->broker.address.s_addr) >> 24 == IN_LOOPBACKNET) {
+        fprintf(stderr, _("lab: %s is a loopback address, which other machines cannot reach\n"), address);
+    }
+    if (host->progress.shown) {
+        fputs(_("RabbitMQ runs until Ctrl-C. Commands: kill [N], start [N], pause [N], resume [N], folder\n"),
+              stderr);
+    }
+    host->broker.on_change = on_change;
+    while (run_host_turn(host, RUN_HOST_TURN_MS)) {
+        read_commands(session);
     }
 }
 
@@ -135,7 +133,9 @@ int broker_command(const struct lab_options *options, struct error *error)
 {
     const struct broker_options broker = {options->run.members[MEMBER_NODE], options->run.directory,
                                           options->host, options->port};
-    struct broker_session session = {0};
+    /* Input other than a pipe or the foreground terminal, such as /dev/null, is ignored. */
+    struct broker_session session = {.has_input = uv_guess_handle(STDIN_FILENO) == UV_NAMED_PIPE ||
+                                                  tcgetpgrp(STDIN_FILENO) == getpgrp()};
     struct run_host *host = &session.host;
 
     if (options->stop) {
@@ -146,31 +146,10 @@ int broker_command(const struct lab_options *options, struct error *error)
         return error_set(error, ERROR_CONFIG, "--nodes is %u: RabbitMQ runs with at most %d here",
                          broker.nodes, BROKER_NODES_MAX);
     }
-    run_host_begin(host, broker.directory, 0, error);
-    if (run_host_start_broker(host, &broker, error) != 0) {
-        run_host_close(host);
-        return error->code;
-    }
-    host->broker.on_change = on_change;
     setlinebuf(stdout);
-    open_input(&session);
-    if (run_host_wait_for_broker(host, error) == 0 && host->interrupts == 0) {
-        printf("AMQP_URL=%s\n", host->url);
-        if (broker.host != NULL && ntohl(host->broker.address.s_addr) >> 24 == IN_LOOPBACKNET) {
-            fprintf(stderr, _("lab: %s is a loopback address, which other machines cannot reach\n"),
-                    broker.host);
-        }
-        if (host->progress.shown) {
-            fputs(_("RabbitMQ runs until Ctrl-C. Commands: kill [N], start [N], pause [N], resume [N], "
-                    "folder\n"),
-                  stderr);
-        }
-    }
-    while (host->error.code == ERROR_NONE && host->interrupts == 0) {
-        uv_run(&host->loop, UV_RUN_ONCE);
-    }
-    if (session.input.handle.data != NULL) {
-        uv_close(&session.input.handle, NULL);
+    run_host_open(host, broker.directory);
+    if (broker_start(&host->broker, &host->loop, &broker, &host->error) == 0) {
+        serve(&session, broker.host);
     }
     run_host_close(host);
     *error = host->error;

@@ -19,7 +19,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* Also the exit status. */
+/* The values are the exit statuses. */
 enum demo_outcome {
     DEMO_AS_PROMISED,
     DEMO_NOT_AS_PROMISED, /* a promise broke, or an expected violation did not occur */
@@ -35,7 +35,7 @@ struct demo_run {
     struct run_options options;
     size_t row; /* of the matrix */
     enum demo_stage stage;
-    bool own_broker; /* it kills its broker */
+    bool own_broker; /* the run kills RabbitMQ, so it needs a private one */
     enum { CHILD_WAITS, CHILD_RUNS, CHILD_ENDED } state;
     struct guard guard;
 };
@@ -47,11 +47,11 @@ struct demo {
     size_t count, capacity, running, ended;
     struct error error; /* no run starts after an error */
     struct matrix matrix;
-    unsigned left[MATRIX_ROWS_MAX]; /* runs that a row waits for */
+    unsigned left[MATRIX_ROWS_MAX]; /* the number of runs that each row waits for */
     bool live;                      /* the output is a terminal: redraw the table */
     bool has_screen;                /* the alternate screen is open */
     uv_signal_t resized;
-    size_t rows_printed; /* if not live */
+    size_t rows_printed; /* the rows that were printed into a file or a pipe */
 };
 
 static bool has_rabbitmq(void)
@@ -65,12 +65,12 @@ static bool has_rabbitmq(void)
 #define FULL_SEEDS  8
 #define QUICK_SEEDS 2
 
-/* Drills of each kind, and how much later each kills than the one before it. */
+/* The number of drills of each kind. Each drill kills DRILL_STEP_MS later than the previous one. */
 #define FULL_DRILLS   3
 #define QUICK_DRILLS  1
 #define DRILL_STEP_MS 70
 
-/* In a drill, a member stays down for several commands of each client. Clients wait for the apply, or else a
+/* In a drill, a member stays down for several commands of each client. Clients use --wait, or else a
  * command queued for a dead sequencer would count as done. They write many keys, which exposes a replica that
  * lost data. The network is good, so the kill is the only cause of a loss. */
 #define DRILL_RATE       40 /* commands a second of each client */
@@ -135,7 +135,7 @@ static void add_drills(struct demo *demo, struct demo_run run, const char *targe
     options->in_flight = DRILL_IN_FLIGHT;
     options->timeout_ms = DRILL_TIMEOUT_MS;
     run.own_broker = part_plan_broker(targets) > 0;
-    /* RabbitMQ's two starts take longer than a dozen other runs. */
+    /* A drill that kills RabbitMQ starts it twice, which takes longer than a dozen other runs. */
     unsigned drills = demo->options->quick || run.own_broker ? QUICK_DRILLS : FULL_DRILLS;
     for (unsigned i = 0; i < drills; i++) {
         struct schedule_event kill = {.action = SCHEDULE_KILL, .at_ms = DRILL_KILL_MS + i * DRILL_STEP_MS};
@@ -361,30 +361,8 @@ static void close_screen(struct demo *demo)
 
 /* ---- the runs as child processes, several at once ---- */
 
-#define AT_ONCE    5             /* runs mostly wait, but RabbitMQ and the nodes must keep up */
-#define OUTPUT_MAX (1024 * 1024) /* bytes that are read from the output of a failed run */
-
-static void output_path(const struct demo_run *run, char *path, size_t size)
-{
-    snprintf(path, size, "%s/verdict.txt", run->options.directory);
-}
-
-static void read_last_line(const struct demo_run *run, char *out, size_t size)
-{
-    struct buffer output = {0};
-    char path[4200];
-
-    output_path(run, path, sizeof path);
-    (void)file_read(path, OUTPUT_MAX, &output);
-    for (struct text rest = buffer_text(&output); rest.length > 0;) {
-        struct text line = text_take(&rest, '\n');
-        if (line.length > 0) {
-            text_copy(out, size, line);
-        }
-    }
-    text_make_printable(out);
-    buffer_free(&output);
-}
+#define AT_ONCE    5    /* runs mostly wait, but RabbitMQ and the nodes must keep up */
+#define OUTPUT_MAX 4096 /* bytes that are read from the end of a failed run's output */
 
 static void mark_ended(struct demo_run *run)
 {
@@ -397,10 +375,18 @@ static void mark_ended(struct demo_run *run)
  * minute. */
 static void give_up(struct demo *demo, const struct demo_run *run)
 {
-    char words[200] = "";
+    struct buffer output = {0};
+    char words[200];
 
-    read_last_line(run, words, sizeof words);
-    matrix_add_failure(&demo->matrix, &run->options, words[0] != '\0' ? words : _("the run did not finish"));
+    file_read_tail(PATH_OF("%s/verdict.txt", run->options.directory), OUTPUT_MAX, &output);
+    struct text last_line = text_of(_("the run did not finish"));
+    for (struct text rest = text_trim(buffer_text(&output)); rest.length > 0;) {
+        last_line = text_take(&rest, '\n');
+    }
+    text_copy(words, sizeof words, last_line);
+    text_make_printable(words);
+    buffer_free(&output);
+    matrix_add_failure(&demo->matrix, &run->options, words);
     for (size_t i = 0; !run->own_broker && i < demo->count; i++) {
         struct demo_run *other = &demo->runs[i];
         if (other->state == CHILD_WAITS && other->row == run->row && !other->own_broker) {
@@ -409,7 +395,7 @@ static void give_up(struct demo *demo, const struct demo_run *run)
     }
 }
 
-/* The exit status is the judge's verdict. Only run.json shows whether the run was complete. */
+/* Ignores the exit status, which is the judge's verdict. Only run.json shows whether the run was complete. */
 static void on_run_end(struct guard *guard)
 {
     struct demo_run *run = container_of(guard, struct demo_run, guard);
@@ -431,10 +417,10 @@ static void start_run(struct demo *demo, struct demo_run *run)
 {
     const char *words[] = {"/proc/self/exe", "run", "--again", run->options.directory, NULL};
     struct environment environment = {0};
-    char output[4200];
-    const struct guard_options options = {.environment = &environment, .output = output, .flags = O_TRUNC};
+    const struct guard_options options = {&environment,
+                                          .output = PATH_OF("%s/verdict.txt", run->options.directory),
+                                          .flags = O_TRUNC};
 
-    output_path(run, output, sizeof output);
     environment_add(&environment, "AMQP_URL=%s",
                     run->own_broker || demo->host.url == NULL ? "" : demo->host.url);
     run->guard.on_end = on_run_end;
@@ -450,7 +436,7 @@ static void start_run(struct demo *demo, struct demo_run *run)
 /* Returns the next run that may start, or NULL. */
 static struct demo_run *choose_run(const struct demo *demo)
 {
-    const struct demo_run *first = NULL; /* that has not ended */
+    const struct demo_run *first = NULL; /* the first run that has not ended */
 
     for (size_t i = 0; i < demo->count && demo->running < AT_ONCE; i++) {
         struct demo_run *run = &demo->runs[i];
@@ -475,14 +461,11 @@ static void signal_runs(struct demo *demo, int number)
     }
 }
 
-/* A broker that fails to start ends the demonstration. A later failure affects only the runs that need it. */
-static void on_broker_failed(struct run_host *host, const struct error *error)
+/* If the broker did not start, leaves the alternate screen, which would take the broker's log with it. */
+static void before_broker_log(struct run_host *host)
 {
-    struct demo *demo = container_of(host, struct demo, host);
-
     if (host->url == NULL) {
-        close_screen(demo); /* keeps RabbitMQ's log visible */
-        demo->error = *error;
+        close_screen(container_of(host, struct demo, host));
     }
 }
 
@@ -490,14 +473,14 @@ static void run_all(struct demo *demo)
 {
     struct run_host *host = &demo->host;
 
-    host->on_broker_failed = on_broker_failed;
+    host->before_broker_log = before_broker_log;
     begin_output(demo);
     while (demo->ended < demo->count && demo->error.code == ERROR_NONE && host->interrupts == 0) {
         struct demo_run *run = choose_run(demo);
         if (run != NULL) {
             start_run(demo, run);
-        } else {
-            uv_run(&host->loop, UV_RUN_ONCE);
+        } else if (!run_host_turn(host, RUN_HOST_TURN_MS) && host->url == NULL) {
+            demo->error = host->error; /* a broker that fails later affects only the runs that need it */
         }
     }
     signal_runs(demo, SIGTERM);
@@ -505,7 +488,7 @@ static void run_all(struct demo *demo)
         if (host->interrupts > 1) {
             signal_runs(demo, SIGKILL);
         }
-        uv_run(&host->loop, UV_RUN_ONCE);
+        run_host_turn(host, RUN_HOST_TURN_MS);
     }
     progress_clear(&host->progress);
     close_screen(demo);
@@ -563,7 +546,7 @@ static int print_result(const struct demo *demo, struct error *error)
 {
     const struct page page = page_of(demo);
     enum demo_outcome outcome = outcome_of(demo);
-    char report[4200];
+    const char *report = PATH_OF("%s/report.html", demo->options->run.directory);
 
     if (demo->host.interrupts > 0) {
         if (demo->live) {
@@ -571,7 +554,6 @@ static int print_result(const struct demo *demo, struct error *error)
         }
         return EXIT_INTERRUPTED;
     }
-    snprintf(report, sizeof report, "%s/report.html", demo->options->run.directory);
     if (write_report(demo, report, error) != 0) {
         return error->code;
     }
@@ -587,7 +569,7 @@ static int print_result(const struct demo *demo, struct error *error)
 int demo_command(const struct lab_options *options, struct error *error)
 {
     static struct demo demo;
-    unsigned brokers = options->run.brokers > 1 ? options->run.brokers : RUN_HOST_ANY_BROKER;
+    unsigned private_nodes = options->run.brokers > 1 ? options->run.brokers : 0;
 
     demo.options = options;
     demo.live = !options->json && isatty(STDOUT_FILENO) && strcmp(config_text("TERM", "dumb"), "dumb") != 0;
@@ -597,11 +579,15 @@ int demo_command(const struct lab_options *options, struct error *error)
             plan_row(&demo, row);
         }
     }
-    if (demo.error.code == ERROR_NONE &&
-        run_host_begin(&demo.host, options->run.directory, has_rabbitmq() ? brokers : 0, &demo.error) == 0) {
-        run_all(&demo);
-        run_host_close(&demo.host);
+    run_host_open(&demo.host, options->run.directory);
+    if (demo.error.code == ERROR_NONE && has_rabbitmq()) {
+        run_host_find_broker(&demo.host, private_nodes);
+        demo.error = demo.host.error;
     }
+    if (demo.error.code == ERROR_NONE) {
+        run_all(&demo);
+    }
+    run_host_close(&demo.host);
     *error = demo.error;
     int status = error->code != ERROR_NONE ? (int)error->code : print_result(&demo, error);
     matrix_free(&demo.matrix);

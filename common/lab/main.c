@@ -1,6 +1,7 @@
 /* lab: runs the parts of Ordem, and judges logs. The table at the end lists its commands. */
 #include "common/clock.h"
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/lab/children/guard.h"
 #include "common/lab/children/keeper.h"
 #include "common/lab/grade/grade.h"
@@ -8,11 +9,9 @@
 #include "common/lab/history/log_source.h"
 #include "common/lab/html/report_html.h"
 #include "common/lab/judge/judge.h"
-#include "common/lab/live/live.h"
 #include "common/lab/options.h"
 #include "common/lab/report/report.h"
 #include "common/lab/run/run.h"
-#include "common/lab/try/try_build.h"
 #include "common/lab/try/try_command.h"
 #include "common/program.h"
 #include "common/term/progress.h"
@@ -21,12 +20,6 @@
 
 #include <libgen.h>
 #include <stdio.h>
-
-static int refuse(const struct error *error)
-{
-    fprintf(stderr, "lab: %s\n", error->words);
-    return EXIT_CANNOT_TELL;
-}
 
 /* ---- judging ---- */
 
@@ -52,7 +45,7 @@ static int print_judgement(const struct lab_options *options, const struct repor
     struct error error;
 
     if (options->shiviz != NULL && report_shiviz(report, options->shiviz, &error) != 0) {
-        return refuse(&error);
+        return lab_refuse(&error);
     }
     warn_of_unjudged(options, report->judgement);
     if (!options->json) {
@@ -61,7 +54,7 @@ static int print_judgement(const struct lab_options *options, const struct repor
         document_add(documents, NULL, report_document(report));
     } else if (report_json(report, stdout) != 0) {
         error_set(&error, ERROR_FILE, "cannot write to standard output");
-        return refuse(&error);
+        return lab_refuse(&error);
     }
     return statuses[lab_options_has(options, "expect")
                         ? judgement_expected_outcome(report->judgement, options->expected)
@@ -80,7 +73,7 @@ static int judge_history(const struct lab_options *options, struct log_sources *
     int status = print_judgement(options, &report, documents);
     if (page != NULL &&
         report_html_write(page, report_html_name(options->run.directory), &report, &error) != 0) {
-        status = refuse(&error);
+        status = lab_refuse(&error);
     }
     judgement_free(&judgement);
     return status;
@@ -107,7 +100,7 @@ static int judge_runs(const struct lab_options *options, struct log_sources *sou
     for (size_t run = 0; run < runs->count; run++) {
         struct history history = {0};
         struct error error;
-        int here = log_sources_read_run(sources, runs, run, &history, &error) == 0 ? 0 : refuse(&error);
+        int here = log_sources_read_run(sources, runs, run, &history, &error) == 0 ? 0 : lab_refuse(&error);
         if (here == 0) {
             if (!options->json) {
                 print_heading(&history, run, runs->count);
@@ -149,7 +142,7 @@ static int judge_sources(const struct lab_options *options, struct log_sources *
 
     if (log_sources_read(sources, &history, &error) != 0) {
         history_free(&history);
-        return refuse(&error);
+        return lab_refuse(&error);
     }
     judge_on_progress(draw_progress);
     history_find_runs(&history, sources->count, &runs);
@@ -157,7 +150,7 @@ static int judge_sources(const struct lab_options *options, struct log_sources *
         status = judge_history(options, sources, &history, page, NULL);
     } else if (options->shiviz != NULL) {
         error_set(&error, ERROR_CONFIG, "--shiviz draws one run, and these files hold %zu", runs.count);
-        status = refuse(&error);
+        status = lab_refuse(&error);
     } else {
         status = judge_runs(options, sources, &runs);
     }
@@ -184,20 +177,10 @@ static int compare_command(const struct lab_options *options, struct error *erro
 
 /* ---- running ---- */
 
-/* Builds the node that --program needs. */
-static bool make_program(const char *part)
-{
-    char sources[4000];
-    char program[64];
-
-    snprintf(program, sizeof program, "build/%s-program", part);
-    return try_find_sources(sources, sizeof sources) && try_make(sources, program);
-}
-
 static int run_command(const struct lab_options *options, struct error *error)
 {
     struct log_sources sources = {0};
-    char page[4200];
+    const char *page = PATH_OF("%s/report.html", options->run.directory);
     int code = run_part(&options->run, error);
 
     if (code == RUN_INTERRUPTED) {
@@ -206,7 +189,6 @@ static int run_command(const struct lab_options *options, struct error *error)
     if (code == 0) {
         code = run_add_logs(&options->run, &sources, error);
     }
-    snprintf(page, sizeof page, "%s/report.html", options->run.directory);
     int status = code != 0 ? error->code : judge_sources(options, &sources, page);
     log_sources_free(&sources);
     if (!options->json && code == 0) {
@@ -221,10 +203,8 @@ static int run_command(const struct lab_options *options, struct error *error)
 static int report_command(const struct lab_options *options, struct error *error)
 {
     const char *path = options->run.directory[0] != '\0' ? options->run.directory : "report.html";
-    char folder[sizeof options->run.directory];
 
-    snprintf(folder, sizeof folder, "%s", path);
-    if (directory_make(dirname(folder), "--out", error) != 0 ||
+    if (directory_make(dirname(PATH_OF("%s", path)), "--out", error) != 0 ||
         report_html_write_logs(path, options->files, options->file_count, error) != 0) {
         return error->code;
     }
@@ -251,7 +231,7 @@ struct lab_command {
     const char *arguments, *summary; /* NULL for internal commands */
     int (*main)(int argc, char **argv);
     int (*run)(const struct lab_options *, struct error *);
-    const char *details, *statuses; /* for the --help of `run` commands */
+    const char *details, *statuses; /* the --help of a command that has `run` */
 };
 
 static const struct lab_command commands[] = {
@@ -259,7 +239,11 @@ static const struct lab_command commands[] = {
      N_("Runs parts 1 to 4 and Paxos on the same bad network (--delay 0-40ms --loss 0.02 "
         "--duplicate 0.02), kills members, and prints a table of guarantees and costs."),
      N_("Exit status: 0 every part behaved as expected, 1 one did not, 2 cannot tell.")},
-    {"live", "[SCENE]", N_("let a class control real processes from a web page"), live_command},
+    {"live", "[SCENE]", N_("let a class control real processes from a web page"), NULL, live_command,
+     N_("A class controls real processes from a web page. Each argument is a scene file, or a part for free "
+        "play. Without arguments, lists the scenes of docs/scenes and starts the first. See docs/live.md."),
+     N_("Exit status: 0 done, 1 a scene did not go as written, 2 it could not start, 130 stopped with "
+        "Ctrl-C.")},
     {"play", "PART", N_("start a part, with a prompt for commands and failures"), NULL, play_command,
      N_("Starts the members of a part in the background, and shows their logs above a prompt. "
         "Type help there. Ctrl-C stops everything."),
@@ -332,7 +316,7 @@ static int refuse_command(const char *name)
                   buffer_string(&names));
     }
     buffer_free(&names);
-    return refuse(&error);
+    return lab_refuse(&error);
 }
 
 static int run_with_options(const struct lab_command *command, int argc, char **argv)
@@ -341,18 +325,14 @@ static int run_with_options(const struct lab_command *command, int argc, char **
     struct error error;
 
     if (lab_options_read(&options, argc, argv, &error) != 0) {
-        return refuse(&error);
+        return lab_refuse(&error);
     }
     if (options.help) {
         print_help(command);
         return 0;
     }
-    if (options.run.program_count > 0 && strcmp(command->arguments, "PART") == 0 &&
-        !make_program(options.run.part)) {
-        return EXIT_CANNOT_TELL;
-    }
     int status = command->run(&options, &error);
-    return status < 0 ? refuse(&error) : status;
+    return status < 0 ? lab_refuse(&error) : status;
 }
 
 int main(int argc, char **argv)

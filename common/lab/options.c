@@ -1,7 +1,6 @@
 #include "common/lab/options.h"
 
 #include "common/config.h"
-#include "common/lab/children/broker.h"
 #include "common/lab/report/report_page.h"
 #include "common/words.h"
 
@@ -9,7 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define MEMBERS_MAX 31 /* of one role of Paxos */
+#define MEMBERS_MAX 31 /* for each role of Paxos */
 
 /* ---- the table of options ---- */
 
@@ -21,9 +20,9 @@ struct option_kind {
     const char *commands;
     enum option_scope scope;
     const char *help;
-    /* Parses the value into the field. NULL for a flag. */
+    /* Parses the value into the option's field. NULL for a flag. */
     int (*read)(void *field, const struct option_kind *kind, const char *text, struct error *error);
-    size_t offset; /* of that field, in struct lab_options */
+    size_t offset; /* of the option's field in struct lab_options */
     unsigned low, high;
     const char *setting; /* the variable of a network option */
 };
@@ -73,7 +72,7 @@ static int read_network(void *field, const struct option_kind *kind, const char 
     return 0;
 }
 
-/* A share, kept in thousandths. */
+/* Stores a number from 0 to 1 in thousandths. */
 static int read_share(void *field, const struct option_kind *kind, const char *text, struct error *error)
 {
     char *end;
@@ -122,7 +121,7 @@ static int read_expected(void *field, const struct option_kind *kind, const char
             return error_set(error, ERROR_CONFIG,
                              "--%s names \"%.*s\": the names of guarantees are allowed, as the table prints "
                              "them, with commas between them",
-                             kind->name, wanted.length < 60 ? (int)wanted.length : 60, wanted.bytes);
+                             kind->name, text_precision(wanted, 60), wanted.bytes);
         }
         expected[guarantee] = true;
         name = comma != NULL ? comma + 1 : NULL;
@@ -185,8 +184,8 @@ static const struct option_kind kinds[] = {
     {"for", "2s", "run demo", FOR_ALL, N_("the duration of a --pause or --partition without an end"),
      read_time, FIELD(for_ms)},
     {"brokers", "N", "run demo", FOR_BROKER, N_("parts 2 to 4: RabbitMQ nodes, broker1 to brokerN (1)"),
-     read_number, FIELD(run.brokers), 1, BROKER_NODES_MAX},
-    {"program", "COMMAND", "run play", FOR_ORDER_C,
+     read_number, FIELD(run.brokers), 1, RUN_BROKERS_MAX},
+    {"program", "COMMAND", "run play live", FOR_ORDER_C,
      N_("parts 1 to 4: a rule in any language; node3=COMMAND for one node"), read_program, FIELD(run)},
     {"again", "DIR", "run", FOR_ALL, N_("repeat the run in DIR"), read_text, FIELD(again)},
     {"quick", "", "demo", FOR_ALL, N_("fewer runs of each kind"), NULL, FIELD(quick)},
@@ -201,7 +200,7 @@ static const struct option_kind kinds[] = {
     {"json", "", "run demo compare", FOR_ALL, N_("print one JSON object, for scripts"), NULL, FIELD(json)},
     {"shiviz", "FILE", "run compare", FOR_ALL, N_("also write a log that ShiViz can draw"), read_text,
      FIELD(shiviz)},
-    {"out", "DIR", "run play demo", FOR_ALL,
+    {"out", "DIR", "run play live demo", FOR_ALL,
      N_("the folder for the logs (below build/runs, or below runs if the lab is installed)"), read_directory,
      FIELD(run)},
     {"out", "FILE", "report", FOR_ALL, N_("the page to write (report.html)"), read_directory, FIELD(run)},
@@ -215,10 +214,20 @@ static const struct option_kind kinds[] = {
     {"out", "DIR", "broker", FOR_ALL, N_("the folder for RabbitMQ's temporary files"), read_directory,
      FIELD(run)},
     {"stop", "", "broker", FOR_ALL, N_("stop the RabbitMQ that was kept for later runs"), NULL, FIELD(stop)},
+    {"host", "ADDRESS", "live", FOR_ALL, N_("listen at this address; 0.0.0.0 lets phones in (127.0.0.1)"),
+     read_text, FIELD(host)},
+    {"port", "N", "live", FOR_ALL, N_("the port of the page (8800, or any free port if that is taken)"),
+     read_number, FIELD(port), 0, UINT16_MAX},
+    {"play", "", "live", FOR_ALL, N_("play the scenes without a page, and print each step"), NULL,
+     FIELD(plays)},
+    {"check", "", "live", FOR_ALL, N_("only check the scene files"), NULL, FIELD(checks)},
+    {"patience", "SECONDS", "live", FOR_ALL,
+     N_("wait this long for each line of a scene (10; with --play 60)"), read_number, FIELD(patience_s), 1,
+     3600},
 };
 
 #define KIND_COUNT COUNT_OF(kinds)
-#define FIRST_KIND 256 /* above all letters */
+#define FIRST_KIND 256 /* getopt_long returns this plus the row, which no letter can equal */
 
 _Static_assert(KIND_COUNT <= 64, "lab_options.given has one bit for each option");
 
@@ -238,6 +247,13 @@ static bool is_in_scope(enum option_scope scope, const struct part_plan *plan)
                             [FOR_ORDER_C] = plan->applies == MEMBER_NODE};
 
     return applies[scope];
+}
+
+int lab_refuse(const struct error *error)
+{
+    fflush(stdout);
+    fprintf(stderr, "lab: %s\n", error->words);
+    return EXIT_CANNOT_TELL;
 }
 
 void lab_print_entry(const char *term, const char *description, size_t column, FILE *out)
@@ -262,7 +278,7 @@ void lab_options_print(const char *command, FILE *out)
     }
 }
 
-/* Several rows may have the name of row `index`. Returns the one for this command, or else the first. */
+/* Several rows may have the same name as row `index`. Returns the row for this command, or else the first of them. */
 static size_t row_for(size_t index, const char *command)
 {
     size_t row = KIND_COUNT;
@@ -286,10 +302,11 @@ bool lab_options_has(const struct lab_options *options, const char *name)
     return false;
 }
 
-/* Afterwards optind is the index of the first other argument. */
+/* Leaves optind at the first argument that is not an option. */
 static int read_options(struct lab_options *options, int argc, char **argv, struct error *error)
 {
     struct option long_options[KIND_COUNT + 2] = {[KIND_COUNT] = {"help", no_argument, NULL, 'h'}};
+    struct lab_options ignored = {0}; /* gets the options of other commands */
     int code = 0;
     int found;
 
@@ -311,7 +328,7 @@ static int read_options(struct lab_options *options, int argc, char **argv, stru
                              argv[optind - 1], options->command);
         }
         const struct option_kind *kind = &kinds[found - FIRST_KIND];
-        void *field = (char *)options + kind->offset;
+        void *field = (char *)(is_command(options, kind->commands) ? options : &ignored) + kind->offset;
         options->given |= UINT64_C(1) << (found - FIRST_KIND);
         if (kind->read == NULL) {
             *(bool *)field = true;
@@ -322,7 +339,7 @@ static int read_options(struct lab_options *options, int argc, char **argv, stru
     return code;
 }
 
-/* A warning and not an error, because existing scripts may pass such options. */
+/* This is a warning and not an error, because existing scripts may pass such options. */
 static void warn_if_ignored(const struct lab_options *options, const struct option_kind *kind)
 {
     const struct run_options *run = &options->run;
@@ -439,7 +456,7 @@ static int read_arguments(struct lab_options *options, struct error *error)
         return error_set(error, ERROR_CONFIG,
                          "lab report needs the logs of runs: a folder for each, or a file");
     }
-    if (options->again != NULL && is_command(options, "run")) {
+    if (options->again != NULL) {
         return complete_again(options, count, error);
     }
     if (is_command(options, "run play")) {

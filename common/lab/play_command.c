@@ -20,8 +20,6 @@
 #include <strings.h>
 #include <unistd.h>
 
-#define TURN_MS      20
-#define READY_MS     60000 /* the time that members get to start */
 #define CHAT_CLIENTS 3
 
 /* A script's next line waits until the client has answered and the logs have been silent for SETTLE_MS, but not longer
@@ -35,7 +33,7 @@ struct seat {
     struct member *member; /* its node; NULL in Paxos and the chat */
     struct guard client;   /* started by the first line */
     bool has_client;
-    int master, slave; /* of the pseudo-terminal that gets the answers; 0: not open */
+    int master, slave; /* the pseudo-terminal that gets the answers; 0: not open */
     char terminal[64];
     struct buffer unshown;
 };
@@ -49,18 +47,17 @@ struct play {
     struct run_host host;
     struct group group;
     struct prompt prompt;
-    struct log log; /* the prompt needs one */
-    uv_timer_t turn;
+    struct log log;          /* unused, but prompt_open needs a log */
     struct log_entry *lines; /* log lines to show, in the order of time */
     size_t line_count, line_capacity;
-    struct seat *seats, *seat; /* all, and the current one */
+    struct seat *seats;
     size_t seat_count;
+    struct seat *seat;   /* the seat at which the user types now */
     struct buffer login; /* a line that waits for its password */
     struct seat *login_seat;
-    const struct seat *awaited;  /* has not answered its line yet */
-    bool prompts, ended, done;   /* the prompt is open; its input has ended; the session is over */
-    unsigned line_ms, silent_ms; /* since the last line of input, and of output */
-    struct error error;
+    const struct seat *awaited; /* the seat that has not answered the last line yet */
+    bool input_ended, done;
+    uint64_t typed_ms, shown_ms; /* the host's time at the last line of input, and of output */
 };
 
 /* ---- output ---- */
@@ -100,7 +97,7 @@ static void show_answers(struct play *play, struct seat *seat)
     if (rest.length < seat->unshown.length) {
         memmove(seat->unshown.bytes, rest.bytes, rest.length);
         seat->unshown.length = rest.length;
-        play->silent_ms = 0;
+        play->shown_ms = play->host.time_ms;
         play->awaited = play->awaited == seat ? NULL : play->awaited;
     }
 }
@@ -110,7 +107,7 @@ static bool contains(struct text text, const char *part)
     return memmem(text.bytes, text.length, part, strlen(part)) != NULL;
 }
 
-/* The screen omits the start of the group, and debug lines other than the chat's deliveries. */
+/* The screen omits debug lines other than the chat's deliveries. */
 static void on_log_line(struct group *group, struct text json)
 {
     struct play *play = container_of(group, struct play, group);
@@ -118,8 +115,7 @@ static void on_log_line(struct group *group, struct text json)
     size_t width = page_on(NULL, stdout, false).width;
     struct log_entry entry = {0};
 
-    if (!play->prompts || play->done || is_detail ||
-        !log_shorten(&entry.text, json, width > 0 ? width - 1 : 79)) {
+    if (is_detail || !log_shorten(&entry.text, json, width > 0 ? width - 1 : 79)) {
         buffer_free(&entry.text);
         return;
     }
@@ -139,7 +135,7 @@ static void show_log_lines(struct play *play)
         prompt_answer(&play->prompt, is_faint ? "\x1b[2m%.*s\x1b[0m\n" : "%.*s\n",
                       (int)play->lines[i].text.length, play->lines[i].text.bytes);
         buffer_free(&play->lines[i].text);
-        play->silent_ms = 0;
+        play->shown_ms = play->host.time_ms;
     }
     play->line_count = 0;
 }
@@ -163,32 +159,30 @@ static void show_members(struct play *play)
 
     for (size_t i = 0; i < play->group.count; i++) {
         const struct member *member = &play->group.members[i];
-        char address[24] = "";
-        if (play->group.plan->users != USERS_TYPE && part_plan_settings(member->kind)->port != NULL) {
-            snprintf(address, sizeof address, "127.0.0.1:%u", member->port);
-        }
+        bool has_port = play->group.plan->users != USERS_TYPE && member_settings[member->kind].port != NULL;
         const char *state = member == leader ? _("leader") : _("running");
         if (member->exited || member->paused) {
             state = member->exited ? _("down") : _("paused");
         }
-        prompt_answer(&play->prompt, "%-12s %-16s %s\n", member->name, address, state);
+        prompt_answer(&play->prompt, "%-12s %-16s %s\n", member->name, has_port ? member->address : "",
+                      state);
     }
 }
 
 /* ---- seats ---- */
 
-/* The client has printed the reason, and the next line starts it again. */
+/* A client prints why it exits. The user's next line starts it again. */
 static void on_client_exit(struct guard *client)
 {
     container_of(client, struct seat, client)->has_client = false;
 }
 
-/* One seat at each node; one for all proposers of Paxos; several at the chat's broker. */
+/* Parts 1 to 4 have a seat at each node. Paxos has one for all proposers, and the chat has several. */
 static int add_seats(struct play *play, struct error *error)
 {
     struct group *group = &play->group;
     enum part_users users = group->plan->users;
-    bool at_nodes = group->plan->asked == MEMBER_NODE;
+    bool at_nodes = group->members[0].kind == MEMBER_NODE;
     size_t clients = users == USERS_ZMQ ? CHAT_CLIENTS : 1;
 
     play->seat_count = at_nodes ? group->options->members[MEMBER_NODE] : clients;
@@ -219,20 +213,17 @@ static int start_client(struct play *play, struct seat *seat, struct error *erro
 
     for (size_t i = 0; i < group->count; i++) {
         const struct member *member = &group->members[i];
-        const struct member_settings *settings = part_plan_settings(member->kind);
+        const struct member_settings *settings = &member_settings[member->kind];
         if (member->kind == MEMBER_PROPOSER) {
-            buffer_add_format(&proposers, "%s127.0.0.1:%u", proposers.length > 0 ? "," : "", member->port);
+            buffer_add_format(&proposers, "%s%s", proposers.length > 0 ? "," : "", member->address);
         } else if (member == seat->member || settings->only_forwards) {
-            environment_add(&environment, "%s=127.0.0.1:%u",
-                            member == seat->member ? "TARGET" : settings->addresses, member->port);
+            environment_add(&environment, "%s=%s", member == seat->member ? "TARGET" : settings->addresses,
+                            member->address);
         }
     }
     environment_add(&environment, "PROPOSERS=%s", buffer_string(&proposers));
-    int code = guard_start(&seat->client, &play->host.loop, words,
-                           &(struct guard_options){.environment = &environment,
-                                                   .withheld = withheld,
-                                                   .output = seat->terminal},
-                           error);
+    const struct guard_options options = {&environment, withheld, .output = seat->terminal};
+    int code = guard_start(&seat->client, &play->host.loop, words, &options, error);
     seat->has_client = code == 0;
     environment_free(&environment);
     buffer_free(&proposers);
@@ -267,7 +258,7 @@ static int check_member(struct play *play, enum schedule_action action, const ch
                          name);
     }
     if (action == SCHEDULE_PARTITION) {
-        return part_plan_settings(member->kind)->only_forwards
+        return member_settings[member->kind].only_forwards
                    ? error_set(error, ERROR_COMMAND, "%s only forwards messages and cannot be cut off", name)
                    : 0;
     }
@@ -369,7 +360,7 @@ static int run_line(struct play *play, struct text line, struct error *error)
         return 0;
     }
     if (is_word(word, "help")) {
-        show_help(play); /* and the client adds its own */
+        show_help(play); /* the client then shows its own help */
     }
     play->done |= is_word(word, "exit") || is_word(word, "quit");
     return play->done || word.length == 0 ? 0 : pass_on(play, play->seat, line, error);
@@ -386,7 +377,7 @@ static void on_line(struct prompt *prompt, struct text line)
     struct error error;
 
     play->awaited = NULL;
-    play->line_ms = play->silent_ms = 0;
+    play->typed_ms = play->shown_ms = play->host.time_ms;
     if (run_line(play, line, &error) != 0) {
         on_refused(prompt, &error);
     }
@@ -410,113 +401,85 @@ static void on_password(struct prompt *prompt, struct text password)
 
 static void on_end(struct prompt *prompt)
 {
-    container_of(prompt, struct play, prompt)->ended = true;
+    container_of(prompt, struct play, prompt)->input_ended = true;
 }
 
 /* ---- the session ---- */
-
-static void open_prompt(struct play *play)
-{
-    const struct group *group = &play->group;
-
-    progress_clear(&play->host.progress);
-    printf(_("%s is running with %zu members. Type help for the commands; Ctrl-C stops it.\n"),
-           group->plan->name, group->count);
-    fflush(stdout);
-    play->prompt.on_line = on_line;
-    play->prompt.on_secret = on_password;
-    play->prompt.on_refused = on_refused;
-    play->prompt.on_end = on_end;
-    play->prompts =
-        prompt_open(&play->prompt, &play->host.loop, &play->log, play->seat->name, &play->error) == 0;
-}
 
 /* Returns true once the effects of a script's last line are over. */
 static bool has_settled(const struct play *play)
 {
     const struct group *group = &play->group;
-    bool settled =
-        play->awaited == NULL && play->silent_ms > SETTLE_MS + 2 * group->options->network.delay_max_ms;
+    uint64_t silent_ms = play->host.time_ms - play->shown_ms;
+    bool settled = play->awaited == NULL && silent_ms > SETTLE_MS + 2 * group->options->network.delay_max_ms;
 
     for (size_t i = 0; i < group->count; i++) {
         const struct member *member = &group->members[i];
         settled &= member->exited || (member->ready && !member->killed);
     }
-    return settled || play->line_ms > ANSWER_MS;
+    return settled || play->host.time_ms - play->typed_ms > ANSWER_MS;
 }
 
-static void on_turn(uv_timer_t *timer)
+static void on_crash(struct group *group, const struct error *error)
 {
-    struct play *play = container_of(timer, struct play, turn);
-    bool is_ready = group_is_ready(&play->group);
+    on_refused(&container_of(group, struct play, group)->prompt, error);
+}
 
-    play->line_ms += TURN_MS;
-    play->silent_ms += TURN_MS;
-    if (play->done) {
-        return;
+/* Shows the prompt until the user leaves. Returns false if the prompt cannot be opened. */
+static bool converse(struct play *play)
+{
+    struct run_host *host = &play->host;
+
+    printf(_("%s is running with %zu members. Type help for the commands; Ctrl-C stops it.\n"),
+           play->group.plan->name, play->group.count);
+    fflush(stdout);
+    play->prompt = (struct prompt){.on_line = on_line,
+                                   .on_secret = on_password,
+                                   .on_refused = on_refused,
+                                   .on_end = on_end};
+    if (prompt_open(&play->prompt, &host->loop, &play->log, play->seat->name, &host->error) != 0) {
+        return false;
     }
-    if (!play->prompts) {
-        group_draw_progress(&play->group);
-        if (is_ready) {
-            open_prompt(play);
-        } else if (play->line_ms > READY_MS) {
-            error_set(&play->error, ERROR_PROCESS, "the members were not ready within %d s: see %.200s",
-                      READY_MS / 1000, play->host.directory);
+    play->group.on_line = on_log_line;
+    play->group.on_crash = on_crash;
+    while (run_host_turn(host, RUN_HOST_TURN_MS) && !play->done) {
+        group_look(&play->group);
+        show_log_lines(play);
+        for (size_t i = 0; i < play->seat_count; i++) {
+            show_answers(play, &play->seats[i]);
         }
-        return;
+        if (play->prompt.held && has_settled(play)) {
+            prompt_hold(&play->prompt, false);
+        }
+        play->done |= play->input_ended && !play->prompt.held;
     }
     show_log_lines(play);
-    for (size_t i = 0; i < play->seat_count; i++) {
-        show_answers(play, &play->seats[i]);
-    }
-    if (play->prompt.held && has_settled(play)) {
-        prompt_hold(&play->prompt, false);
-    }
-    play->done |= play->ended && !play->prompt.held;
+    prompt_close(&play->prompt);
+    return true;
 }
 
-static void on_member_exit(struct group *group, struct member *member)
-{
-    struct play *play = container_of(group, struct play, group);
-    struct error error;
-
-    member_explain_exit(member, &error);
-    if (!play->prompts) {
-        play->error = error;
-    } else if (!member->killed) {
-        on_refused(&play->prompt, &error);
-    }
-}
-
-static int start_members(struct play *play, const struct run_options *options, struct error *error)
+static bool start_members(struct play *play, const struct run_options *options)
 {
     struct group *group = &play->group;
+    struct error *error = &play->host.error;
 
-    group->on_line = on_log_line;
-    group->on_exit = on_member_exit;
     if (group_open(group, &play->host, options, error) != 0 || add_seats(play, error) != 0) {
-        return error->code;
+        return false;
     }
     if (!isatty(STDOUT_FILENO)) {
         setenv("NO_COLOR", "1", 1);
     }
-    group_tell(group, "NET_FAULTS_FILE=%s", group->faults_path);
-    return group_start(group, error);
+    environment_add(&group->environment, "NET_FAULTS_FILE=%s", group->faults_path);
+    bool is_ready = group_start(group, error) == 0 && group_wait_until_ready(group);
+    progress_clear(&play->host.progress);
+    return is_ready;
 }
 
 static void finish(struct play *play)
 {
-    play->done = true;
-    progress_clear(&play->host.progress);
-    if (play->prompts) {
-        show_log_lines(play);
-        prompt_close(&play->prompt);
-    }
     for (size_t i = 0; i < play->seat_count; i++) {
         guard_signal(&play->seats[i].client, SIGKILL);
     }
-    group_stop(&play->group, false, NULL);
-    uv_close((uv_handle_t *)&play->turn, NULL);
     group_close(&play->group);
     run_host_close(&play->host);
     for (size_t i = 0; i < play->seat_count; i++) {
@@ -535,26 +498,13 @@ static void finish(struct play *play)
 int play_command(const struct lab_options *options, struct error *error)
 {
     static struct play play;
-    const struct run_options *run = &options->run;
-    struct run_host *host = &play.host;
 
-    if (run_host_begin(host, run->directory, part_plan_find(run->part)->has_broker ? RUN_HOST_ANY_BROKER : 0,
-                       error) != 0) {
-        return error->code;
-    }
-    uv_timer_init(&host->loop, &play.turn);
-    if (run_host_wait_for_broker(host, &play.error) == 0 && host->interrupts == 0 &&
-        start_members(&play, run, &play.error) == 0) {
-        uv_timer_start(&play.turn, on_turn, TURN_MS, TURN_MS);
-        while (!play.done && play.error.code == ERROR_NONE && host->error.code == ERROR_NONE &&
-               host->interrupts == 0) {
-            uv_run(&host->loop, UV_RUN_ONCE);
-        }
-    }
+    run_host_open(&play.host, options->run.directory);
+    bool has_played = start_members(&play, &options->run) && converse(&play);
     finish(&play);
-    if (play.prompts) {
-        printf(_("To judge this session: lab compare %s\n"), run->directory);
+    if (has_played) {
+        printf(_("To judge this session: lab compare %s\n"), options->run.directory);
     }
-    *error = play.error.code != ERROR_NONE ? play.error : host->error;
+    *error = play.host.error;
     return error->code;
 }

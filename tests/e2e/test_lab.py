@@ -170,7 +170,7 @@ def test_a_damaged_description_is_refused_in_one_line():
             good = json.load(file)
         for bad in [b"", b"\xff\xfe", b"[1]", json.dumps(good)[:-9].encode(), json.dumps(good | {"part": "parte9"}),
                     json.dumps(good | {"part": ["parte1"]}), json.dumps(good | {"nodes": 0}),
-                    json.dumps(good | {"nodes": 10**30}), json.dumps(good | {"keys": "7"}),
+                    json.dumps(good | {"nodes": 10**30}), json.dumps(good | {"keys": "7"}), json.dumps(good | {"brokers": 50}),
                     json.dumps({key: value for key, value in good.items() if key != "rate"}),
                     json.dumps(good | {"network": {"NET_LOSS": 7}}), json.dumps(good | {"network": "good"}),
                     json.dumps(good | {"events": "kill node9@1s"}), json.dumps(good | {"events": "kill node1"}),

@@ -279,6 +279,8 @@ def test_a_run_has_its_folder_for_itself_and_says_what_is_old_or_missing():
             assert third.stderr.startswith("lab: order.h is newer than the program that ran") == changed, third.stderr
         status = subprocess.run([f"{build}/lab", "run", "parte3"], capture_output=True, text=True, timeout=LIMIT, cwd=house)
         assert status.returncode == 2 and status.stderr.startswith("lab: parte3 is not built") and status.stderr.count("\n") == 1, status
+        status = subprocess.run([*command, "--program", "true"], capture_output=True, text=True, timeout=LIMIT, cwd=house)
+        assert status.returncode == 2 and "needs Ordem's sources" in status.stderr, status
 
 
 def test_nothing_is_left_over_however_it_ends():

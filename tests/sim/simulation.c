@@ -209,8 +209,8 @@ void sim_run(struct sim *sim, const struct sim_options *options)
     struct world world = {.sim = sim, .random = {options->network.seed}};
 
     *sim = (struct sim){.options = *options};
-    workload_init(&world.workload, options->writers, options->operations, options->keys,
-                  options->network.seed);
+    world.workload = (struct workload){options->writers, options->operations, options->keys, WORKLOAD_READS,
+                                       options->network.seed};
     for (unsigned node = 0; node < options->nodes; node++) {
         snprintf(world.names[node], sizeof world.names[node], "node%u", node + 1);
         order_init(&world.rules[node], &(struct order_options){.node_id = text_of(world.names[node]),

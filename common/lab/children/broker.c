@@ -3,6 +3,7 @@
 #include "common/config.h"
 #include "common/container_of.h"
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/uuid.h"
 #include "common/words.h"
 
@@ -15,14 +16,11 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
-
-#define PATH_SIZE (PATH_MAX + 64) /* of a file in the scratch folder */
 
 /* ---- the scratch folder ---- */
 
-/* Retries, because processes that are being killed may still create files. */
+/* The sweeper's script. It repeats the removal, because processes that are being killed may still create files. */
 static const char sweep[] = "trap '' HUP INT TERM; read -r _; n=0\n"
                             "until rm -rf -- \"$1\" || [ $n -ge 100 ]; do n=$((n + 1)); sleep 0.1; done";
 
@@ -87,52 +85,40 @@ static int make_scratch(struct rabbitmq *broker, const char *directory, struct e
 #define MEMORY_SHARE   40 /* percent of the machine's memory that all nodes together may use */
 
 /* Prefers the program behind Debian's wrapper, because the wrapper insists on the user "rabbitmq". */
-static bool find_program(char *out, size_t size)
+static bool find_program(char out[PATH_MAX])
 {
     struct text path = text_of(config_text("PATH", ""));
     const char *chosen = config_text("LAB_RABBITMQ", NULL);
 
-    if (chosen != NULL) {
-        snprintf(out, size, "%s", chosen);
-        return chosen[0] == '/' && access(out, X_OK) == 0;
-    }
-    snprintf(out, size, "%s", BEHIND_WRAPPER);
-    while (access(out, X_OK) != 0 && path.length > 0) {
+    path_format(out, "%s", chosen != NULL ? chosen : BEHIND_WRAPPER);
+    while (chosen == NULL && access(out, X_OK) != 0 && path.length > 0) {
         struct text folder = text_take(&path, ':');
-        snprintf(out, size, "%.*s/rabbitmq-server", (int)folder.length, folder.bytes);
+        path_format(out, "%.*s/rabbitmq-server", (int)folder.length, folder.bytes);
     }
-    return access(out, X_OK) == 0;
+    return (chosen == NULL || chosen[0] == '/') && access(out, X_OK) == 0;
 }
 
 bool broker_is_installed(void)
 {
     char program[PATH_MAX];
 
-    return find_program(program, sizeof program);
-}
-
-static void node_path(const struct broker_node *node, const char *ending, char out[PATH_SIZE])
-{
-    snprintf(out, PATH_SIZE, "%s/node%u.%s", node->broker->scratch, node->number, ending);
+    return find_program(program);
 }
 
 __attribute__((format(printf, 5, 6))) static int write_file(const struct rabbitmq *broker, const char *name,
                                                             mode_t mode, struct error *error,
                                                             const char *format, ...)
 {
-    char path[PATH_SIZE];
+    const char *path = PATH_OF("%s/%s", broker->scratch, name);
+    struct buffer content = {0};
     va_list arguments;
 
-    snprintf(path, sizeof path, "%s/%s", broker->scratch, name);
-    int descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-    if (descriptor < 0) {
-        return error_set_errno(error, ERROR_FILE, errno, "%.200s", path);
-    }
     va_start(arguments, format);
-    int failed = vdprintf(descriptor, format, arguments) < 0 ? errno : 0;
+    buffer_add_list(&content, format, arguments);
     va_end(arguments);
-    failed = close(descriptor) != 0 && failed == 0 ? errno : failed;
-    return failed == 0 ? 0 : error_set_errno(error, ERROR_FILE, failed, "%.200s", path);
+    int reason = file_replace(path, buffer_text(&content), mode);
+    buffer_free(&content);
+    return reason == 0 ? 0 : error_set_errno(error, ERROR_FILE, reason, "%.200s", path);
 }
 
 /* The Erlang script that starts a node. rabbitmq.conf and the usual boot would need twice the processor time:
@@ -159,14 +145,12 @@ static int write_boot_script(const struct broker_node *node, struct error *error
 {
     const struct rabbitmq *broker = node->broker;
     char peers[64] = "";
-    char name[32];
 
     if (node->number > 1) { /* it joins the first node, which starts before it */
         snprintf(peers, sizeof peers, "'rabbit@127.0.0.1', 'rabbit@127.0.0.%u'", node->number);
     }
-    snprintf(name, sizeof name, "node%u.boot", node->number);
-    return write_file(broker, name, 0600, error, BOOT_SCRIPT, broker->user, broker->password,
-                      MEMORY_SHARE / broker->count, peers);
+    return write_file(broker, PATH_OF("node%u.boot", node->number), 0600, error, BOOT_SCRIPT, broker->user,
+                      broker->password, MEMORY_SHARE / broker->count, peers);
 }
 
 /* Calls the rabbitmqctl that lies beside the server. It reads the server's path from a file, which needs no quoting. */
@@ -194,7 +178,7 @@ static int write_files(const struct rabbitmq *broker, struct error *error)
     return 0;
 }
 
-/* Variables that are meant for the machine's own broker. */
+/* The private broker does not inherit these variables, which are meant for the machine's own broker. */
 static const char *const foreign_settings[] = {"RABBITMQ_", "ERL_", "NOTIFY_SOCKET=", NULL};
 
 static void make_environment(const struct broker_node *node, struct environment *environment)
@@ -212,7 +196,7 @@ static void make_environment(const struct broker_node *node, struct environment 
     environment_add(environment, "RABBITMQ_NODE_IP_ADDRESS=%s", inet_ntoa(node->broker->address));
     environment_add(environment, "RABBITMQ_NODE_PORT=%u", node->port);
     environment_add(environment, "RABBITMQ_DIST_PORT=%u", port);
-    for (size_t i = 0; i < COUNT_OF(unused_files); i++) { /* hides those in /etc */
+    for (size_t i = 0; i < COUNT_OF(unused_files); i++) { /* hides the files in /etc */
         environment_add(environment, "RABBITMQ_%s=%s/none", unused_files[i], scratch);
     }
     environment_add(environment, "RABBITMQ_MNESIA_BASE=%s", scratch);
@@ -258,40 +242,31 @@ static void remove_colours(char *line)
 /* Prints the complete lines among the last TAIL_BYTES. */
 static void print_tail(const char *path, FILE *out)
 {
-    FILE *file = fopen(path, "re");
-    char *line = NULL;
-    size_t capacity = 0;
+    struct buffer tail = {0};
 
-    if (file == NULL) {
-        return;
+    file_read_tail(path, TAIL_BYTES, &tail);
+    char *rest = buffer_string(&tail);
+    if (tail.length == TAIL_BYTES) {
+        strsep(&rest, "\n");
     }
-    if (fseek(file, -TAIL_BYTES, SEEK_END) == 0) {
-        (void)getline(&line, &capacity, file); /* skips a partial line */
-    }
-    while (getline(&line, &capacity, file) > 0) {
-        line[strcspn(line, "\n")] = '\0';
+    for (char *line; (line = strsep(&rest, "\n")) != NULL;) {
         remove_colours(line);
         text_make_printable(line);
         if (line[strspn(line, " ")] != '\0') {
             fprintf(out, "  | %s\n", line);
         }
     }
-    free(line);
-    fclose(file);
+    buffer_free(&tail);
 }
 
 void broker_print_log(const struct rabbitmq *broker, FILE *out)
 {
-    char path[PATH_SIZE];
-
     for (unsigned i = 0; i < broker->count; i++) {
         const struct broker_node *node = &broker->nodes[i];
         if (node->started && node->state != BROKER_NODE_UP) {
             fprintf(out, _("RabbitMQ's last lines (node %u):\n"), node->number);
-            node_path(node, "log", path);
-            print_tail(path, out);
-            node_path(node, "output", path);
-            print_tail(path, out);
+            print_tail(PATH_OF("%s/node%u.log", broker->scratch, node->number), out);
+            print_tail(PATH_OF("%s/node%u.output", broker->scratch, node->number), out);
         }
     }
 }
@@ -310,9 +285,7 @@ static void close_probe(struct broker_node *node)
 static void open_probe(struct broker_node *node)
 {
     static const char header[] = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
-    const struct sockaddr_in address = {.sin_family = AF_INET,
-                                        .sin_port = htons(node->port),
-                                        .sin_addr = node->broker->address};
+    const struct sockaddr_in address = {AF_INET, htons(node->port), node->broker->address};
 
     node->probe = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (connect(node->probe, (const struct sockaddr *)&address, sizeof address) == 0) {
@@ -339,18 +312,23 @@ static bool has_answered(struct broker_node *node)
 
 /* ---- exits ---- */
 
-static void fail(struct rabbitmq *broker, const struct error *error)
+static void notify(struct broker_node *node)
 {
-    if (!broker->failed && !broker->stopping) {
-        broker->failed = true;
-        broker->on_failed(broker, error);
+    if (node->broker->on_change != NULL) {
+        node->broker->on_change(node);
     }
 }
 
-/* A process that still runs might write to the folder. */
+/* Returns the place for the error of a node, or NULL if an earlier error is stored there. */
+static struct error *first_error(struct rabbitmq *broker)
+{
+    return broker->error.code == ERROR_NONE ? &broker->error : NULL;
+}
+
+/* Lets the sweeper remove the folder, unless a node still runs and might write to it. */
 static void remove_when_all_ended(struct rabbitmq *broker)
 {
-    if (broker_count(broker, BROKER_NODE_DOWN) == broker->count) {
+    if (broker->count > 0 && broker_count(broker, BROKER_NODE_DOWN) == broker->count) {
         ports_release(&broker->ports);
         uv_close((uv_handle_t *)&broker->sweeper_input, NULL);
     }
@@ -369,27 +347,21 @@ static void on_process_end(struct guard *guard)
         remove_when_all_ended(broker);
         return;
     }
-    if (state == BROKER_NODE_ENDING) {
-        if (broker->on_change != NULL) {
-            broker->on_change(node);
-        }
-        return;
-    }
-    struct error error;
+    struct error *error = state != BROKER_NODE_ENDING ? first_error(broker) : NULL; /* a kill is no failure */
     if (guard->end_signal != 0) {
-        error_set(&error, ERROR_PROCESS, "RabbitMQ (node %u) was killed by signal %d", node->number,
+        error_set(error, ERROR_PROCESS, "RabbitMQ (node %u) was killed by signal %d", node->number,
                   guard->end_signal);
     } else if (state == BROKER_NODE_STARTING) {
-        error_set(&error, ERROR_PROCESS, "RabbitMQ (node %u) ended before it answered (status %" PRId64 ")",
+        error_set(error, ERROR_PROCESS, "RabbitMQ (node %u) ended before it answered (status %" PRId64 ")",
                   node->number, guard->end_status);
     } else {
-        error_set(&error, ERROR_PROCESS, "RabbitMQ (node %u) exited unexpectedly (status %" PRId64 ")",
+        error_set(error, ERROR_PROCESS, "RabbitMQ (node %u) exited unexpectedly (status %" PRId64 ")",
                   node->number, guard->end_status);
     }
-    fail(broker, &error);
+    notify(node);
 }
 
-/* ---- starts ---- */
+/* ---- starting ---- */
 
 #define START_LIMIT_MS 120000
 #define TURN_MS        20
@@ -401,9 +373,8 @@ static int start_node(struct broker_node *node, struct error *error)
     struct rabbitmq *broker = node->broker;
     const char *words[] = {broker->program, NULL};
     struct environment environment = {0};
-    char output[PATH_SIZE];
+    const char *output = PATH_OF("%s/node%u.output", broker->scratch, node->number);
 
-    node_path(node, "output", output);
     make_environment(node, &environment);
     int code = guard_start(&node->guard, broker->loop, words,
                            &(struct guard_options){.environment = &environment,
@@ -416,65 +387,33 @@ static int start_node(struct broker_node *node, struct error *error)
     if (code == 0) {
         node->state = BROKER_NODE_STARTING;
         node->started = true;
+        uv_update_time(broker->loop); /* a build may have blocked the loop */
         node->deadline_ms = uv_now(broker->loop) + START_LIMIT_MS;
         uv_timer_start(&node->turn, on_turn, TURN_MS, TURN_MS);
     }
     return code;
 }
 
-static void mark_up(struct broker_node *node)
-{
-    struct rabbitmq *broker = node->broker;
-    struct error error;
-
-    node->state = BROKER_NODE_UP;
-    for (unsigned i = 1; !broker->failed && i < broker->count; i++) { /* the others start after the first */
-        if (!broker->nodes[i].started && start_node(&broker->nodes[i], &error) != 0) {
-            fail(broker, &error);
-        }
-    }
-    if (broker->failed) {
-        return;
-    }
-    if (broker->ready && broker->on_change != NULL) {
-        broker->on_change(node);
-    } else if (!broker->ready && broker_count(broker, BROKER_NODE_UP) == broker->count) {
-        broker->ready = true;
-        broker->on_ready(broker);
-    }
-}
-
 static void on_turn(uv_timer_t *timer)
 {
     struct broker_node *node = container_of(timer, struct broker_node, turn);
-    struct error error;
+    struct rabbitmq *broker = node->broker;
 
     if (has_answered(node)) {
         uv_timer_stop(timer);
-        mark_up(node);
+        node->state = BROKER_NODE_UP;
+        for (unsigned i = 1; broker->error.code == ERROR_NONE && i < broker->count; i++) {
+            if (!broker->nodes[i].started) { /* the other nodes start after the first */
+                start_node(&broker->nodes[i], &broker->error);
+            }
+        }
+        broker->ready |= broker_count(broker, BROKER_NODE_UP) == broker->count;
+        notify(node);
     } else if (uv_now(timer->loop) >= node->deadline_ms) {
-        error_set(&error, ERROR_PROCESS, "RabbitMQ (node %u) did not answer within %d s", node->number,
-                  START_LIMIT_MS / 1000);
-        fail(node->broker, &error);
+        error_set(first_error(broker), ERROR_PROCESS, "RabbitMQ (node %u) did not answer within %d s",
+                  node->number, START_LIMIT_MS / 1000);
+        notify(node);
     }
-}
-
-/* Returns 0 if a server can listen there, or an errno. */
-static int try_listen(struct in_addr host, unsigned port)
-{
-    const struct sockaddr_in address = {.sin_family = AF_INET,
-                                        .sin_port = htons((uint16_t)port),
-                                        .sin_addr = host};
-    const int on = 1;
-    int probe = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    if (probe < 0) {
-        return errno;
-    }
-    (void)setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    int reason = bind(probe, (const struct sockaddr *)&address, sizeof address) == 0 ? 0 : errno;
-    close(probe);
-    return reason;
 }
 
 /* Checks --host and --port now, because RabbitMQ would fail seconds later with a stack trace. */
@@ -490,7 +429,7 @@ static int choose_address(struct rabbitmq *broker, const struct broker_options *
             broker->address = ((struct sockaddr_in *)found->ai_addr)->sin_addr;
             freeaddrinfo(found);
         }
-        if (!resolved || try_listen(broker->address, 0) != 0) {
+        if (!resolved || ports_try(SOCK_STREAM, broker->address, 0) != 0) {
             return error_set(
                 error, ERROR_CONFIG,
                 "--host is \"%.60s\": use an IPv4 address of this machine (`ip address` lists them)",
@@ -498,30 +437,12 @@ static int choose_address(struct rabbitmq *broker, const struct broker_options *
         }
     }
     for (unsigned port = options->port; port > 0 && port < options->port + options->nodes; port++) {
-        int reason = try_listen(broker->address, port);
+        int reason = ports_try(SOCK_STREAM, broker->address, port);
         if (reason != 0) {
             return error_set_errno(error, ERROR_NETWORK, reason, "--port %u", port);
         }
     }
     return 0;
-}
-
-/* The address that clients use. For 0.0.0.0 it is that of the first network interface. */
-static struct in_addr reachable_address(struct in_addr address)
-{
-    uv_interface_address_t *interfaces;
-    int count;
-
-    if (address.s_addr == INADDR_ANY && uv_interface_addresses(&interfaces, &count) == 0) {
-        address.s_addr = htonl(INADDR_LOOPBACK);
-        for (int i = count; i-- > 0;) {
-            if (!interfaces[i].is_internal && interfaces[i].address.address4.sin_family == AF_INET) {
-                address = interfaces[i].address.address4.sin_addr;
-            }
-        }
-        uv_free_interface_addresses(interfaces, count);
-    }
-    return address;
 }
 
 /* RabbitMQ accepts "guest" only from loopback. The password is short enough to copy from a projector. */
@@ -536,6 +457,7 @@ static void choose_user(struct rabbitmq *broker, bool needs_password)
 
 static void open_nodes(struct rabbitmq *broker, unsigned first_port)
 {
+    struct in_addr address = broker->address.s_addr == INADDR_ANY ? ports_public_address() : broker->address;
     size_t length = 0;
 
     for (unsigned i = 0; i < broker->count; i++) {
@@ -544,8 +466,8 @@ static void open_nodes(struct rabbitmq *broker, unsigned first_port)
         node->guard.on_end = on_process_end;
         uv_timer_init(broker->loop, &node->turn);
         length += (size_t)snprintf(broker->url + length, sizeof broker->url - length, "%samqp://%s:%s@%s:%u",
-                                   i > 0 ? "," : "", broker->user, broker->password,
-                                   inet_ntoa(reachable_address(broker->address)), node->port);
+                                   i > 0 ? "," : "", broker->user, broker->password, inet_ntoa(address),
+                                   node->port);
     }
 }
 
@@ -554,26 +476,23 @@ int broker_start(struct rabbitmq *broker, uv_loop_t *loop, const struct broker_o
 {
     unsigned nodes = options->nodes;
 
-    if (!find_program(broker->program, sizeof broker->program)) {
+    if (!find_program(broker->program)) {
         return error_set(error, ERROR_PROCESS,
                          "RabbitMQ is not installed: apt-get install rabbitmq-server, or set AMQP_URL to a "
                          "running broker");
     }
 
     broker->loop = loop;
-    broker->count = nodes;
     if (choose_address(broker, options, error) != 0 || make_scratch(broker, options->directory, error) != 0) {
         return error->code;
     }
+    broker->count = nodes;
     int code = ports_hold(&broker->ports, nodes + 1, nodes, error);
     broker->erlang_port = (uint16_t)(broker->ports.first + nodes);
     choose_user(broker, options->host != NULL);
     open_nodes(broker, options->port > 0 ? options->port : broker->ports.first);
-    if (code != 0 || write_files(broker, error) != 0 || start_node(&broker->nodes[0], error) != 0) {
-        broker_stop(broker);
-        return error->code;
-    }
-    return 0;
+    return code == 0 && write_files(broker, error) == 0 ? start_node(&broker->nodes[0], error)
+                                                        : (int)error->code;
 }
 
 /* ---- acting on a running broker ---- */

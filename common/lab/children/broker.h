@@ -11,22 +11,21 @@
 #include "common/lab/children/ports.h"
 
 #include <limits.h>
-#include <netinet/in.h>
 #include <stdio.h>
 
 #define BROKER_NODES_MAX 7
 
 struct broker_options {
     unsigned nodes;
-    const char *directory; /* gets the scratch folder; "": the system's temporary folder */
-    const char *host;      /* listen there, and require a password; NULL: user "guest" on 127.0.0.1 */
+    const char *directory; /* the parent of the scratch folder; "": the system's temporary folder */
+    const char *host;      /* RabbitMQ listens there, with a password; NULL: on 127.0.0.1, for "guest" */
     unsigned port;         /* of the first node; 0: any free port */
 };
 
 enum broker_node_state {
     BROKER_NODE_DOWN,
     BROKER_NODE_STARTING,
-    BROKER_NODE_UP,    /* or paused */
+    BROKER_NODE_UP,    /* running or paused */
     BROKER_NODE_ENDING /* killed, but not yet exited */
 };
 
@@ -35,21 +34,20 @@ struct broker_node {
     struct guard guard;
     int probe;            /* a socket that waits for the node's greeting; 0: not open */
     uv_timer_t turn;      /* repeats the probe */
-    uint64_t deadline_ms; /* of the start */
+    uint64_t deadline_ms; /* for the greeting */
     uint16_t port;
     unsigned number; /* from 1 */
     enum broker_node_state state;
-    bool started; /* at least once */
+    bool started; /* it was started at least once */
 };
 
 struct rabbitmq {
     uv_loop_t *loop;
     char scratch[PATH_MAX]; /* the absolute path of the folder */
-    uv_process_t
-        sweeper; /* a shell that removes the folder when its input ends, so even if the lab is killed */
+    uv_process_t sweeper; /* a shell that removes the folder when its input ends, even if the lab is killed */
     uv_pipe_t sweeper_input;
     struct broker_node nodes[BROKER_NODES_MAX];
-    unsigned count;
+    unsigned count; /* 0 until broker_start */
     struct ports ports;
     uint16_t erlang_port;
     struct in_addr address; /* of the AMQP listeners */
@@ -57,24 +55,23 @@ struct rabbitmq {
     char password[20];
     char program[PATH_MAX];          /* rabbitmq-server */
     char url[BROKER_NODES_MAX * 64]; /* AMQP_URL, with all nodes */
-    bool ready, failed, stopping;
+    bool ready;                      /* all nodes have answered once */
+    bool stopping;
+    struct error error; /* the first failure of a node */
 
-    void (*on_ready)(struct rabbitmq *);     /* all nodes answer, for the first time */
-    void (*on_change)(struct broker_node *); /* later, a killed node is down or up again; may be NULL */
-    void (*on_failed)(struct rabbitmq *, const struct error *); /* a node failed; called once */
+    void (*on_change)(struct broker_node *); /* a node has answered, exited or failed; may be NULL */
 };
 
 bool broker_is_installed(void);
 
-/* Starts the nodes; on_ready or on_failed follows after some seconds. `broker` is zeroed, except for the callbacks. After an error
- * the loop must run to close the handles. */
+/* Starts the nodes of a zeroed `broker`. It is `ready` some seconds later, or has an `error`. Call broker_stop in any case. */
 int broker_start(struct rabbitmq *broker, uv_loop_t *loop, const struct broker_options *options,
                  struct error *error);
 
 /* Sends SIGKILL, SIGSTOP or SIGCONT to a node. Fails if the node is down. */
 int broker_signal(struct rabbitmq *broker, unsigned number, int signal_number, struct error *error);
 
-/* Starts a killed node with its old files and port; on_change follows. */
+/* Starts a killed node with its old files and port. */
 int broker_restart(struct rabbitmq *broker, unsigned number, struct error *error);
 
 /* Evaluates an Erlang expression on the first node, in a child process. It succeeded if the child exits with 0. */

@@ -34,7 +34,7 @@ void environment_add(struct environment *environment, const char *format, ...)
 
     va_start(arguments, format);
     if (vasprintf(&variable, format, arguments) < 0) {
-        abort();
+        memory_exhausted();
     }
     va_end(arguments);
     if (is_set(environment, variable)) {
@@ -80,16 +80,11 @@ static char **list_variables(const struct guard_options *options)
 
 #define EXIT_NOT_STARTED 127 /* as in a shell */
 
-static void on_closed(uv_handle_t *handle)
+static void on_closed(struct closing *handles)
 {
-    struct guard *guard = container_of((uv_process_t *)handle, struct guard, process);
+    struct guard *guard = container_of(handles, struct guard, handles);
 
     guard->on_end(guard);
-}
-
-static void on_input_closed(uv_handle_t *handle)
-{
-    uv_close((uv_handle_t *)&container_of((uv_pipe_t *)handle, struct guard, input)->process, on_closed);
 }
 
 static void on_exit_of(uv_process_t *process, int64_t status, int signal_number)
@@ -99,7 +94,9 @@ static void on_exit_of(uv_process_t *process, int64_t status, int signal_number)
     guard->running = false;
     guard->end_status = status;
     guard->end_signal = signal_number;
-    uv_close((uv_handle_t *)&guard->input, on_input_closed);
+    guard->handles.on_closed = on_closed;
+    closing_add(&guard->handles, (uv_handle_t *)&guard->input);
+    closing_add(&guard->handles, (uv_handle_t *)process);
 }
 
 int guard_start(struct guard *guard, uv_loop_t *loop, const char *const *words,

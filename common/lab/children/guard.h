@@ -7,9 +7,8 @@
 #define ORDEM_GUARD_H
 
 #include "common/error.h"
+#include "common/net/closing.h"
 #include "common/text.h"
-
-#include <uv.h>
 
 /* The variables that a child gets in addition to the lab's own. */
 struct environment {
@@ -30,9 +29,10 @@ void environment_free(struct environment *environment);
 struct guard {
     uv_process_t process;
     uv_pipe_t input; /* its standard input */
+    struct closing handles;
     bool running;
 
-    /* The process has exited and can be started again. */
+    /* Called when the process has exited and can be started again. */
     void (*on_end)(struct guard *);
     int64_t end_status;
     int end_signal; /* 0 after a normal exit */
@@ -40,12 +40,11 @@ struct guard {
 
 struct guard_options {
     const struct environment *environment;
-    const char *const
-        *withheld;       /* prefixes of the lab's variables that it does not inherit; ends with NULL */
-    const char *folder;  /* the working directory; NULL: the lab's */
-    const char *answers; /* a terminal that gets standard output instead; or NULL */
-    const char *output;  /* the file for standard output and error */
-    int flags;           /* O_APPEND or O_TRUNC */
+    const char *const *withheld; /* prefixes of variables that it does not inherit; ends with NULL */
+    const char *folder;          /* the working directory; NULL: the lab's */
+    const char *answers;         /* a terminal that replaces `output` as standard output, or NULL */
+    const char *output;          /* the file for standard output and error */
+    int flags;                   /* O_APPEND or O_TRUNC */
 };
 
 /* Starts a program (`words` ends with NULL) in a new session, so that Ctrl-C reaches only the lab. Set on_end
@@ -54,10 +53,10 @@ struct guard_options {
 int guard_start(struct guard *guard, uv_loop_t *loop, const char *const *words,
                 const struct guard_options *options, struct error *error);
 
-/* Writes a copy of `text` to its standard input, if it runs. */
+/* Writes a copy of `text` to the standard input of the process, if it runs. */
 void guard_type(struct guard *guard, struct text text);
 
-/* Sends a signal, if it runs. */
+/* Sends a signal to the process, if it runs. */
 void guard_signal(struct guard *guard, int number);
 
 /* `lab guard`. Returns an exit status only if PROGRAM cannot be started. */

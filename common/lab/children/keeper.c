@@ -3,10 +3,12 @@
 #include "common/config.h"
 #include "common/container_of.h"
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/lab/children/broker.h"
 #include "common/memory.h"
 #include "common/random.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -19,19 +21,21 @@
 
 #define BACKLOG 64
 
-int keeper_idle_seconds(int64_t *seconds, struct error *error)
+/* The time for which an unused broker is kept. */
+static int read_idle_seconds(int64_t *seconds, struct error *error)
 {
     bool in_ci = !text_is_one_of(text_of(config_text("CI", "0")), "0 false");
 
     return config_int("LAB_BROKER_IDLE", 0, 86400, in_ci ? 0 : 300, seconds, error);
 }
 
-static void cache_folder(char *out, size_t size)
+static const char *cache_folder(void)
 {
+    static char folder[PATH_MAX];
     const char *cache = config_text("XDG_CACHE_HOME", "");
 
-    snprintf(out, size, "%s%s/ordem", cache[0] == '/' ? cache : config_text("HOME", ""),
-             cache[0] == '/' ? "" : "/.cache");
+    return cache[0] == '/' ? path_format(folder, "%s/ordem", cache)
+                           : path_format(folder, "%s/.cache/ordem", config_text("HOME", ""));
 }
 
 static bool is_same_user(int connection)
@@ -48,12 +52,10 @@ static bool is_same_user(int connection)
 static struct sockaddr_un keeper_address(void)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    char folder[3000];
+    uint64_t installation = random_hash(text_of(config_text("LAB_RABBITMQ", "")));
 
-    cache_folder(folder, sizeof folder);
     snprintf(address.sun_path + 1, sizeof address.sun_path - 1, "ordem-broker-%u-%" PRIx64,
-             (unsigned)geteuid(),
-             random_mix(random_hash(text_of(folder)), random_hash(text_of(config_text("LAB_RABBITMQ", "")))));
+             (unsigned)geteuid(), random_mix(random_hash(text_of(cache_folder())), installation));
     return address;
 }
 
@@ -71,20 +73,14 @@ static int send_request(char request)
     return connection;
 }
 
-static void free_handle(uv_handle_t *handle)
-{
-    free(handle);
-}
-
 /* Only one process can bind the name, so two runs never start two keepers. */
-static bool start_keeper(uv_loop_t *loop)
+static void start_keeper(struct keeper_lease *lease, uv_loop_t *loop)
 {
     const struct sockaddr_un address = keeper_address();
     int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool started = false;
 
     if (listener < 0) {
-        return false;
+        return;
     }
     if (bind(listener, (const struct sockaddr *)&address, sizeof address) == 0 &&
         listen(listener, BACKLOG) == 0) {
@@ -96,57 +92,41 @@ static bool start_keeper(uv_loop_t *loop)
                                               .stdio = &input,
                                               .stdio_count = 1,
                                               .flags = UV_PROCESS_DETACHED};
-        uv_process_t *process = memory_new(sizeof *process);
-        started = uv_spawn(loop, process, &options) == 0;
-        uv_close((uv_handle_t *)process, free_handle);
+        lease->started_keeper = uv_spawn(loop, &lease->keeper, &options) == 0;
+        uv_close((uv_handle_t *)&lease->keeper, NULL);
     }
     close(listener);
-    return started;
 }
 
-static void make_room_for_url(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
+int keeper_lease_open(struct keeper_lease *lease, uv_loop_t *loop, struct error *error)
 {
-    struct keeper_lease *lease = container_of((uv_pipe_t *)handle, struct keeper_lease, pipe);
+    int64_t idle_seconds;
+    int code = read_idle_seconds(&idle_seconds, error);
 
-    (void)suggested;
-    *room = uv_buf_init(lease->url + lease->length, (unsigned)(sizeof lease->url - lease->length));
+    if (code == 0 && idle_seconds > 0 && broker_is_installed()) {
+        start_keeper(lease, loop);
+        lease->connection = send_request(REQUEST_LEASE);
+    }
+    return code;
 }
 
-static void on_url(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
+/* The keeper sends the line with one write, so it arrives whole. */
+bool keeper_lease_poll(struct keeper_lease *lease)
 {
-    struct keeper_lease *lease = container_of((uv_pipe_t *)stream, struct keeper_lease, pipe);
+    ssize_t length = recv(lease->connection, lease->url, sizeof lease->url, MSG_DONTWAIT);
 
-    if (length < 0) {
-        keeper_lease_close(lease);
-        lease->on_lost(lease);
-        return;
+    if (length > 0) {
+        lease->url[length - 1] = '\0';
     }
-    lease->length += (size_t)length;
-    if (length > 0 && bytes->base[length - 1] == '\n') {
-        bytes->base[length - 1] = '\0';
-        lease->on_ready(lease);
-    }
-}
-
-bool keeper_lease_open(struct keeper_lease *lease, uv_loop_t *loop)
-{
-    lease->started_keeper = start_keeper(loop);
-    int connection = send_request(REQUEST_LEASE);
-    lease->is_open = connection >= 0;
-    if (lease->is_open) {
-        uv_pipe_init(loop, &lease->pipe, 0);
-        uv_pipe_open(&lease->pipe, connection);
-        uv_read_start((uv_stream_t *)&lease->pipe, make_room_for_url, on_url);
-    }
-    return lease->is_open;
+    return length > 0 || (length < 0 && errno == EAGAIN);
 }
 
 void keeper_lease_close(struct keeper_lease *lease)
 {
-    if (lease->is_open) {
-        lease->is_open = false;
-        uv_close((uv_handle_t *)&lease->pipe, NULL);
+    if (lease->connection > 0) {
+        close(lease->connection);
     }
+    lease->connection = 0;
 }
 
 bool keeper_stop(void)
@@ -165,10 +145,10 @@ bool keeper_stop(void)
 
 /* A connection, and the virtual host that belongs to it. */
 struct tenant {
-    uv_pipe_t pipe; /* first, for free_handle */
+    uv_pipe_t pipe; /* the first field, for free_handle */
     struct tenant *next;
     char request;
-    unsigned number; /* of its virtual host; 0: it has none yet */
+    unsigned number; /* names its virtual host; 0: it has none */
     bool gone;
 };
 
@@ -180,8 +160,13 @@ static struct {
     struct tenant *tenants;
     unsigned virtual_hosts;
     struct guard child;    /* creates or deletes one virtual host at a time */
-    struct tenant *served; /* the owner of that virtual host; NULL: no child runs */
+    struct tenant *served; /* the tenant that `child` works for; NULL: no child runs */
 } keeper;
+
+static void free_handle(uv_handle_t *handle)
+{
+    free(handle);
+}
 
 /* The connections stay open until the process exits, so that keeper_stop can wait for that. */
 static void stop(void)
@@ -204,14 +189,7 @@ static void on_idle(uv_timer_t *timer)
     stop();
 }
 
-static void on_failed(struct rabbitmq *broker, const struct error *error)
-{
-    (void)broker;
-    (void)error; /* a waiting run then starts a broker of its own, and shows why that fails */
-    stop();
-}
-
-/* Creates the virtual host of a new tenant, or deletes that of one that is gone. */
+/* Creates the virtual host of a new tenant, or deletes it after the tenant has gone. */
 static void change_virtual_host(struct tenant *tenant)
 {
     char expression[300];
@@ -235,11 +213,11 @@ static void change_virtual_host(struct tenant *tenant)
 }
 
 /* Starts the next change of a virtual host, or the idle timer. Called after every event. */
-static void serve(struct rabbitmq *broker)
+static void serve(void)
 {
     struct tenant **link = &keeper.tenants;
 
-    if (!broker->ready || broker->stopping) {
+    if (!keeper.broker.ready || keeper.broker.stopping) {
         return;
     }
     while (*link != NULL && keeper.served == NULL) {
@@ -258,7 +236,15 @@ static void serve(struct rabbitmq *broker)
     }
 }
 
-static void on_changed(struct guard *child)
+static void on_broker_change(struct broker_node *node)
+{
+    if (node->broker->error.code != ERROR_NONE) {
+        stop(); /* a waiting run then starts a broker of its own, and shows why that fails */
+    }
+    serve();
+}
+
+static void on_child_end(struct guard *child)
 {
     const struct tenant *tenant = keeper.served;
     int connection;
@@ -269,7 +255,7 @@ static void on_changed(struct guard *child)
     } else if (!tenant->gone && uv_fileno((const uv_handle_t *)&tenant->pipe, &connection) == 0) {
         dprintf(connection, "%s/run%u\n", keeper.broker.url, tenant->number);
     }
-    serve(&keeper.broker);
+    serve();
 }
 
 static void make_room_for_request(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
@@ -287,7 +273,7 @@ static void on_request(uv_stream_t *stream, ssize_t length, const uv_buf_t *byte
     if (tenant->request == REQUEST_STOP) {
         stop();
     }
-    serve(&keeper.broker);
+    serve();
 }
 
 static void on_connection(uv_stream_t *listener, int status)
@@ -309,25 +295,21 @@ static void on_connection(uv_stream_t *listener, int status)
 
 int keeper_command(int argc, char **argv)
 {
-    char folder[3000];
+    const char *folder = cache_folder();
     struct error error;
 
     (void)argc;
     (void)argv;
     closefrom(STDERR_FILENO + 1); /* an inherited pipe would keep its reader waiting for minutes */
     signal(SIGPIPE, SIG_IGN);
-    cache_folder(folder, sizeof folder);
     bool is_writable = directory_make(folder, "XDG_CACHE_HOME", &error) == 0 && access(folder, W_OK) == 0;
-    const struct broker_options options = {.nodes = 1,
-                                           .directory = is_writable ? folder : "",
-                                           .host = "127.0.0.1"};
+    const struct broker_options options = {1, is_writable ? folder : "", "127.0.0.1"};
     uv_loop_t *loop = uv_default_loop();
-    keeper.broker.on_ready = serve;
-    keeper.broker.on_failed = on_failed;
-    keeper.child.on_end = on_changed;
+    keeper.broker.on_change = on_broker_change;
+    keeper.child.on_end = on_child_end;
     uv_timer_init(loop, &keeper.idle);
     uv_pipe_init(loop, &keeper.listener, 0);
-    if (!is_same_user(STDIN_FILENO) || keeper_idle_seconds(&keeper.idle_seconds, &error) != 0 ||
+    if (!is_same_user(STDIN_FILENO) || read_idle_seconds(&keeper.idle_seconds, &error) != 0 ||
         uv_pipe_open(&keeper.listener, STDIN_FILENO) != 0 ||
         uv_listen((uv_stream_t *)&keeper.listener, BACKLOG, on_connection) != 0 ||
         broker_start(&keeper.broker, loop, &options, &error) != 0) {

@@ -15,23 +15,21 @@
 #include <stdbool.h>
 #include <uv.h>
 
-/* A run's connection to the keeper. */
+/* A run's connection to the keeper. Zeroed at first. */
 struct keeper_lease {
-    uv_pipe_t pipe;
-    bool is_open;
+    int connection; /* open if above 0 */
+    uv_process_t keeper;
     bool started_keeper;
-    char url[200];
-    size_t length;
-
-    void (*on_ready)(struct keeper_lease *); /* `url` is complete */
-    void (*on_lost)(struct keeper_lease *);  /* the keeper failed or was stopped, before or after on_ready */
+    char url[200]; /* "" until the keeper has sent it */
 };
 
-/* Reads LAB_BROKER_IDLE, the seconds for which an unused broker is kept. The default is 300, or 0 if CI is set. */
-int keeper_idle_seconds(int64_t *seconds, struct error *error);
+/* Asks the keeper for a virtual host, and starts the keeper if necessary. The lease stays closed if that is impossible, or if
+ * LAB_BROKER_IDLE is 0. An invalid LAB_BROKER_IDLE is an error. */
+int keeper_lease_open(struct keeper_lease *lease, uv_loop_t *loop, struct error *error);
 
-/* Asks the keeper for a virtual host, and starts the keeper if necessary. Returns false if that is impossible. */
-bool keeper_lease_open(struct keeper_lease *lease, uv_loop_t *loop);
+/* Receives the URL if it has arrived. Returns false if the keeper has failed or was stopped. */
+bool keeper_lease_poll(struct keeper_lease *lease);
+
 void keeper_lease_close(struct keeper_lease *lease);
 
 /* Stops the keeper and waits until its broker is gone. Returns false if none was running. */

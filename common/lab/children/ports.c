@@ -5,10 +5,10 @@
 #include "common/uuid.h"
 
 #include <errno.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include <uv.h>
 
 #define PORT_LOWEST   10000
 #define PORT_STANDARD 32768 /* Linux's default for the first ephemeral port */
@@ -76,4 +76,37 @@ void ports_release(struct ports *ports)
     }
     free(ports->holders);
     ports->holders = NULL;
+}
+
+int ports_try(int type, struct in_addr host, unsigned port)
+{
+    const struct sockaddr_in address = {AF_INET, htons((uint16_t)port), host};
+    /* With TCP, SO_REUSEADDR ignores closed connections. With UDP it would also ignore open sockets. */
+    const int reuses = type == SOCK_STREAM;
+    int probe = socket(AF_INET, type | SOCK_CLOEXEC, 0);
+
+    if (probe < 0) {
+        return errno;
+    }
+    (void)setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses);
+    int reason = bind(probe, (const struct sockaddr *)&address, sizeof address) == 0 ? 0 : errno;
+    close(probe);
+    return reason;
+}
+
+struct in_addr ports_public_address(void)
+{
+    struct in_addr address = {htonl(INADDR_LOOPBACK)};
+    uv_interface_address_t *interfaces;
+    int count;
+
+    if (uv_interface_addresses(&interfaces, &count) == 0) {
+        for (int i = count; i-- > 0;) {
+            if (!interfaces[i].is_internal && interfaces[i].address.address4.sin_family == AF_INET) {
+                address = interfaces[i].address.address4.sin_addr;
+            }
+        }
+        uv_free_interface_addresses(interfaces, count);
+    }
+    return address;
 }

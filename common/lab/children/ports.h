@@ -1,10 +1,10 @@
-/* Ports for servers that a run starts, kills and starts again. */
+/* Ports and addresses for the servers that the lab starts. */
 #ifndef ORDEM_PORTS_H
 #define ORDEM_PORTS_H
 
 #include "common/error.h"
 
-#include <stdint.h>
+#include <netinet/in.h>
 
 /* Consecutive reserved TCP ports. Zeroed at first. */
 struct ports {
@@ -19,5 +19,11 @@ struct ports {
 int ports_hold(struct ports *ports, unsigned count, unsigned hosts, struct error *error);
 
 void ports_release(struct ports *ports);
+
+/* Returns 0 if a server can bind a socket of that type (SOCK_STREAM, SOCK_DGRAM) there, or else an errno. */
+int ports_try(int type, struct in_addr host, unsigned port);
+
+/* The IPv4 address of the first network interface, at which other machines reach this one; or else 127.0.0.1. */
+struct in_addr ports_public_address(void);
 
 #endif

@@ -61,7 +61,7 @@ static void add(struct board *board, enum item_place place, struct board_item *i
     DL_APPEND(board->items, copy);
 }
 
-/* `item` may be NULL. */
+/* Removes an item; does nothing for NULL. */
 static void drop(struct board *board, struct board_item *item)
 {
     if (item != NULL) {

@@ -8,7 +8,7 @@
 enum item_place {
     PLACE_TRANSIT,   /* a message that the network holds */
     PLACE_WAITING,   /* a command in the rule's hold-back queue */
-    PLACE_DELIVERED, /* at the sequencer: numbered */
+    PLACE_DELIVERED, /* a command that was delivered, or that the sequencer has numbered */
     PLACE_FACT,      /* Paxos: a ballot, a promise, an accepted value */
     PLACE_VALUE,     /* a key of the store */
     PLACE_PAST       /* not shown: every promise and accepted value that an acceptor has had */
@@ -24,17 +24,17 @@ struct board_item {
     char kind[SCENE_NAME_MAX], from[SCENE_NAME_MAX];
     char label[SCENE_NAME_MAX];                     /* a seq or a ballot */
     char text[SCENE_TEXT_MAX], old[SCENE_TEXT_MAX]; /* "x = 2", and the text that it replaced */
-    unsigned moment;                                /* of its last change */
+    unsigned moment;                                /* board.moment at its last change */
 
-    /* In transit: */
-    int source;        /* the card of its last hop; SCENE_NO_CARD if unknown */
+    /* These fields describe a message in transit. */
+    int source;        /* the card that sent or forwarded it; SCENE_NO_CARD if unknown */
     int holder;        /* the card whose process holds it */
-    int64_t number;    /* for NET_NEXT */
+    int64_t number;    /* its number in NET_NEXT; other items store their seq or instance here */
     unsigned shortcut; /* the lowest number that was free, from 1; the page maps it to a key */
 };
 
 struct board_card {
-    char hold[SCENE_TEXT_MAX], partition[SCENE_TEXT_MAX]; /* the settings that it last logged */
+    char hold[SCENE_TEXT_MAX], partition[SCENE_TEXT_MAX]; /* the settings that the process last logged */
     int64_t timeouts;
 };
 
@@ -51,7 +51,7 @@ struct board {
     struct board_item decided; /* Paxos: the latest value that a majority has accepted; id 0 if none */
     struct board_violation violation;
     unsigned moment; /* the owner increments it before each action, so that the page can mark its effects */
-    int64_t changes; /* a counter; also the source of ids */
+    int64_t changes; /* counts all changes; a new item takes it as its id */
 };
 
 void board_read_log_line(struct board *board, struct text text);
@@ -59,7 +59,7 @@ void board_read_log_line(struct board *board, struct text text);
 /* Reads a Paxos process's answer to GET /status, /instances or /resource/KEY. */
 void board_read_status(struct board *board, int card, struct text body);
 
-/* A process has ended: the messages that it held are lost. */
+/* Removes the messages that a process held when it ended. */
 void board_lose_process(struct board *board, int card);
 
 /* The oldest item in that place with that name, or with any name for NULL. */

@@ -1,66 +1,54 @@
-/* The server answers these requests. The last two need the teacher's key as ?key=KEY.
+/* `lab live`: a class controls real processes from a web page.
+ *
+ *     scene.c   parses a scene
+ *     stage.c   plays it: starts processes, holds and releases messages, asks questions, calls the judge
+ *     users.c   the clients that send its commands
+ *     board.c   turns the processes' logs into cards
+ *     page/     draws the state
+ *
+ * This file has the command and the web server. The server answers these requests; the last two need the teacher's
+ * key as ?key=KEY.
  *
  *     GET  /state?after=VERSION   the state; waits while it still has that version
  *     GET  /state?frame=NUMBER    the state before an earlier action
  *     POST /vote?question=ID&voter=NAME&answer=INDEX
  *     GET  /teacher               the scenes, the class's address and its QR code
  *     POST /do                    the body is "next", "scene INDEX", or an action of a scene */
-#include "common/lab/live/live.h"
-
 #include "common/clock.h"
 #include "common/container_of.h"
 #include "common/file.h"
 #include "common/lab/live/stage.h"
+#include "common/lab/options.h"
 #include "common/lab/try/try_build.h"
 #include "common/memory.h"
 #include "common/net/http/http_server.h"
 #include "common/words.h"
 
+#include <arpa/inet.h>
 #include <dirent.h>
 #include <fnmatch.h>
-#include <getopt.h>
 #include <qrencode.h>
 #include <sodium.h>
 #include <stdlib.h>
 
 #define PORT           8800
-#define WAKE_MS        25
 #define POLL_MS        20000 /* a waiting request is answered after this time at the latest */
 #define SCENE_FILE_MAX (1024 * 1024)
-#define FRAMES_MAX     500 /* older ones are forgotten */
+#define FRAMES_MAX     500 /* older frames are forgotten */
 #define QUEUED_MAX     16  /* key presses that wait while an action runs */
 
-enum { LIVE_OK, LIVE_SCENE_FAILED, LIVE_CANNOT_RUN, LIVE_INTERRUPTED = 130 };
-
-static const char *const usage =
-    N_("usage: lab live [OPTION]... [SCENE | PART]...\n"
-       "A class controls real processes from a web page. A PART starts free play.\n"
-       "Without arguments, lists the scenes of docs/scenes and starts the first.\n"
-       "\n"
-       "  --host ADDRESS     listen there; 0.0.0.0 lets phones in (default 127.0.0.1)\n"
-       "  --port NUMBER      default 8800, or any free port if that is taken\n"
-       "  --play             play the scenes without a page, and print each step\n"
-       "  --check            only check the scene files\n"
-       "  --patience SECONDS wait this long for each line (default 10; --play: 60)\n"
-       "  --program COMMAND  parte1 to parte4: the nodes' rule is this program\n"
-       "  --out FOLDER       for the logs (default: below build/runs)\n"
-       "\n"
-       "Exit status: 0 done, 1 a scene did not go as written, 2 it could not start,\n"
-       "130 stopped with Ctrl-C. See docs/live.md.\n");
+#define EXIT_SCENE_FAILED 1
 
 extern const char live_page_html[], live_page_style[], live_page_script[]; /* page/page.S */
 
 struct live {
-    bool plays, checks, wants_help;
     const char *listen_on;
-    int64_t port; /* -1: PORT, or any if that is taken */
-    int64_t patience_s;
+    int patience_s;
     struct run_options options;
     struct scene *scenes; /* owned */
     size_t scene_count, scene_capacity;
 
     struct run_host host;
-    uv_timer_t wake;
     struct stage stage;
     size_t current;
     int64_t next_scene;           /* the scene that the teacher has chosen; -1 for none */
@@ -71,21 +59,14 @@ struct live {
     struct http_server server;
     struct log log;
     char key[25], address[128];
-    struct buffer state; /* as last published, without its version */
+    struct buffer state; /* the JSON that was last published, without its version */
     int64_t version;
     uint64_t answered_ms;
     struct http_exchange **waiting; /* owned */
     size_t waiting_count, waiting_capacity;
-    struct buffer frames[FRAMES_MAX]; /* a ring */
+    struct buffer frames[FRAMES_MAX]; /* a ring with the state before each action */
     int64_t frame_count;
 };
-
-static int refuse(const struct error *error)
-{
-    fflush(stdout);
-    fprintf(stderr, "lab: %s\n", error->words);
-    return LIVE_CANNOT_RUN;
-}
 
 static const char *in_language(const struct phrase *phrase)
 {
@@ -129,7 +110,7 @@ static bool add_scene(struct live *live, const char *name)
     if (!valid) {
         struct error error;
         error_set_errno(&error, ERROR_FILE, reason, "%.200s is neither a part nor a scene file", name);
-        refuse(&error);
+        lab_refuse(&error);
     } else if (!scene_parse(memory_add(live->scenes, live->scene_count, live->scene_capacity), name,
                             buffer_text(&text), &mistakes)) {
         fwrite(mistakes.bytes, 1, mistakes.length, stderr);
@@ -149,23 +130,20 @@ static int is_scene_file(const struct dirent *entry)
 static bool add_standard_scenes(struct live *live)
 {
     char top[PATH_MAX] = "";
-    char path[PATH_MAX + 2 * NAME_MAX];
     struct dirent **entries = NULL;
     struct error error;
     bool is_installed =
         !try_find_sources(top, sizeof top) && run_program_folder(top, sizeof top, &error) == 0;
-    int length =
-        snprintf(path, sizeof path, "%s%s/docs/scenes/", top, is_installed ? "/../share/doc/ordem" : "");
-    int count = scandir(path, &entries, is_scene_file, alphasort);
+    const char *folder = PATH_OF("%s%s/docs/scenes/", top, is_installed ? "/../share/doc/ordem" : "");
+    int count = scandir(folder, &entries, is_scene_file, alphasort);
     bool valid = count > 0;
 
     if (!valid) {
-        error_set(&error, ERROR_FILE, "there are no scenes in %.200s", path);
-        refuse(&error);
+        error_set(&error, ERROR_FILE, "there are no scenes in %.200s", folder);
+        lab_refuse(&error);
     }
     for (int i = 0; i < count; i++) {
-        snprintf(path + length, sizeof path - length, "%s", entries[i]->d_name);
-        valid &= add_scene(live, path);
+        valid &= add_scene(live, PATH_OF("%s%s", folder, entries[i]->d_name));
         free(entries[i]);
     }
     free(entries);
@@ -199,7 +177,7 @@ static void answer_waiting(struct live *live)
 
     live->waiting = NULL; /* after a reply, the next request of its connection may be added */
     live->waiting_count = live->waiting_capacity = 0;
-    live->answered_ms = clock_monotonic_ms();
+    live->answered_ms = live->host.time_ms;
     for (size_t i = 0; i < count; i++) {
         reply_state(live, waiting[i], &live->state);
     }
@@ -220,14 +198,14 @@ static void publish(struct stage *stage)
     buffer_free(&live->state);
     live->state = state;
     live->version += has_changed;
-    if (has_changed || clock_monotonic_ms() > live->answered_ms + POLL_MS) {
+    if (has_changed || live->host.time_ms > live->answered_ms + POLL_MS) {
         answer_waiting(live);
     }
 }
 
 /* ---- requests ---- */
 
-/* A parameter of the query; empty if it is missing. Ours need no decoding. */
+/* A parameter of the query; empty if it is missing. The page's parameters need no decoding. */
 static struct text parameter(const struct http_request *request, const char *name)
 {
     for (struct text query = request->query; query.length > 0;) {
@@ -370,39 +348,33 @@ static void on_request(struct http_server *server, struct http_exchange *exchang
 
 /* ---- with a class ---- */
 
-/* If the server listens on all addresses, the class gets that of the first network interface. */
+/* If the server listens on all addresses, the class gets the address of the first network interface. */
 static void choose_address(struct live *live)
 {
     bool is_any = text_is_one_of(text_of(live->listen_on), "0.0.0.0 ::");
-    uv_interface_address_t *interfaces;
-    int count;
-    char host[64];
+    const char *host = is_any ? inet_ntoa(ports_public_address()) : live->listen_on;
 
-    snprintf(host, sizeof host, "%s", is_any ? "127.0.0.1" : live->listen_on);
-    if (is_any && uv_interface_addresses(&interfaces, &count) == 0) {
-        for (int i = count; i-- > 0;) {
-            if (!interfaces[i].is_internal && interfaces[i].address.address4.sin_family == AF_INET) {
-                uv_ip4_name(&interfaces[i].address.address4, host, sizeof host);
-            }
-        }
-        uv_free_interface_addresses(interfaces, count);
-    }
     snprintf(live->address, sizeof live->address,
              strchr(host, ':') != NULL ? "http://[%s]:%u" : "http://%s:%u", host, live->server.tcp.port);
 }
 
-static int open_server(struct live *live, struct error *error)
+static int open_server(struct live *live, const struct lab_options *options, struct error *error)
 {
     unsigned char secret[sizeof live->key / 2];
     uv_loop_t *loop = &live->host.loop;
+    bool has_port = lab_options_has(options, "port");
 
     randombytes_buf(secret, sizeof secret);
     sodium_bin2hex(live->key, sizeof live->key, secret, sizeof secret);
-    live->version = clock_wall_us(); /* differs from that of a page from an earlier start */
+    live->version = clock_wall_us(); /* a page that is still open from an earlier start has a lower version */
+    live->listen_on =
+        options->host == NULL || strcmp(options->host, "localhost") == 0 ? "127.0.0.1" : options->host;
     live->server.on_request = on_request;
+    /* The server needs a log. This one writes nothing. */
+    (void)log_open(&live->log, &(struct log_options){.node = "lab", .screen = -1}, error);
     int code = http_server_open(&live->server, loop, &live->log, live->listen_on,
-                                live->port < 0 ? PORT : live->port, error);
-    if (code == ERROR_NETWORK && live->port < 0) {
+                                has_port ? options->port : PORT, error);
+    if (code == ERROR_NETWORK && !has_port) {
         uv_run(loop, UV_RUN_NOWAIT); /* finishes closing the first listener */
         code = http_server_open(&live->server, loop, &live->log, live->listen_on, 0, error);
     }
@@ -460,7 +432,7 @@ static bool show_scene(struct live *live)
     if (started) {
         stage_step(&live->stage);
     } else if (live->host.interrupts == 0) {
-        refuse(&live->stage.notice);
+        lab_refuse(&live->stage.notice);
     }
     bool continues = started || live->scene_count > 1 || live->host.interrupts > 0;
     while (continues && live->host.interrupts == 0 && live->next_scene < 0) {
@@ -474,21 +446,19 @@ static bool show_scene(struct live *live)
     return continues;
 }
 
-static int serve(struct live *live)
+static int serve(struct live *live, const struct lab_options *options, struct error *error)
 {
-    struct error error;
-
-    if (open_server(live, &error) != 0) {
-        return refuse(&error);
+    if (open_server(live, options, error) != 0) {
+        return error->code;
     }
     choose_address(live);
     print_welcome(live);
     while (live->host.interrupts == 0 && show_scene(live)) {
     }
     answer_waiting(live);
-    live->version++; /* no further request waits */
+    live->version++; /* a request that arrives now is answered at once */
     http_server_close(&live->server, 0);
-    return live->host.interrupts > 0 ? LIVE_INTERRUPTED : LIVE_CANNOT_RUN;
+    return live->host.interrupts > 0 ? EXIT_INTERRUPTED : EXIT_CANNOT_TELL;
 }
 
 /* ---- without a class ---- */
@@ -537,21 +507,21 @@ static void print_step(struct stage *stage)
 static int play(struct live *live)
 {
     struct stage *stage = &live->stage;
-    int status = LIVE_OK;
+    int status = 0;
 
-    for (size_t i = 0; status == LIVE_OK && i < live->scene_count; i++) {
+    for (size_t i = 0; status == 0 && i < live->scene_count; i++) {
         *stage = (struct stage){&live->scenes[i], &live->host, live->options, live->patience_s,
                                 .unattended = true};
         printf("%s%s: %s\n", i > 0 ? "\n" : "", stage->scene->plan->name, in_language(&stage->scene->title));
-        status = stage_open(stage) ? LIVE_OK : LIVE_CANNOT_RUN;
-        while (status == LIVE_OK && stage->step_number < stage->scene->steps) {
-            status = stage_step(stage) ? LIVE_OK : LIVE_SCENE_FAILED;
+        status = stage_open(stage) ? 0 : EXIT_CANNOT_TELL;
+        while (status == 0 && stage->step_number < stage->scene->steps) {
+            status = stage_step(stage) ? 0 : EXIT_SCENE_FAILED;
             print_step(stage);
         }
         if (live->host.interrupts > 0) {
-            status = LIVE_INTERRUPTED;
-        } else if (status != LIVE_OK) {
-            refuse(&stage->notice);
+            status = EXIT_INTERRUPTED;
+        } else if (status != 0) {
+            lab_refuse(&stage->notice);
         }
         stage_close(stage);
     }
@@ -560,109 +530,41 @@ static int play(struct live *live)
 
 /* ---- the command ---- */
 
-static bool read_option(struct live *live, int option)
+static int run(struct live *live, const struct lab_options *options, struct error *error)
 {
-    struct run_options *run = &live->options;
-
-    live->plays |= option == 'y';
-    live->checks |= option == 'c';
-    live->wants_help |= option == 'h';
-    switch (option) {
-    case 'a':
-        live->listen_on = strcmp(optarg, "localhost") == 0 ? "127.0.0.1" : optarg;
-        return true;
-    case 'p':
-        return text_to_int(text_of(optarg), 0, UINT16_MAX, &live->port);
-    case 't':
-        return text_to_int(text_of(optarg), 1, 3600, &live->patience_s);
-    case 'r':
-        run->programs[0] = optarg;
-        run->program_count = 1;
-        return true;
-    case 'o':
-        return (size_t)snprintf(run->directory, sizeof run->directory, "%s", optarg) < sizeof run->directory;
-    default:
-        return option != '?';
+    live->options = options->run;
+    live->patience_s = options->plays ? 60 : 10;
+    if (options->patience_s > 0) {
+        live->patience_s = (int)options->patience_s;
     }
-}
-
-static bool read_arguments(struct live *live, int argc, char **argv)
-{
-    static const struct option known[] = {{"host", required_argument, NULL, 'a'},
-                                          {"port", required_argument, NULL, 'p'},
-                                          {"patience", required_argument, NULL, 't'},
-                                          {"program", required_argument, NULL, 'r'},
-                                          {"out", required_argument, NULL, 'o'},
-                                          {"play", no_argument, NULL, 'y'},
-                                          {"check", no_argument, NULL, 'c'},
-                                          {"help", no_argument, NULL, 'h'},
-                                          {NULL}};
-    struct error error;
-    bool valid = true;
-
-    opterr = 0;
-    for (int option; (option = getopt_long(argc, argv, "h", known, NULL)) != -1;) {
-        if (!read_option(live, option)) {
-            error_set(&error, ERROR_CONFIG, "invalid option or value \"%.60s\": see lab %s --help",
-                      argv[optind - 1], argv[0]);
-            refuse(&error);
-            return false;
-        }
+    if (run_choose_directory(&live->options, "live", error) != 0) {
+        return error->code;
     }
-    if (live->wants_help) {
-        fputs(_(usage), stdout);
-        return true;
-    }
-    if (live->patience_s == 0) {
-        live->patience_s = live->plays ? 60 : 10;
-    }
-    for (int i = optind; i < argc; i++) {
-        valid &= add_scene(live, argv[i]);
-    }
-    return optind < argc ? valid : add_standard_scenes(live);
-}
-
-static void on_wake(uv_timer_t *timer)
-{
-    (void)timer; /* ends the loop's wait, so that stage_turn reads the logs */
-}
-
-static int run(struct live *live)
-{
-    struct error error;
-
-    if (run_choose_directory(&live->options, "live", &error) != 0 ||
-        run_host_begin(&live->host, live->options.directory, 0, &error) != 0) {
-        return refuse(&error);
-    }
-    /* The server needs a log. This one writes nothing. */
-    (void)log_open(&live->log, &(struct log_options){.node = "lab", .screen = -1}, &error);
-    uv_timer_init(&live->host.loop, &live->wake);
-    uv_timer_start(&live->wake, on_wake, WAKE_MS, WAKE_MS);
-    int status = live->plays ? play(live) : serve(live);
-    uv_close((uv_handle_t *)&live->wake, NULL);
+    run_host_open(&live->host, live->options.directory);
+    int status = options->plays ? play(live) : serve(live, options, error);
     run_host_close(&live->host);
-    log_close(&live->log);
     return status;
 }
 
-int live_command(int argc, char **argv)
+int live_command(const struct lab_options *options, struct error *error)
 {
-    struct live *live = memory_new(sizeof *live);
+    static struct live live;
+    bool valid = options->file_count > 0 || add_standard_scenes(&live);
 
-    *live = (struct live){.listen_on = "127.0.0.1", .port = -1, .options = run_options_standard("parte1")};
-    int status = read_arguments(live, argc, argv) ? LIVE_OK : LIVE_CANNOT_RUN;
-    if (status == LIVE_OK && !live->checks && !live->wants_help) {
-        status = run(live);
+    for (int i = 0; i < options->file_count; i++) {
+        valid &= add_scene(&live, options->files[i]);
     }
-    for (size_t i = 0; i < live->scene_count; i++) {
-        scene_free(&live->scenes[i]);
+    int status = valid ? 0 : EXIT_CANNOT_TELL;
+    if (valid && !options->checks) {
+        status = run(&live, options, error);
+    }
+    for (size_t i = 0; i < live.scene_count; i++) {
+        scene_free(&live.scenes[i]);
     }
     for (size_t i = 0; i < FRAMES_MAX; i++) {
-        buffer_free(&live->frames[i]);
+        buffer_free(&live.frames[i]);
     }
-    buffer_free(&live->state);
-    free(live->scenes);
-    free(live);
+    buffer_free(&live.state);
+    free(live.scenes);
     return status;
 }

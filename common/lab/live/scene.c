@@ -28,11 +28,6 @@ static struct text take_word(struct text *rest)
     return word;
 }
 
-static struct text skip(struct text text, size_t bytes)
-{
-    return (struct text){text.bytes + bytes, text.length - bytes};
-}
-
 static int copy(char *out, size_t size, struct text text, struct error *error)
 {
     if (text.length >= size) {
@@ -173,7 +168,7 @@ static int read_content(struct text text, struct cue *cue, struct error *error)
                                     : copy(cue->text, sizeof cue->text, text, error);
 }
 
-/* [all] [KIND] [KEY=VALUE] [#LABEL] [@ID] [from PROCESS] [[to] PROCESS] */
+/* Parses [all] [KIND] [KEY=VALUE] [#LABEL] [@ID] [from PROCESS] [[to] PROCESS] */
 static int read_selector(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
 {
     int code = 0;
@@ -181,6 +176,7 @@ static int read_selector(const struct scene *scene, struct text rest, struct cue
 
     while (code == 0 && rest.length > 0) {
         struct text word = take_word(&rest);
+        struct text id = word;
         if (is(word, "all") && cue->verb != CUE_DUPLICATE) {
             cue->all = true;
         } else if (is(word, "from")) {
@@ -188,16 +184,16 @@ static int read_selector(const struct scene *scene, struct text rest, struct cue
             snprintf(cue->from, sizeof cue->from, "%s", code == 0 ? scene->cards[from].name : "");
         } else if (is(word, "to") || scene_find_card(scene, word) != SCENE_NO_CARD) {
             code = read_card(scene, is(word, "to") ? take_word(&rest) : word, &cue->card, error);
-        } else if (word.bytes[0] == '#' && word.length > 1) {
-            code = copy(cue->label, sizeof cue->label, skip(word, 1), error);
-        } else if (rest.length > 0 && rest.bytes[0] == '=') {
-            rest = text_trim(skip(rest, 1));
+        } else if (word.length > 1 && text_skip(&word, "#")) {
+            code = copy(cue->label, sizeof cue->label, word, error);
+        } else if (text_skip(&rest, "=")) {
+            rest = text_trim(rest);
             code = set_assignment(cue, word, take_word(&rest), error);
         } else if (memchr(word.bytes, '=', word.length) != NULL) {
             code = read_content(word, cue, error);
         } else if (text_is_one_of(word, kinds_of(scene))) {
             code = copy(cue->kind, sizeof cue->kind, word, error);
-        } else if (word.bytes[0] != '@' || !text_to_int(skip(word, 1), 1, INT64_MAX, &cue->id)) {
+        } else if (!text_skip(&id, "@") || !text_to_int(id, 1, INT64_MAX, &cue->id)) {
             code = refuse_kind(scene, word, error);
         }
     }
@@ -207,7 +203,7 @@ static int read_selector(const struct scene *scene, struct text rest, struct cue
     return code;
 }
 
-/* "KEY at PROCESS", or a question in words. */
+/* Parses "KEY at PROCESS", or a question in words. */
 static int read_ask(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
 {
     struct text name = rest;
@@ -228,8 +224,8 @@ static int read_ask(const struct scene *scene, struct text rest, struct cue *cue
 static int read_answer(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
 {
     (void)scene;
-    cue->is_right = rest.length > 0 && rest.bytes[0] == '*';
-    return read_phrase(skip(rest, cue->is_right), &cue->phrase, error);
+    cue->is_right = text_skip(&rest, "*");
+    return read_phrase(rest, &cue->phrase, error);
 }
 
 static int read_expect(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
@@ -292,7 +288,7 @@ static int read_request(const struct scene *scene, const struct request_form *fo
     if (read_card(scene, subject, &cue->card, error) != 0) {
         return error->code;
     }
-    return scene->cards[cue->card].kind == scene->plan->asked
+    return scene->cards[cue->card].kind == scene->cards[0].kind
                ? 0
                : error_set(error, ERROR_CONFIG, "only nodes and proposers accept commands");
 }
@@ -358,7 +354,7 @@ int scene_parse_action(const struct scene *scene, struct text line, struct cue *
 
 /* ---- the file ---- */
 
-/* "parte3", "parte3 4" or "paxos 2 3 1". */
+/* Parses "parte3", "parte3 4" or "paxos 2 3 1". */
 static int read_part(struct scene *scene, struct text rest, struct error *error)
 {
     char name[SCENE_NAME_MAX] = "";
@@ -478,9 +474,7 @@ bool scene_parse(struct scene *scene, const char *path, struct text text, struct
     struct error error;
 
     *scene = (struct scene){.path = memory_copy_text(path, strlen(path))};
-    if (text.length >= 3 && memcmp(text.bytes, "\xEF\xBB\xBF", 3) == 0) { /* a byte order mark */
-        text = skip(text, 3);
-    }
+    text_skip(&text, "\xEF\xBB\xBF"); /* a byte order mark */
     /* After a mistake without a known part, no further line can be checked. */
     for (unsigned number = 1; text.length > 0 && (mistakes->length == 0 || scene->plan != NULL); number++) {
         struct text line = text_trim(text_take(&text, '\n'));

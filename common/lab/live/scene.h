@@ -10,7 +10,7 @@
 #define SCENE_CARDS_MAX   6
 #define SCENE_ANSWERS_MAX 6
 #define SCENE_NAME_MAX    32  /* bytes of a name or a key, with the NUL */
-#define SCENE_TEXT_MAX    128 /* of a command as the page shows it: "x = 1" */
+#define SCENE_TEXT_MAX    128 /* bytes of a command as the page shows it: "x = 1" */
 #define SCENE_NO_CARD     (-1)
 
 /* A text in both languages. */
@@ -20,7 +20,7 @@ struct phrase {
 
 enum cue_verb {
     CUE_STEP,
-    CUE_HOLD, /* `flow` is a hold of no kinds */
+    CUE_HOLD, /* `flow` is a hold with an empty list */
     CUE_REQUEST,
     CUE_LET,
     CUE_LOSE,
@@ -28,7 +28,7 @@ enum cue_verb {
     CUE_TIME,
     CUE_KILL,
     CUE_START,
-    CUE_CUT, /* `heal` is a cut of no processes */
+    CUE_CUT, /* `heal` is a cut with an empty list */
     CUE_ASK,
     CUE_ANSWER,
     CUE_EXPECT,
@@ -40,15 +40,15 @@ enum cue_verb {
 struct cue {
     enum cue_verb verb;
     unsigned line;
-    struct phrase phrase; /* of a step, a question or an answer; otherwise the line itself */
-    int card;             /* the process that it applies to, or that a message goes to */
+    struct phrase phrase; /* the text of a step, a question or an answer; otherwise the line itself */
+    int card;             /* the process that the cue applies to, or the receiver of its message */
 
-    char kind[SCENE_NAME_MAX]; /* of a message; of a request: SET, GET, PRINT, login, channel, publish */
+    char kind[SCENE_NAME_MAX]; /* a kind of message, or SET, GET, PRINT, login, channel or publish */
     char from[SCENE_NAME_MAX]; /* the sender of a message, or the user of the chat */
     char key[SCENE_NAME_MAX], value[88]; /* in the chat: the channel and the post */
-    char text[SCENE_TEXT_MAX];           /* "x = 1"; of a hold or a cut: a list with commas */
+    char text[SCENE_TEXT_MAX];           /* "x = 1", or the comma-separated names of a hold or a cut */
     char label[SCENE_NAME_MAX];          /* a message's seq or ballot */
-    int64_t id;                          /* one message on the board; only the page uses this */
+    int64_t id;                          /* selects one message on the board; only the page sends ids */
     bool all, is_right;
     enum guarantee guarantee; /* GUARANTEE_COUNT for any */
 };
@@ -70,7 +70,7 @@ struct scene {
  * The caller frees the scene in both cases. */
 bool scene_parse(struct scene *scene, const char *path, struct text text, struct buffer *mistakes);
 
-/* Parses one action for this scene's processes. ERROR_CONFIG. */
+/* Parses one action for this scene's processes. */
 int scene_parse_action(const struct scene *scene, struct text line, struct cue *cue, struct error *error);
 
 /* The index of a process in `cards`, or SCENE_NO_CARD. */

@@ -1,23 +1,17 @@
 #include "common/lab/live/stage.h"
 
-#include "common/clock.h"
 #include "common/container_of.h"
 #include "common/file.h"
-#include "common/lab/try/try_build.h"
-#include "common/memory.h"
 #include "common/random.h"
 #include "common/words.h"
 
 #include <errno.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdlib.h>
 
-#define TURN_MS  20
-#define QUIET_MS 250   /* without a change on the board, an action has had its effect */
-#define BUSY_MS  1500  /* the same while a process waits for the processor or the disk */
-#define WATCH_MS 600   /* for the audience, after each message that a scene releases */
-#define START_MS 60000 /* for a process to start */
+#define QUIET_MS 250  /* an action has had its effect if the board does not change for this time */
+#define BUSY_MS  1500 /* replaces QUIET_MS while a process waits for the processor or the disk */
+#define WATCH_MS 600  /* a pause for the audience after each message that a scene releases */
 
 struct member *stage_member(struct stage *stage, int card)
 {
@@ -51,9 +45,7 @@ static cJSON *judge_logs(struct stage *stage)
     cJSON *kept = cJSON_AddArrayToObject(object, "kept");
     cJSON *violated = cJSON_AddArrayToObject(object, "violated");
 
-    /* The group's own log tells the judge about kills and partitions. */
     if (run_add_logs(&stage->options, &sources, &error) == 0 &&
-        (!stage->group.has_log || log_sources_add(&sources, stage->group.log_path, &error) == 0) &&
         log_sources_read(&sources, &history, &error) == 0) {
         judge(&history, &judgement);
     }
@@ -190,7 +182,7 @@ bool stage_vote(struct stage *stage, struct text id, struct text voter, int answ
 
 static bool is_quiet(struct stage *stage)
 {
-    uint64_t quiet_ms = stage->turned_ms - stage->changed_ms;
+    uint64_t quiet_ms = stage->host->time_ms - stage->changed_ms;
 
     return quiet_ms >= BUSY_MS || (quiet_ms >= QUIET_MS && !group_is_held_up(&stage->group));
 }
@@ -200,12 +192,16 @@ static void on_log_line(struct group *group, struct text line)
     board_read_log_line(&container_of(group, struct stage, group)->board, line);
 }
 
+/* A crash is no error in a scene: the card of the process shows it. */
+static void on_crash(struct group *group, const struct error *error)
+{
+    (void)error;
+    container_of(group, struct stage, group)->board.changes++;
+}
+
 void stage_turn(struct stage *stage)
 {
-    do {
-        uv_run(&stage->host->loop, UV_RUN_ONCE);
-    } while (clock_monotonic_ms() < stage->turned_ms + TURN_MS);
-    stage->turned_ms = clock_monotonic_ms();
+    run_host_turn(stage->host, RUN_HOST_TURN_MS);
     if (stage->users != NULL) {
         group_look(&stage->group);
         for (int card = 0; card < stage->scene->card_count; card++) {
@@ -213,10 +209,10 @@ void stage_turn(struct stage *stage)
                 board_lose_process(&stage->board, card);
             }
         }
-        users_turn(stage->users, stage->hold[0] != '\0');
+        users_turn(stage->users);
         if (stage->seen != stage->board.changes) {
             stage->seen = stage->board.changes;
-            stage->changed_ms = stage->turned_ms;
+            stage->changed_ms = stage->host->time_ms;
         } else if (stage->judged != stage->seen && is_quiet(stage)) {
             update_verdict(stage);
             answer_from_board(stage);
@@ -227,11 +223,11 @@ void stage_turn(struct stage *stage)
     }
 }
 
-/* One turn of a wait. False after the deadline of the action, and on an interrupt. */
+/* Runs one turn of a wait. Returns false after the deadline of the action, and on an interrupt. */
 static bool wait_more(struct stage *stage)
 {
     stage_turn(stage);
-    return stage->host->interrupts == 0 && stage->turned_ms < stage->deadline_ms;
+    return stage->host->interrupts == 0 && stage->host->time_ms < stage->deadline_ms;
 }
 
 /* Waits until the board is quiet and the verdict is up to date. */
@@ -245,7 +241,7 @@ static bool settle(struct stage *stage)
 
 static bool wait_until_ready(struct stage *stage, const struct member *member)
 {
-    stage->deadline_ms = clock_monotonic_ms() + START_MS;
+    stage->deadline_ms = stage->host->time_ms + GROUP_READY_MS;
     while (!member->ready && !member->exited && wait_more(stage)) {
     }
     if (!member->ready) {
@@ -257,28 +253,13 @@ static bool wait_until_ready(struct stage *stage, const struct member *member)
 
 /* ---- the network ---- */
 
-static int write_faults(struct group *group, struct error *error)
-{
-    const struct stage *stage = container_of(group, struct stage, group);
-    cJSON *faults = cJSON_CreateObject();
-    struct buffer text = {0};
-
-    cJSON_AddStringToObject(faults, "NET_HOLD", stage->hold);
-    cJSON_AddStringToObject(faults, "NET_NEXT", stage->order);
-    cJSON_AddStringToObject(faults, "NET_PARTITION", group->partition);
-    document_write(&text, faults);
-    int number = file_replace(group->faults_path, buffer_text(&text), 0644);
-    buffer_free(&text);
-    return number == 0 ? 0 : error_set_errno(error, ERROR_FILE, number, "%.200s", group->faults_path);
-}
-
 /* Waits until every running process has logged the current hold and partition. */
 static bool wait_for_settings(struct stage *stage)
 {
     for (int card = 0; card < stage->scene->card_count; card++) {
         const struct board_card *logged = &stage->board.cards[card];
         while (!stage_member(stage, card)->exited &&
-               (strcmp(logged->hold, stage->hold) != 0 ||
+               (strcmp(logged->hold, stage->group.hold) != 0 ||
                 strcmp(logged->partition, stage->group.partition) != 0)) {
             if (!wait_more(stage)) {
                 return false;
@@ -290,9 +271,9 @@ static bool wait_for_settings(struct stage *stage)
 
 static bool give_order(struct stage *stage, int card, int64_t number, enum fault_order order)
 {
-    snprintf(stage->order, sizeof stage->order, "%s/%" PRId64 ":%s", stage->scene->cards[card].name, number,
-             fault_order_name(order));
-    return write_faults(&stage->group, &stage->notice) == 0;
+    snprintf(stage->group.next, sizeof stage->group.next, "%s/%" PRId64 ":%s", stage->scene->cards[card].name,
+             number, fault_order_name(order));
+    return group_write_faults(&stage->group, &stage->notice) == 0;
 }
 
 /* An empty `wanted` matches any text. */
@@ -320,21 +301,21 @@ static const struct board_item *find_message(const struct stage *stage, const st
 /* Releases, loses or duplicates one message, and waits until its holder has logged that. */
 static bool move_message(struct stage *stage, const struct cue *cue, const struct board_item *item)
 {
+    static const enum fault_order orders[] = {
+        [CUE_LET] = FAULT_RELEASE, [CUE_LOSE] = FAULT_DROP, [CUE_DUPLICATE] = FAULT_DUPLICATE};
     const struct cue same = {.verb = CUE_LOSE, .card = SCENE_NO_CARD, .id = item->id};
     bool is_watched = !stage->unattended && cue->line > 0;
-    uint64_t shown_ms = stage->turned_ms + (!is_watched ? 0 : cue->all ? WATCH_MS / 2 : WATCH_MS);
+    uint64_t pause_ms = is_watched ? WATCH_MS / (cue->all ? 2 : 1) : 0;
+    uint64_t shown_ms = stage->host->time_ms + pause_ms;
 
     if (stage->question.ask.card == SCENE_NO_CARD || stage->question.ask.card == item->card) {
         close_votes(stage);
     }
-    if (!give_order(stage, item->holder, item->number,
-                    cue->verb == CUE_LET    ? FAULT_RELEASE
-                    : cue->verb == CUE_LOSE ? FAULT_DROP
-                                            : FAULT_DUPLICATE)) {
+    if (!give_order(stage, item->holder, item->number, orders[cue->verb])) {
         return false;
     }
-    stage->deadline_ms += shown_ms - stage->turned_ms;
-    while (find_message(stage, &same) != NULL || stage->turned_ms < shown_ms) {
+    stage->deadline_ms += pause_ms;
+    while (find_message(stage, &same) != NULL || stage->host->time_ms < shown_ms) {
         if (!wait_more(stage)) {
             return false;
         }
@@ -342,7 +323,7 @@ static bool move_message(struct stage *stage, const struct cue *cue, const struc
     return true;
 }
 
-/* A scene waits for its message. After the teacher has improvised, the message may be gone, and the line is skipped. */
+/* Waits for the cue's message and moves it. After the teacher has improvised, the message may be gone; the cue is then skipped. */
 static bool move_one(struct stage *stage, const struct cue *cue)
 {
     const struct board_item *item;
@@ -358,7 +339,7 @@ static bool move_one(struct stage *stage, const struct cue *cue)
     return move_message(stage, cue, item);
 }
 
-/* Also moves the messages that the first ones cause. */
+/* Moves all messages that the cue selects, including new ones that they cause. */
 static bool move_all(struct stage *stage, const struct cue *cue)
 {
     const struct board_item *item;
@@ -372,18 +353,19 @@ static bool move_all(struct stage *stage, const struct cue *cue)
     return true;
 }
 
-/* The processes begin a hold up to 100 ms apart. This function releases the chat's acknowledgements of pings from that time. */
+/* Starts or ends a hold. Processes notice it up to 100 ms apart, so the chat's hold may catch the acknowledgements of earlier
+ * pings. This function releases them. */
 static bool hold(struct stage *stage, const struct cue *cue)
 {
     static const struct cue acks = {.verb = CUE_LET, .card = SCENE_NO_CARD, .kind = "ack"};
-    bool had_pings = stage->scene->plan->users == USERS_ZMQ && stage->hold[0] == '\0';
+    bool had_pings = stage->scene->plan->users == USERS_ZMQ && stage->group.hold[0] == '\0';
 
-    memcpy(stage->hold, cue->text, sizeof stage->hold);
-    if (stage->hold[0] == '\0') {
+    text_copy(stage->group.hold, sizeof stage->group.hold, text_of(cue->text));
+    if (stage->group.hold[0] == '\0') {
         close_votes(stage);
     }
-    stage->order[0] = '\0';
-    return write_faults(&stage->group, &stage->notice) == 0 && wait_for_settings(stage) &&
+    stage->group.next[0] = '\0';
+    return group_write_faults(&stage->group, &stage->notice) == 0 && wait_for_settings(stage) &&
            (!had_pings || move_all(stage, &acks));
 }
 
@@ -416,14 +398,14 @@ static bool start_process(struct stage *stage, int card)
     if (!member->exited) {
         return true;
     }
-    stage->order[0] = '\0'; /* the new process numbers its messages from 1 again */
-    if (write_faults(&stage->group, &stage->notice) != 0 ||
+    stage->group.next[0] = '\0'; /* the new process numbers its messages from 1 again */
+    if (group_write_faults(&stage->group, &stage->notice) != 0 ||
         group_act(&stage->group, SCHEDULE_RESTART, member->name, &stage->notice) != 0 ||
         !wait_until_ready(stage, member)) {
         return false;
     }
     /* A learner fetches what it has missed only while its clock runs. */
-    return member->kind != MEMBER_LEARNER || stage->hold[0] == '\0' || time_out(stage, card);
+    return member->kind != MEMBER_LEARNER || stage->group.hold[0] == '\0' || time_out(stage, card);
 }
 
 /* Waits for the answer, unless a hold, a cut or a killed process may keep the client waiting. */
@@ -431,7 +413,7 @@ static bool request(struct stage *stage, const struct cue *cue)
 {
     bool is_undisturbed =
         stage->group.running == stage->group.count && stage->group.partition[0] == '\0' &&
-        (stage->hold[0] == '\0' || (stage->scene->plan->has_broker && strcmp(cue->kind, "SET") == 0));
+        (stage->group.hold[0] == '\0' || (stage->scene->plan->has_broker && strcmp(cue->kind, "SET") == 0));
 
     users_request(stage->users, cue);
     while (is_undisturbed && users_are_waiting(stage->users) && wait_more(stage)) {
@@ -505,7 +487,7 @@ static bool act(struct stage *stage, const struct cue *cue)
 
 static bool perform(struct stage *stage, const struct cue *cue)
 {
-    stage->deadline_ms = clock_monotonic_ms() + 1000 * stage->patience_s;
+    stage->deadline_ms = stage->host->time_ms + 1000 * stage->patience_s;
     if (cue->verb < CUE_EXPECT) {
         stage->draining = cue->all && cue->line > 0 ? cue : NULL;
     }
@@ -525,7 +507,7 @@ static void begin_action(struct stage *stage)
 {
     stage->board.moment++;
     stage->notice.code = ERROR_NONE;
-    stage->deadline_ms = clock_monotonic_ms() + 1000 * stage->patience_s;
+    stage->deadline_ms = stage->host->time_ms + 1000 * stage->patience_s;
     if (stage->question.state == QUESTION_ANSWERED) {
         stage->question.state = QUESTION_NONE;
     }
@@ -552,7 +534,7 @@ bool stage_step(struct stage *stage)
 
 void stage_improvise(struct stage *stage, const struct cue *cue)
 {
-    if (stage->step != NULL) { /* else the processes did not start */
+    if (stage->step != NULL) { /* there is no step if the processes did not start */
         begin_action(stage);
         stage->improvised = true;
         stage->board.changes++;
@@ -654,7 +636,7 @@ static void describe_card(struct stage *stage, int card, cJSON *object)
                             !member->exited  ? (member->ready ? "up" : "starting")
                             : member->killed ? "killed"
                                              : "crashed");
-    cJSON_AddBoolToObject(object, "leads", !member->exited && member->reign > 0);
+    cJSON_AddBoolToObject(object, "leads", !member->exited && member->leads_in > 0);
     cJSON_AddBoolToObject(object, "cut", is_cut_off(stage, card));
     board_describe(&stage->board, card, object);
 }
@@ -671,7 +653,7 @@ cJSON *stage_describe(struct stage *stage)
     document_add_int(state, "step", stage->step_number);
     document_add_int(state, "steps", stage->scene->steps);
     cJSON_AddStringToObject(state, "next", moves[stage_next_move(stage)]);
-    cJSON_AddStringToObject(state, "hold", stage->hold);
+    cJSON_AddStringToObject(state, "hold", stage->group.hold);
     if (stage->notice.code != ERROR_NONE) {
         cJSON_AddStringToObject(state, "notice", stage->notice.words);
     }
@@ -698,79 +680,48 @@ cJSON *stage_describe(struct stage *stage)
 
 /* ---- opening and closing ---- */
 
-static bool make(struct stage *stage, const char *target)
-{
-    char sources[PATH_MAX];
-
-    if (!try_find_sources(sources, sizeof sources)) {
-        error_set(&stage->notice, ERROR_FILE,
-                  "a scene with its own rule needs Ordem's sources: run lab in their folder");
-    } else if (!try_make(sources, target)) {
-        error_set(&stage->notice, ERROR_PROCESS, "the rule does not compile");
-    }
-    return stage->notice.code == ERROR_NONE;
-}
-
 /* Builds the part's program with the scene's rule (live.mk), and makes all members run it. */
-static bool build_rule(struct stage *stage)
+static int build_rule(struct stage *stage, struct error *error)
 {
     const struct scene *scene = stage->scene;
     const char *slash = scene->rule[0] != '/' ? strrchr(scene->path, '/') : NULL;
-    char path[PATH_MAX + 16];
+    const char *path =
+        PATH_OF("%.*s%s", slash != NULL ? (int)(slash + 1 - scene->path) : 0, scene->path, scene->rule);
     char rule[PATH_MAX];
     char folder[PATH_MAX];
 
-    snprintf(path, sizeof path, "%.*s%s", slash != NULL ? (int)(slash + 1 - scene->path) : 0, scene->path,
-             scene->rule);
     if (realpath(path, rule) == NULL || realpath(stage->options.directory, folder) == NULL) {
-        error_set_errno(&stage->notice, ERROR_FILE, errno, "%.200s", path);
-        return false;
+        return error_set_errno(error, ERROR_FILE, errno, "%.200s", path);
     }
-    snprintf(path, sizeof path, "%s/program", folder);
+    stage->options.program_count = 0; /* the scene's rule replaces a --program */
     setenv("LIVE_PART", scene->plan->name, 1);
     setenv("LIVE_RULE", rule, 1);
     setenv("LIVE_REPLACES", scene->replaces, 1);
-    setenv("LIVE_PROGRAM", path, 1);
-    for (size_t i = 0; i < stage->group.count; i++) {
-        free(stage->group.members[i].program);
-        stage->group.members[i].program = memory_copy_text(path, strlen(path));
-    }
-    return make(stage, "live-rule");
+    setenv("LIVE_PROGRAM", path_format(stage->group.program, "%s/program", folder), 1);
+    return group_make("live-rule", error);
 }
 
-static bool start_group(struct stage *stage)
+static int start_group(struct stage *stage, struct error *error)
 {
     const struct scene *scene = stage->scene;
-    struct error *error = &stage->notice;
-    char target[64];
+    struct group *group = &stage->group;
 
     if (stage->options.program_count > 0 && scene->cards[0].kind != MEMBER_NODE) {
-        error_set(error, ERROR_CONFIG, "--program works only with parte1 to parte4");
-        return false;
+        return error_set(error, ERROR_CONFIG, "--program is for parte1 to parte4, whose rule is one file");
     }
-    snprintf(target, sizeof target, "build/%s-program", scene->plan->name);
-    if (stage->options.program_count > 0 && !make(stage, target)) {
-        return false;
-    }
-    if (scene->plan->has_broker &&
-        (run_host_need_broker(stage->host, stage->options.directory, error) != 0 ||
-         run_host_wait_for_broker(stage->host, error) != 0 || stage->host->interrupts > 0)) {
-        return false;
-    }
-    if (scene->rule[0] == '\0') {
+    int code = group_open(group, stage->host, &stage->options, error);
+    if (code == 0 && scene->rule[0] != '\0') {
+        code = build_rule(stage, error);
+    } else if (code == 0) {
         run_warn_of_old_program(&stage->options);
     }
-    if (group_open(&stage->group, stage->host, &stage->options, error) != 0 ||
-        (scene->rule[0] != '\0' && !build_rule(stage))) {
-        return false;
-    }
     if (scene->plan->users == USERS_HTTP) { /* during a hold, a call that times out is not repeated */
-        group_tell(&stage->group, "TIMEOUT_MS=2000");
+        environment_add(&group->environment, "TIMEOUT_MS=2000");
     }
-    stage->group.on_line = on_log_line;
-    stage->group.write_faults = write_faults;
-    group_tell(&stage->group, "NET_FAULTS_FILE=%s", stage->group.faults_path);
-    return write_faults(&stage->group, error) == 0 && group_start(&stage->group, error) == 0;
+    group->is_steered = true;
+    group->on_line = on_log_line;
+    group->on_crash = on_crash;
+    return code == 0 ? group_start(group, error) : code;
 }
 
 bool stage_open(struct stage *stage)
@@ -782,10 +733,10 @@ bool stage_open(struct stage *stage)
     memcpy(stage->options.members, scene->members, sizeof scene->members);
     /* Paxos holds from the start, so that the scene decides which proposer leads. */
     if (scene->plan->users == USERS_HTTP && scene->count > 1 && scene->cues[1].verb == CUE_HOLD) {
-        memcpy(stage->hold, scene->cues[1].text, sizeof stage->hold);
+        text_copy(stage->group.hold, sizeof stage->group.hold, text_of(scene->cues[1].text));
     }
     stage_turn(stage);
-    if (!start_group(stage)) {
+    if (start_group(stage, &stage->notice) != 0) {
         return false;
     }
     stage->users = users_open(&stage->group, &stage->board, &stage->notice);
@@ -794,7 +745,7 @@ bool stage_open(struct stage *stage)
             return false;
         }
     }
-    while (stage->hold[0] == '\0' && !group_is_ready(&stage->group) && wait_more(stage)) {
+    while (stage->group.hold[0] == '\0' && !group_is_ready(&stage->group) && wait_more(stage)) {
     }
     return settle(stage);
 }
@@ -804,9 +755,7 @@ void stage_close(struct stage *stage)
     if (stage->users != NULL) {
         users_close(stage->users);
     }
-    if (stage->group.host != NULL) {
-        group_close(&stage->group);
-    }
+    group_close(&stage->group);
     board_free(&stage->board);
     cJSON_Delete(stage->verdict);
 }

@@ -6,7 +6,6 @@
 #define ORDEM_STAGE_H
 
 #include "common/lab/live/users.h"
-#include "common/uuid.h"
 
 #define STAGE_VOTERS_MAX 2000
 
@@ -29,31 +28,30 @@ struct question {
 /* The effect of the teacher's next key press. */
 enum next_move { NEXT_VOTES, NEXT_ANSWER, NEXT_VERDICT, NEXT_STEP, NEXT_MESSAGE, NEXT_SCENE };
 
-/* The caller zeroes it and sets the first six fields. */
+/* The caller sets the first six fields, and zeroes the others. */
 struct stage {
     const struct scene *scene;
     struct run_host *host;
-    struct run_options options;      /* the directory for logs, and rules that are programs */
-    int patience_s;                  /* for the effect of one line */
+    struct run_options options;      /* --out and --program */
+    int patience_s;                  /* the time limit for the effect of one line */
     bool unattended;                 /* --play: no pauses for an audience */
-    void (*on_turn)(struct stage *); /* the state may have changed; may be NULL */
+    void (*on_turn)(struct stage *); /* called when the state may have changed; may be NULL */
 
-    const struct cue *step; /* the current one; NULL before the first */
+    const struct cue *step; /* the current step; NULL before the first */
     unsigned step_number;
     struct error notice; /* the error of the last action */
     struct board board;
     struct question question;
-    bool violated[GUARANTEE_COUNT + 1]; /* the last one: any */
+    bool violated[GUARANTEE_COUNT + 1]; /* the last entry is true if any guarantee is violated */
 
     /* Private. */
 
     struct group group;
     struct users *users;
-    char hold[SCENE_TEXT_MAX], order[SCENE_TEXT_MAX]; /* NET_HOLD and NET_NEXT */
-    bool improvised;                                  /* the teacher has left the script */
-    const struct cue *draining;                       /* a `let all` whose expectations are being checked */
-    int64_t seen, judged; /* board.changes at the last turn and the last verdict */
-    uint64_t turned_ms, changed_ms, deadline_ms;
+    bool improvised;            /* the teacher has left the script */
+    const struct cue *draining; /* the `let all` line that the following `expect` lines repeat, or NULL */
+    int64_t seen, judged;       /* board.changes at the last turn, and at the last verdict */
+    uint64_t changed_ms, deadline_ms; /* in the host's time */
     cJSON *verdict;
 };
 
@@ -71,10 +69,10 @@ void stage_improvise(struct stage *stage, const struct cue *cue);
 enum next_move stage_next_move(const struct stage *stage);
 void stage_next(struct stage *stage);
 
-/* Runs the loop for a moment and reads the logs. The caller keeps a timer running, so that the loop wakes up. */
+/* Runs the loop for a moment and reads the logs. */
 void stage_turn(struct stage *stage);
 
-/* Records or changes a vote. False if that question is not open or has no such answer. */
+/* Records or changes a vote. Returns false if that question is not open or has no such answer. */
 bool stage_vote(struct stage *stage, struct text question, struct text voter, int answer);
 
 /* The state for the page. It never reveals votes or the right answer early. */
@@ -83,7 +81,7 @@ cJSON *stage_describe(struct stage *stage);
 /* The process of a card. */
 struct member *stage_member(struct stage *stage, int card);
 
-/* {"en": …, "pt": …} */
+/* Returns {"en": …, "pt": …}. */
 cJSON *phrase_describe(const struct phrase *phrase);
 
 /* Stops the processes and frees everything. */

@@ -2,29 +2,25 @@
 
 #include "common/clock.h"
 #include "common/container_of.h"
+#include "common/file.h"
 #include "common/memory.h"
-#include "common/net/grpc/grpc_client.h"
-#include "common/net/http/http_client.h"
 #include "common/net/http/http_status.h"
-#include "common/net/zmq/zmq_socket.h"
-#include "common/uuid.h"
 #include "parte5-chat/wire/refusal.h"
 
 #include <stdlib.h>
 
-#define RETRY_MS      100 /* also the time between two rounds of status pages */
+#define RETRY_MS      100 /* between two attempts, and between two rounds of status pages */
 #define CHAT_RETRY_MS 1000
 #define ATTEMPT_MS    20000
 
 struct user_request {
     struct users *users;
     struct cue cue;
-    char client[SCENE_NAME_MAX];
-    struct uuid uuid;
+    struct invocation invocation;
     const char *status; /* NULL until it is answered; then "ok" or "error" */
-    char *reason;       /* of an error; owned */
+    char *reason;       /* the explanation of an error; owned */
     char *read;         /* the value that a GET returned, as JSON; owned */
-    uint64_t due_ms;    /* of the next attempt */
+    uint64_t due_ms;    /* the time of the next attempt */
     struct buffer body;
     struct grpc_request grpc;
     struct http_call http;
@@ -37,7 +33,7 @@ struct user_link {
     struct http_client http;
     struct http_call status;
     size_t page;     /* the next status page of this round */
-    uint64_t due_ms; /* of that page */
+    uint64_t due_ms; /* when that page is fetched */
 };
 
 struct users {
@@ -45,17 +41,13 @@ struct users {
     struct group *group;
     struct board *board;
     enum part_users protocol;
-    struct log log;
-    char log_path[4200];
+    struct clients clients;         /* only for its log, its ZeroMQ hub and its parsers */
     struct user_request **requests; /* owned */
     size_t count, capacity;
     struct user_link links[SCENE_CARDS_MAX];
-    struct zmq_hub hub;
     struct zmq_socket chat;
-    int open; /* connections */
+    int open; /* the number of open connections */
 };
-
-/* ---- the log, as the judge reads it ---- */
 
 static const char *sender_of(const struct user_request *request)
 {
@@ -64,45 +56,24 @@ static const char *sender_of(const struct user_request *request)
     if (users->protocol == USERS_GRPC) {
         return users->board->scene->cards[request->cue.card].name;
     }
-    return users->protocol == USERS_ZMQ ? request->cue.from : request->client;
-}
-
-/* Logs `invoke`, or `complete` once the request has a status. */
-static void log_request(const struct user_request *request)
-{
-    struct log *log = &request->users->log;
-
-    log->options.node = request->client;
-    if (!log_begin(log, LOG_INFO, request->status == NULL ? "invoke" : "complete")) {
-        return;
-    }
-    log_id(log, "message_uuid", text_of(request->uuid.text));
-    log_string(log, "sender_id", sender_of(request));
-    log_string(log, "command_type", request->cue.kind);
-    if (request->cue.key[0] != '\0') {
-        log_string(log, "key", request->cue.key);
-    }
-    if (request->status != NULL) {
-        log_string(log, "status", request->status);
-    } else if (request->cue.value[0] != '\0') {
-        log_string(log, "value", request->cue.value);
-    }
-    if (request->read != NULL) {
-        log_json(log, "value", text_of(request->read));
-    }
-    log_end(log);
-    log_flush(log);
-    request->users->board->changes++;
+    return users->protocol == USERS_ZMQ ? request->cue.from : request->invocation.client;
 }
 
 /* ---- answers ---- */
 
-static void complete(struct user_request *request, bool ok, struct text reason, const cJSON *read)
+static void complete(struct user_request *request, struct client_outcome outcome)
 {
-    request->status = ok ? "ok" : "error";
-    request->reason = !ok && reason.length > 0 ? memory_copy_text(reason.bytes, reason.length) : NULL;
-    request->read = ok && strcmp(request->cue.kind, "GET") == 0 ? cJSON_PrintUnformatted(read) : NULL;
-    log_request(request);
+    struct users *users = request->users;
+
+    request->status = outcome.status == CLIENT_OK ? "ok" : "error";
+    if (outcome.status != CLIENT_OK && outcome.reason.length > 0) {
+        request->reason = memory_copy_text(outcome.reason.bytes, outcome.reason.length);
+    } else if (outcome.value.length > 0) {
+        request->read = memory_copy_text(outcome.value.bytes, outcome.value.length);
+    }
+    clients_log_complete(&users->clients, &request->invocation, &outcome);
+    log_flush(&users->clients.log);
+    users->board->changes++;
 }
 
 static void on_grpc_answer(struct grpc_request *call, int status, struct text body, bool sent)
@@ -112,13 +83,7 @@ static void on_grpc_answer(struct grpc_request *call, int status, struct text bo
     (void)sent;
     request->due_ms = clock_monotonic_ms() + RETRY_MS;
     if (status == GRPC_OK) {
-        cJSON *reply = cJSON_ParseWithLength(body.bytes, body.length);
-        cJSON *read = cJSON_Parse(cJSON_GetStringValue(cJSON_GetObjectItem(reply, "local_value")));
-        struct text word = text_of(cJSON_GetStringValue(cJSON_GetObjectItem(reply, "status")));
-        complete(request, text_is(word, "ok"),
-                 text_of(cJSON_GetStringValue(cJSON_GetObjectItem(reply, "message"))), read);
-        cJSON_Delete(read);
-        cJSON_Delete(reply);
+        complete(request, clients_read_reply(&request->users->clients, &request->invocation, body));
     }
 }
 
@@ -127,10 +92,11 @@ static void on_paxos_answer(struct http_call *call, const struct http_response *
     struct user_request *request = container_of(call, struct user_request, http);
 
     request->due_ms = clock_monotonic_ms() + RETRY_MS;
-    if (response->status == HTTP_OK || response->status == HTTP_BAD_REQUEST) {
-        cJSON *reply = cJSON_ParseWithLength(response->body.bytes, response->body.length);
-        complete(request, response->status == HTTP_OK, response->body, cJSON_GetObjectItem(reply, "value"));
-        cJSON_Delete(reply);
+    if (response->status == HTTP_OK) {
+        complete(request,
+                 clients_read_decision(&request->users->clients, &request->invocation, response->body));
+    } else if (response->status == HTTP_BAD_REQUEST) {
+        complete(request, (struct client_outcome){CLIENT_ERROR, .reason = response->body});
     }
 }
 
@@ -156,8 +122,9 @@ static void on_chat_answer(struct zmq_socket *socket, const struct text *frames,
 
     for (size_t i = 0; code == 0 && i < users->count && !is_temporary(reason); i++) {
         struct user_request *request = users->requests[i];
-        if (request->status == NULL && text_is(answer.request_id, request->uuid.text)) {
-            complete(request, answer.status == STATUS_OK, reason, NULL);
+        if (request->status == NULL && text_is(answer.request_id, request->invocation.uuid.text)) {
+            enum client_status status = answer.status == STATUS_OK ? CLIENT_OK : CLIENT_ERROR;
+            complete(request, (struct client_outcome){status, .reason = reason});
         }
     }
     chat_message_free(&answer);
@@ -174,12 +141,12 @@ static void write_body(struct user_request *request)
     if (request->users->protocol == USERS_ZMQ) {
         cJSON_AddStringToObject(body, "service", cue->kind);
         cJSON *data = cJSON_AddObjectToObject(body, "data");
-        cJSON_AddStringToObject(data, "request_id", request->uuid.text);
+        cJSON_AddStringToObject(data, "request_id", request->invocation.uuid.text);
         cJSON_AddStringToObject(data, "user", cue->from);
         cJSON_AddStringToObject(data, "channel", cue->key);
         cJSON_AddStringToObject(data, "message", cue->value);
     } else {
-        cJSON_AddStringToObject(body, "message_uuid", request->uuid.text);
+        cJSON_AddStringToObject(body, "message_uuid", request->invocation.uuid.text);
         cJSON_AddStringToObject(body, "command_type", cue->kind);
         cJSON_AddStringToObject(body, "sender_id", sender_of(request));
         cJSON_AddStringToObject(body, "key", cue->key);
@@ -192,24 +159,28 @@ static void write_body(struct user_request *request)
 void users_request(struct users *users, const struct cue *cue)
 {
     struct user_request *request = memory_new(sizeof *request);
+    struct invocation *invocation = &request->invocation;
 
-    *request = (struct user_request){.users = users,
-                                     .cue = *cue,
-                                     .uuid = uuid_new(),
-                                     .grpc.on_done = on_grpc_answer,
-                                     .http.on_done = on_paxos_answer};
+    *request =
+        (struct user_request){users, *cue, .grpc.on_done = on_grpc_answer, .http.on_done = on_paxos_answer};
     users->requests = memory_grow(users->requests, &users->capacity, users->count + 1, sizeof(void *));
     users->requests[users->count++] = request;
-    snprintf(request->client, sizeof request->client, "client%zu", users->count);
+    *invocation =
+        (struct invocation){.type = request->cue.kind, uuid_new(), {.is_set = cue->value[0] != '\0'}};
+    snprintf(invocation->client, sizeof invocation->client, "client%zu", users->count);
+    text_copy(invocation->command.key, sizeof invocation->command.key, text_of(cue->key));
+    text_copy(invocation->command.value, sizeof invocation->command.value, text_of(cue->value));
     if (users->protocol == USERS_TYPE) {
         buffer_add_format(&request->body, "%s %s %s\n", cue->kind, cue->key, cue->value);
     } else {
         write_body(request);
-        log_request(request);
+        clients_log_invoke(&users->clients, invocation, sender_of(request));
+        log_flush(&users->clients.log);
+        users->board->changes++;
     }
 }
 
-static void attempt(struct users *users, struct user_request *request, bool holds)
+static void attempt(struct users *users, struct user_request *request)
 {
     struct text body = buffer_text(&request->body);
     const char *kind = request->cue.kind;
@@ -220,7 +191,8 @@ static void attempt(struct users *users, struct user_request *request, bool hold
         (void)zmq_socket_send(&users->chat, (struct text[]){text_of(""), body}, 2, NULL);
         return;
     }
-    const struct member *leader = users->protocol == USERS_HTTP && !holds ? group_leader(users->group) : NULL;
+    const struct member *leader =
+        users->group->hold[0] == '\0' && users->protocol == USERS_HTTP ? group_leader(users->group) : NULL;
     card = leader != NULL ? scene_find_card(users->board->scene, text_of(leader->name)) : card;
     struct member *member = group_find(users->group, users->board->scene->cards[card].name);
     if (member->exited || !member->ready) {
@@ -228,7 +200,7 @@ static void attempt(struct users *users, struct user_request *request, bool hold
     }
     request->due_ms = UINT64_MAX;
     if (users->protocol == USERS_TYPE) {
-        group_type(member, body);
+        guard_type(&member->guard, body);
         request->status = "ok";
     } else if (users->protocol == USERS_HTTP) {
         http_client_call(&users->links[card].http, &request->http, "POST", "/propose?wait=decided", body,
@@ -278,10 +250,9 @@ static void fetch_status(struct user_link *link)
     buffer_add_string(&path, kind == MEMBER_LEARNER ? "?stale=true"
                              : link->page == 0      ? "/status"
                                                     : "/instances");
-    buffer_add_char(&path, '\0');
     link->page++;
     link->due_ms = UINT64_MAX;
-    http_client_call(&link->http, &link->status, "GET", path.bytes, (struct text){0}, ATTEMPT_MS);
+    http_client_call(&link->http, &link->status, "GET", buffer_string(&path), (struct text){0}, ATTEMPT_MS);
     buffer_free(&path);
 }
 
@@ -297,13 +268,13 @@ static void on_status(struct http_call *call, const struct http_response *respon
 
 /* ---- for the stage ---- */
 
-void users_turn(struct users *users, bool holds)
+void users_turn(struct users *users)
 {
     uint64_t now_ms = clock_monotonic_ms();
 
     for (size_t i = 0; i < users->count; i++) {
         if (users->requests[i]->status == NULL && now_ms >= users->requests[i]->due_ms) {
-            attempt(users, users->requests[i], holds);
+            attempt(users, users->requests[i]);
         }
     }
     for (int i = 0; users->protocol == USERS_HTTP && i < users->open; i++) {
@@ -360,12 +331,12 @@ static void on_chat_closed(struct zmq_socket *socket)
 
 static int open_chat(struct users *users, struct error *error)
 {
-    char endpoint[32];
+    const char *endpoint = PATH_OF("tcp://%s", group_find(users->group, "broker")->address);
+    struct zmq_hub *hub = &users->clients.hub;
 
-    snprintf(endpoint, sizeof endpoint, "tcp://127.0.0.1:%u", group_find(users->group, "broker")->port);
     users->chat = (struct zmq_socket){.on_message = on_chat_answer, .on_closed = on_chat_closed};
-    if (zmq_hub_open(&users->hub, users->loop, error) != 0 ||
-        zmq_socket_open(&users->chat, &users->hub, &(struct zmq_options){.type = ZMQ_DEALER}, error) != 0) {
+    if (zmq_hub_open(hub, users->loop, error) != 0 ||
+        zmq_socket_open(&users->chat, hub, &(struct zmq_options){.type = ZMQ_DEALER}, error) != 0) {
         return error->code;
     }
     users->open++;
@@ -379,8 +350,7 @@ static int open_links(struct users *users, struct error *error)
 
     for (int i = 0; code == 0 && i < scene->card_count && scene->cards[i].kind != MEMBER_SEQUENCER; i++) {
         struct user_link *link = &users->links[i];
-        char target[32];
-        snprintf(target, sizeof target, "127.0.0.1:%u", group_find(users->group, scene->cards[i].name)->port);
+        const char *target = group_find(users->group, scene->cards[i].name)->address;
         *link = (struct user_link){users, .grpc.on_closed = on_grpc_closed, .http.on_closed = on_http_closed,
                                    .status.on_done = on_status};
         code = users->protocol == USERS_GRPC ? grpc_client_init(&link->grpc, users->loop, target, error)
@@ -393,13 +363,9 @@ static int open_links(struct users *users, struct error *error)
 struct users *users_open(struct group *group, struct board *board, struct error *error)
 {
     struct users *users = memory_new(sizeof *users);
-    struct log_options log = {.node = "lab", .screen = -1};
 
     *users = (struct users){&group->host->loop, group, board, board->scene->plan->users};
-    snprintf(users->log_path, sizeof users->log_path, "%s/clients.jsonl", group->options->directory);
-    remove(users->log_path);
-    log.file = users->protocol != USERS_TYPE ? users->log_path : NULL;
-    int code = log_open(&users->log, &log, error);
+    int code = clients_open_log(&users->clients, group, error);
     if (code == 0 && users->protocol != USERS_TYPE) {
         code = users->protocol == USERS_ZMQ ? open_chat(users, error) : open_links(users, error);
     }
@@ -424,10 +390,7 @@ void users_close(struct users *users)
     while (users->open > 0) {
         uv_run(users->loop, UV_RUN_ONCE);
     }
-    if (users->hub.context != NULL) {
-        zmq_hub_close(&users->hub);
-    }
-    log_close(&users->log);
+    clients_free(&users->clients);
     for (size_t i = 0; i < SCENE_CARDS_MAX; i++) {
         http_call_free(&users->links[i].status);
     }
@@ -435,7 +398,7 @@ void users_close(struct users *users)
         http_call_free(&users->requests[i]->http);
         buffer_free(&users->requests[i]->body);
         free(users->requests[i]->reason);
-        cJSON_free(users->requests[i]->read);
+        free(users->requests[i]->read);
         free(users->requests[i]);
     }
     free(users->requests);

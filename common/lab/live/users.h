@@ -4,7 +4,7 @@
 #define ORDEM_USERS_H
 
 #include "common/lab/live/board.h"
-#include "common/lab/run/group.h"
+#include "common/lab/run/clients.h"
 
 struct users;
 
@@ -15,7 +15,7 @@ struct users *users_open(struct group *group, struct board *board, struct error 
 void users_request(struct users *users, const struct cue *cue);
 
 /* Sends the requests that are due. During a hold a client of Paxos stays with its proposer; otherwise it follows the leader. */
-void users_turn(struct users *users, bool holds);
+void users_turn(struct users *users);
 
 /* True while the latest request has no answer. */
 bool users_are_waiting(const struct users *users);

@@ -5,40 +5,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static const struct {
-    const char *prefix;
-    bool is_one;             /* its name has no number */
-    enum member_kind counts; /* the kind whose option sets their number */
-    struct member_settings settings;
-} kinds[MEMBER_KINDS] = {
-    [MEMBER_NODE] = {"node", false, MEMBER_NODE, {.host = "RPC_HOST", .port = "RPC_PORT"}},
-    [MEMBER_SEQUENCER] = {.prefix = "sequencer", .is_one = true},
-    [MEMBER_PROPOSER] = {"proposer-", false, MEMBER_PROPOSER, {"HOST", "PORT", "PROPOSERS", true}},
-    [MEMBER_ACCEPTOR] = {"acceptor-", false, MEMBER_ACCEPTOR, {"HOST", "PORT", "ACCEPTORS", true}},
-    [MEMBER_LEARNER] = {"learner-", false, MEMBER_LEARNER, {"HOST", "PORT", "LEARNERS", true}},
-    [MEMBER_STORE] = {"store-", false, MEMBER_STORE, {"HOST", "PORT", "STORES", true}},
-    [MEMBER_BROKER] = {.prefix = "broker",
-                       .is_one = true,
-                       .settings = {"BIND_HOST", "CLIENTS_PORT", "BROKER", .inner_port = "SERVERS_PORT",
-                                    .only_forwards = true}},
-    [MEMBER_PROXY] = {.prefix = "proxy",
-                      .is_one = true,
-                      .settings = {"BIND_HOST", "CLIENTS_PORT", "PROXY", .inner_port = "SERVERS_PORT",
-                                   .only_forwards = true}},
-    [MEMBER_REFERENCE] = {.prefix = "reference",
-                          .is_one = true,
-                          .settings = {"BIND_HOST", "REFERENCE_PORT", "REFERENCE"}},
-    [MEMBER_SERVER] = {"server",
-                       false,
-                       MEMBER_NODE,
-                       {"BIND_HOST", "SERVER_PORT", "SERVERS", .named = true,
-                        .clock_drift = "CLOCK_DRIFT_MS"}},
+const struct member_settings member_settings[MEMBER_KINDS] = {
+    [MEMBER_NODE] = {"node", "RPC_HOST", "RPC_PORT"},
+    [MEMBER_SEQUENCER] = {"sequencer", .is_one = true},
+    [MEMBER_PROPOSER] = {"proposer", "HOST", "PORT", "PROPOSERS", .numbered_id = true},
+    [MEMBER_ACCEPTOR] = {"acceptor", "HOST", "PORT", "ACCEPTORS", .numbered_id = true},
+    [MEMBER_LEARNER] = {"learner", "HOST", "PORT", "LEARNERS", .numbered_id = true},
+    [MEMBER_STORE] = {"store", "HOST", "PORT", "STORES", .numbered_id = true},
+    [MEMBER_BROKER] = {"broker", "BIND_HOST", "CLIENTS_PORT", "BROKER", .is_one = true,
+                       .inner_port = "SERVERS_PORT", .only_forwards = true},
+    [MEMBER_PROXY] = {"proxy", "BIND_HOST", "CLIENTS_PORT", "PROXY", .is_one = true,
+                      .inner_port = "SERVERS_PORT", .only_forwards = true},
+    [MEMBER_REFERENCE] = {"reference", "BIND_HOST", "REFERENCE_PORT", "REFERENCE", .is_one = true},
+    [MEMBER_SERVER] = {"server", "BIND_HOST", "SERVER_PORT", "SERVERS", .named = true,
+                       .clock_drift = "CLOCK_DRIFT_MS"},
 };
-
-const struct member_settings *part_plan_settings(enum member_kind kind)
-{
-    return &kinds[kind].settings;
-}
 
 const struct part_plan *part_plan_find(const char *name)
 {
@@ -66,21 +47,26 @@ const char *part_plan_names(void)
 
 void part_plan_name(enum member_kind kind, unsigned number, char *out, size_t size)
 {
-    snprintf(out, size, kinds[kind].is_one ? "%s" : "%s%u", kinds[kind].prefix, number);
+    const struct member_settings *settings = &member_settings[kind];
+
+    snprintf(out, size, settings->is_one ? "%s" : "%s%s%u", settings->role, settings->numbered_id ? "-" : "",
+             number);
 }
 
 bool part_plan_member(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS], size_t index,
                       struct part_member *member)
 {
-    for (const struct part_group *group = plan->groups; group->role != NULL; group++) {
-        unsigned count = kinds[group->kind].is_one ? 1 : counts[kinds[group->kind].counts];
+    for (enum member_kind kind = 0; kind < MEMBER_KINDS; kind++) {
+        unsigned count =
+            member_settings[kind].is_one ? 1 : counts[kind == MEMBER_SERVER ? MEMBER_NODE : kind];
+        if ((plan->kinds >> kind & 1) == 0) {
+            continue;
+        }
         if (index < count) {
-            *member =
-                (struct part_member){.kind = group->kind, .number = (unsigned)index + 1, .role = group->role};
-            if (index == 0 && group->first_role != NULL) {
-                member->role = group->first_role;
-            }
-            part_plan_name(group->kind, member->number, member->name, sizeof member->name);
+            const char *role = index == 0 ? plan->first_role : plan->other_role;
+            *member = (struct part_member){kind, (unsigned)index + 1,
+                                           .role = role != NULL ? role : member_settings[kind].role};
+            part_plan_name(kind, member->number, member->name, sizeof member->name);
             return true;
         }
         index -= count;
@@ -98,16 +84,12 @@ unsigned part_plan_broker(const char *target)
     return target[6] == '\0' ? 1 : (unsigned)strtoul(target + 6, NULL, 10);
 }
 
-/* Resolves the aliases that do not depend on an election. */
-static const char *resolve(const struct part_plan *plan, unsigned brokers, const char *name)
+const char *part_plan_resolve(const struct part_plan *plan, const char *name)
 {
     if (plan->first_alias != NULL && strcmp(name, plan->first_alias) == 0) {
         return "node1";
     }
-    if (plan->leader_other != NULL && strcmp(name, plan->leader_other) == 0) {
-        return plan->leader_alias;
-    }
-    return brokers > 1 && strcmp(name, "broker") == 0 ? "broker1" : name;
+    return plan->leader_other != NULL && strcmp(name, plan->leader_other) == 0 ? plan->leader_alias : name;
 }
 
 static void resolve_aliases(const struct part_plan *plan, unsigned brokers, char *target)
@@ -116,7 +98,8 @@ static void resolve_aliases(const struct part_plan *plan, unsigned brokers, char
     char name[SCHEDULE_TARGET_MAX];
 
     for (const char *rest = target; schedule_next_name(&rest, name, sizeof name);) {
-        schedule_add_name(resolved, text_of(resolve(plan, brokers, name)));
+        bool is_first_broker = brokers > 1 && strcmp(name, "broker") == 0;
+        schedule_add_name(resolved, text_of(is_first_broker ? "broker1" : part_plan_resolve(plan, name)));
     }
     memcpy(target, resolved, sizeof resolved);
 }
@@ -127,7 +110,7 @@ static bool only_forwards(const char *name)
     bool found = part_plan_broker(name) > 0;
 
     for (enum member_kind kind = 0; kind < MEMBER_KINDS; kind++) {
-        found |= kinds[kind].settings.only_forwards && strcmp(kinds[kind].prefix, name) == 0;
+        found |= member_settings[kind].only_forwards && strcmp(member_settings[kind].role, name) == 0;
     }
     return found;
 }
@@ -165,7 +148,8 @@ int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBE
     for (size_t i = 0; i < schedule->count; i++) {
         struct schedule_event *event = &schedule->events[i];
         resolve_aliases(plan, brokers, event->target);
-        if (plan->has_broker && brokers == 0 && part_plan_broker(event->target) > 0) { /* others may use it */
+        if (plan->has_broker && brokers == 0 && part_plan_broker(event->target) > 0) {
+            /* Other programs may use the broker in AMQP_URL. */
             return error_set(error, ERROR_CONFIG, "--%s: this works only on a private broker; unset AMQP_URL",
                              schedule_action_name(event->action));
         }
@@ -173,7 +157,7 @@ int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBE
     for (size_t i = 0; part_plan_member(plan, counts, i, &member); i++) {
         add_name(&names, member.name);
     }
-    for (unsigned i = 1; i <= brokers; i++) { /* RabbitMQ's */
+    for (unsigned i = 1; i <= brokers; i++) { /* the nodes of RabbitMQ */
         snprintf(member.name, sizeof member.name, brokers > 1 ? "broker%u" : "broker", i);
         add_name(&names, member.name);
     }

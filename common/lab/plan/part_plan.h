@@ -14,21 +14,22 @@ enum promise {
     PROMISE_CONVERGENCE,
     PROMISE_LINEARIZABLE,
     PROMISE_NODE,        /* survives a node's crash */
-    PROMISE_COORDINATOR, /* survives the coordinator's */
-    PROMISE_TABLE_COUNT, /* the following appear below the table */
+    PROMISE_COORDINATOR, /* survives the coordinator's crash */
+    PROMISE_TABLE_COUNT, /* the following promises appear below the table */
     PROMISE_NO_CREATION = PROMISE_TABLE_COUNT,
     PROMISE_GAP_FREE,
     PROMISE_COUNT
 };
 
+/* A part starts its members in this order. Clients call the members of its first kind. */
 enum member_kind {
-    MEMBER_NODE,      /* node1, node2, … */
-    MEMBER_SEQUENCER, /* sequencer */
-    MEMBER_PROPOSER,  /* proposer-1, proposer-2, … and so on */
+    MEMBER_NODE,
+    MEMBER_SEQUENCER,
+    MEMBER_PROPOSER,
     MEMBER_ACCEPTOR,
     MEMBER_LEARNER,
     MEMBER_STORE,
-    MEMBER_BROKER, /* of the chat: broker, proxy, reference, server1, server2, … */
+    MEMBER_BROKER, /* the chat's broker, not RabbitMQ */
     MEMBER_PROXY,
     MEMBER_REFERENCE,
     MEMBER_SERVER,
@@ -49,22 +50,15 @@ struct part_queue {
     bool is_exchange;
 };
 
-/* The members of one kind, and the program's first argument for them. */
-struct part_group {
-    enum member_kind kind;
-    const char *role;       /* NULL ends the list */
-    const char *first_role; /* if the first member has another role */
-};
-
 struct part_plan {
     const char *name;
-    const char *title;   /* for the matrix; NULL: it has no row */
-    unsigned keeps;      /* its promises, as bits: 1 << PROMISE_… */
-    unsigned breaks;     /* the demo must show these violated */
-    const char *program; /* NULL: the same as `name` */
-    struct part_group groups[5];
+    const char *title;                   /* for the matrix; NULL: it has no row */
+    unsigned keeps;                      /* its promises, as bits: 1 << PROMISE_… */
+    unsigned breaks;                     /* the promises that the demo must show violated */
+    const char *program;                 /* NULL: the same as `name` */
+    unsigned kinds;                      /* its members, as bits: 1 << MEMBER_… */
+    const char *first_role, *other_role; /* of node1 and of the other nodes; NULL: "node" */
     enum part_users users;
-    enum member_kind asked;   /* the members that clients call: the first of `groups` */
     enum member_kind elects;  /* the members that elect a leader */
     enum member_kind applies; /* the replicas */
     bool shares;              /* replicas share one data folder */
@@ -72,39 +66,43 @@ struct part_plan {
     bool agrees;              /* replicas catch up after any failure */
     bool has_broker;          /* needs RabbitMQ */
     bool first_takes_sets;    /* only node1 accepts SET */
-    unsigned hush_ms;         /* the longest pause before peers retry a returned member */
+    unsigned hush_ms;         /* the longest time until peers call a restarted member again */
     struct {
         unsigned operations, rate;
         uint32_t timeout_ms;
-    } pace;                        /* of the clients; zero for the default */
+    } pace;                        /* the defaults of --ops, --rate and --timeout, or zeros */
     const char *first_alias;       /* another name for node1, or NULL */
     const char *leader_alias;      /* the name for the current leader; NULL: no election */
-    const char *leader_other;      /* a synonym of it, or NULL */
+    const char *leader_other;      /* a synonym of leader_alias, or NULL */
     const char *follower_alias;    /* the name for the first non-leader, or NULL */
-    const char *const *settings;   /* "NAME=value" for all members; ends with NULL */
+    const char *setting;           /* "NAME=value" for all members, or NULL */
     const char *drill_node;        /* the members to kill for "survives a node" */
-    const char *drill_coordinator; /* the same for "survives the coordinator", or NULL */
+    const char *drill_coordinator; /* the member to kill for "survives the coordinator", or NULL */
     const char *queue_ending;      /* follows a node's name in the name of its queue */
-    struct part_queue queues[4];   /* shared by all members */
+    struct part_queue queues[4];
 };
 
 struct part_member {
     enum member_kind kind;
     unsigned number; /* among its kind, from 1 */
     char name[32];
-    const char *role; /* static */
+    const char *role; /* the program's first argument; static */
 };
 
-/* The variables for the members of one kind. Unused ones are NULL. */
+/* The names and the environment variables of the members of one kind. A variable that the kind lacks is NULL. */
 struct member_settings {
-    const char *host, *port; /* its address for clients */
-    const char *addresses;   /* lists all members of this kind */
-    bool numbered_id;        /* NODE_ID is its number, else its name */
-    const char *inner_port;  /* a separate port for other members */
-    const char *clock_drift; /* the offset of its clock */
-    bool named;              /* each of `addresses` has its name before it: "server1=127.0.0.1:5560" */
+    const char *role;
+    const char *host, *port; /* the variables for the address at which it serves clients */
+    const char *addresses;   /* the variable that lists all members of this kind */
+    bool numbered_id;        /* the name has a hyphen, as in acceptor-1, and NODE_ID is only the number */
+    bool is_one;             /* there is one such member, and its name has no number */
+    const char *inner_port;  /* the variable for a separate port that other members call */
+    const char *clock_drift; /* the variable for the offset of its clock */
+    bool named;              /* the list of addresses includes names: "server1=127.0.0.1:5560" */
     bool only_forwards;      /* it cannot be partitioned */
 };
+
+extern const struct member_settings member_settings[MEMBER_KINDS];
 
 /* All parts, from weak to strong. An entry without a name ends the list. */
 extern const struct part_plan part_plans[];
@@ -122,7 +120,8 @@ bool part_plan_member(const struct part_plan *plan, const unsigned counts[MEMBER
 /* Writes a name such as "node2" or "acceptor-1". */
 void part_plan_name(enum member_kind kind, unsigned number, char *out, size_t size);
 
-const struct member_settings *part_plan_settings(enum member_kind kind);
+/* Replaces first_alias by "node1", and leader_other by leader_alias. Returns any other name unchanged. */
+const char *part_plan_resolve(const struct part_plan *plan, const char *name);
 
 /* Resolves fixed aliases in the schedule, sorts it, and checks it against the members. */
 int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS], unsigned brokers,

@@ -90,7 +90,7 @@ static struct text read_target(const char *text, struct schedule_event *event)
     if (length == 0 || length >= SCHEDULE_TARGET_MAX || text[length] != '@') {
         return text_of("");
     }
-    snprintf(event->target, sizeof event->target, "%.*s", (int)length, text);
+    text_copy(event->target, sizeof event->target, (struct text){text, length});
     return text_of(text + length + 1);
 }
 

@@ -1,4 +1,4 @@
-/* The schedule of a run: when members are killed, paused or cut off, and when they return. Pure. */
+/* The schedule of a run: when members are killed, paused or cut off, and when they return. This module is pure. */
 #ifndef ORDEM_SCHEDULE_H
 #define ORDEM_SCHEDULE_H
 
@@ -31,7 +31,7 @@ struct schedule {
     size_t count;
 };
 
-/* "3s", "1.5s" or "500ms", from 0 to SCHEDULE_LIMIT_MS. `option` is named in errors ("restart-after"). ERROR_CONFIG. */
+/* Parses "3s", "1.5s" or "500ms", from 0 to SCHEDULE_LIMIT_MS. An error names `option`, such as "restart-after". */
 int schedule_read_time(const char *option, const char *text, uint32_t *ms, struct error *error);
 
 /* Adds the value of --kill ("node2@5s"), --pause ("node2@2s-4s") or --partition ("leader,acceptor-1@2s-4s").
@@ -39,7 +39,7 @@ int schedule_read_time(const char *option, const char *text, uint32_t *ms, struc
 int schedule_add_asked(struct schedule *schedule, enum schedule_action action, const char *text,
                        struct error *error);
 
-/* Adds "restart node2@5600ms": one event of any kind. ERROR_CONFIG. */
+/* Adds one event of any kind, such as "restart node2@5600ms". */
 int schedule_add_event(struct schedule *schedule, const char *text, struct error *error);
 
 /* Adds a restart `after_ms` after each kill. */
@@ -57,6 +57,7 @@ bool schedule_next_name(const char **rest, char *name, size_t size);
 /* Appends a name to such a list, truncated to fit. */
 void schedule_add_name(char list[SCHEDULE_TARGET_MAX], struct text name);
 
+/* Returns true if such a list contains the name. */
 bool schedule_is_named(const char *list, const char *name);
 
 /* Returns true if both events concern the same member, or both the network. */

@@ -4,20 +4,12 @@
 
 #include <stdio.h>
 
-void workload_init(struct workload *workload, unsigned writers, unsigned operations, unsigned keys,
-                   uint64_t seed)
-{
-    *workload = (struct workload){
-        .writers = writers, .operations = operations, .keys = keys, .reads = WORKLOAD_READS, .seed = seed};
-}
-
 unsigned workload_share(const struct workload *workload, unsigned writer)
 {
     return workload->operations / workload->writers + (writer < workload->operations % workload->writers);
 }
 
-/* Reverses the last three digits. A command that is a GET with one share of reads is a GET with every larger
- * share. */
+/* Reverses the last three digits. The result is compared with `reads`, so a larger share of reads only turns SETs into GETs. */
 static unsigned backwards(uint64_t number)
 {
     return (unsigned)(number % 10 * 100 + number / 10 % 10 * 10 + number / 100 % 10);

@@ -1,4 +1,4 @@
-/* The commands that the writers of a run type or send, made from a seed, the same for every part. Pure. */
+/* The commands that the clients of a run send. A seed gives the same commands in every part. This module is pure. */
 #ifndef ORDEM_WORKLOAD_H
 #define ORDEM_WORKLOAD_H
 
@@ -12,16 +12,12 @@ struct workload {
     uint64_t seed;
 };
 
-#define WORKLOAD_READS 100
-
-/* With WORKLOAD_READS; `reads` may be changed afterwards. */
-void workload_init(struct workload *workload, unsigned writers, unsigned operations, unsigned keys,
-                   uint64_t seed);
+#define WORKLOAD_READS 100 /* the default of `reads` */
 
 struct workload_command {
     bool is_set;
-    char key[24];
-    char value[32]; /* unique: "n1-17" is the first writer's 17th command */
+    char key[32];
+    char value[88]; /* unique: "n1-17" is the first writer's 17th command */
 };
 
 /* The number of commands of one writer. */

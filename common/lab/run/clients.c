@@ -2,40 +2,29 @@
 
 #include "common/clock.h"
 #include "common/container_of.h"
+#include "common/file.h"
 #include "common/memory.h"
 #include "common/message.h"
 #include "common/net/grpc/grpc_status.h"
 #include "common/net/http/http_status.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <unistd.h>
+#include <sys/param.h>
 
 /* ---- the log ---- */
 
-#define REASON_MAX 150 /* bytes of a member's explanation */
+#define REASON_MAX 150 /* bytes of a member's explanation that are logged */
 
-static int open_log(struct clients *clients, struct error *error)
+int clients_open_log(struct clients *clients, struct group *group, struct error *error)
 {
-    const struct log_options options = {.node = "lab",
-                                        .level = LOG_DEBUG,
-                                        .screen = -1,
-                                        .file = clients->log_path};
+    struct log_options options = {.node = "lab", .level = LOG_DEBUG, .screen = -1};
 
-    snprintf(clients->log_path, sizeof clients->log_path, "%s/clients.jsonl", clients->options->directory);
-    if (unlink(clients->log_path) != 0 && errno != ENOENT) {
-        return error_set_errno(error, ERROR_FILE, errno, "%.200s", clients->log_path);
+    clients->group = group;
+    clients->options = group->options;
+    if (group->plan->users != USERS_TYPE) {
+        options.file = path_format(clients->log_path, "%s/clients.jsonl", group->options->directory);
     }
-    int code = log_open(&clients->log, &options, error);
-    clients->has_log = code == 0;
-    return code;
-}
-
-static void flush_log(struct clients *clients)
-{
-    if (clients->has_log) {
-        log_flush(&clients->log);
-    }
+    return log_open(&clients->log, &options, error);
 }
 
 bool clients_log_begin(struct clients *clients, enum log_level level, const char *client, const char *event)
@@ -93,8 +82,8 @@ void clients_log_complete(struct clients *clients, const struct invocation *invo
     log_int(log, "latency_us", (int64_t)latency_us);
     if (outcome->status != CLIENT_OK) {
         char reason[200];
-        size_t length = outcome->reason.length < REASON_MAX ? outcome->reason.length : REASON_MAX;
-        snprintf(reason, sizeof reason, "%s%.*s", outcome->prefix != NULL ? outcome->prefix : "", (int)length,
+        int length = text_precision(outcome->reason, REASON_MAX);
+        snprintf(reason, sizeof reason, "%s%.*s", outcome->prefix != NULL ? outcome->prefix : "", length,
                  length > 0 ? outcome->reason.bytes : "");
         text_make_printable(reason);
         log_string(log, "reason", reason);
@@ -104,7 +93,7 @@ void clients_log_complete(struct clients *clients, const struct invocation *invo
 
 /* ---- one client ---- */
 
-#define TIMEOUTS_MAX 3 /* a client gives up after this many in a row */
+#define TIMEOUTS_MAX 3 /* a client gives up after this many timeouts in a row */
 
 /* The client skips its remaining commands. */
 static void give_up(struct lab_client *client, const char *reason)
@@ -127,7 +116,7 @@ static unsigned due(const struct lab_client *client)
     uint64_t rate = client->clients->options->rate;
     uint64_t number = rate == 0 ? client->share : 1 + client->clients->elapsed_ms * rate / 1000;
 
-    return number < client->share ? (unsigned)number : client->share;
+    return (unsigned)MIN(number, client->share);
 }
 
 static struct client_slot *free_slot(const struct lab_client *client)
@@ -227,7 +216,7 @@ static void type_due(struct lab_client *client)
     for (; client->begun < last; clients->done++) {
         workload_line(&clients->workload, client->number, ++client->begun, &clients->message);
     }
-    group_type(&clients->nodes[client->node], buffer_text(&clients->message));
+    guard_type(&clients->nodes[client->node].guard, buffer_text(&clients->message));
 }
 
 static const struct clients_protocol clients_typing = {.turn = type_due};
@@ -257,13 +246,15 @@ static struct text read_value(struct clients *clients, struct text text)
     return buffer_text(&clients->json);
 }
 
-static struct client_outcome read_reply(struct clients *clients, bool is_set, struct text reply,
-                                        struct error *error)
+struct client_outcome clients_read_reply(struct clients *clients, const struct invocation *invocation,
+                                         struct text reply)
 {
     struct client_outcome outcome = {.status = CLIENT_UNKNOWN};
+    bool is_get = strcmp(invocation->type, "GET") == 0;
 
-    if (json_object_read(&clients->answer, reply, error) != 0) {
-        return (struct client_outcome){CLIENT_UNKNOWN, "the reply is no JSON object: ", text_of(error->text)};
+    if (json_object_read(&clients->answer, reply, &clients->unreadable) != 0) {
+        return (struct client_outcome){CLIENT_UNKNOWN,
+                                       "the reply is no JSON object: ", text_of(clients->unreadable.text)};
     }
     struct text status = answer_text(clients, "status");
     (void)json_object_int(&clients->answer, "seq", INT64_MIN, INT64_MAX, &outcome.seq);
@@ -273,12 +264,12 @@ static struct client_outcome read_reply(struct clients *clients, bool is_set, st
         outcome.reason = answer_text(clients, "message");
         return outcome;
     }
-    if (!is_set) {
+    if (is_get) {
         outcome.value = read_value(clients, answer_text(clients, "local_value"));
     }
     if (!text_is(status, "ok")) {
         outcome.prefix = "the reply's status is neither ok nor error";
-    } else if (!is_set && outcome.value.bytes == NULL) {
+    } else if (is_get && outcome.value.bytes == NULL) {
         outcome.prefix = "the reply's local_value is no JSON";
     } else {
         outcome.status = CLIENT_OK;
@@ -293,11 +284,10 @@ static void on_done_grpc(struct grpc_request *request, int status, struct text r
     bool is_refused =
         status == GRPC_INVALID_ARGUMENT || status == GRPC_RESOURCE_EXHAUSTED || status == GRPC_UNIMPLEMENTED;
     struct client_outcome outcome;
-    struct error error;
     char prefix[64];
 
     if (status == GRPC_OK) {
-        outcome = read_reply(slot->client->clients, slot->invocation.command.is_set, reply, &error);
+        outcome = clients_read_reply(slot->client->clients, &slot->invocation, reply);
     } else {
         snprintf(prefix, sizeof prefix, "%s%s: ", sent ? "" : "not sent: ", grpc_status_name(status));
         outcome = (struct client_outcome){!sent || is_refused ? CLIENT_ERROR : CLIENT_UNKNOWN, prefix, reply};
@@ -344,8 +334,7 @@ static int open_grpc(struct lab_client *client, uv_loop_t *loop, struct error *e
     unsigned count = clients->group->plan->first_takes_sets && client->node != 0 ? 2 : 1;
 
     for (unsigned i = 0; i < count; i++) {
-        char target[32];
-        snprintf(target, sizeof target, "127.0.0.1:%u", clients->nodes[i == 0 ? client->node : 0].port);
+        const char *target = clients->nodes[i == 0 ? client->node : 0].address;
         if (grpc_client_init(&client->connections[i], loop, target, error) != 0) {
             return error->code;
         }
@@ -366,20 +355,20 @@ static const struct clients_protocol clients_grpc = {
 
 /* ---- HTTP: Paxos ---- */
 
-#define PAUSE_MS 20 /* after a failed attempt */
+#define PAUSE_MS 20 /* the longest pause after a failed attempt */
 #define ATTEMPTS 4  /* each attempt gets this fraction of the timeout */
 
-static struct client_outcome read_decision(struct clients *clients, bool is_set, struct text body,
-                                           struct error *error)
+struct client_outcome clients_read_decision(struct clients *clients, const struct invocation *invocation,
+                                            struct text body)
 {
-    if (json_object_read(&clients->answer, body, error) != 0) {
+    if (json_object_read(&clients->answer, body, &clients->unreadable) != 0) {
         return (struct client_outcome){CLIENT_UNKNOWN,
-                                       "the answer is no JSON object: ", text_of(error->text)};
+                                       "the answer is no JSON object: ", text_of(clients->unreadable.text)};
     }
     if (!text_is(answer_text(clients, "status"), "decided")) {
         return (struct client_outcome){CLIENT_UNKNOWN, "the answer's status is not decided"};
     }
-    if (is_set) {
+    if (strcmp(invocation->type, "GET") != 0) {
         return (struct client_outcome){CLIENT_OK};
     }
     const struct json_member *value = json_object_get(&clients->answer, "value");
@@ -396,10 +385,9 @@ static void on_done_http(struct cluster_ask *ask, const struct cluster_answer *a
     struct client_slot *slot = container_of(ask, struct client_slot, ask);
     struct client_outcome outcome = {ask->maybe_done ? CLIENT_UNKNOWN : CLIENT_ERROR, .reason = answer->body};
     char prefix[TARGET_HOST_MAX + 20];
-    struct error error;
 
     if (answer->status == HTTP_OK) {
-        outcome = read_decision(slot->client->clients, slot->invocation.command.is_set, answer->body, &error);
+        outcome = clients_read_decision(slot->client->clients, &slot->invocation, answer->body);
     } else if (answer->error != NULL) {
         outcome.reason = text_of(answer->error->text);
     } else {
@@ -409,7 +397,7 @@ static void on_done_http(struct cluster_ask *ask, const struct cluster_answer *a
     clients_end_slot(slot, &outcome, answer->error != NULL);
 }
 
-/* Uses the message format of parts 1 to 4. */
+/* The body has the message format of parts 1 to 4. */
 static void send_http(struct client_slot *slot)
 {
     struct clients *clients = slot->client->clients;
@@ -444,8 +432,8 @@ static int open_http(struct lab_client *client, uv_loop_t *loop, struct error *e
     struct buffer targets = {0};
 
     for (unsigned i = 0; i < clients->node_count; i++) {
-        buffer_add_format(&targets, "%s127.0.0.1:%u", i > 0 ? "," : "",
-                          clients->nodes[(client->node + i) % clients->node_count].port);
+        buffer_add_format(&targets, "%s%s", i > 0 ? "," : "",
+                          clients->nodes[(client->node + i) % clients->node_count].address);
     }
     int code = http_cluster_open(&client->cluster, loop, buffer_string(&targets), "PROPOSERS", error);
     client->cluster.try_ms = clients->options->timeout_ms / ATTEMPTS + 1;
@@ -507,20 +495,17 @@ int clients_open(struct clients *clients, struct group *group, struct error *err
     const struct run_options *options = group->options;
     unsigned standard_slots = options->rate > 0 ? 1 : FULL_SPEED_SLOTS;
 
-    clients->group = group;
-    clients->options = options;
     clients->protocol = protocols[group->plan->users];
-    workload_init(&clients->workload, options->writers, options->operations, options->keys,
-                  options->network.seed);
-    clients->workload.reads = options->reads;
+    clients->workload = (struct workload){options->writers, options->operations, options->keys,
+                                          options->reads, options->network.seed};
     clients->nodes = group->members; /* the members that serve clients come first */
     while (clients->node_count < group->count &&
-           clients->nodes[clients->node_count].kind == group->plan->asked) {
+           clients->nodes[clients->node_count].kind == clients->nodes[0].kind) {
         clients->node_count++;
     }
     clients->slot_count = options->in_flight > 0 ? options->in_flight : standard_slots;
     clients->items = memory_new_zeroed(options->writers, sizeof *clients->items);
-    int code = group->plan->users != USERS_TYPE ? open_log(clients, error) : 0;
+    int code = clients_open_log(clients, group, error);
     while (code == 0 && clients->count < options->writers) {
         code = add_client(clients, error);
     }
@@ -534,7 +519,7 @@ bool clients_greet(struct clients *clients)
     for (unsigned i = 0; clients->protocol->greet != NULL && i < clients->count; i++) {
         done &= clients->protocol->greet(&clients->items[i]);
     }
-    flush_log(clients);
+    log_flush(&clients->log);
     return done;
 }
 
@@ -544,7 +529,7 @@ void clients_turn(struct clients *clients, uint64_t elapsed_ms)
     for (unsigned i = 0; i < clients->count; i++) {
         clients->protocol->turn(&clients->items[i]);
     }
-    flush_log(clients);
+    log_flush(&clients->log);
 }
 
 void clients_settle(struct clients *clients)
@@ -573,7 +558,7 @@ void clients_free(struct clients *clients)
     if (clients->hub.context != NULL) {
         zmq_hub_close(&clients->hub);
     }
-    if (clients->has_log) {
+    if (clients->group != NULL) {
         clients->log.options.node = "lab";
         log_close(&clients->log);
     }

@@ -17,6 +17,7 @@
 #include "common/json.h"
 #include "common/lab/plan/workload.h"
 #include "common/lab/run/group.h"
+#include "common/log.h"
 #include "common/net/grpc/grpc_client.h"
 #include "common/net/http/http_cluster.h"
 #include "common/net/zmq/zmq_socket.h"
@@ -27,7 +28,7 @@ struct invocation {
     const char *type; /* "SET", "GET", or the chat's service */
     struct uuid uuid;
     struct workload_command command;
-    uint64_t started_ns; /* uv_hrtime */
+    uint64_t started_ns; /* from uv_hrtime */
 };
 
 /* A slot has at most one open request. The log shows each slot as a separate client. */
@@ -45,13 +46,13 @@ struct lab_client {
     unsigned number;           /* from 0 */
     unsigned node;             /* the index of its own node */
     struct client_slot *slots; /* owned */
-    unsigned share;            /* its number of commands */
-    unsigned begun;            /* of these */
-    unsigned timeouts;         /* in a row, since clients_settle */
-    uint64_t timed_out_ns;     /* the time of the latest one */
+    unsigned share;            /* the number of commands that it must send */
+    unsigned begun;            /* the number of commands that it has begun */
+    unsigned timeouts;         /* consecutive timeouts since clients_settle */
+    uint64_t timed_out_ns;     /* the time of the latest timeout */
     bool gave_up;
 
-    struct grpc_client connections[2]; /* to its own node and, if SETs go elsewhere, to the first */
+    struct grpc_client connections[2]; /* to its own node and, if SETs go elsewhere, to node1 */
     unsigned connection_count;
     struct http_cluster cluster;
     struct chat_links *chat; /* owned */
@@ -68,17 +69,17 @@ struct clients {
     unsigned count;
     unsigned slot_count; /* of each client */
     struct log log;
-    char log_path[4200];
-    bool has_log;
+    char log_path[PATH_MAX];
     struct zmq_hub hub; /* open if it has a context */
 
-    /* Reused memory for requests and answers: */
+    /* Requests and answers reuse this memory. */
     struct json_object answer, value;
     struct buffer message, json;
+    struct error unreadable;
 
     uint64_t elapsed_ms;
     unsigned done;       /* commands that have ended or were given up */
-    unsigned sets_done;  /* answered ok */
+    unsigned sets_done;  /* SETs that were answered with ok */
     uint64_t settled_ns; /* the time of clients_settle, or 0 */
     bool closing;
 };
@@ -101,7 +102,7 @@ void clients_close(struct clients *clients);
 /* Closes the log and frees the memory, once the loop has ended. Zeroed clients may be freed, too. */
 void clients_free(struct clients *clients);
 
-/* ---- for the protocols ---- */
+/* ---- for the protocols, and for the clients of `lab live` ---- */
 
 /* The operations of a protocol. Only `turn` is required. */
 struct clients_protocol {
@@ -122,20 +123,29 @@ enum client_status { CLIENT_OK, CLIENT_ERROR, CLIENT_UNKNOWN };
 
 struct client_outcome {
     enum client_status status;
-    const char *prefix; /* of the reason; may be NULL */
-    struct text reason; /* unless the status is ok */
+    const char *prefix; /* precedes the reason in the log; may be NULL */
+    struct text reason; /* why the status is not ok */
     int64_t seq, epoch; /* 0 where the answer has none */
     struct text value;  /* the result of a GET as canonical JSON, if any */
 };
 
+/* Opens only the log, without a workload or connections. */
+int clients_open_log(struct clients *clients, struct group *group, struct error *error);
+
 /* As log_begin, in the name of a client. */
 bool clients_log_begin(struct clients *clients, enum log_level level, const char *client, const char *event);
 
-/* Also starts the clock of the invocation. */
+/* Logs `invoke`, and starts the clock of the invocation. */
 void clients_log_invoke(struct clients *clients, struct invocation *invocation, const char *sender);
 
 void clients_log_complete(struct clients *clients, const struct invocation *invocation,
                           const struct client_outcome *outcome);
+
+/* These parse a node's gRPC reply and a proposer's HTTP answer. The outcome's texts are valid until the next call. */
+struct client_outcome clients_read_reply(struct clients *clients, const struct invocation *invocation,
+                                         struct text reply);
+struct client_outcome clients_read_decision(struct clients *clients, const struct invocation *invocation,
+                                            struct text body);
 
 /* Begins the client's commands that are due, as far as it has free slots. */
 void clients_send_due(struct lab_client *client);

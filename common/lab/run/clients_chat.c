@@ -12,6 +12,7 @@
  *   deliver, discard  message_uuid sender_id command_type key value seq epoch ordem_local */
 #include "common/clock.h"
 #include "common/container_of.h"
+#include "common/file.h"
 #include "common/lab/run/clients.h"
 #include "common/memory.h"
 #include "common/random.h"
@@ -35,7 +36,7 @@ struct chat_user {
     struct chat_link link; /* ZMQ_DEALER at the broker: [][question], [][answer] */
     struct client_slot *slot;
     struct invocation greeting; /* a login, or the creation of a channel */
-    unsigned greeted;           /* answered greetings */
+    unsigned greeted;           /* the number of greetings that have succeeded */
     struct invocation *asking;  /* the open request, or NULL */
     struct buffer question;     /* encoded, for retries */
     uint64_t again_ms, deadline_ms;
@@ -46,7 +47,7 @@ struct chat_user {
 struct chat_links {
     const struct lab_client *client;
     struct chat_link listener; /* ZMQ_SUB at the proxy: [topic][publication] */
-    int64_t last_seq;          /* the highest one that the listener received */
+    int64_t last_seq;          /* the highest seq that the listener has received */
     int64_t deliveries;
     struct chat_user users[]; /* one for each slot */
 };
@@ -56,14 +57,12 @@ struct chat_links {
 static int link_open(struct chat_link *link, struct clients *clients, int type, const char *member,
                      struct error *error)
 {
-    char endpoint[ZMQ_ENDPOINT_LENGTH];
-
     if (zmq_socket_open(&link->socket, &clients->hub, &(struct zmq_options){.type = type}, error) != 0) {
         return error->code;
     }
     link->clients = clients;
-    snprintf(endpoint, sizeof endpoint, "tcp://127.0.0.1:%u", group_find(clients->group, member)->port);
-    return zmq_socket_connect(&link->socket, endpoint, error);
+    return zmq_socket_connect(&link->socket, PATH_OF("tcp://%s", group_find(clients->group, member)->address),
+                              error);
 }
 
 static void link_close(struct chat_link *link)
@@ -168,8 +167,8 @@ static int open_listener(struct lab_client *client, struct error *error)
 
 /* ---- requests ---- */
 
-#define ATTEMPT_MS     500 /* until a retry without an answer */
-#define TOO_EARLY_MS   100 /* until a retry after "no primary" */
+#define ATTEMPT_MS     500 /* a request without an answer is repeated after this time */
+#define TOO_EARLY_MS   100 /* a request is repeated this long after the answer "no primary" */
 #define GREETING_MS    30000
 #define PRIVATE_EACH   5 /* every fifth message is private */
 #define NO_SERVER_WORD "no server takes questions now"
@@ -235,7 +234,7 @@ static void end(struct chat_user *user, enum client_status status, struct text r
     user->asking = NULL;
     if (invocation == &user->greeting) {
         clients_log_complete(user->link.clients, invocation, &outcome);
-        user->greeted += status == CLIENT_OK; /* otherwise it is repeated */
+        user->greeted += status == CLIENT_OK; /* a failed greeting is repeated */
     } else {
         clients_end_slot(user->slot, &outcome, status == CLIENT_UNKNOWN);
     }

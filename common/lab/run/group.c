@@ -5,6 +5,8 @@
 #include "common/directory.h"
 #include "common/document.h"
 #include "common/file.h"
+#include "common/lab/try/try_build.h"
+#include "common/log.h"
 #include "common/memory.h"
 #include "common/net/amqp/amqp_library.h"
 #include "common/net/amqp/amqp_url.h"
@@ -17,280 +19,277 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define TURN_MS 5
 #define STOP_MS 10000 /* a member that has not exited by then is killed */
 
-#define CLOCK_DRIFT_MS 150 /* the error that clock synchronisation must correct */
-
-/* ---- the members' settings ---- */
-
-void group_tell(struct group *group, const char *format, ...)
-{
-    va_list arguments;
-    char *variable;
-
-    va_start(arguments, format);
-    if (vasprintf(&variable, format, arguments) < 0) {
-        abort();
-    }
-    va_end(arguments);
-    for (size_t i = 0; i < group->count; i++) {
-        environment_add(&group->members[i].environment, "%s", variable);
-    }
-    free(variable);
-}
-
-static void data_path(const struct group *group, const struct member *member, char *out, size_t size)
-{
-    bool shared = group->plan->shares && member->kind == group->plan->applies;
-
-    snprintf(out, size, "%s/%s.data", group->options->directory, shared ? "shared" : member->name);
-}
-
-static bool is_udp_port_taken(uint16_t port)
-{
-    const struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port)};
-    int probe = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-
-    bool taken = bind(probe, (const struct sockaddr *)&address, sizeof address) != 0 && errno == EADDRINUSE;
-    close(probe);
-    return taken;
-}
+/* ---- the settings of all members ---- */
 
 /* A random address and an unused port keep runs apart, and datagrams stay on this machine. The user's settings win. */
-static void add_multicast(struct group *group)
+static void add_multicast(struct environment *all)
 {
     if (config_text("MULTICAST_GROUP", NULL) == NULL && config_text("MULTICAST_PORT", NULL) == NULL) {
         struct random random = {random_hash(text_of(uuid_new().text))};
-        uint16_t port;
+        unsigned port;
         do {
-            port = (uint16_t)(20000 + random_below(&random, 40000));
-        } while (is_udp_port_taken(port));
-        group_tell(group, "MULTICAST_GROUP=239.255.%u.%u", port % 256U,
-                   1 + (unsigned)random_below(&random, 254));
-        group_tell(group, "MULTICAST_PORT=%u", port);
+            port = 20000 + (unsigned)random_below(&random, 40000);
+        } while (ports_try(SOCK_DGRAM, (struct in_addr){INADDR_ANY}, port) == EADDRINUSE);
+        environment_add(all, "MULTICAST_GROUP=239.255.%u.%u", port % 256,
+                        1 + (unsigned)random_below(&random, 254));
+        environment_add(all, "MULTICAST_PORT=%u", port);
     }
-    group_tell(group, "MULTICAST_INTERFACE=%s", config_text("MULTICAST_INTERFACE", "lo"));
+    environment_add(all, "MULTICAST_INTERFACE=%s", config_text("MULTICAST_INTERFACE", "lo"));
 }
 
-/* The port on which other members call it. */
-static uint16_t inner_port_of(const struct group *group, const struct member *member)
+/* The port on which other members call this one. */
+static unsigned inner_port_of(const struct member *member)
 {
-    return (uint16_t)(member->port +
-                      (part_plan_settings(member->kind)->inner_port != NULL ? group->count : 0));
+    return member->port + (member_settings[member->kind].inner_port != NULL ? member->group->count : 0);
 }
 
-/* Sets each member's ports, clock offset and data folder. */
-static int add_services(struct group *group, struct error *error)
+/* Lists the members of one kind: "MEMBERS=node1,node2", or "ACCEPTORS=127.0.0.1:9001,127.0.0.1:9002". */
+static void add_list(struct group *group, enum member_kind kind)
 {
-    int code = 0;
-
-    for (size_t i = 0; code == 0 && i < group->count; i++) {
-        struct member *member = &group->members[i];
-        const struct member_settings *settings = part_plan_settings(member->kind);
-        if (settings->port != NULL) {
-            environment_add(&member->environment, "%s=127.0.0.1", settings->host);
-            environment_add(&member->environment, "%s=%u", settings->port, member->port);
-        }
-        if (settings->inner_port != NULL) {
-            environment_add(&member->environment, "%s=%u", settings->inner_port,
-                            inner_port_of(group, member));
-        }
-        if (settings->clock_drift != NULL) { /* 0, 150, -150, 0, … */
-            environment_add(&member->environment, "%s=%d", settings->clock_drift,
-                            ((int)(member->number % 3) - 1) * CLOCK_DRIFT_MS);
-        }
-        char data[4200];
-        data_path(group, member, data, sizeof data);
-        environment_add(&member->environment, "DATA_DIR=%s", data);
-        code = directory_remove(data, error);
-    }
-    return code;
-}
-
-/* Lists the members of one kind: "ACCEPTORS=127.0.0.1:9001,127.0.0.1:9002". */
-static void add_addresses(struct group *group, enum member_kind kind)
-{
-    const struct member_settings *settings = part_plan_settings(kind);
-    struct buffer list = {0};
+    const struct member_settings *settings = &member_settings[kind];
+    struct buffer names = {0};
+    struct buffer addresses = {0};
 
     for (size_t i = 0; i < group->count; i++) {
         const struct member *member = &group->members[i];
+        const char *comma = names.length > 0 ? "," : "";
         if (member->kind == kind) {
-            buffer_add_format(&list, "%s%s%s127.0.0.1:%u", list.length > 0 ? "," : "",
-                              settings->named ? member->name : "", settings->named ? "=" : "",
-                              inner_port_of(group, member));
+            buffer_add_format(&names, "%s%s", comma, member->name);
+            buffer_add_format(&addresses, "%s%s%s127.0.0.1:%u", comma, settings->named ? member->name : "",
+                              settings->named ? "=" : "", inner_port_of(member));
         }
     }
-    if (settings->addresses != NULL && list.length > 0) {
-        group_tell(group, "%s=%.*s", settings->addresses, (int)list.length, list.bytes);
+    if (names.length > 0 && kind == MEMBER_NODE) {
+        environment_add(&group->environment, "MEMBERS=%s", buffer_string(&names));
+    } else if (names.length > 0 && settings->addresses != NULL) {
+        environment_add(&group->environment, "%s=%s", settings->addresses, buffer_string(&addresses));
     }
-    buffer_free(&list);
+    buffer_free(&names);
+    buffer_free(&addresses);
 }
 
-/* Returns the --program of a node, or NULL. */
-static const char *find_rule(const struct run_options *options, const char *node)
+static void add_settings(struct group *group)
 {
+    const struct fault_settings *network = &group->options->network;
+    struct environment *all = &group->environment;
+
+    environment_add(all, "LOG_FILE_MB=0"); /* the judge needs whole logs */
+    environment_add(all, "LOG_LEVEL=debug");
+    environment_add(all, "LOG_FORMAT=text");
+    environment_add(all, "NET_DELAY_MS=%u-%u", network->delay_min_ms, network->delay_max_ms);
+    environment_add(all, "NET_LOSS=%.17g", network->loss);
+    environment_add(all, "NET_DUPLICATE=%.17g", network->duplicate);
+    if (network->reorder > 0) {
+        environment_add(all, "NET_REORDER=%.17g", network->reorder);
+    }
+    environment_add(all, "NET_SEED=%" PRIu64, network->seed);
+    if (group->is_steered || schedule_has(&group->options->schedule, SCHEDULE_PARTITION)) {
+        environment_add(all, "NET_FAULTS_FILE=%s", group->faults_path);
+    }
+    for (enum member_kind kind = 0; kind < MEMBER_KINDS; kind++) {
+        add_list(group, kind);
+    }
+    if (group->plan->users == USERS_TYPE) {
+        add_multicast(all);
+    }
+    if (group->plan->has_broker) { /* the suffix separates runs on a shared broker */
+        snprintf(group->suffix, sizeof group->suffix, ".%.8s", uuid_new().text);
+        environment_add(all, "AMQP_URL=%s", group->host->url);
+        environment_add(all, "QUEUE_SUFFIX=%s", group->suffix);
+    }
+    if (group->plan->setting != NULL) {
+        environment_add(all, "%s", group->plan->setting);
+    }
+}
+
+/* ---- the settings of one member ---- */
+
+#define CLOCK_DRIFT_MS 150 /* the error that clock synchronisation must correct */
+
+/* The member's data folder is NAME.data. */
+static const char *data_name(const struct member *member)
+{
+    const struct part_plan *plan = member->group->plan;
+
+    return plan->shares && member->kind == plan->applies ? "shared" : member->name;
+}
+
+static int remove_data(const struct member *member, struct error *error)
+{
+    return directory_remove(PATH_OF("%s/%s.data", member->group->options->directory, data_name(member)),
+                            error);
+}
+
+/* Returns the --program of a member, or NULL. */
+static const char *find_rule(const struct member *member)
+{
+    const struct run_options *options = member->group->options;
     const char *found = NULL;
 
-    for (unsigned i = 0; i < options->program_count; i++) {
+    for (unsigned i = 0; member->kind == MEMBER_NODE && i < options->program_count; i++) {
         const char *program = options->programs[i];
         size_t name = strspn(program, "abcdefghijklmnopqrstuvwxyz0123456789");
         if (strncmp(program, "node", 4) != 0 || program[name] != '=') {
             found = program;
-        } else if (strlen(node) == name && strncmp(program, node, name) == 0) {
+        } else if (text_is((struct text){program, name}, member->name)) {
             found = program + name + 1;
         }
     }
     return found;
 }
 
-/* Gives the nodes of parts 1 to 4 each other's names, and their --program. */
-static void add_node_settings(struct group *group)
+/* The caller frees the result. */
+static struct environment environment_of(const struct member *member)
 {
-    struct buffer list = {0};
-    size_t count = 0;
+    const struct group *group = member->group;
+    const struct member_settings *settings = &member_settings[member->kind];
+    struct environment own = {0};
 
-    for (; count < group->count && group->members[count].kind == MEMBER_NODE; count++) {
-        buffer_add_format(&list, "%s%s", count > 0 ? "," : "", group->members[count].name);
+    if (settings->numbered_id) {
+        environment_add(&own, "NODE_ID=%u", member->number);
+    } else {
+        environment_add(&own, "NODE_ID=%s", member->name);
     }
-    for (struct member *node = group->members; node < group->members + count; node++) {
-        const char *rule = find_rule(group->options, node->name);
-        environment_add(&node->environment, "MEMBERS=%.*s", (int)list.length, list.bytes);
-        if (rule != NULL && node->program == NULL) { /* build/PART-program calls that program */
-            char path[sizeof group->program + 10];
-            snprintf(path, sizeof path, "%s-program", group->program);
-            node->program = memory_copy_text(path, strlen(path));
-            environment_add(&node->environment, RULE_PROGRAM_VARIABLE "=%s", rule);
-        }
+    environment_add(&own, "LOG_FILE=%s", member->log_path);
+    for (size_t i = 0; i < group->environment.count; i++) {
+        environment_add(&own, "%s", group->environment.variables[i]);
     }
-    buffer_free(&list);
-}
-
-static void add_network(struct group *group)
-{
-    const struct fault_settings *network = &group->options->network;
-
-    group_tell(group, "NET_DELAY_MS=%u-%u", network->delay_min_ms, network->delay_max_ms);
-    group_tell(group, "NET_LOSS=%.17g", network->loss);
-    group_tell(group, "NET_DUPLICATE=%.17g", network->duplicate);
-    if (network->reorder > 0) {
-        group_tell(group, "NET_REORDER=%.17g", network->reorder);
+    if (find_rule(member) != NULL) {
+        environment_add(&own, RULE_PROGRAM_VARIABLE "=%s", find_rule(member));
     }
-    group_tell(group, "NET_SEED=%" PRIu64, network->seed);
-    if (schedule_has(&group->options->schedule, SCHEDULE_PARTITION)) {
-        group_tell(group, "NET_FAULTS_FILE=%s", group->faults_path);
+    if (group->plan->users == USERS_TYPE) { /* Parte 1 has no ports and no data */
+        return own;
     }
-}
-
-static int add_settings(struct group *group, struct error *error)
-{
-    const struct part_plan *plan = group->plan;
-
-    group_tell(group, "LOG_FILE_MB=0"); /* the judge needs whole logs */
-    group_tell(group, "LOG_LEVEL=debug");
-    group_tell(group, "LOG_FORMAT=text");
-    add_network(group);
-    add_node_settings(group);
-    if (plan->users == USERS_TYPE) {
-        add_multicast(group);
-        return 0;
+    if (settings->port != NULL) {
+        environment_add(&own, "%s=127.0.0.1", settings->host);
+        environment_add(&own, "%s=%u", settings->port, member->port);
     }
-    if (plan->has_broker) { /* the suffix separates runs on a shared broker */
-        snprintf(group->suffix, sizeof group->suffix, ".%.8s", uuid_new().text);
-        group_tell(group, "AMQP_URL=%s", group->host->url);
-        group_tell(group, "QUEUE_SUFFIX=%s", group->suffix);
+    if (settings->inner_port != NULL) {
+        environment_add(&own, "%s=%u", settings->inner_port, inner_port_of(member));
     }
-    if (add_services(group, error) != 0) {
-        return error->code;
+    if (settings->clock_drift != NULL) { /* 0, 150, -150, 0, … */
+        environment_add(&own, "%s=%d", settings->clock_drift,
+                        ((int)(member->number % 3) - 1) * CLOCK_DRIFT_MS);
     }
-    for (enum member_kind kind = 0; kind < MEMBER_KINDS; kind++) {
-        add_addresses(group, kind);
-    }
-    for (const char *const *setting = plan->settings; setting != NULL && *setting != NULL; setting++) {
-        group_tell(group, "%s", *setting);
-    }
-    return 0;
+    environment_add(&own, "DATA_DIR=%s/%s.data", group->options->directory, data_name(member));
+    return own;
 }
 
 /* Prints a setting, and hides the passwords in AMQP_URL. */
-static void print_setting(const char *setting, FILE *out)
+static void print_setting(const char *setting)
 {
     const char *rest = setting;
     bool is_url = strncmp(setting, "AMQP_URL=", 9) == 0;
 
-    fputs("  ", out);
+    fputs("  ", stderr);
     while (is_url && strstr(rest, "//") != NULL) {
         const char *user = strstr(rest, "//") + 2;
         const char *end = user + strcspn(user, "/,");
         const char *at = memrchr(user, '@', (size_t)(end - user));
         const char *colon = at != NULL ? memchr(user, ':', (size_t)(at - user)) : NULL;
         if (colon != NULL) {
-            fprintf(out, "%.*s:***", (int)(colon - rest), rest);
+            fprintf(stderr, "%.*s:***", (int)(colon - rest), rest);
             rest = at;
         }
-        fprintf(out, "%.*s", (int)(end - rest), rest);
+        fprintf(stderr, "%.*s", (int)(end - rest), rest);
         rest = end;
     }
-    fprintf(out, "%s\n", rest);
+    fprintf(stderr, "%s\n", rest);
 }
 
-void member_print_environment(const struct member *member, FILE *out)
+void group_print_environment(const struct group *group)
 {
-    fprintf(out, _("%s was started with:\n"), member->name);
-    for (size_t i = 0; i < member->environment.count; i++) {
-        print_setting(member->environment.variables[i], out);
+    const struct member *member = group->blamed != NULL ? group->blamed : &group->members[0];
+    struct environment environment = environment_of(member);
+
+    fprintf(stderr, _("%s was started with:\n"), member->name);
+    for (size_t i = 0; i < environment.count; i++) {
+        print_setting(environment.variables[i]);
     }
+    environment_free(&environment);
 }
 
 /* ---- starting ---- */
 
-static void on_end(struct guard *guard)
+static void report_crash(struct group *group, const struct member *member)
 {
-    struct member *member = container_of(guard, struct member, guard);
-    struct group *group = member->group;
+    struct error error;
 
-    member->exited = true;
-    group->running--;
-    if (group->on_exit != NULL && !group->stopping) {
-        group->on_exit(group, member);
+    if (member->guard.end_signal != 0) {
+        error_set(&error, ERROR_PROCESS, "%s ended before it was asked to (signal %d): see %.200s",
+                  member->name, member->guard.end_signal, member->screen_path);
+    } else {
+        error_set(&error, ERROR_PROCESS, "%s ended before it was asked to (status %" PRId64 "): see %.200s",
+                  member->name, member->guard.end_status, member->screen_path);
+    }
+    if (group->on_crash != NULL) {
+        group->on_crash(group, &error);
+    } else if (group->host->error.code == ERROR_NONE) {
+        group->host->error = error;
+        group->blamed = member;
     }
 }
 
-int member_explain_exit(const struct member *member, struct error *error)
+static void on_end(struct guard *guard)
 {
-    if (member->guard.end_signal != 0) {
-        return error_set(error, ERROR_PROCESS, "%s ended before it was asked to (signal %d): see %.200s",
-                         member->name, member->guard.end_signal, member->screen_path);
+    struct member *member = container_of(guard, struct member, guard);
+
+    member->exited = true;
+    member->group->running--;
+    if (!member->killed && !member->group->stopping) {
+        report_crash(member->group, member);
     }
-    return error_set(error, ERROR_PROCESS, "%s ended before it was asked to (status %" PRId64 "): see %.200s",
-                     member->name, member->guard.end_status, member->screen_path);
 }
 
 static void add_member(struct group *group, const struct part_member *what)
 {
-    const char *directory = group->options->directory;
     struct member *member = &group->members[group->count++];
 
     member->group = group;
-    member->port = (uint16_t)(group->ports.first + group->count - 1);
     member->guard.on_end = on_end;
     member->kind = what->kind;
     member->number = what->number;
     member->role = what->role;
+    member->port = (uint16_t)(group->ports.first + group->count - 1);
     memcpy(member->name, what->name, sizeof member->name);
-    snprintf(member->log_path, sizeof member->log_path, "%s/%s.jsonl", directory, what->name);
-    snprintf(member->screen_path, sizeof member->screen_path, "%s/%s.screen.txt", directory, what->name);
-    if (part_plan_settings(what->kind)->numbered_id) {
-        environment_add(&member->environment, "NODE_ID=%u", member->number);
-    } else {
-        environment_add(&member->environment, "NODE_ID=%s", member->name);
+    snprintf(member->address, sizeof member->address, "127.0.0.1:%u", member->port);
+    path_format(member->log_path, "%s/%s.jsonl", group->options->directory, what->name);
+    path_format(member->screen_path, "%s/%s.screen.txt", group->options->directory, what->name);
+}
+
+int group_make(const char *target, struct error *error)
+{
+    char sources[PATH_MAX];
+
+    if (!try_find_sources(sources, sizeof sources)) {
+        return error_set(error, ERROR_FILE,
+                         "a rule of your own needs Ordem's sources: run lab in their folder");
     }
-    environment_add(&member->environment, "LOG_FILE=%s", member->log_path);
+    return try_make(sources, target) ? 0 : error_set(error, ERROR_PROCESS, "the rule does not compile");
+}
+
+_Static_assert(RUN_BROKERS_MAX <= BROKER_NODES_MAX, "a private broker has room for the nodes of --brokers");
+
+/* A run needs a private broker only for a cluster, or to kill or pause it. */
+static int wait_for_broker(struct run_host *host, const struct run_options *options, struct error *error)
+{
+    bool is_private = options->brokers > 1;
+
+    for (size_t i = 0; i < options->schedule.count; i++) {
+        is_private |= part_plan_broker(options->schedule.events[i].target) > 0;
+    }
+    run_host_find_broker(host, is_private ? options->brokers : 0);
+    while (run_host_await_broker(host)) {
+    }
+    *error = host->error;
+    return host->interrupts > 0 ? RUN_INTERRUPTED : (int)error->code;
 }
 
 int group_open(struct group *group, struct run_host *host, const struct run_options *options,
@@ -308,13 +307,16 @@ int group_open(struct group *group, struct run_host *host, const struct run_opti
     group->plan = plan;
     if (run_find_program(plan, group->program, sizeof group->program, error) != 0 ||
         directory_make(options->directory, "--out", error) != 0 ||
+        (options->program_count > 0 && group_make(PATH_OF("build/%s-program", plan->name), error) != 0) ||
         (plan->users != USERS_TYPE && ports_hold(&group->ports, 2 * (unsigned)count, 1, error) != 0)) {
         return error->code;
     }
+    int code = plan->has_broker ? wait_for_broker(host, options, error) : 0;
+    if (code != 0) {
+        return code;
+    }
     run_remove_old_logs(options);
-    snprintf(group->log_path, sizeof group->log_path, "%s/lab.jsonl", options->directory);
-    snprintf(group->faults_path, sizeof group->faults_path, "%s/faults.json", options->directory);
-    unlink(group->faults_path);
+    path_format(group->faults_path, "%s/faults.json", options->directory);
     group->members = memory_new_zeroed(count, sizeof *group->members);
     while (part_plan_member(plan, options->members, group->count, &what)) {
         add_member(group, &what);
@@ -322,20 +324,21 @@ int group_open(struct group *group, struct run_host *host, const struct run_opti
     return 0;
 }
 
+/* A node with a --program runs build/PART-program, which calls that program. */
 static int start(struct member *member, int flags, struct error *error)
 {
-    const char *words[] = {member->program != NULL ? member->program : member->group->program, member->role,
-                           NULL};
-    int code = guard_start(&member->guard, &member->group->host->loop, words,
-                           &(struct guard_options){.environment = &member->environment,
-                                                   .answers = member->answers_path,
-                                                   .output = member->screen_path,
-                                                   .flags = flags},
-                           error);
+    struct group *group = member->group;
+    const char *words[] = {PATH_OF("%s%s", group->program, find_rule(member) != NULL ? "-program" : ""),
+                           member->role, NULL};
+    struct environment environment = environment_of(member);
+    const struct guard_options options = {&environment, .answers = member->answers_path,
+                                          .output = member->screen_path, .flags = flags};
+    int code = guard_start(&member->guard, &group->host->loop, words, &options, error);
 
+    environment_free(&environment);
     if (code == 0) {
         member->ready = member->exited = member->killed = member->paused = false;
-        member->group->running++;
+        group->running++;
     }
     return code;
 }
@@ -345,28 +348,27 @@ static int restart(struct member *member, struct error *error)
     struct stat status;
 
     member->read_to = stat(member->log_path, &status) == 0 ? (uint64_t)status.st_size : 0;
-    member->seq = member->epoch = member->reign = 0;
+    member->seq = member->epoch = member->leads_in = 0;
     member->sends = 0;
     return start(member, O_APPEND, error);
 }
 
 int group_start(struct group *group, struct error *error)
 {
-    int code = add_settings(group, error);
+    int code = group_write_faults(group, error);
 
+    add_settings(group);
     for (size_t i = 0; code == 0 && i < group->count; i++) {
         unlink(group->members[i].log_path); /* members append to their logs */
+        code = remove_data(&group->members[i], error);
+    }
+    for (size_t i = 0; code == 0 && i < group->count; i++) {
         code = start(&group->members[i], O_TRUNC, error);
     }
     return code;
 }
 
 /* ---- following the logs ---- */
-
-static bool starts_with(struct text text, const char *start)
-{
-    return text.length >= strlen(start) && memcmp(text.bytes, start, strlen(start)) == 0;
-}
 
 /* Returns the number after `name` (quoted, with its colon), or 0. */
 static int64_t number_of(struct text line, const char *name)
@@ -383,21 +385,21 @@ static void read_line(struct member *member, struct text line)
     const char *start = found != NULL ? found + strlen(name) : line.bytes + line.length;
     struct text event = {start, (size_t)(line.bytes + line.length - start)};
 
-    member->has_news |= !starts_with(event, "fault\"");
-    if (starts_with(event, "deliver\"") || starts_with(event, "recover\",\"seq\"")) {
+    member->has_news |= !text_skip(&event, "fault\"");
+    if (text_skip(&event, "deliver\"") || text_skip(&event, "recover\",\"seq\"")) {
         int64_t seq = number_of(line, "\"seq\":");
         member->seq = seq > 0 ? seq : number_of(line, "\"ordem_local\":");
         member->epoch = number_of(line, "\"epoch\":");
-    } else if (starts_with(event, "recover\",\"installed_seq\"")) {
+    } else if (text_skip(&event, "recover\",\"installed_seq\"")) {
         member->seq = number_of(line, "\"installed_seq\":");
-    } else if (starts_with(event, "send\"")) {
+    } else if (text_skip(&event, "send\"")) {
         member->sends++;
-    } else if (starts_with(event, "elect\",\"state\":\"leads\"") || /* the chat */
-               starts_with(event, "elect\",\"epoch\":")) {          /* Paxos */
-        member->reign = number_of(line, "\"epoch\":");
-    } else if (starts_with(event, "step_down\"")) {
-        member->reign = 0;
-    } else if (starts_with(event, "ready\"")) {
+    } else if (text_skip(&event, "elect\",\"state\":\"leads\"") || /* the chat */
+               text_skip(&event, "elect\",\"epoch\":")) {          /* Paxos */
+        member->leads_in = number_of(line, "\"epoch\":");
+    } else if (text_skip(&event, "step_down\"")) {
+        member->leads_in = 0;
+    } else if (text_skip(&event, "ready\"")) {
         member->ready = true;
     }
 }
@@ -446,22 +448,6 @@ bool group_is_busy(struct group *group)
     return busy;
 }
 
-static unsigned count_ready(const struct group *group)
-{
-    unsigned count = 0;
-
-    for (size_t i = 0; i < group->count; i++) {
-        count += group->members[i].ready;
-    }
-    return count;
-}
-
-void group_draw_progress(const struct group *group)
-{
-    progress_draw(&group->host->progress, _("starting the nodes"), count_ready(group),
-                  (unsigned)group->count);
-}
-
 /* Returns true if the member takes part in elections now. */
 static bool may_lead(const struct member *member)
 {
@@ -475,7 +461,8 @@ const struct member *group_leader(struct group *group)
     group_look(group);
     for (size_t i = 0; i < group->count; i++) {
         const struct member *member = &group->members[i];
-        if (may_lead(member) && member->reign > 0 && (leader == NULL || member->reign > leader->reign)) {
+        if (may_lead(member) && member->leads_in > 0 &&
+            (leader == NULL || member->leads_in > leader->leads_in)) {
             leader = member;
         }
     }
@@ -495,21 +482,62 @@ static const struct member *first_follower(struct group *group)
     return NULL;
 }
 
+const struct member *group_find_unready(const struct group *group)
+{
+    for (size_t i = 0; i < group->count; i++) {
+        if (!group->members[i].ready && !group->members[i].killed) {
+            return &group->members[i];
+        }
+    }
+    return NULL;
+}
+
 bool group_is_ready(struct group *group)
 {
     group_look(group);
-    return count_ready(group) == group->count &&
+    return group_find_unready(group) == NULL &&
            (group->plan->leader_alias == NULL || group_leader(group) != NULL);
+}
+
+void group_give_up(struct group *group)
+{
+    group->blamed = group_find_unready(group);
+    if (group->blamed == NULL) {
+        error_set(&group->host->error, ERROR_PROCESS, "no leader was elected within %d s: see %.200s",
+                  GROUP_READY_MS / 1000, group->options->directory);
+    } else {
+        error_set(&group->host->error, ERROR_PROCESS, "%s was not ready within %d s: see %.200s",
+                  group->blamed->name, GROUP_READY_MS / 1000, group->blamed->screen_path);
+    }
+}
+
+bool group_wait_until_ready(struct group *group)
+{
+    struct run_host *host = group->host;
+    uint64_t limit_ms = host->time_ms + GROUP_READY_MS;
+
+    while (run_host_turn(host, TURN_MS)) {
+        unsigned ready = 0;
+        for (size_t i = 0; i < group->count; i++) {
+            ready += group->members[i].ready;
+        }
+        progress_draw(&host->progress, _("starting the nodes"), ready, (unsigned)group->count);
+        if (group_is_ready(group)) {
+            return true;
+        }
+        if (host->time_ms > limit_ms) {
+            group_give_up(group);
+        }
+    }
+    return false;
 }
 
 /* An idle process sleeps (S). A busy one is runnable (R), waits for a disk (D) or is stopped (T). */
 static bool is_held_up(const struct member *member)
 {
-    char path[40];
+    FILE *stat = fopen(PATH_OF("/proc/%d/stat", member->guard.process.pid), "re");
     char state = 'S';
 
-    snprintf(path, sizeof path, "/proc/%d/stat", member->guard.process.pid);
-    FILE *stat = fopen(path, "re");
     if (stat != NULL) {
         (void)fscanf(stat, "%*d (%*[^)]) %c", &state); /* pid, name, state */
         fclose(stat);
@@ -539,57 +567,41 @@ struct member *group_find(struct group *group, const char *name)
     return NULL;
 }
 
-void group_type(struct member *member, struct text text)
-{
-    guard_type(&member->guard, text);
-}
-
-static bool is_alias(const char *name, const char *alias)
-{
-    return alias != NULL && strcmp(name, alias) == 0;
-}
-
-static const char *resolve_name(struct group *group, const char *name)
-{
-    const struct part_plan *plan = group->plan;
-    const struct member *member;
-
-    if (is_alias(name, plan->leader_alias) || is_alias(name, plan->leader_other)) {
-        member = group_leader(group);
-    } else if (is_alias(name, plan->follower_alias)) {
-        member = first_follower(group);
-    } else {
-        return is_alias(name, plan->first_alias) ? group->members[0].name : name;
-    }
-    return member != NULL ? member->name : NULL;
-}
-
 bool group_resolve(struct group *group, const char *names, char out[SCHEDULE_TARGET_MAX])
 {
-    char name[SCHEDULE_TARGET_MAX];
+    const struct part_plan *plan = group->plan;
+    char given[SCHEDULE_TARGET_MAX];
 
     out[0] = '\0';
-    while (schedule_next_name(&names, name, sizeof name)) {
-        const char *resolved = resolve_name(group, name);
-        if (resolved == NULL) {
-            out[0] = '\0';
-            return false;
+    while (schedule_next_name(&names, given, sizeof given)) {
+        struct text name = text_of(part_plan_resolve(plan, given));
+        bool is_leader = text_is(name, plan->leader_alias);
+        if (is_leader || text_is(name, plan->follower_alias)) {
+            const struct member *member = is_leader ? group_leader(group) : first_follower(group);
+            if (member == NULL) {
+                out[0] = '\0';
+                return false;
+            }
+            name = text_of(member->name);
         }
-        schedule_add_name(out, text_of(resolved));
+        schedule_add_name(out, name);
     }
     return true;
 }
 
-/* Members read this file again when it changes. */
-static int write_faults(const struct group *group, struct error *error)
+int group_write_faults(const struct group *group, struct error *error)
 {
     cJSON *faults = cJSON_CreateObject();
     struct buffer json = {0};
     int number = 0;
 
+    if (group->is_steered) {
+        cJSON_AddStringToObject(faults, "NET_HOLD", group->hold);
+        cJSON_AddStringToObject(faults, "NET_NEXT", group->next);
+    }
     cJSON_AddStringToObject(faults, "NET_PARTITION", group->partition);
     document_write(&json, faults);
-    if (group->partition[0] != '\0') {
+    if (group->is_steered || group->partition[0] != '\0') {
         number = file_replace(group->faults_path, buffer_text(&json), 0644);
     } else if (unlink(group->faults_path) != 0 && errno != ENOENT) {
         number = errno;
@@ -606,7 +618,7 @@ static int set_partition(struct group *group, const char *side, struct error *er
 
     for (size_t i = 0; length > 0 && length < sizeof group->partition && i < group->count; i++) {
         const struct member *member = &group->members[i];
-        if (!schedule_is_named(side, member->name) && !part_plan_settings(member->kind)->only_forwards) {
+        if (!schedule_is_named(side, member->name) && !member_settings[member->kind].only_forwards) {
             length += (size_t)snprintf(group->partition + length, sizeof group->partition - length, "%c%s",
                                        separator, member->name);
             separator = ',';
@@ -615,27 +627,22 @@ static int set_partition(struct group *group, const char *side, struct error *er
     if (length >= sizeof group->partition) {
         return error_set(error, ERROR_TOO_LONG, "the group has too many members for a partition");
     }
-    return group->write_faults != NULL ? group->write_faults(group, error) : write_faults(group, error);
+    return group_write_faults(group, error);
 }
 
-static int log_action(struct group *group, enum schedule_action action, const char *target,
+static int log_action(const struct group *group, enum schedule_action action, const char *target,
                       struct error *error)
 {
-    const struct log_options options = {.node = "lab",
-                                        .level = LOG_DEBUG,
-                                        .screen = -1,
-                                        .file = group->log_path};
+    const char *path = PATH_OF("%s/lab.jsonl", group->options->directory);
+    struct log log;
+    int code = log_open(&log, &(struct log_options){.node = "lab", .screen = -1, .file = path}, error);
 
-    if (!group->has_log && log_open(&group->log, &options, error) != 0) {
-        return ERROR_FILE;
+    if (log_begin(&log, LOG_INFO, schedule_action_name(action))) {
+        log_string(&log, "target", target);
+        log_end(&log);
     }
-    group->has_log = true;
-    if (log_begin(&group->log, LOG_INFO, schedule_action_name(action))) {
-        log_string(&group->log, "target", target);
-        log_end(&group->log);
-        log_flush(&group->log);
-    }
-    return 0;
+    log_close(&log);
+    return code;
 }
 
 int group_act(struct group *group, enum schedule_action action, const char *target, struct error *error)
@@ -697,7 +704,7 @@ static int log_in(amqp_connection_state_t connection, const struct amqp_url *url
     return reply.reply_type == AMQP_RESPONSE_NORMAL ? 0 : amqp_reason_reply(error, "no login", reply);
 }
 
-/* Deleting a missing queue succeeds. */
+/* Deleting a missing queue or exchange succeeds. */
 static int remove_one(amqp_connection_state_t connection, const char *name, bool is_exchange,
                       struct error *error)
 {
@@ -713,19 +720,16 @@ static int remove_one(amqp_connection_state_t connection, const char *name, bool
 static int remove_all(const struct group *group, amqp_connection_state_t connection, struct error *error)
 {
     const struct part_plan *plan = group->plan;
-    char name[256];
     int code = 0;
 
     for (unsigned i = 0; code == 0 && i < group->options->members[MEMBER_NODE]; i++) {
-        snprintf(name, sizeof name, "node%u%s%s", i + 1, plan->queue_ending, group->suffix);
-        code = remove_one(connection, name, false, error);
+        code = remove_one(connection, PATH_OF("node%u%s%s", i + 1, plan->queue_ending, group->suffix), false,
+                          error);
     }
-    for (size_t i = 0; code == 0 && i < COUNT_OF(plan->queues); i++) {
-        const struct part_queue *queue = &plan->queues[i];
-        if (queue->standard != NULL) {
-            snprintf(name, sizeof name, "%s%s", config_text(queue->variable, queue->standard), group->suffix);
-            code = remove_one(connection, name, queue->is_exchange, error);
-        }
+    for (size_t i = 0; code == 0 && i < COUNT_OF(plan->queues) && plan->queues[i].standard != NULL; i++) {
+        const char *name = config_text(plan->queues[i].variable, plan->queues[i].standard);
+        code =
+            remove_one(connection, PATH_OF("%s%s", name, group->suffix), plan->queues[i].is_exchange, error);
     }
     return code;
 }
@@ -763,76 +767,48 @@ static void group_signal(struct group *group, int number)
     }
 }
 
-/* Time is counted in ticks, so that a suspended machine does not use up the limit. */
-#define TICK_MS 100
-
-static void on_tick(uv_timer_t *timer)
-{
-    *(unsigned *)timer->data += TICK_MS;
-}
-
 int group_stop(struct group *group, bool types_exit, struct error *error)
 {
-    unsigned waited_ms = 0;
-    uv_timer_t tick = {.data = &waited_ms};
+    struct run_host *host = group->host;
+    uint64_t limit_ms = host->time_ms + STOP_MS;
+    unsigned interrupts = host->interrupts > 0 ? 1 : 0;
     int code = 0;
 
     group->stopping = true;
-    if (group->running == 0) {
-        return 0;
-    }
-    unsigned interrupts = group->host->interrupts > 0 ? 1 : 0;
     group_signal(group, SIGCONT);
     for (size_t i = 0; i < group->count; i++) {
         if (types_exit) {
-            group_type(&group->members[i], text_of("EXIT\n"));
+            guard_type(&group->members[i].guard, text_of("EXIT\n"));
         } else {
             guard_signal(&group->members[i].guard, SIGTERM);
         }
     }
-    uv_timer_init(&group->host->loop, &tick);
-    uv_timer_start(&tick, on_tick, TICK_MS, TICK_MS);
     while (group->running > 0) {
-        if (waited_ms > STOP_MS && code == 0) {
+        if (host->time_ms > limit_ms && code == 0) {
             code = error_set(error, ERROR_PROCESS, "%zu members did not exit within %d s and were killed",
                              group->running, STOP_MS / 1000);
         }
-        if (code != 0 || group->host->interrupts > interrupts) {
+        if (code != 0 || host->interrupts > interrupts) {
             group_signal(group, SIGKILL);
         }
-        uv_run(&group->host->loop, UV_RUN_ONCE);
+        run_host_turn(host, TURN_MS);
     }
-    uv_close((uv_handle_t *)&tick, NULL);
-    uv_run(&group->host->loop, UV_RUN_NOWAIT);
     return code;
 }
 
 void group_close(struct group *group)
 {
-    char path[4200];
-
-    group_stop(group, false, NULL);
     if (group->count > 0) {
+        group_stop(group, false, NULL);
         uv_run(&group->host->loop, UV_RUN_NOWAIT); /* closes the handles of a member that failed to start */
     }
     if (group->suffix[0] != '\0' && config_text("AMQP_URL", NULL) != NULL) {
         remove_queues(group);
     }
-    for (size_t i = 0; i < group->count; i++) {
-        struct member *member = &group->members[i];
-        if (!group->keeps_data) {
-            data_path(group, member, path, sizeof path);
-            directory_remove(path, NULL);
-        }
-        environment_free(&member->environment);
-        free(member->program);
+    for (size_t i = 0; !group->keeps_data && i < group->count; i++) {
+        remove_data(&group->members[i], NULL);
     }
-    if (group->has_log) {
-        log_close(&group->log);
-    }
+    environment_free(&group->environment);
     free(group->members);
     ports_release(&group->ports);
-    *group = (struct group){.on_line = group->on_line,
-                            .on_exit = group->on_exit,
-                            .write_faults = group->write_faults};
 }

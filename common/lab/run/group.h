@@ -5,7 +5,8 @@
 
 #include "common/lab/run/run_host.h"
 #include "common/lab/run/run_options.h"
-#include "common/log.h"
+
+#define GROUP_READY_MS 60000 /* the time that members get to start */
 
 struct member {
     struct guard guard;
@@ -14,61 +15,57 @@ struct member {
     enum member_kind kind;
     unsigned number;  /* among its kind, from 1 */
     const char *role; /* the program's first argument */
-    uint16_t port;    /* on which it serves clients */
-    struct environment environment;
-    char log_path[4200], screen_path[4200];
+    uint16_t port;    /* for its clients */
+    char address[24]; /* "127.0.0.1:port" */
+    char log_path[PATH_MAX], screen_path[PATH_MAX];
     const char *answers_path;    /* see guard_options.answers */
-    char *program;               /* replaces the group's; owned, or NULL */
     bool killed, exited, paused; /* since its latest start */
-    bool lost;                   /* killed, and no restart is planned */
+    bool lost;                   /* it was killed, and no restart is planned */
 
-    /* From its log: */
+    /* group_look reads these fields from the member's log. */
     uint64_t read_to;
     bool ready;
-    bool has_news;      /* since group_is_busy */
-    int64_t seq, epoch; /* of its last delivery; a local count if the part has no seq */
-    int64_t reign;      /* the epoch in which it leads, or 0 */
+    bool has_news;      /* it has logged an event since group_is_busy */
+    int64_t seq, epoch; /* of its last delivery; in a part without seq, the number of deliveries */
+    int64_t leads_in;   /* the epoch in which it leads, or 0 */
     unsigned sends;
 };
 
-/* Zeroed at first, except for the callbacks. */
+/* Zeroed at first. After group_open, the owner may change the fields up to `on_crash`. */
 struct group {
+    char program[PATH_MAX];
+    struct environment environment; /* for all members; it overrides the settings of group_start */
+    bool is_steered; /* for `lab live`: the faults file always exists, and includes `hold` and `next` */
+    void (*on_line)(struct group *, struct text line);      /* a log line was read; may be NULL */
+    void (*on_crash)(struct group *, const struct error *); /* if NULL, a crash becomes the host's error */
+
     struct run_host *host;
     const struct run_options *options;
     const struct part_plan *plan;
-    char program[4200];
     struct member *members;
     size_t count, running;
     struct ports ports;
     char suffix[16];                      /* QUEUE_SUFFIX */
-    char faults_path[4200];               /* for NET_FAULTS_FILE */
-    char partition[FAULTS_PARTITION_MAX]; /* "a,b|c", or "" */
-    struct log log;                       /* lab.jsonl, opened by the first group_act */
-    char log_path[4200];
-    bool has_log;
+    char faults_path[PATH_MAX];           /* NET_FAULTS_FILE */
+    char partition[FAULTS_PARTITION_MAX]; /* NET_PARTITION: "a,b|c", or "" */
+    char hold[128], next[128];            /* NET_HOLD and NET_NEXT */
+    const struct member *blamed;          /* the cause of the host's error, or NULL */
     bool stopping;
     bool keeps_data; /* group_close leaves the data folders, for the study of a failure */
-
-    /* Optional: */
-    void (*on_line)(struct group *, struct text line);   /* a log line was read */
-    void (*on_exit)(struct group *, struct member *);    /* not called after group_stop */
-    int (*write_faults)(struct group *, struct error *); /* for a file with more than `partition` */
 };
 
-/* Clears the directory and creates the members, but does not start them. Call group_close after an error, too. */
+/* Finds the program and a broker, clears the directory, and creates the members without starting them. Returns 0,
+ * RUN_INTERRUPTED or an error. Call group_close in any case. */
 int group_open(struct group *group, struct run_host *host, const struct run_options *options,
                struct error *error);
 
-/* Adds "NAME=value" to the environment of all members. It overrides the settings of group_start. */
-void group_tell(struct group *group, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Runs make in Ordem's sources, for a program with a user's rule. */
+int group_make(const char *target, struct error *error);
 
 int group_start(struct group *group, struct error *error);
 
 /* Returns NULL if there is no such member. */
 struct member *group_find(struct group *group, const char *name);
-
-/* Types at a member's prompt. */
-void group_type(struct member *member, struct text text);
 
 /* Copies a list of names, "leader,acceptor-1", and replaces aliases by the members that they mean now. Returns false while
  * one of them is unknown. */
@@ -78,11 +75,11 @@ bool group_resolve(struct group *group, const char *names, char out[SCHEDULE_TAR
  * Restart a member only after it has exited. */
 int group_act(struct group *group, enum schedule_action action, const char *target, struct error *error);
 
-/* Describes an exit that was not planned. */
-int member_explain_exit(const struct member *member, struct error *error);
+/* Writes the faults file, which the members read again when it changes. */
+int group_write_faults(const struct group *group, struct error *error);
 
-/* Prints a member's settings, without passwords. */
-void member_print_environment(const struct member *member, FILE *out);
+/* Prints the settings of the blamed member, or else of the first, without passwords. */
+void group_print_environment(const struct group *group);
 
 /* ---- the state, according to the logs ---- */
 
@@ -96,22 +93,28 @@ bool group_is_busy(struct group *group);
 /* Returns true if a member is not asleep: it computes, waits for a processor or a disk, or is paused. */
 bool group_is_held_up(const struct group *group);
 
-/* Draws a bar with the number of members that are ready. */
-void group_draw_progress(const struct group *group);
+/* Returns the first member that is neither ready nor killed, or NULL. */
+const struct member *group_find_unready(const struct group *group);
 
-/* All members are ready and, if the part elects a leader, one leads. */
+/* Returns true if all members are ready and, in a part with elections, one leads. */
 bool group_is_ready(struct group *group);
+
+/* Sets the host's error after group_is_ready was false for GROUP_READY_MS. */
+void group_give_up(struct group *group);
 
 /* The elected leader with the highest epoch, or NULL. */
 const struct member *group_leader(struct group *group);
 
-/* ---- the end; both run the loop, so do not call them from a callback ---- */
+/* ---- functions that run the loop ---- */
+
+/* Waits until the group is ready, with a progress bar. Returns false after an interrupt or an error of the host. */
+bool group_wait_until_ready(struct group *group);
 
 /* Asks all members to exit, with SIGTERM or by typing EXIT, and waits. Kills them after another interrupt, or after ten
  * seconds, which is an error. */
 int group_stop(struct group *group, bool types_exit, struct error *error);
 
-/* Stops the members, removes their data and queues, and frees the group. It can then be opened again. */
+/* Stops the members, removes their data and queues, and frees the group. */
 void group_close(struct group *group);
 
 #endif

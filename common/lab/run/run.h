@@ -5,8 +5,6 @@
 
 #include "common/lab/run/run_options.h"
 
-#define RUN_INTERRUPTED 1
-
 /* Executes a run, with a progress bar on a terminal. Returns 0, RUN_INTERRUPTED or an error. All its processes have ended
  * by then. */
 int run_part(const struct run_options *options, struct error *error);

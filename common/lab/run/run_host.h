@@ -1,4 +1,6 @@
-/* The surroundings of a run: the event loop, the signals that interrupt it, and RabbitMQ. */
+/* The surroundings of a run: the event loop, its clock, the signals that interrupt it, and RabbitMQ.
+ *
+ * The commands of the lab are sequential. They wait for something by calling run_host_turn until it has happened. */
 #ifndef ORDEM_RUN_HOST_H
 #define ORDEM_RUN_HOST_H
 
@@ -6,39 +8,37 @@
 #include "common/lab/children/keeper.h"
 #include "common/term/progress.h"
 
-/* Replaces a number of nodes: the caller will not kill or pause the broker, so the kept one will do. */
-#define RUN_HOST_ANY_BROKER UINT_MAX
+#define RUN_HOST_TURN_MS 20 /* short enough for a person */
 
 struct run_host {
     uv_loop_t loop;
     uv_signal_t signals[3];
-    uv_timer_t draw; /* shows progress while RabbitMQ starts */
+    uv_timer_t turn;
+    uint64_t turned_ms; /* the loop's time after the latest turn */
+    uint64_t time_ms; /* stands still while the lab does, so that a suspended machine makes no member late */
     struct progress progress;
-    const char *directory;
+    const char *directory; /* for the files of a private broker */
     struct keeper_lease lease;
     struct rabbitmq broker;
-    bool has_broker; /* `broker` was started */
-    bool awaits_broker;
     const char *url; /* AMQP_URL; NULL until a broker is ready */
     unsigned interrupts;
-    struct error error; /* why the broker failed */
+    struct error error; /* ends the run */
 
-    /* Optional; set it after run_host_begin. */
-    void (*on_broker_failed)(struct run_host *, const struct error *);
+    void (*before_broker_log)(
+        struct run_host *); /* a failed broker's log is about to be printed; may be NULL */
 };
 
-/* Opens the loop. If `brokers` is above 0, uses the broker in AMQP_URL, or else starts a private one with that many nodes
- * and its files in `directory`. Nothing is open after an error. */
-int run_host_begin(struct run_host *host, const char *directory, unsigned brokers, struct error *error);
+void run_host_open(struct run_host *host, const char *directory);
 
-/* Finds a broker as for RUN_HOST_ANY_BROKER, unless the host has one. */
-int run_host_need_broker(struct run_host *host, const char *directory, struct error *error);
+/* Runs the loop for `turn_ms`. Returns false after an interrupt or an error. Do not call it from a callback. */
+bool run_host_turn(struct run_host *host, unsigned turn_ms);
 
-/* Starts a private broker on a host that has none. */
-int run_host_start_broker(struct run_host *host, const struct broker_options *options, struct error *error);
+/* Uses the broker in AMQP_URL, or else starts a private one with that many nodes. With 0 nodes it prefers the kept broker,
+ * which the caller must not kill or pause. Does nothing once a broker is ready. A failure sets `host->error`. */
+void run_host_find_broker(struct run_host *host, unsigned private_nodes);
 
-/* Runs the loop until the broker is ready or fails, or the user interrupts. */
-int run_host_wait_for_broker(struct run_host *host, struct error *error);
+/* Runs one turn with a progress bar. Returns false once the broker is ready, and after an interrupt or an error. */
+bool run_host_await_broker(struct run_host *host);
 
 /* Stops a private broker and closes the loop. */
 void run_host_close(struct run_host *host);

@@ -5,15 +5,12 @@
 #include "common/file.h"
 #include "common/json.h"
 #include "common/lab/plan/workload.h"
-#include "common/memory.h"
 #include "common/words.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <inttypes.h>
-#include <limits.h>
-#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -73,14 +70,12 @@ static const struct {
     {"rate", offsetof(struct run_options, rate), 0, UINT32_MAX},
     {"reads", offsetof(struct run_options, reads), 0, 1000},
     {"quiet_ms", offsetof(struct run_options, quiet_ms), 0, 60000},
-    {"brokers", offsetof(struct run_options, brokers), 0, 1000},
+    {"brokers", offsetof(struct run_options, brokers), 0, RUN_BROKERS_MAX},
     {"in_flight", offsetof(struct run_options, in_flight), 0, UINT32_MAX},
     {"timeout_ms", offsetof(struct run_options, timeout_ms), 0, UINT32_MAX},
 };
 
-#define NUMBER_COUNT COUNT_OF(numbers)
-
-_Static_assert(sizeof(unsigned) == sizeof(uint32_t), "timeout_ms and the rest are read alike");
+_Static_assert(sizeof(unsigned) == sizeof(uint32_t), "the table treats timeout_ms and quiet_ms as unsigned");
 
 static cJSON *describe_network(const struct fault_settings *network)
 {
@@ -108,7 +103,7 @@ static cJSON *describe(const struct run_options *options)
     cJSON_AddStringToObject(run, "part", options->part);
     cJSON_AddStringToObject(run, "kind", kinds[run_kind_of(options)]);
     document_add_unsigned(run, "seed", options->network.seed);
-    for (size_t i = 0; i < NUMBER_COUNT; i++) {
+    for (size_t i = 0; i < COUNT_OF(numbers); i++) {
         cJSON_AddNumberToObject(run, numbers[i].name,
                                 *(const unsigned *)((const char *)options + numbers[i].offset));
     }
@@ -130,10 +125,9 @@ static cJSON *describe(const struct run_options *options)
 
 int run_write_description(const struct run_options *options, struct error *error)
 {
+    const char *path = PATH_OF("%s/run.json", options->directory);
     struct buffer json = {0};
-    char path[4200];
 
-    snprintf(path, sizeof path, "%s/run.json", options->directory);
     document_write(&json, describe(options));
     buffer_add_char(&json, '\n');
     int number = file_replace(path, buffer_text(&json), 0666);
@@ -143,54 +137,40 @@ int run_write_description(const struct run_options *options, struct error *error
 
 /* ---- reading run.json ----
  *
- * It is read with common/json.h. The seed has 64 bits, and cJSON keeps only a double of each number, not its digits. */
-
-/* A printable copy of a string member, which the caller frees; "" if there is none. */
-static char *copy_string(const struct json_member *member)
-{
-    struct text text = member != NULL && member->kind == JSON_STRING ? member->text : text_of("");
-    char *copy = memory_copy_text(text.bytes, text.length);
-
-    text_make_printable(copy);
-    return copy;
-}
+ * This section uses common/json.h, because cJSON would round the 64-bit seed to a double. */
 
 static int read_events(const struct json_member *member, struct schedule *schedule, struct error *error)
 {
+    int code = 0;
+
     if (member == NULL || member->kind != JSON_STRING) {
         return error_set(error, ERROR_CONFIG, "\"events\": a text is expected");
     }
-    char *events = copy_string(member);
-    int code = 0;
-    for (char *rest = events; code == 0 && *rest != '\0';) {
-        char *end = strstr(rest, ", ");
-        if (end != NULL) {
-            *end = '\0';
-        }
-        code = schedule_add_event(schedule, rest, error);
-        rest = end != NULL ? end + 2 : rest + strlen(rest);
+    for (struct text rest = member->text; code == 0 && rest.length > 0; text_skip(&rest, ", ")) {
+        const char *end = memmem(rest.bytes, rest.length, ", ", 2);
+        size_t length = end != NULL ? (size_t)(end - rest.bytes) : rest.length;
+        code = schedule_add_event(schedule, PATH_OF("%.*s", (int)length, rest.bytes), error);
+        rest = (struct text){rest.bytes + length, rest.length - length};
     }
-    free(events);
     return code;
 }
 
 static int read_members(const struct json_object *object, struct run_options *options, struct error *error)
 {
+    const struct json_member *part = json_object_get(object, "part");
     const struct json_member *wait = json_object_get(object, "wait");
     const struct json_member *network = json_object_get(object, "network");
-    char *part = copy_string(json_object_get(object, "part"));
-    const struct part_plan *plan = part_plan_find(part);
-    int code =
-        plan != NULL ? 0 : error_set(error, ERROR_CONFIG, "\"part\": \"%s\" is none of the parts", part);
+    char name[200];
 
-    free(part);
+    text_copy(name, sizeof name, part != NULL && part->kind == JSON_STRING ? part->text : text_of(""));
+    const struct part_plan *plan = part_plan_find(name);
     if (plan == NULL) {
-        return code;
+        return error_set(error, ERROR_CONFIG, "\"part\": \"%s\" is none of the parts", name);
     }
     *options = run_options_standard(plan->name);
     options->wait = wait != NULL && wait->kind == JSON_BOOLEAN && text_is(wait->text, "true");
     options->had_programs = json_object_get(object, "programs") != NULL;
-    for (size_t i = 0; i < NUMBER_COUNT; i++) {
+    for (size_t i = 0; i < COUNT_OF(numbers); i++) {
         int64_t number;
         if (!json_object_int(object, numbers[i].name, numbers[i].low, numbers[i].high, &number)) {
             return error_set(error, ERROR_CONFIG,
@@ -214,10 +194,9 @@ int run_read_description(const char *directory, struct run_options *options, str
     struct json_object object = {0};
     struct buffer json = {0};
     struct error inner;
-    char path[4200];
+    const char *path = PATH_OF("%s/run.json", directory);
 
-    int length = snprintf(path, sizeof path, "%s/run.json", directory);
-    if (length >= (int)sizeof path - 200) {
+    if (strlen(directory) >= sizeof options->directory) {
         return error_set(error, ERROR_FILE, "%.100s…: too long a path", directory);
     }
     int number = file_read(path, DESCRIPTION_MAX, &json);
@@ -238,36 +217,27 @@ int run_read_description(const char *directory, struct run_options *options, str
 /* ---- the folder ---- */
 
 #define MEMBERS_REMOVED_MAX 1000
-#define TOGETHER_MAX        100 /* runs of one name at once */
+#define TOGETHER_MAX        100 /* runs that may use one folder name at the same time */
 
-/* Makes the folder and locks it until this program ends. Returns 0; EWOULDBLOCK if another run has it; or ERROR_FILE. */
-static int hold(const char *path, struct error *error)
+/* Makes the folder and locks it until this program ends. If another run has locked it, tries up to `attempts` names. */
+static int hold_folder(struct run_options *options, unsigned attempts, struct error *error)
 {
-    if (directory_make(path, "--out", error) != 0) {
-        return ERROR_FILE;
-    }
-    int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (flock(folder, LOCK_EX | LOCK_NB) != 0 &&
-        errno == EWOULDBLOCK) { /* a file system without locks is no error */
-        close(folder);
-        return EWOULDBLOCK;
-    }
-    return 0;
-}
-
-static int hold_folder(char *directory, size_t size, bool is_chosen, struct error *error)
-{
+    char *directory = options->directory;
     size_t length = strlen(directory);
-    int code = hold(directory, error);
 
-    for (unsigned number = 2; code == EWOULDBLOCK && !is_chosen && number <= TOGETHER_MAX; number++) {
-        snprintf(directory + length, size - length, "-%u", number);
-        code = hold(directory, error);
+    for (unsigned number = 2; directory_make(directory, "--out", error) == 0; number++) {
+        int folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        if (flock(folder, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
+            return 0; /* a file system without locks is no error */
+        }
+        close(folder);
+        if (number > attempts) {
+            return error_set(error, ERROR_FILE,
+                             "another run writes to %.200s: choose another folder with --out", directory);
+        }
+        snprintf(directory + length, sizeof options->directory - length, "-%u", number);
     }
-    return code != EWOULDBLOCK
-               ? code
-               : error_set(error, ERROR_FILE,
-                           "another run writes to %.200s: choose another folder with --out", directory);
+    return ERROR_FILE;
 }
 
 int run_choose_directory(struct run_options *options, const char *name, struct error *error)
@@ -276,7 +246,7 @@ int run_choose_directory(struct run_options *options, const char *name, struct e
     char here[3800];
 
     if (options->directory[0] != '\0') {
-        return hold_folder(options->directory, sizeof options->directory, true, error);
+        return hold_folder(options, 1, error);
     }
     if (run_program_folder(folder, sizeof folder, error) != 0) {
         return error->code;
@@ -288,55 +258,39 @@ int run_choose_directory(struct run_options *options, const char *name, struct e
     snprintf(options->directory, sizeof options->directory, "%s%sruns/%s-seed%llu",
              installed ? "" : folder + (inside ? above + 1 : 0), installed ? "" : "/", name,
              (unsigned long long)options->network.seed);
-    return hold_folder(options->directory, sizeof options->directory, false, error);
-}
-
-static int add_log(const struct run_options *options, const char *name, struct log_sources *sources,
-                   struct error *error)
-{
-    char path[4200];
-
-    snprintf(path, sizeof path, "%s/%s.jsonl", options->directory, name);
-    return log_sources_add(sources, path, error);
+    return hold_folder(options, TOGETHER_MAX, error);
 }
 
 int run_add_logs(const struct run_options *options, struct log_sources *sources, struct error *error)
 {
     const struct part_plan *plan = part_plan_find(options->part);
+    const char *actions = PATH_OF("%s/lab.jsonl", options->directory); /* absent without failures */
     struct part_member member;
     int code = 0;
 
     for (size_t i = 0; code == 0 && part_plan_member(plan, options->members, i, &member); i++) {
-        code = add_log(options, member.name, sources, error);
+        code = log_sources_add(sources, PATH_OF("%s/%s.jsonl", options->directory, member.name), error);
     }
     if (code == 0 && plan->users != USERS_TYPE) {
-        code = add_log(options, "clients", sources, error);
+        code = log_sources_add(sources, PATH_OF("%s/clients.jsonl", options->directory), error);
     }
-    return code == 0 && options->schedule.count > 0 ? add_log(options, "lab", sources, error) : code;
-}
-
-static bool remove_file(const struct run_options *options, const char *name, const char *ending)
-{
-    char path[4200];
-
-    snprintf(path, sizeof path, "%s/%s%s", options->directory, name, ending);
-    return unlink(path) == 0;
+    return code == 0 && access(actions, F_OK) == 0 ? log_sources_add(sources, actions, error) : code;
 }
 
 void run_remove_old_logs(const struct run_options *options)
 {
     for (enum member_kind kind = 0; kind < MEMBER_KINDS; kind++) {
-        bool was_there = true; /* the first missing number ends a kind */
+        bool was_there = true; /* members are numbered without gaps */
         for (unsigned number = 1; was_there && number <= MEMBERS_REMOVED_MAX; number++) {
             char name[32];
             part_plan_name(kind, number, name, sizeof name);
-            was_there = remove_file(options, name, ".jsonl");
-            remove_file(options, name, ".screen.txt");
+            was_there = unlink(PATH_OF("%s/%s.jsonl", options->directory, name)) == 0;
+            unlink(PATH_OF("%s/%s.screen.txt", options->directory, name));
         }
     }
-    remove_file(options, "run", ".json");
-    remove_file(options, "clients", ".jsonl");
-    remove_file(options, "lab", ".jsonl");
+    unlink(PATH_OF("%s/run.json", options->directory));
+    unlink(PATH_OF("%s/clients.jsonl", options->directory));
+    unlink(PATH_OF("%s/lab.jsonl", options->directory));
 }
 
 /* ---- the programs ---- */
@@ -385,23 +339,19 @@ static bool is_newer(const struct timespec *a, const struct timespec *b)
 static const char *find_newer_source(const char *path, char *list)
 {
     static const char separators[] = " :\\\n";
-    char beside[PATH_MAX];
     char *rest = NULL;
     struct stat object;
     struct stat source;
 
     const char *name = strtok_r(list, separators, &rest);
     size_t length = strlen(path);
-    if (name == NULL || strlen(name) > length || length >= sizeof beside) {
+    if (name == NULL || strlen(name) > length) {
         return NULL;
     }
-    size_t root_length = length - strlen(name);
-    memcpy(beside, path, length + 1);
-    beside[length - 1] = 'o';
-    bool is_there = stat(beside, &object) == 0;
+    int root_length = (int)(length - strlen(name));
+    bool is_there = stat(PATH_OF("%.*so", (int)length - 1, path), &object) == 0;
     for (bool first = true; (name = strtok_r(NULL, separators, &rest)) != NULL; first = false) {
-        snprintf(beside, sizeof beside, "%.*s%s", (int)root_length, path, name);
-        if (stat(beside, &source) != 0) {
+        if (stat(PATH_OF("%.*s%s", root_length, path, name), &source) != 0) {
             if (first) {
                 return NULL; /* the source was deleted, so the object is unused */
             }
@@ -417,16 +367,15 @@ void run_warn_of_old_program(const struct run_options *options)
     const char *program = program_of(part_plan_find(options->part));
     const char *source = NULL;
     struct buffer list = {0};
-    char folder[PATH_MAX - 200];
-    char pattern[PATH_MAX];
+    char folder[PATH_MAX];
     glob_t found = {0};
 
     if (run_program_folder(folder, sizeof folder, NULL) != 0) {
         return;
     }
-    /* The objects of the part's folder and the shared ones. obj/parteN has the lab's, which `make all` does not build. */
-    snprintf(pattern, sizeof pattern, "%s/obj/{%s%s{,/*},common,common/term,common/net,common/net/*}/*.d",
-             folder, program, strcmp(program, "paxos") == 0 ? "" : "-*");
+    /* Checks the objects of the part and of common/. It skips obj/parteN, because `make all` does not build those. */
+    const char *pattern = PATH_OF("%s/obj/{%s%s{,/*},common,common/term,common/net,common/net/*}/*.d", folder,
+                                  program, strcmp(program, "paxos") == 0 ? "" : "-*");
     (void)glob(pattern, GLOB_BRACE, NULL, &found);
     for (size_t i = 0; source == NULL && i < found.gl_pathc; i++) {
         if (file_read(found.gl_pathv[i], LIST_MAX, &list) == 0) {

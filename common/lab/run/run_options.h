@@ -7,29 +7,32 @@
 #include "common/lab/plan/part_plan.h"
 
 #define RUN_PROGRAMS_MAX 16
+#define RUN_BROKERS_MAX  7
+#define RUN_INTERRUPTED  1 /* the result of a function that the user has interrupted */
 
 struct run_options {
     const char *part;               /* "parte1" */
     unsigned members[MEMBER_KINDS]; /* how many of each kind */
     unsigned writers;               /* clients; in parte1, nodes that get typed commands */
-    unsigned operations, keys;      /* of all writers together; different keys */
-    unsigned rate;                  /* commands a second of each writer; 0: full speed */
-    unsigned reads;                 /* GETs among 1000 commands */
-    struct fault_settings network;  /* also holds the seed, of the workload too */
-    struct schedule schedule;       /* complete */
-    uint32_t quiet_ms;              /* the silence that ends a run, on top of the delays */
-    char directory[4000];           /* for the logs */
+    unsigned operations;            /* commands of all writers together */
+    unsigned keys;
+    unsigned rate;                 /* commands a second of each writer; 0: full speed */
+    unsigned reads;                /* GETs among 1000 commands */
+    struct fault_settings network; /* its seed is also that of the workload */
+    struct schedule schedule;      /* sorted and checked */
+    uint32_t quiet_ms;             /* the silence that ends a run, on top of the delays */
+    char directory[4000];          /* for the logs */
 
     unsigned brokers;    /* nodes of a private RabbitMQ */
     unsigned in_flight;  /* open requests of each writer; 0: the default */
-    uint32_t timeout_ms; /* of each request */
-    bool wait;           /* answer after the apply */
+    uint32_t timeout_ms; /* for each request */
+    bool wait;           /* a node answers after it has applied the command */
 
     /* The values of --program: "python3 rule.py" for all nodes, "node3=java Rule" for one. The last match
      * wins. */
     const char *programs[RUN_PROGRAMS_MAX];
     unsigned program_count;
-    bool had_programs; /* run.json names programs, but commands from a file are never run */
+    bool had_programs; /* run.json names programs; the lab never runs commands from a file */
 };
 
 /* The kind decides which cells of the matrix a run fills. */
