@@ -50,29 +50,24 @@ static unsigned inner_port_of(const struct member *member)
     return member->port + (member_settings[member->kind].inner_port != NULL ? member->group->count : 0);
 }
 
-/* Lists the members of one kind: "MEMBERS=node1,node2", or "ACCEPTORS=127.0.0.1:9001,127.0.0.1:9002". */
-static void add_list(struct group *group, enum member_kind kind)
+/* Lists the members of one kind: "ACCEPTORS=127.0.0.1:9001,127.0.0.1:9002". */
+static void add_addresses(struct group *group, enum member_kind kind)
 {
     const struct member_settings *settings = &member_settings[kind];
-    struct buffer names = {0};
-    struct buffer addresses = {0};
+    struct buffer list = {0};
 
     for (size_t i = 0; i < group->count; i++) {
         const struct member *member = &group->members[i];
-        const char *comma = names.length > 0 ? "," : "";
         if (member->kind == kind) {
-            buffer_add_format(&names, "%s%s", comma, member->name);
-            buffer_add_format(&addresses, "%s%s%s127.0.0.1:%u", comma, settings->named ? member->name : "",
-                              settings->named ? "=" : "", inner_port_of(member));
+            buffer_add_format(&list, "%s%s%s127.0.0.1:%u", list.length > 0 ? "," : "",
+                              settings->named ? member->name : "", settings->named ? "=" : "",
+                              inner_port_of(member));
         }
     }
-    if (names.length > 0 && kind == MEMBER_NODE) {
-        environment_add(&group->environment, "MEMBERS=%s", buffer_string(&names));
-    } else if (names.length > 0 && settings->addresses != NULL) {
-        environment_add(&group->environment, "%s=%s", settings->addresses, buffer_string(&addresses));
+    if (settings->addresses != NULL && list.length > 0) {
+        environment_add(&group->environment, "%s=%s", settings->addresses, buffer_string(&list));
     }
-    buffer_free(&names);
-    buffer_free(&addresses);
+    buffer_free(&list);
 }
 
 static void add_settings(struct group *group)
@@ -94,7 +89,7 @@ static void add_settings(struct group *group)
         environment_add(all, "NET_FAULTS_FILE=%s", group->faults_path);
     }
     for (enum member_kind kind = 0; kind < MEMBER_KINDS; kind++) {
-        add_list(group, kind);
+        add_addresses(group, kind);
     }
     if (group->plan->users == USERS_TYPE) {
         add_multicast(all);
@@ -145,7 +140,23 @@ static const char *find_rule(const struct member *member)
     return found;
 }
 
-/* The caller frees the result. */
+/* Gives a node of parts 1 to 4 the names of all nodes, and its --program. */
+static void add_node_settings(const struct member *node, struct environment *own)
+{
+    const struct group *group = node->group;
+    struct buffer names = {0};
+
+    for (unsigned i = 0; i < group->options->members[MEMBER_NODE]; i++) {
+        buffer_add_format(&names, "%s%s", i > 0 ? "," : "", group->members[i].name);
+    }
+    environment_add(own, "MEMBERS=%s", buffer_string(&names));
+    buffer_free(&names);
+    if (find_rule(node) != NULL) {
+        environment_add(own, RULE_PROGRAM_VARIABLE "=%s", find_rule(node));
+    }
+}
+
+/* Returns all settings of a member. The caller frees them. */
 static struct environment environment_of(const struct member *member)
 {
     const struct group *group = member->group;
@@ -161,8 +172,8 @@ static struct environment environment_of(const struct member *member)
     for (size_t i = 0; i < group->environment.count; i++) {
         environment_add(&own, "%s", group->environment.variables[i]);
     }
-    if (find_rule(member) != NULL) {
-        environment_add(&own, RULE_PROGRAM_VARIABLE "=%s", find_rule(member));
+    if (member->kind == MEMBER_NODE) {
+        add_node_settings(member, &own);
     }
     if (group->plan->users == USERS_TYPE) { /* Parte 1 has no ports and no data */
         return own;
