@@ -56,8 +56,8 @@ struct part_plan {
     unsigned keeps;                      /* its promises, as bits: 1 << PROMISE_… */
     unsigned breaks;                     /* the promises that the demo must show violated */
     const char *program;                 /* NULL: the same as `name` */
-    unsigned kinds;                      /* its members, as bits: 1 << MEMBER_… */
     const char *first_role, *other_role; /* of node1 and of the other nodes; NULL: "node" */
+    unsigned kinds;                      /* its members, as bits: 1 << MEMBER_… */
     enum part_users users;
     enum member_kind elects;  /* the members that elect a leader */
     enum member_kind applies; /* the replicas */
@@ -94,10 +94,10 @@ struct member_settings {
     const char *role;
     const char *host, *port; /* the variables for the address at which it serves clients */
     const char *addresses;   /* the variable that lists all members of this kind */
-    bool numbered_id;        /* the name has a hyphen, as in acceptor-1, and NODE_ID is only the number */
-    bool is_one;             /* there is one such member, and its name has no number */
     const char *inner_port;  /* the variable for a separate port that other members call */
     const char *clock_drift; /* the variable for the offset of its clock */
+    bool numbered_id;        /* the name has a hyphen, as in acceptor-1, and NODE_ID is only the number */
+    bool is_one;             /* there is one such member, and its name has no number */
     bool named;              /* the list of addresses includes names: "server1=127.0.0.1:5560" */
     bool only_forwards;      /* it cannot be partitioned */
 };
