@@ -14,14 +14,13 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define START_PATIENCE_MS 15000 /* until the first answer: a virtual machine may have to start */
 #define PATIENCE_MS       5000
 #define ANSWER_MAX        (16 * 1024 * 1024) /* bytes */
-#define QUOTED            120                /* bytes of a line, in an error */
+#define QUOTED            120                /* bytes of a line that an error shows */
 
 #define ENDED N_("the program has ended: a crash, an exit or an endless loop")
 
@@ -33,7 +32,7 @@ struct rule_program {
     struct rule_program *next;
 };
 
-static struct rule_program *programs; /* of this process */
+static struct rule_program *programs; /* one for each node of this process */
 
 /* ---- starting ---- */
 
@@ -76,6 +75,9 @@ static struct rule_program *start(const char *command)
         if (child == 0) {
             exec_program(command, in[0], out[1]);
         }
+        if (child < 0) {
+            _exit(EXIT_FAILURE);
+        }
         setpgid(child, child);
         watch(life[0], child);
     }
@@ -117,7 +119,7 @@ static struct rule_program *find_or_start(struct text node)
 /* Copies the printable start of a text's first line into `line`, and returns that. */
 static const char *quote(char line[QUOTED + 1], struct text text)
 {
-    snprintf(line, QUOTED + 1, "%.*s", (int)text.length, text.length > 0 ? text.bytes : "");
+    text_copy(line, QUOTED + 1, text);
     line[strcspn(line, "\n")] = '\0';
     text_make_printable(line);
     return line;
@@ -134,7 +136,7 @@ static _Noreturn void give_up(struct text event, struct text answer, const char 
     exit(status);
 }
 
-/* Reads one line. Returns NULL, or the problem. */
+/* Reads one line into `program->answer`. Returns NULL, or a sentence that says what went wrong. */
 static const char *read_line(struct rule_program *program)
 {
     struct buffer *answer = &program->answer;
@@ -193,8 +195,6 @@ static const char *const names[] = {
     [ACTION_DISCARD] = "discard", [ACTION_RECORD] = "record",      [ACTION_REFUSE] = "refuse",
     [ACTION_RECOVER] = "recover", [ACTION_STEP_DOWN] = "step_down"};
 
-#define ACTION_COUNT COUNT_OF(names)
-
 void rule_answer_add(struct buffer *out, const struct action *action)
 {
     json_add_string(out, "{\"action\":", text_of(names[action->type]));
@@ -209,10 +209,10 @@ static int add_action(struct text name, struct text message, struct actions *out
 {
     size_t type = 0;
 
-    while (type < ACTION_COUNT && !text_is(name, names[type])) {
+    while (type < COUNT_OF(names) && !text_is(name, names[type])) {
         type++;
     }
-    if (type == ACTION_COUNT) {
+    if (type == COUNT_OF(names)) {
         return error_set(error, ERROR_FIELD_VALUE,
                          "\"%.*s\" is not an action: use send, deliver, hold, discard, record, refuse, "
                          "recover, step_down or state",
@@ -234,7 +234,7 @@ static int add_action(struct text name, struct text message, struct actions *out
     return 0;
 }
 
-static void read_state(struct text item, const struct rule_state *state)
+static void read_state(struct text item, void (*set_state)(struct text, int64_t))
 {
     struct json_scan scan = json_scan_of(item);
     struct text name;
@@ -244,14 +244,14 @@ static void read_state(struct text item, const struct rule_state *state)
     json_scan_enter(&scan, '{');
     while (json_scan_member(&scan, &name) && json_scan_skip(&scan, &value)) {
         if (text_to_int(value, INT64_MIN, INT64_MAX, &number)) {
-            state->set(state->owner, name, number);
+            set_state(name, number);
         } else if (text_is(value, "true") || text_is(value, "false")) {
-            state->set(state->owner, name, value.length == 4);
+            set_state(name, text_is(value, "true"));
         }
     }
 }
 
-static int read_action(struct text item, struct actions *out, const struct rule_state *state,
+static int read_action(struct text item, struct actions *out, void (*set_state)(struct text, int64_t),
                        struct error *error)
 {
     struct json_scan scan = json_scan_of(item);
@@ -272,13 +272,13 @@ static int read_action(struct text item, struct actions *out, const struct rule_
         return error_set(error, ERROR_FIELD_MISSING, "an action is an object with the member \"action\"");
     }
     if (text_is(action, "state")) {
-        read_state(item, state);
+        read_state(item, set_state);
         return 0;
     }
     return add_action(action, message, out, error);
 }
 
-static int read_answer(struct text line, struct actions *out, const struct rule_state *state,
+static int read_answer(struct text line, struct actions *out, void (*set_state)(struct text, int64_t),
                        struct error *error)
 {
     struct text item;
@@ -291,20 +291,19 @@ static int read_answer(struct text line, struct actions *out, const struct rule_
         return error_set(error, ERROR_NOT_JSON, "it is not a JSON array");
     }
     while (json_scan_item(&scan) && json_scan_skip(&scan, &item)) {
-        int code = read_action(item, out, state, error);
-        if (code != 0) {
-            return code;
+        if (read_action(item, out, set_state, error) != 0) {
+            return error->code;
         }
     }
     return json_scan_end(&scan) ? 0 : json_scan_refuse(&scan, error);
 }
 
 void rule_answer_take(struct text event, struct text answer, struct actions *out,
-                      const struct rule_state *state)
+                      void (*set_state)(struct text, int64_t))
 {
     struct error error;
 
-    if (read_answer(answer, out, state, &error) != 0) {
+    if (read_answer(answer, out, set_state, &error) != 0) {
         give_up(event, answer, error.words, EXIT_FAILURE);
     }
 }

@@ -19,18 +19,15 @@
 #define RULE_PROGRAM_LATE      124                /* the exit status after a time-out, as in timeout(1) */
 
 /* Sends an event to the node's program, which starts at the first call and ends with this process. Returns the answer, valid until
- * the next call. Without an answer it prints the reason and exits, because a node cannot continue without its rule. */
+ * the next call. If there is no answer, this function prints the reason and exits: a node cannot continue without its rule. */
 struct text rule_program_ask(struct text node, struct text event);
 
-/* The rule reports its position with an action: {"action":"state","next_seq":4}. `set` gets each number, and each boolean as 0 or 1. */
-struct rule_state {
-    void (*set)(void *owner, struct text name, int64_t value);
-    void *owner;
-};
-
-/* Adds the actions of an answer to `out`. If the answer is invalid, it prints the event, the answer and the reason, and exits. */
+/* Adds the actions of an answer to `out`. If the answer is invalid, it prints the event, the answer and the reason, and exits.
+ *
+ * A rule reports its variables with an action such as {"action":"state","next_seq":4}. `set_state` gets each number, and
+ * each boolean as 0 or 1. */
 void rule_answer_take(struct text event, struct text answer, struct actions *out,
-                      const struct rule_state *state);
+                      void (*set_state)(struct text name, int64_t value));
 
 /* Writes one action of an answer. */
 void rule_answer_add(struct buffer *out, const struct action *action);

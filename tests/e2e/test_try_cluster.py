@@ -89,6 +89,14 @@ def test_a_forgotten_promise_is_shown_and_replayed():
             assert status == expected and "crashes and restarts" in text, text
 
 
+def test_the_command_for_all_steps_quotes_the_rule():
+    with tempfile.TemporaryDirectory() as folder:
+        path = "paxos/rules/acceptor.c"
+        text = run(folder, "try", "paxos", "--rule", edited(f"{folder}/Ana's rules", path, *BUGS[path]), runs=40)[1]
+        again = subprocess.run(re.search("All steps: (.*)", text).group(1), shell=True, cwd=folder, capture_output=True, text=True)
+        assert again.returncode == 1 and "✗" in again.stdout, again
+
+
 def test_an_early_acknowledgement_loses_a_write():
     with tempfile.TemporaryDirectory() as folder:
         story = known_bug(folder, "parte5-chat/rules/replication_primary.c")["writes_kept"]["run"]

@@ -15,17 +15,17 @@
 
 #define TRACE_STORY_LINES 15
 
-/* A story that is too long loses its messages first. It never has details. */
+/* A story never shows details. If it is too long, it leaves out messages before main events. */
 enum trace_level { TRACE_DETAIL, TRACE_MESSAGE, TRACE_MAIN };
 
 extern struct trace {
-    bool on;    /* record events */
-    FILE *echo; /* also print them here; may be NULL */
+    bool on;    /* events are recorded */
+    FILE *echo; /* recorded events are also printed here; may be NULL */
 
     unsigned tolerated; /* a bit for each property whose violation does not end the run */
     unsigned violated;  /* a bit for each violated property */
-    bool failed;        /* the run must end: */
-    unsigned property;
+    bool failed;        /* a violation has ended the run */
+    unsigned property;  /* the property that this violation broke */
     char finding[200];
 } trace;
 
@@ -45,7 +45,8 @@ void trace_violation(unsigned property, const char *format, ...) __attribute__((
 /* The number of lines that the unabridged story has. */
 size_t trace_length(void);
 
-/* The run in at most TRACE_STORY_LINES lines; as a page with a sequence diagram; as the steps of a scene. */
+/* These append the run as a story of at most TRACE_STORY_LINES lines, as a page with a sequence diagram, and as the steps
+ * of a scene. */
 void trace_add_story(struct buffer *out);
 void trace_add_picture(struct buffer *out, const char *title, const char *legend);
 void trace_add_scene(struct buffer *out);
@@ -64,26 +65,26 @@ struct cluster_run {
     unsigned stage;
     uint64_t seed;
     unsigned variant; /* one of the engine's known bugs, or 0 */
-    bool replays;     /* false: the engine chooses the steps and stores them */
+    bool replays;     /* if false, the engine chooses the steps and stores them */
     size_t count;
     struct cluster_step steps[CLUSTER_STEPS];
 };
 
 struct cluster_engine {
-    /* Returns a bit for each property that such a run checks. */
+    /* Simulates a run. Returns a bit for each property that the run checks. */
     unsigned (*run)(struct cluster_run *run);
 
     unsigned runs[CLUSTER_STAGES];
-    unsigned scripted_stages;  /* the first ones have steps; `lab live` can play those of stage 0 */
+    unsigned scripted_stages;  /* runs of the stages below this one have steps; `lab live` can play stage 0 */
     unsigned scene_properties; /* a bit for each violation that a scene can show */
     const char *scene_part;
-    const char *legend; /* explains the notation of stories; not translated yet; may be NULL */
+    const char *legend; /* explains the notation of stories, in English; may be NULL */
 };
 
 extern const struct cluster_engine paxos_engine, parte5_engine;
 
-/* search.c. Arguments: TASK --text|--json|--status|--again=PROPERTY RULE SEED [VARIANT]. `replaces` names the replaced
- * rule, or is "". Exit status: 0 all properties held, 1 one is violated, 2 the rule crashed.
+/* The whole program (search.c): try-NAME TASK --text|--json|--status|--again=PROPERTY RULE SEED [VARIANT]. `replaces`
+ * names the replaced rule, or is "". Exit status: 0 all properties held, 1 one is violated, 2 the rule crashed.
  * For tests, VARIANT inserts a known bug, and --status prints nothing and stops at the first violation. */
 int cluster_main(const struct cluster_engine *engine, const char *replaces, bool is_impure, int argc,
                  char **argv);

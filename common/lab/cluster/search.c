@@ -6,13 +6,11 @@
 
 #include "common/config.h"
 #include "common/directory.h"
-#include "common/document.h"
 #include "common/file.h"
 #include "common/lab/try/try.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -23,16 +21,15 @@
 
 #define USUAL_RUNS     2000 /* the value of TRY_RUNS that leaves the number of runs unchanged */
 #define SHARES         4
-#define CANDIDATES     3 /* in each share, so many failing runs of a property compete for the shortest story */
-#define FAILURES_MAX   25 /* a share ends its random schedules after so many, because failing runs are slow */
+#define CANDIDATES     3 /* each share shrinks this many failing runs of a property, and keeps the shortest */
+#define FAILURES_MAX   25 /* a share ends a stage after this many failing runs, because they are slow */
 #define RUN_SECONDS    2  /* of processor time */
 #define SHRINK_SECONDS 20 /* the replay of a random schedule also shrinks it */
-#define AGAIN          "--again="
 
-struct property_tally {
-    uint64_t held, broken;
+struct property_result {
+    struct try_tally tally;
     struct cluster_run smallest;
-    size_t length; /* of its story */
+    size_t length; /* of the smallest run's story, in lines */
     char finding[sizeof trace.finding];
     char story[TRACE_STORY_LINES * 160];
 };
@@ -41,7 +38,7 @@ struct search_share {
     struct cluster_run current;
     bool finished;
     uint64_t runs;
-    struct property_tally of[CLUSTER_PROPERTIES];
+    struct property_result of[CLUSTER_PROPERTIES];
 };
 
 struct cluster_search {
@@ -53,20 +50,18 @@ struct cluster_search {
     bool stops_at_first;
     _Atomic bool found;
     struct search_share shares[SHARES];
-    uint64_t runs; /* these two sum up the shares */
-    struct property_tally of[CLUSTER_PROPERTIES];
+    struct search_share sum;
 };
 
 static struct cluster_search *search; /* in shared memory */
-static struct search_share *share;    /* of this process */
+static struct search_share *share;    /* the one that this process works on */
 
-/* Valid until the next call. */
+/* The path of a saved file. It is valid until the next call. */
 static const char *path_of(const char *name, const char *extension)
 {
     static char path[PATH_MAX];
 
-    snprintf(path, sizeof path, "%s.found/%s%s", search->program, name, extension);
-    return path;
+    return path_format(path, "%s.found/%s%s", search->program, name, extension);
 }
 
 static bool is_script(const struct cluster_run *run)
@@ -76,7 +71,7 @@ static bool is_script(const struct cluster_run *run)
 
 /* ---- running ---- */
 
-/* A script continues after violations of properties outside `fatal`, so that one does not hide the others. */
+/* A script ends only when it violates a property in `fatal`, so that one violation does not hide the others. */
 static unsigned run_current(unsigned fatal, bool traced)
 {
     bool shrinks = share->current.replays && !is_script(&share->current);
@@ -136,43 +131,43 @@ static void shrink(struct cluster_run *run, unsigned property, bool pairs)
 }
 
 /* Moves equal messages next to each other, where they share a line of the story. */
-static void reorder(struct property_tally *tally, unsigned property)
+static void reorder(struct property_result *result, unsigned property)
 {
-    for (size_t i = 0, count = tally->smallest.count; i < 2 * count * count; i++) {
-        struct cluster_run moved = tally->smallest;
+    for (size_t i = 0, count = result->smallest.count; i < 2 * count * count; i++) {
+        struct cluster_run moved = result->smallest;
         move_step(&moved, i / count % count, i % count);
-        if (violates(&moved, property, true) && trace_length() < tally->length) {
-            tally->smallest = moved;
-            tally->length = trace_length();
+        if (violates(&moved, property, true) && trace_length() < result->length) {
+            result->smallest = moved;
+            result->length = trace_length();
         }
     }
 }
 
 /* ---- searching ---- */
 
-/* An earlier stage has milder faults, which are easier to understand than fewer lines. */
-static bool is_simpler(unsigned stage, size_t length, const struct property_tally *than)
+/* The stage weighs more than the length of the story, because an earlier stage has milder faults. */
+static bool is_simpler(unsigned stage, size_t length, const struct property_result *than)
 {
-    return than->broken == 0 || stage < than->smallest.stage ||
+    return than->tally.broken == 0 || stage < than->smallest.stage ||
            (stage == than->smallest.stage && length < than->length);
 }
 
 static void add_failure(struct cluster_run run, unsigned property)
 {
-    struct property_tally *tally = &share->of[property];
+    struct property_result *result = &share->of[property];
 
-    if (tally->broken < CANDIDATES && is_simpler(run.stage, 0, tally)) {
+    if (result->tally.broken < CANDIDATES && is_simpler(run.stage, 0, result)) {
         run.replays = is_script(&run);
         shrink(&run, property, false);
         shrink(&run, property, true);
         violates(&run, property, true);
-        if (is_simpler(run.stage, trace_length(), tally)) {
-            tally->smallest = run;
-            tally->smallest.replays = true;
-            tally->length = trace_length();
+        if (is_simpler(run.stage, trace_length(), result)) {
+            result->smallest = run;
+            result->smallest.replays = true;
+            result->length = trace_length();
         }
     }
-    tally->broken++;
+    result->tally.broken++;
 }
 
 /* Returns true if a violation ended the run. */
@@ -181,22 +176,22 @@ static bool count_run(unsigned stage, uint64_t seed)
     share->current = (struct cluster_run){.stage = stage, .seed = seed, .variant = search->variant};
     unsigned checked = run_current(0, false);
     const struct cluster_run run = share->current;
-    const struct trace result = trace;
+    const struct trace end = trace;
 
     share->runs++;
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-        if ((result.violated & 1U << p) == 0) {
-            share->of[p].held += (checked & 1U << p) != 0 && !result.failed;
+        if ((end.violated & 1U << p) == 0) {
+            share->of[p].tally.held += (checked & 1U << p) != 0 && !end.failed;
         } else if (search->stops_at_first) {
             search->found = true;
         } else {
             add_failure(run, p);
         }
     }
-    return result.failed;
+    return end.failed;
 }
 
-/* With a smaller TRY_RUNS, each stage makes only the first of its runs. */
+/* Makes the runs of one share. A smaller TRY_RUNS leaves out the last runs of each stage. */
 static void run_stages(unsigned number)
 {
     const char *wanted = config_text(TRY_RUNS_VARIABLE, NULL);
@@ -213,16 +208,16 @@ static void run_stages(unsigned number)
 
 static void add_share(const struct search_share *part)
 {
-    search->runs += part->runs;
+    search->sum.runs += part->runs;
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-        const struct property_tally *tally = &part->of[p];
-        struct property_tally *sum = &search->of[p];
-        if (tally->broken > 0 && is_simpler(tally->smallest.stage, tally->length, sum)) {
-            sum->smallest = tally->smallest;
-            sum->length = tally->length;
+        const struct property_result *result = &part->of[p];
+        struct property_result *sum = &search->sum.of[p];
+        if (result->tally.broken > 0 && is_simpler(result->smallest.stage, result->length, sum)) {
+            sum->smallest = result->smallest;
+            sum->length = result->length;
         }
-        sum->held += tally->held;
-        sum->broken += tally->broken;
+        sum->tally.held += result->tally.held;
+        sum->tally.broken += result->tally.broken;
     }
 }
 
@@ -231,7 +226,7 @@ static void add_share(const struct search_share *part)
 /* Returns why the smallest run has no scene, or NULL if it has one. */
 static const char *scene_obstacle(unsigned property)
 {
-    if (search->of[property].smallest.stage > 0) {
+    if (search->sum.of[property].smallest.stage > 0) {
         return _("lab live cannot repeat the faults and the timing of this run");
     }
     bool is_visible = (search->engine->scene_properties & 1U << property) != 0;
@@ -248,16 +243,16 @@ static void save(const char *name, const char *extension, struct buffer *text)
 static void save_smallest(unsigned property)
 {
     const struct cluster_property *about = &search->task->properties[property];
-    struct property_tally *tally = &search->of[property];
+    struct property_result *result = &search->sum.of[property];
     struct buffer text = {0};
 
-    reorder(tally, property);
-    violates(&tally->smallest, property, true);
-    memcpy(tally->finding, trace.finding, sizeof trace.finding);
+    reorder(result, property);
+    violates(&result->smallest, property, true);
+    memcpy(result->finding, trace.finding, sizeof trace.finding);
     trace_add_story(&text);
-    snprintf(tally->story, sizeof tally->story, "%s", buffer_string(&text));
+    text_copy(result->story, sizeof result->story, buffer_text(&text));
     buffer_clear(&text);
-    buffer_add(&text, (const char *)&tally->smallest, sizeof tally->smallest);
+    buffer_add(&text, (const char *)&result->smallest, sizeof result->smallest);
     save(about->name, ".steps", &text);
     trace_add_picture(&text, _(about->title),
                       search->engine->legend != NULL ? _(search->engine->legend) : "");
@@ -277,7 +272,7 @@ static void save_smallest(unsigned property)
 static void save_share(unsigned number)
 {
     for (unsigned p = 0, broken = 0; p < CLUSTER_PROPERTIES; p++) {
-        if (search->of[p].broken > 0 && broken++ % SHARES == number) {
+        if (search->sum.of[p].tally.broken > 0 && broken++ % SHARES == number) {
             save_smallest(p);
         }
     }
@@ -285,17 +280,17 @@ static void save_share(unsigned number)
 
 /* ---- reporting ---- */
 
-/* The violation with the simplest run: the earliest stage, then the first property that fits into a story. */
+/* Chooses the violation to show: that of the earliest stage, and among those the first whose story needs no cuts. */
 static unsigned find_shown(void)
 {
     unsigned shown = CLUSTER_PROPERTIES;
     size_t least = SIZE_MAX;
 
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-        const struct property_tally *tally = &search->of[p];
-        size_t cost =
-            tally->smallest.stage * (size_t)1000000 + (tally->length > TRACE_STORY_LINES ? tally->length : 0);
-        if (tally->broken > 0 && cost < least) {
+        const struct property_result *result = &search->sum.of[p];
+        size_t cost = result->smallest.stage * (size_t)1000000 +
+                      (result->length > TRACE_STORY_LINES ? result->length : 0);
+        if (result->tally.broken > 0 && cost < least) {
             shown = p;
             least = cost;
         }
@@ -306,17 +301,17 @@ static unsigned find_shown(void)
 static void print_smallest(unsigned property)
 {
     const struct cluster_property *about = &search->task->properties[property];
-    const struct property_tally *tally = &search->of[property];
+    const struct property_result *result = &search->sum.of[property];
     const char *lab = config_text(TRY_LAB_VARIABLE, "lab");
 
     printf(_("\n  The smallest run found that breaks \"%s\":\n"), _(about->title));
-    printf("%s  ✗ %s.\n\n", tally->story, tally->finding);
+    printf("%s  ✗ %s.\n\n", result->story, result->finding);
     if (search->engine->legend != NULL) {
         printf("  %s\n", _(search->engine->legend));
     }
     printf(_("  All steps: %s try %s --again %s"), lab, search->task->name, about->name);
     if (search->rule[0] != '\0') {
-        printf(" --rule '%s'", search->rule);
+        try_print_argument(stdout, "--rule", search->rule);
     }
     printf(_("\n  Picture:   %s\n"), path_of(about->name, ".html"));
     if (scene_obstacle(property) == NULL) {
@@ -326,29 +321,20 @@ static void print_smallest(unsigned property)
     }
 }
 
-static enum outcome outcome_of(const struct property_tally *tally)
-{
-    if (tally->broken > 0) {
-        return OUTCOME_VIOLATED;
-    }
-    return tally->held > 0 ? OUTCOME_HOLDS : OUTCOME_UNKNOWN;
-}
-
 static void print_text(void)
 {
     static const char *const marks[] = {"✓", "✗", "?"};
 
     printf(_("\n  %s: %" PRIu64 " runs with crashes, delays and lost messages\n\n"),
-           search->rule[0] != '\0' ? search->rule : search->task->name, search->runs);
+           search->rule[0] != '\0' ? search->rule : search->task->name, search->sum.runs);
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-        const struct property_tally *tally = &search->of[p];
+        struct try_tally tally = search->sum.of[p].tally;
         const char *title = _(search->task->properties[p].title);
-        printf("  %s %s%*s", marks[outcome_of(tally)], title, 26 - (int)text_width(text_of(title)), "");
-        if (tally->broken > 0) {
-            printf(_("broken in %" PRIu64 " of %" PRIu64 " runs"), tally->broken,
-                   tally->broken + tally->held);
+        printf("  %s %s%*s", marks[try_outcome(tally)], title, 26 - (int)text_width(text_of(title)), "");
+        if (tally.broken > 0) {
+            printf(_("broken in %" PRIu64 " of %" PRIu64 " runs"), tally.broken, tally.broken + tally.held);
         } else {
-            printf(_("held in %" PRIu64 " runs"), tally->held);
+            printf(_("held in %" PRIu64 " runs"), tally.held);
         }
         putchar('\n');
     }
@@ -360,23 +346,18 @@ static void print_text(void)
 
 static void print_json(void)
 {
-    static const char *const outcomes[] = {"holds", "violated", "unknown"};
     cJSON *document = cJSON_CreateObject();
 
     cJSON_AddStringToObject(document, "part", search->task->name);
-    document_add_unsigned(document, "runs", search->runs);
+    document_add_unsigned(document, "runs", search->sum.runs);
     cJSON *guarantees = cJSON_AddObjectToObject(document, "guarantees");
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-        const struct property_tally *tally = &search->of[p];
+        const struct property_result *result = &search->sum.of[p];
         const char *name = search->task->properties[p].name;
-        cJSON *item = cJSON_AddObjectToObject(guarantees, name);
-        cJSON_AddTrueToObject(item, "promised");
-        cJSON_AddStringToObject(item, "outcome", outcomes[outcome_of(tally)]);
-        document_add_unsigned(item, "held", tally->held);
-        document_add_unsigned(item, "broken", tally->broken);
-        if (tally->broken > 0) {
-            cJSON_AddStringToObject(item, "story", tally->finding);
-            cJSON_AddStringToObject(item, "run", tally->story);
+        cJSON *item = try_add_tally(guarantees, name, true, result->tally);
+        if (result->tally.broken > 0) {
+            cJSON_AddStringToObject(item, "story", result->finding);
+            cJSON_AddStringToObject(item, "run", result->story);
             cJSON_AddStringToObject(item, "picture", path_of(name, ".html"));
             if (scene_obstacle(p) == NULL) {
                 cJSON_AddStringToObject(item, "scene", path_of(name, ".scene"));
@@ -442,7 +423,7 @@ static void report_crash(unsigned number, int status)
     }
 }
 
-/* Does `job` for all shares at once. If the rule crashes, reports the first such share and returns false. */
+/* Does `job` for all shares at once. If the rule crashes, reports the crash of the first share and returns false. */
 static bool run_shares(void (*job)(unsigned))
 {
     pid_t children[SHARES];
@@ -466,7 +447,7 @@ static bool run_shares(void (*job)(unsigned))
     return finished == SHARES;
 }
 
-/* Runs in this process, so that a debugger sees it. */
+/* Repeats a saved run in this process, so that a debugger sees it. */
 static int run_again(const char *name)
 {
     struct buffer saved = {0};
@@ -481,7 +462,7 @@ static int run_again(const char *name)
     }
     buffer_free(&saved);
     if (property == CLUSTER_PROPERTIES || run.count > CLUSTER_STEPS) {
-        fprintf(stderr, _("lab: no saved run breaks %s: first run lab try without --again\n"), name);
+        fprintf(stderr, _("lab: no saved run breaks %s: run lab try without --again first\n"), name);
         return OUTCOME_UNKNOWN;
     }
     share = search->shares;
@@ -517,8 +498,8 @@ int cluster_main(const struct cluster_engine *engine, const char *replaces, bool
                                       .seed = strtoull(argv[4], NULL, 10),
                                       .variant = argc > 5 ? strtoul(argv[5], NULL, 10) : 0,
                                       .stops_at_first = strcmp(argv[2], "--status") == 0};
-    if (strncmp(argv[2], AGAIN, strlen(AGAIN)) == 0) {
-        return run_again(argv[2] + strlen(AGAIN));
+    if (strncmp(argv[2], TRY_AGAIN, strlen(TRY_AGAIN)) == 0) {
+        return run_again(argv[2] + strlen(TRY_AGAIN));
     }
     if (directory_make(path_of("", ""), "cd", &error) != 0) {
         fprintf(stderr, "lab: %s\n", error.words);

@@ -4,8 +4,6 @@
 #include "common/memory.h"
 
 #include <ctype.h>
-#include <stdarg.h>
-#include <stdlib.h>
 
 #define NAME_SIZE    48
 #define STORY_WIDTH  76
@@ -16,18 +14,17 @@
 
 struct trace_item {
     enum trace_level level;
-    bool is_action;                      /* of a scene */
+    bool is_action;                      /* an action of a scene, not an event */
     char from[NAME_SIZE], to[NAME_SIZE]; /* `to` is empty for a sentence */
     char text[160];
 };
 
-struct trace_items {
+static struct {
     struct trace_item *items;
     size_t count, capacity;
-};
+} recorded, lines; /* select_lines fills `lines` */
 
 struct trace trace;
-static struct trace_items recorded;
 
 /* ---- recording ---- */
 
@@ -74,8 +71,8 @@ void trace_message(enum trace_level level, const char *from, const char *to, str
 {
     struct trace_item item = {.level = level};
 
-    snprintf(item.from, sizeof item.from, "%s", from);
-    snprintf(item.to, sizeof item.to, "%s", to);
+    text_copy(item.from, sizeof item.from, text_of(from));
+    text_copy(item.to, sizeof item.to, text_of(to));
     text_copy(item.text, sizeof item.text, text);
     record(&item);
 }
@@ -128,11 +125,10 @@ static bool join(struct trace_item *line, const struct trace_item *item)
     return true;
 }
 
-/* The caller frees the items. */
-static struct trace_items select_lines(bool joined)
+/* Fills `lines` with the recorded events that are not details. Returns their number. */
+static size_t select_lines(bool joined)
 {
-    struct trace_items lines = {0};
-
+    lines.count = 0;
     for (size_t i = 0; i < recorded.count; i++) {
         const struct trace_item *item = &recorded.items[i];
         if (item->level > TRACE_DETAIL &&
@@ -140,26 +136,23 @@ static struct trace_items select_lines(bool joined)
             *memory_add(lines.items, lines.count, lines.capacity) = *item;
         }
     }
-    return lines;
+    return lines.count;
 }
 
 size_t trace_length(void)
 {
-    struct trace_items lines = select_lines(true);
-
-    free(lines.items);
-    return lines.count;
+    return select_lines(true);
 }
 
 /* Repetitions are the least useful lines. Lines about a member that the finding names are the most useful ones. */
-static unsigned weight_of(const struct trace_items *lines, size_t index)
+static unsigned weight_of(size_t index)
 {
-    const struct trace_item *line = &lines->items[index];
+    const struct trace_item *line = &lines.items[index];
     bool is_named = (line->from[0] != '\0' && strstr(trace.finding, line->from) != NULL) ||
                     (line->to[0] != '\0' && strstr(trace.finding, line->to) != NULL);
 
     for (size_t i = index > TRACE_STORY_LINES ? index - TRACE_STORY_LINES : 0; i < index; i++) {
-        const struct trace_item *earlier = &lines->items[i];
+        const struct trace_item *earlier = &lines.items[i];
         if (strcmp(earlier->text, line->text) == 0 && strcmp(earlier->from, line->from) == 0 &&
             strcmp(earlier->to, line->to) == 0) {
             return TRACE_DETAIL;
@@ -170,16 +163,15 @@ static unsigned weight_of(const struct trace_items *lines, size_t index)
 
 void trace_add_story(struct buffer *out)
 {
-    const size_t ending = 3; /* lines that always stay */
-    struct trace_items lines = select_lines(true);
-    size_t excess = lines.count > TRACE_STORY_LINES ? lines.count - TRACE_STORY_LINES + 1 : 0;
+    const size_t ending = 3; /* the last lines always stay */
+    size_t excess = select_lines(true) > TRACE_STORY_LINES ? lines.count - TRACE_STORY_LINES + 1 : 0;
 
     if (excess > 0) {
         buffer_add_format(out, _("    (%zu lines are left out; the picture has more)\n"), excess);
     }
     for (unsigned weight = TRACE_DETAIL; weight <= TRACE_MAIN; weight++) {
         for (size_t i = 0; excess > 0 && i + ending < lines.count; i++) {
-            if (lines.items[i].level != TRACE_DETAIL && weight_of(&lines, i) == weight) {
+            if (lines.items[i].level != TRACE_DETAIL && weight_of(i) == weight) {
                 lines.items[i].level = TRACE_DETAIL;
                 excess--;
             }
@@ -192,7 +184,6 @@ void trace_add_story(struct buffer *out)
             buffer_add_format(out, "    %.*s%s\n", (int)length, line, line[length] != '\0' ? "…" : "");
         }
     }
-    free(lines.items);
 }
 
 /* ---- the picture; all its texts come from the engines, so they need no escaping ---- */
@@ -233,14 +224,13 @@ static void draw_row(struct buffer *out, struct lanes *lanes, const struct trace
 
 void trace_add_picture(struct buffer *out, const char *title, const char *legend)
 {
-    struct trace_items rows = select_lines(false);
-    size_t first = rows.count > PICTURE_ROWS ? rows.count - PICTURE_ROWS : 0;
+    size_t first = select_lines(false) > PICTURE_ROWS ? lines.count - PICTURE_ROWS : 0;
     struct lanes lanes = {0};
     struct buffer drawn = {0};
     size_t y = 50;
 
-    for (size_t i = first; i < rows.count; i++, y += ROW_HEIGHT) {
-        draw_row(&drawn, &lanes, &rows.items[i], y);
+    for (size_t i = first; i < lines.count; i++, y += ROW_HEIGHT) {
+        draw_row(&drawn, &lanes, &lines.items[i], y);
     }
     buffer_add_format(out,
                       "<!doctype html><meta charset=utf-8><meta name=viewport "
@@ -261,7 +251,6 @@ void trace_add_picture(struct buffer *out, const char *title, const char *legend
     buffer_add_text(out, buffer_text(&drawn));
     buffer_add_string(out, "</svg></div>\n");
     buffer_free(&drawn);
-    free(rows.items);
 }
 
 /* ---- the scene: the first event after some actions is the caption of their step ---- */

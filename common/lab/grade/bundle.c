@@ -1,7 +1,6 @@
 #include "common/lab/grade/bundle.h"
 
 #include "common/directory.h"
-#include "common/file.h"
 #include "common/memory.h"
 
 #include <archive.h>
@@ -13,8 +12,8 @@
 #include <time.h>
 
 #define MIB        ((size_t)1024 * 1024)
-#define PLAIN_MAX  (4 * MIB)    /* a file that is not an archive */
-#define BUNDLE_MAX (1024 * MIB) /* all files together: a small archive can unpack to any size */
+#define PLAIN_MAX  (4 * MIB)    /* bytes of a file that is not an archive */
+#define BUNDLE_MAX (1024 * MIB) /* bytes of all files together: a small archive can unpack to any size */
 #define FILES_MAX  100000
 
 /* ---- single files ---- */
@@ -71,31 +70,27 @@ static void add_converted(struct buffer *out, struct text text, const char *enco
     }
 }
 
-static bool starts_with(struct text text, const char *start)
-{
-    return text.length >= strlen(start) && memcmp(text.bytes, start, strlen(start)) == 0;
-}
-
 /* Chooses the encoding for each character, because a compiler quotes lines in CP1252 inside messages in UTF-8. */
 char *utf8_from(struct text bytes)
 {
     struct buffer out = {0};
-    size_t at = starts_with(bytes, "\xEF\xBB\xBF") ? 3 : 0;
+    struct text rest = bytes;
 
-    if (starts_with(bytes, "\xFF\xFE") || starts_with(bytes, "\xFE\xFF")) {
+    if (text_skip(&rest, "\xFF\xFE") || text_skip(&rest, "\xFE\xFF")) {
         add_converted(&out, bytes, "UTF-16");
-        at = bytes.length;
+        return buffer_string(&out);
     }
-    while (at < bytes.length) {
-        unsigned char first = (unsigned char)bytes.bytes[at];
-        struct text character = {bytes.bytes + at, 1 + (first >= 0xC0) + (first >= 0xE0) + (first >= 0xF0)};
-        if (at + character.length <= bytes.length && text_is_utf8(character)) {
+    text_skip(&rest, "\xEF\xBB\xBF");
+    while (rest.length > 0) {
+        unsigned char first = (unsigned char)rest.bytes[0];
+        struct text character = {rest.bytes, 1 + (first >= 0xC0) + (first >= 0xE0) + (first >= 0xF0)};
+        if (character.length <= rest.length && text_is_utf8(character)) {
             buffer_add_text(&out, character);
         } else {
             character.length = 1;
             add_converted(&out, character, "CP1252");
         }
-        at += character.length;
+        rest = (struct text){rest.bytes + character.length, rest.length - character.length};
     }
     return buffer_string(&out);
 }
@@ -140,7 +135,7 @@ static bool is_hidden(const char *path)
 {
     for (struct text rest = text_of(path); rest.length > 0;) {
         struct text name = text_take(&rest, '/');
-        if (starts_with(name, ".") && !text_is_one_of(name, ". ..")) {
+        if (!text_is_one_of(name, ". ..") && text_skip(&name, ".")) {
             return true;
         }
     }
@@ -203,7 +198,7 @@ static void add_or_unpack(struct bundle *bundle, const struct bundle_file *file,
 {
     size_t before = bundle->count;
 
-    /* The content decides, not the name: students rename archives to get them past an upload form. */
+    /* Any binary file may be an archive: students rename archives to get them past an upload form. */
     if (depth > 0 && file->bytes.length > 0 && memchr(file->bytes.bytes, '\0', file->bytes.length) != NULL) {
         unpack(bundle, file, depth);
     }
@@ -266,7 +261,7 @@ int bundle_write_folder(const struct bundle *bundle, const char *folder, struct 
 
 int bundle_write_zip(const struct bundle *bundle, const char *prefix, const char *zip, struct error *error)
 {
-    /* Zip files store local times. Two days ago is in the past in every time zone, as make requires. */
+    /* make warns of times in the future, and zip files store local times. Two days ago is in the past in every time zone. */
     time_t modified = time(NULL) - 2 * 24 * 3600;
     struct archive *archive = archive_write_new();
     bool good = archive_write_set_format_zip(archive) == ARCHIVE_OK &&

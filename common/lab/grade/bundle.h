@@ -4,17 +4,13 @@
 #ifndef ORDEM_BUNDLE_H
 #define ORDEM_BUNDLE_H
 
-#include "common/buffer.h"
 #include "common/error.h"
 #include "common/file.h"
-
-#include <limits.h>
-#include <sys/types.h>
 
 struct bundle_file {
     char *path;        /* inside the bundle, in UTF-8; an unpacked archive counts as a folder */
     struct text bytes; /* owned, followed by a NUL; `bytes.bytes` is NULL if the file was not read */
-    char *origin;      /* the file on disk: this one, or the outermost archive; NULL for none */
+    char *origin;      /* the path on disk of this file, or of its outermost archive; NULL for none */
     bool executable;
 };
 
@@ -22,7 +18,7 @@ struct bundle {
     struct bundle_file *files;
     size_t count, capacity;
     size_t bytes_read;
-    bool is_damaged; /* an archive broke off */
+    bool is_damaged; /* an archive could not be read to its end */
     bool is_full;    /* a limit was reached, so files may be missing */
 };
 
@@ -53,7 +49,7 @@ int path_replace(const char *path, struct text bytes, mode_t mode, struct error 
 /* Converts text in UTF-8, CP1252 or UTF-16 to UTF-8 without a byte-order mark. The caller frees it. */
 char *utf8_from(struct text bytes);
 
-/* The same for a file. Returns NULL and sets errno if it cannot be read. */
+/* Reads a file and converts it like utf8_from. Returns NULL and sets errno if it cannot be read. */
 char *utf8_from_file(const char *path);
 
 #endif

@@ -16,10 +16,11 @@
 
 struct feedback {
     const struct task *task;
+    const struct rubric *rubric;
     const struct grade *grade;
     double points;
     char summary[PATH_MAX]; /* the points and their reasons, one sentence on each line */
-    char *details;          /* owned */
+    char *details;          /* the output of the compiler or the simulation; owned */
     struct feedback_item {
         const struct criterion *criterion;
         double points;
@@ -34,12 +35,12 @@ struct feedback {
 static void summarize(struct feedback *feedback, const struct grading *grading, const cJSON *found)
 {
     const struct grade *grade = feedback->grade;
-    const char *reason = grade->state == GRADE_TRIED ? grade_forfeit(feedback->task, grade) : NULL;
+    const char *reason = grade->state == GRADE_TRIED ? grade_forfeit(feedback->rubric, grade) : NULL;
     struct buffer text = {0};
 
     buffer_add_format(&text, "%s: ", feedback->task->name);
     if (grade_is_final(grade)) {
-        buffer_add_format(&text, _("%g of %g points"), feedback->points, feedback->task->total_points);
+        buffer_add_format(&text, _("%g of %g points"), feedback->points, feedback->rubric->total_points);
         buffer_add_string(&text, grade->state != GRADE_TRIED ? ", " : "");
     }
     buffer_add_format(&text, "%s\n", grade_state_words(grade));
@@ -62,7 +63,7 @@ static void summarize(struct feedback *feedback, const struct grading *grading, 
         char time[32];
         strftime(time, sizeof time, "%Y-%m-%d %H:%M", localtime_r(&grade->submitted, &(struct tm){0}));
         buffer_add_format(&text, _("Handed in late, at %s. Points deducted: %g.\n"), time,
-                          feedback->task->late_penalty);
+                          feedback->rubric->late_penalty);
     }
     if (grade->file[0] != '\0') {
         buffer_add_format(&text, _("Graded file: %s\n"), grade->file);
@@ -110,8 +111,8 @@ static void add_item(struct feedback *feedback, size_t c, const cJSON *found, co
     const struct grade *grade = feedback->grade;
     struct feedback_item *item = &feedback->items[feedback->count++];
 
-    item->criterion = &feedback->task->criteria[c];
-    item->points = grade_points_of(feedback->task, grade, c);
+    item->criterion = &feedback->rubric->criteria[c];
+    item->points = grade_points_of(feedback->rubric, grade, c);
     if (grade->state != GRADE_TRIED) {
         path_format(item->result, "%s", grade_state_words(grade));
     } else if (grade->results[c].broken > 0) {
@@ -216,8 +217,8 @@ static void format_classroom(const struct feedback *feedback, struct buffer *out
 
     document_add_int(results, "version", 1);
     cJSON_AddStringToObject(results, "status",
-                            feedback->points >= feedback->task->total_points ? "pass" : "fail");
-    add_points(results, "max_score", feedback->task->total_points);
+                            feedback->points >= feedback->rubric->total_points ? "pass" : "fail");
+    add_points(results, "max_score", feedback->rubric->total_points);
     cJSON *tests = cJSON_AddArrayToObject(results, "tests");
     for (size_t i = 0; i < feedback->count; i++) {
         const struct feedback_item *item = &feedback->items[i];
@@ -272,8 +273,7 @@ int feedback_write(const struct grading *grading, const struct grade *grade, str
                    {"results.json", format_gradescope},
                    {"vpl.txt", format_vpl},
                    {"classroom.json", format_classroom}};
-    struct feedback feedback = {.task = &grading->task,
-                                .grade = grade,
+    struct feedback feedback = {&grading->task, &grading->rubric, grade,
                                 .points = grade_points(grading, grade)};
     const char *folder = PATH_OF("%s/pages/%s", grading->out, grade->name);
     int code = 0;
@@ -286,8 +286,8 @@ int feedback_write(const struct grading *grading, const struct grade *grade, str
     cJSON *found = cJSON_Parse(findings);
     feedback.details = utf8_from(text_cut(text_of(details), DETAILS_MAX));
     summarize(&feedback, grading, found);
-    for (size_t c = 0; c < grading->task.criterion_count; c++) {
-        if (grading->task.criteria[c].points > 0) {
+    for (size_t c = 0; c < grading->rubric.count; c++) {
+        if (grading->rubric.criteria[c].points > 0) {
             add_item(&feedback, c, found, folder);
         }
     }

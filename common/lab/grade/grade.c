@@ -4,11 +4,13 @@
 #include "common/directory.h"
 #include "common/program.h"
 #include "common/random.h"
+#include "common/rule_program.h"
 #include "common/uuid.h"
 #include "common/words.h"
 
 #include <errno.h>
 #include <getopt.h>
+#include <glob.h>
 #include <inttypes.h>
 #include <math.h>
 #include <sched.h>
@@ -22,7 +24,7 @@
 #define EXIT_INTERRUPTED 130
 #define JOBS_MAX         64
 #define NAME_WIDTH       34
-#define WORKER_SECONDS   600 /* on the clock: ends a rule that sleeps. It never costs points. */
+#define WORKER_SECONDS   600 /* of real time; this limit ends a rule that sleeps, and never costs points */
 #define COPY_SECONDS     300 /* files whose times are this close were probably copied together */
 
 static const char *const usage =
@@ -47,7 +49,7 @@ static const char *const usage =
 
 /* ---- processors ---- */
 
-/* The quota of one control group, in processors. Version 2 has both numbers in one file. */
+/* The quota of one control group, in processors. cgroup v2 has the quota and its period in one file, v1 in two. */
 static double quota_of(const char *group)
 {
     char *both = utf8_from_file(PATH_OF("/sys/fs/cgroup%s/cpu.max", group));
@@ -83,13 +85,13 @@ static int64_t count_processors(void)
 
 /* ---- the table on the terminal ---- */
 
-static void print_head(const struct task *task)
+static void print_head(const struct rubric *rubric)
 {
     size_t column = 80;
     unsigned number = 0;
 
-    for (size_t c = 0; c < task->criterion_count; c++) {
-        const struct criterion *criterion = &task->criteria[c];
+    for (size_t c = 0; c < rubric->count; c++) {
+        const struct criterion *criterion = &rubric->criteria[c];
         if (criterion->points > 0) {
             size_t width = text_width(text_of(criterion->title)) + 12;
             if (column + width > 78) {
@@ -109,8 +111,8 @@ static void print_grade(const struct grading *grading, const struct grade *grade
 
     printf("  %.*s%*s %6s ", (int)name.length, name.bytes, (int)(NAME_WIDTH - text_width(name)), "",
            grade_is_final(grade) ? PATH_OF("%.4g", grade_points(grading, grade)) : "-");
-    for (size_t c = 0; c < grading->task.criterion_count && grade->state == GRADE_TRIED; c++) {
-        if (grading->task.criteria[c].points > 0) {
+    for (size_t c = 0; c < grading->rubric.count && grade->state == GRADE_TRIED; c++) {
+        if (grading->rubric.criteria[c].points > 0) {
             printf(" %s", grade->results[c].holds ? "✓" : grade->results[c].broken > 0 ? "✗" : "?");
         }
     }
@@ -138,7 +140,7 @@ static struct grade *share(const struct grading *grading, const struct roster *r
     return grades;
 }
 
-/* These stay blocked from the first worker on, and wait_for_workers receives them. */
+/* These signals stay blocked once the first worker has started. wait_for_workers receives them. */
 static sigset_t awaited_signals(void)
 {
     sigset_t signals;
@@ -158,6 +160,12 @@ static void try_rule(const struct grading *grading, struct grade *grade)
     if (grade->file[0] != '\0') {
         grade->state = trial_run(grading, grade);
     }
+}
+
+static void retry_rule(const struct grading *grading, struct grade *grade)
+{
+    setenv(RULE_PATIENCE_VARIABLE, "30000", 0);
+    try_rule(grading, grade);
 }
 
 /* A worker leads a process group, so that one signal also ends its compiler and its simulation. */
@@ -231,21 +239,19 @@ static void run_workers(struct grading *grading, struct grade *grades, size_t co
     }
 }
 
-/* Load can cause a time-out, so each one is repeated while no other submission runs. */
+/* A busy machine can cause a time-out. So a submission that was not graded is tried again, while no other one runs. */
 static void try_all(struct grading *grading, struct grade *grades, size_t count, bool print)
 {
     run_workers(grading, grades, count, try_rule, print);
-    grading->is_retry = true;
     for (struct grade *grade = grades; grade < grades + count; grade++) {
         if (!grade_is_final(grade)) {
             grade->state = GRADE_PENDING;
-            run_workers(grading, grade, 1, try_rule, false);
+            run_workers(grading, grade, 1, retry_rule, false);
             if (print && !grading->interrupted) {
                 print_grade(grading, grade);
             }
         }
     }
-    grading->is_retry = false;
 }
 
 /* ---- preparing ---- */
@@ -290,41 +296,51 @@ static int add_reference(struct roster *roster, const char *name, const char *pa
     return 0;
 }
 
-/* Lists the skeleton and, unless it is "none", the solution. */
-static int find_references(const struct grading *grading, struct roster *roster, struct error *error)
+static int add_skeleton(const struct grading *grading, struct roster *roster, struct error *error)
 {
-    const struct grade_options *options = &grading->options;
-    const char *skeleton = PATH_OF("%s/skeleton.c", grading->scratch);
-    char solution[PATH_MAX];
-    char *code = task_skeleton(&grading->task);
-    int written = path_write(skeleton, text_of(code), error);
+    const char *path = PATH_OF("%s/skeleton.c", grading->scratch);
+    struct buffer skeleton = {0};
 
-    free(code);
-    skeleton = options->skeleton != NULL ? options->skeleton : skeleton;
-    if (written != 0 || add_reference(roster, _("(the skeleton)"), skeleton, error) != 0) {
-        return ERROR_FILE;
-    }
-    if (options->solution != NULL && strcmp(options->solution, "none") == 0) {
-        return options->points != NULL
+    task_read_skeleton(&grading->task, &skeleton);
+    int code = path_write(path, buffer_text(&skeleton), error);
+    buffer_free(&skeleton);
+    path = grading->options.skeleton != NULL ? grading->options.skeleton : path;
+    return code != 0 ? code : add_reference(roster, _("(the skeleton)"), path, error);
+}
+
+static int add_solution(const struct grading *grading, struct roster *roster, struct error *error)
+{
+    const struct task *task = &grading->task;
+    const char *path = grading->options.solution;
+    glob_t found = {0};
+
+    if (path != NULL && strcmp(path, "none") == 0) {
+        return grading->options.points != NULL
                    ? 0
                    : error_set(error, ERROR_CONFIG, "--solution none needs --points FILE");
     }
-    if (options->solution == NULL && !task_find_solution(&grading->task, solution)) {
-        return error_set(error, ERROR_CONFIG,
-                         "the solution of this task is not installed: name one with --solution FILE");
+    if (path == NULL &&
+        glob(task->is_exercise ? PATH_OF("%s/tests/exercises/%s/*.c", task->top, task->name) : task->own_rule,
+             0, NULL, &found) == 0) {
+        path = found.gl_pathv[0];
     }
-    return add_reference(roster, _("(the solution)"),
-                         options->solution != NULL ? options->solution : solution, error);
+    int code = path != NULL
+                   ? add_reference(roster, _("(the solution)"), path, error)
+                   : error_set(error, ERROR_CONFIG,
+                               "the solution of this task is not installed: name one with --solution FILE");
+    globfree(&found);
+    return code;
 }
 
-/* The skeleton shows which guarantees are given. The solution shows that all points can be earned. */
+/* The skeleton shows which guarantees hold without any work. The solution shows that all points can be earned. */
 int grade_calibrate(struct grading *grading, struct error *error)
 {
     const char *points = grading->options.points;
-    struct task *task = &grading->task;
+    struct rubric *rubric = &grading->rubric;
     struct roster roster = {0};
-    bool prepared = find_references(grading, &roster, error) == 0 &&
-                    (points == NULL || task_read_points(task, points, error) == 0) &&
+    bool prepared = add_skeleton(grading, &roster, error) == 0 &&
+                    add_solution(grading, &roster, error) == 0 &&
+                    (points == NULL || rubric_read(rubric, points, error) == 0) &&
                     find_seed(grading, error) == 0 && trial_prepare(grading, error) == 0;
     struct grade *references = share(grading, &roster, "reference");
     const struct grade *skeleton = &references[0];
@@ -340,14 +356,14 @@ int grade_calibrate(struct grading *grading, struct error *error)
         return error_set(error, ERROR_PROCESS, "interrupted before the first submission");
     }
     grading->skeleton_fingerprint = skeleton->fingerprint;
-    for (size_t c = 0; c < task->criterion_count; c++) {
+    for (size_t c = 0; c < rubric->count; c++) {
         if (points == NULL) {
-            task->criteria[c].points = solution->results[c].promised ? 1 : 0;
+            rubric->criteria[c].points = solution->results[c].promised ? 1 : 0;
         }
-        task->total_points += task->criteria[c].points;
-        task->criteria[c].given = skeleton->results[c].holds;
+        rubric->total_points += rubric->criteria[c].points;
+        rubric->criteria[c].holds_in_skeleton = skeleton->results[c].holds;
     }
-    print_head(task);
+    print_head(rubric);
     for (size_t i = roster.count; i-- > 0;) {
         references[i].submitted = 0;
         print_grade(grading, &references[i]);
@@ -359,8 +375,8 @@ int grade_calibrate(struct grading *grading, struct error *error)
         return error_set(error, ERROR_PROCESS,
                          "the skeleton could not be tried: check the machine's load and the space in /tmp");
     }
-    return task->total_points > 0 &&
-                   (roster.count == 1 || grade_points(grading, solution) >= task->total_points)
+    return rubric->total_points > 0 &&
+                   (roster.count == 1 || grade_points(grading, solution) >= rubric->total_points)
                ? 0
                : error_set(error, ERROR_CONFIG,
                            "the solution does not get all points: check --points and --solution");
@@ -374,8 +390,7 @@ static void load_class(struct grading *grading)
 
     grading->class = cJSON_Parse(text);
     grading->has_other_task =
-        grading->class != NULL &&
-        !text_equal(text_of(string_in(grading->class, "task")), text_of(grading->task.name));
+        grading->class != NULL && !text_is(text_of(string_in(grading->class, "task")), grading->task.name);
     if (grading->has_other_task) {
         cJSON_Delete(grading->class);
         grading->class = NULL;
@@ -428,7 +443,7 @@ static int save_class(const struct grading *grading, struct error *error)
     int code = path_replace(PATH_OF("%s/class.json", grading->out), buffer_text(&text), 0600, error);
     buffer_free(&text);
     return code != 0 ? code
-                     : task_write_points(&grading->task, PATH_OF("%s/class-points.txt", grading->out), error);
+                     : rubric_write(&grading->rubric, PATH_OF("%s/class-points.txt", grading->out), error);
 }
 
 /* ---- grading ---- */
@@ -478,7 +493,8 @@ static int read_due(const char *text, time_t *due, struct error *error)
                            "--due is \"%.60s\": expected a time such as \"2026-12-01 23:59\"", text);
 }
 
-/* Discards file times if all are late and close together. Returns how many submissions have no time. */
+/* Discards the times of the files if all are late and close together, as after a copy. Returns how many submissions
+ * have no time. */
 static size_t check_times(struct grading *grading, struct grade *grades, size_t count)
 {
     time_t first = 0;
@@ -580,7 +596,8 @@ static int read_operands(struct grading *grading, int count, char **operands, st
     if (realpath(operands[1], grading->submissions) == NULL || access(grading->submissions, R_OK) != 0) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", operands[1]);
     }
-    return task_find(&grading->task, operands[0], error);
+    int code = task_find(&grading->task, operands[0], error);
+    return code != 0 ? code : rubric_init(&grading->rubric, &grading->task, error);
 }
 
 int grade_command(int argc, char **argv)

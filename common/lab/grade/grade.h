@@ -1,17 +1,17 @@
-/* `lab grade` and `lab handout`: a task from the handout to the grades.
+/* `lab handout` writes a task for students, and `lab grade` grades their submissions.
  *
  * A submission is untrusted C. It is compiled and run in a sandbox, as a program that answers events with actions
  * (common/rule_program.h). The simulated network and the judge run outside, in another process.
  * The exercises of Paxos are an exception: their whole simulation runs in the sandbox.
  *
- * Each file below calls only the ones above it. */
+ * Each file in this header calls only the files that come before it. */
 #ifndef ORDEM_GRADE_H
 #define ORDEM_GRADE_H
 
 #include "common/document.h"
 #include "common/lab/grade/bundle.h"
 #include "common/lab/judge/judge.h"
-#include "common/lab/try/try_cluster.h"
+#include "common/lab/try/try_build.h"
 
 #include <time.h>
 
@@ -22,26 +22,17 @@
 struct criterion {
     const char *name, *title;
     double points;
-    bool given;       /* the skeleton keeps it already */
-    bool is_progress; /* a rule that does nothing breaks only this kind */
+    bool holds_in_skeleton;
+    bool is_progress; /* a rule that does nothing breaks it */
 };
 
-/* A part or an exercise, and how it is graded. */
-struct task {
-    const char *name;
-    const char *folder;    /* of the part whose headers the rule uses */
-    const char *rule_file; /* "order.c" */
-    const char *function;  /* every solution defines it: identifies a rule under another file name */
-    bool is_exercise;
-    const struct cluster_task *cluster; /* an exercise of Paxos; else NULL */
-    char parts[PATH_MAX];               /* Ordem's sources, or their installed copy */
+/* How a task is graded. */
+struct rubric {
     struct criterion criteria[CRITERIA_MAX];
-    size_t criterion_count;
+    size_t count;
     double total_points;
     double late_penalty; /* not negative */
 };
-
-enum sandbox { SANDBOX_BUBBLEWRAP, SANDBOX_OTHER_USER, SANDBOX_NONE };
 
 /* One run of `lab grade` or `lab handout`. */
 struct grading {
@@ -51,17 +42,17 @@ struct grading {
         bool unsafe, help;
     } options;
     struct task task;
+    struct rubric rubric;
     char submissions[PATH_MAX], out[PATH_MAX]; /* absolute paths */
     char scratch[64];
-    enum sandbox sandbox;
-    time_t due;      /* 0: no deadline */
-    cJSON *students; /* the rows of --students; NULL for none */
+    bool as_other_user; /* with --unsafe, root runs submissions as the user "nobody" */
+    time_t due;         /* 0: no deadline */
+    cJSON *students;    /* the rows of --students; NULL for none */
     uint64_t skeleton_fingerprint;
 
     cJSON *class;        /* OUT/class.json of an earlier run, if it has the same task */
-    bool has_other_task; /* it has another task */
-    bool copied;         /* the times of the files are those of a copy */
-    bool is_retry;       /* this is the second attempt, after a time-out */
+    bool has_other_task; /* OUT/class.json belongs to another task */
+    bool copied;         /* the files' times are those of a copy, not those of the submissions */
     bool interrupted;
 };
 
@@ -71,8 +62,8 @@ enum grade_state {
     GRADE_TRIED,
     GRADE_MISSING,    /* a listed student without a submission */
     GRADE_NO_RULE,    /* no file looks like the rule */
-    GRADE_NO_PROGRAM, /* it does not compile */
-    GRADE_STOPPED     /* it crashes, loops or gives an invalid answer */
+    GRADE_NO_PROGRAM, /* the rule does not compile */
+    GRADE_STOPPED     /* the rule crashes, loops or gives an invalid answer */
 };
 
 /* One student's result. Worker processes fill it in shared memory. */
@@ -80,12 +71,12 @@ struct grade {
     char name[GRADE_NAME_MAX];
     char entry[NAME_MAX + 1]; /* the name of the submission in `folder`; "" for none */
     char folder[PATH_MAX];
-    unsigned long moodle_id; /* 0: none; else all entries with this number are one submission */
+    unsigned long moodle_id; /* all entries with this number are one submission; 0 for none */
     char work[96];           /* its scratch folder */
-    pid_t worker;            /* 0: none is running */
+    pid_t worker;            /* the process that works on it; 0 for none */
 
     char file[200];       /* the graded file inside the submission */
-    uint64_t fingerprint; /* of its code without comments and white space; 0: none */
+    uint64_t fingerprint; /* a hash of that file without comments and white space; 0 for none */
     time_t submitted;     /* 0: unknown */
     bool is_file_time;    /* `submitted` is only a file's modification time */
 
@@ -101,30 +92,24 @@ static inline const char *string_in(const cJSON *object, const char *name)
     return cJSON_GetStringValue(cJSON_GetObjectItem(object, name));
 }
 
-/* ---- task.c: tasks and points ---- */
+/* ---- rubric.c: points ---- */
 
-/* ERROR_CONFIG. */
-int task_find(struct task *task, const char *name, struct error *error);
+/* Lists the task's criteria, without points. Returns ERROR_CONFIG for a task that cannot be graded. */
+int rubric_init(struct rubric *rubric, const struct task *task, struct error *error);
 
-/* The code that students start with; the caller frees it. */
-char *task_skeleton(const struct task *task);
-
-/* Returns false if the solution is not installed. */
-bool task_find_solution(const struct task *task, char path[PATH_MAX]);
-
-/* Reads lines such as "total_order 5" and "late -2". ERROR_FILE, ERROR_CONFIG. */
-int task_read_points(struct task *task, const char *path, struct error *error);
-int task_write_points(const struct task *task, const char *path, struct error *error);
+/* The file has lines such as "total_order 5" and "late -2". ERROR_FILE, ERROR_CONFIG. */
+int rubric_read(struct rubric *rubric, const char *path, struct error *error);
+int rubric_write(const struct rubric *rubric, const char *path, struct error *error);
 
 bool grade_is_final(const struct grade *grade);
 bool grade_is_late(const struct grading *grading, const struct grade *grade);
 
-/* Returns NULL if the guarantees that held earn points, or else the reason as a sentence. */
-const char *grade_forfeit(const struct task *task, const struct grade *grade);
-double grade_points_of(const struct task *task, const struct grade *grade, size_t criterion);
+/* Returns why a rule earns no points even for the guarantees that held, as a sentence; or NULL. */
+const char *grade_forfeit(const struct rubric *rubric, const struct grade *grade);
+double grade_points_of(const struct rubric *rubric, const struct grade *grade, size_t criterion);
 double grade_points(const struct grading *grading, const struct grade *grade);
 
-/* "does not compile"; "" for GRADE_TRIED. */
+/* Returns words such as "does not compile", or "" for GRADE_TRIED. */
 const char *grade_state_words(const struct grade *grade);
 
 /* ---- trial.c: untrusted code ---- */
@@ -146,7 +131,7 @@ unsigned long moodle_id_of(const char *entry, size_t *name_length);
 /* Reads a list of names, or Moodle's grading worksheet. Returns NULL with ERROR_FILE. */
 cJSON *students_read(const char *path, struct error *error);
 
-/* Fills in the name, and from a worksheet Moodle's number and the time. Returns false for a row without a student. */
+/* Fills in the name. A worksheet also has Moodle's number and the time. Returns false for a row without a student. */
 bool students_get(const cJSON *students, const cJSON *row, struct grade *student);
 
 /* Ignores letter case, accents and punctuation. */
@@ -165,7 +150,7 @@ int gradebook_write(const struct grading *grading, const struct grade *grades, s
 struct roster {
     struct grade *grades; /* owned; sorted by name */
     size_t count, capacity;
-    bool is_class; /* false: one submission, named alone */
+    bool is_class; /* false if only one submission is graded */
 };
 
 /* Lists a folder of submissions, Moodle's archive, or one submission. ERROR_FILE. */
@@ -182,7 +167,7 @@ void submission_collect(const struct grading *grading, struct grade *grade);
 
 /* ---- feedback.c: the files for one student, in OUT/pages/NAME ---- */
 
-/* ERROR_FILE. */
+/* Replaces that folder. ERROR_FILE. */
 int feedback_write(const struct grading *grading, const struct grade *grade, struct error *error);
 
 /* ---- grade.c and handout.c: the commands; argv[0] is the command's name ---- */

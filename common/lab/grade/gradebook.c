@@ -38,7 +38,7 @@ static bool is_formula(const char *text)
     return text[0] != '\0' && strchr(FORMULA_STARTS, text[0]) != NULL && strcmp(text, "-") != 0;
 }
 
-/* Returns the end of the cell. */
+/* Adds one cell to `row`. Returns the end of its text. */
 static const char *parse_cell(const char *at, char separator, cJSON *row)
 {
     struct buffer text = {0};
@@ -52,8 +52,8 @@ static const char *parse_cell(const char *at, char separator, cJSON *row)
             buffer_add_char(&text, *at);
         }
     }
-    buffer_add_char(&text, '\0');
-    add_cell(row, text.bytes + (text.bytes[0] == '\'' && is_formula(text.bytes + 1)));
+    const char *string = buffer_string(&text);
+    add_cell(row, string + (string[0] == '\'' && is_formula(string + 1)));
     buffer_free(&text);
     return at;
 }
@@ -129,7 +129,7 @@ static cJSON *first_row(const cJSON *table)
     return cJSON_GetArrayItem(table, 1);
 }
 
-/* Students choose file names, so an apostrophe keeps a spreadsheet from running a cell as a formula. */
+/* A leading apostrophe keeps a spreadsheet from running a cell as a formula. Some cells hold names that students chose. */
 static void write_cell(struct buffer *out, const char *text, bool quoted)
 {
     quoted = quoted || is_formula(text) || strpbrk(text, ",;\"\r\n") != NULL;
@@ -304,7 +304,8 @@ static unsigned long moodle_id_in(const cJSON *table, const cJSON *row)
     return id != 0 ? id : moodle_id_of(cell(table, row, "name"), NULL);
 }
 
-/* Compares Moodle's numbers if both are known. Otherwise prefers the same submission, then the same name, then a similar one. */
+/* Finds a student by Moodle's number, if both sides know it. Otherwise prefers the same submission, then the same name, then a
+ * similar name. */
 static cJSON *find_row(const cJSON *table, const struct grade *grade)
 {
     cJSON *namesake = NULL;
@@ -347,12 +348,12 @@ static void fill_row(cJSON *table, cJSON *row, const struct grading *grading, co
 
     set_cell(table, row, "name", grade->name);
     set_cell(table, row, "points", grade_is_final(grade) ? PATH_OF("%g", grade_points(grading, grade)) : "");
-    set_cell(table, row, "most", PATH_OF("%g", grading->task.total_points));
+    set_cell(table, row, "most", PATH_OF("%g", grading->rubric.total_points));
     set_cell(table, row, "state", states[grade->state]);
     set_cell(table, row, "late", grade_is_late(grading, grade) ? "yes" : "no");
-    for (size_t c = 0; c < grading->task.criterion_count; c++) {
+    for (size_t c = 0; c < grading->rubric.count; c++) {
         const struct grade_result *result = &grade->results[c];
-        set_cell(table, row, grading->task.criteria[c].name,
+        set_cell(table, row, grading->rubric.criteria[c].name,
                  result->holds        ? "holds"
                  : result->broken > 0 ? "violated"
                                       : "unknown");

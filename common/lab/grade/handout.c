@@ -35,17 +35,17 @@ static const char *const usage =
 static const char *source_path(const struct task *task, const char *file)
 {
     static char path[PATH_MAX];
-    bool is_clone = access(PATH_OF("%s/Makefile", task->parts), F_OK) == 0;
 
-    return path_format(path, "%s/%s%s", task->parts, is_clone ? "" : "sources/", file);
+    return path_format(path, "%s/%s%s", task->top, task->is_installed ? "sources/" : "", file);
 }
 
 static void add_skeleton(struct bundle *out, const struct task *task, const char *path)
 {
-    char *skeleton = task_skeleton(task);
+    struct buffer skeleton = {0};
 
-    bundle_add(out, path, text_of(skeleton));
-    free(skeleton);
+    task_read_skeleton(task, &skeleton);
+    bundle_add(out, path, buffer_text(&skeleton));
+    buffer_free(&skeleton);
 }
 
 /* Only known kinds of files are copied: an editor's backup file may contain the solution. */
@@ -61,10 +61,9 @@ static bool belongs_to_lab(const char *path)
                                          "Makefile",
                                          "LICENSE",
                                          "tools/setup",
-                                         "common/lab/*/compile",
-                                         NULL};
+                                         "common/lab/*/compile"};
 
-    for (size_t i = 0; wanted[i] != NULL; i++) {
+    for (size_t i = 0; i < COUNT_OF(wanted); i++) {
         if (fnmatch(wanted[i], path, 0) == 0) {
             return true;
         }
@@ -92,7 +91,7 @@ static void add_lab(struct bundle *out, const struct grading *grading)
     }
     if (task->cluster != NULL) {
         struct buffer rest = {0};
-        cluster_task_source(task->cluster, task->parts, NULL, &rest);
+        cluster_task_source(task->cluster, task->top, NULL, &rest);
         bundle_add(out, PATH_OF(".ordem/%s", solution), buffer_text(&rest));
         buffer_free(&rest);
     } else {
@@ -114,12 +113,10 @@ static void add_filled(struct bundle *out, const struct grading *grading, const 
     const struct task *task = &grading->task;
     const char *const changes[][2] = {{"@TASK@", task->name},
                                       {"@RULE@", task->rule_file},
-                                      {"@LIBRARY@", task->cluster != NULL
-                                                        ? "librules-paxos.a"
-                                                        : PATH_OF("libtry-%.6s.a", task->folder)},
+                                      {"@LIBRARY@", task->library},
                                       {"@FOLDER@", task->folder},
                                       {"@SEED@", PATH_OF("%" PRId64, grading->options.seed)},
-                                      {"@MOST@", PATH_OF("%g", task->total_points)},
+                                      {"@MOST@", PATH_OF("%g", grading->rubric.total_points)},
                                       {PATH_OF("build/lab try %s", task->name), "./lab try"},
                                       {"](README.", "](TASK."},
                                       {"](../README.", "](README."},
@@ -180,7 +177,7 @@ static bool write_for_students(const struct grading *grading, struct error *erro
     return good;
 }
 
-/* Students can read VPL's execution server, so its archive is written before the seed is added. */
+/* Students can read the files on VPL's execution server, so its archive is written before the seed is added. */
 static bool write_for_servers(const struct grading *grading, struct error *error)
 {
     const char *name = grading->task.name;
@@ -219,7 +216,7 @@ static int write_handout(struct grading *grading, struct error *error)
         unlink(PATH_OF("%s/seed", out)); /* leaves the folder empty for the next attempt */
         return error->code;
     }
-    if (task_write_points(task, PATH_OF("%s/points.txt", out), error) != 0 ||
+    if (rubric_write(&grading->rubric, PATH_OF("%s/points.txt", out), error) != 0 ||
         !write_for_students(grading, error) || !write_for_servers(grading, error)) {
         return error->code;
     }
@@ -249,6 +246,7 @@ int handout_command(int argc, char **argv)
         return EXIT_SUCCESS;
     }
     bool good = error.code == 0 && task_find(&grading.task, argv[optind], &error) == 0 &&
+                rubric_init(&grading.rubric, &grading.task, &error) == 0 &&
                 write_handout(&grading, &error) == 0;
     if (!good) {
         fprintf(stderr, "lab: %s\n", error.words);

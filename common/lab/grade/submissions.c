@@ -22,7 +22,7 @@ static bool matches(const char *pattern, const char *name)
 
 /* ---- the roster ---- */
 
-/* The name is also that of the student's folder in the results. It leaves room for a number. */
+/* The name must be usable as a folder in the results. It is cut, so that number_namesakes can append a number. */
 static void set_name(struct grade *grade, struct text name)
 {
     char *text = utf8_from(name);
@@ -57,7 +57,7 @@ struct grade *roster_add(struct roster *roster, const char *path)
     return grade;
 }
 
-/* The sorted names in a folder, as a bundle without bytes; `origin` has the name in its own encoding. */
+/* Lists a folder in sorted order, as a bundle without bytes. `origin` is the name as it is on disk, which need not be UTF-8. */
 static struct bundle list_folder(const char *folder)
 {
     struct bundle list = {0};
@@ -80,7 +80,7 @@ static bool has_rule_name(const struct task *task, const char *name)
     return matches(task->rule_file, name) || matches(PATH_OF("%s.txt", task->rule_file), name);
 }
 
-/* Lists nothing if the folder contains the rule itself: it is one submission then. */
+/* Adds each entry of the folder. Adds nothing if the folder contains a rule, because it is one submission then. */
 static void add_class(struct roster *roster, const struct grading *grading, const char *folder)
 {
     struct bundle list = list_folder(folder);
@@ -124,7 +124,7 @@ static int unpack_class(const char *archive, const char *folder, struct error *e
     return code;
 }
 
-/* Besides "ana", accepts "ana_final", and "parte3-ana" as GitHub Classroom names its repositories. */
+/* For the student "ana", accepts "ana_final", and GitHub Classroom's repository "parte3-ana". */
 static bool is_named_after(const struct grade *grade, const char *student)
 {
     size_t length = strlen(student);
@@ -146,7 +146,7 @@ static void add_student(struct roster *roster, const struct grade *student)
                         ? grade->moodle_id == student->moodle_id
                         : names_match(grade->name, student->name);
         if (same && (grade->moodle_id != 0 || student->moodle_id != 0)) {
-            set_name(grade, text_of(student->name)); /* with the apostrophes that Moodle removed */
+            set_name(grade, text_of(student->name)); /* restores the apostrophes that Moodle has removed */
             grade->submitted = student->submitted;
         }
         found = found || same || is_named_after(grade, student->name);
@@ -274,7 +274,7 @@ static bool is_online_text(const struct bundle_file *file)
     return matches("*_assignsubmission_onlinetext*.html", file->origin);
 }
 
-/* The caller frees it. */
+/* Returns the file's code in UTF-8. The caller frees it. */
 static char *code_of(const struct bundle_file *file)
 {
     char *code = utf8_from(file->bytes);
@@ -312,6 +312,7 @@ static unsigned rank_of(const struct grading *grading, const struct bundle_file 
     const struct task *task = &grading->task;
     const char *name = basename(file->path);
     const char *inside = file->path + strcspn(file->path, "/");
+    const char *function = task->cluster != NULL ? task->cluster->key_function : "order_receive";
     bool is_c = matches("*.c", name) || matches("*.c.txt", name);
 
     if (file->bytes.bytes == NULL ||
@@ -319,13 +320,13 @@ static unsigned rank_of(const struct grading *grading, const struct bundle_file 
         return 0;
     }
     char *code = code_of(file);
-    bool has_function = strstr(code, task->function) != NULL && strstr(code, "#include") != NULL &&
+    bool has_function = strstr(code, function) != NULL && strstr(code, "#include") != NULL &&
                         strstr(code, "int main(") == NULL;
     bool is_changed = fingerprint_of(code) != grading->skeleton_fingerprint;
     bool is_handout = !is_changed && strstr(inside, PATH_OF("/%s.zip/", task->name)) != NULL;
     free(code);
 
-    /* From strong to weak. The task's folder finds the rule in a copy of the whole repository. */
+    /* The strongest sign comes first. The name of the task's folder identifies the rule in a copy of the whole repository. */
     const bool signs[] = {has_function || has_rule_name(task, name),
                           strstr(inside, "/tests/exercises/") == NULL && !is_handout,
                           strstr(inside, PATH_OF("/%s/%s", task->is_exercise ? task->name : task->folder,
@@ -345,7 +346,8 @@ static unsigned rank_of(const struct grading *grading, const struct bundle_file 
     return is_c || has_function ? rank : 0;
 }
 
-/* Of files with the same rank, returns the first if it has the expected name, and otherwise NULL unless they are equal. */
+/* Returns the file of the highest rank. If different files share that rank, returns the first if it has the expected name,
+ * and otherwise NULL. */
 static const struct bundle_file *choose_rule(const struct grading *grading, const struct bundle *files)
 {
     const struct bundle_file *rule = NULL;
@@ -365,7 +367,8 @@ static const struct bundle_file *choose_rule(const struct grading *grading, cons
     return rule;
 }
 
-/* All paths start with the student's name. Moodle has one entry for each plugin, or, without folders, for each file. */
+/* All paths start with the student's name. Moodle's archive has several entries for a student: one for each plugin, or one
+ * for each file if it was downloaded without folders. */
 static void read_files(const struct grade *grade, struct bundle *files)
 {
     if (moodle_id_of(grade->entry, NULL) == 0) {

@@ -4,7 +4,6 @@
  * of scratch folders appear in the text of a command. */
 #include "common/lab/grade/grade.h"
 
-#include "common/lab/try/try_build.h"
 #include "common/rule_program.h"
 #include "common/words.h"
 
@@ -14,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* The empty $HIDDEN covers an installation below /usr, which contains the solutions of parts 1 to 4. */
+/* An empty folder is mounted over $HIDDEN. It hides an installation below /usr, which has the solutions of parts 1 to 4. */
 #define BUBBLEWRAP                                                                                           \
     "bwrap --unshare-all --die-with-parent --new-session --cap-drop ALL --clearenv --setenv PATH /usr/bin "  \
     "--setenv LANG C.UTF-8 --ro-bind /usr /usr --symlink usr/bin /bin --symlink usr/lib /lib "               \
@@ -25,7 +24,6 @@
 
 #define BUILD_MOUNTS "--ro-bind $KIT $KIT --bind $WORK/rule $WORK/rule"
 
-#define EXIT_TIMED_OUT 124 /* the simulation waited too long for an answer */
 #define EXIT_CPU_LIMIT 152 /* a shell's status for SIGXCPU */
 
 static int shell(const char *command)
@@ -40,38 +38,31 @@ static const char *sandbox(const struct grading *grading, const char *mounts)
 {
     static char command[PATH_MAX];
 
-    switch (grading->sandbox) {
-    case SANDBOX_BUBBLEWRAP:
-        return path_format(command, BUBBLEWRAP " %s " LIMITS " --nproc=64", mounts);
-    case SANDBOX_OTHER_USER:
-        return OTHER_USER " " LIMITS;
-    default:
-        return LIMITS;
+    if (grading->options.unsafe) {
+        return grading->as_other_user ? OTHER_USER " " LIMITS : LIMITS;
     }
+    return path_format(command, BUBBLEWRAP " %s " LIMITS " --nproc=64", mounts);
 }
 
 int trial_prepare(struct grading *grading, struct error *error)
 {
     const struct task *task = &grading->task;
 
-    setenv("HIDDEN", strncmp(task->parts, "/usr/", strlen("/usr/")) == 0 ? task->parts : "/hidden", 1);
-    if (grading->options.unsafe) {
-        grading->sandbox =
-            geteuid() == 0 && shell(OTHER_USER " true 2>/dev/null") == 0 ? SANDBOX_OTHER_USER : SANDBOX_NONE;
-    } else if (shell(PATH_OF("%s true 2>/dev/null", sandbox(grading, ""))) != 0) {
+    setenv("HIDDEN", strncmp(task->top, "/usr/", strlen("/usr/")) == 0 ? task->top : "/hidden", 1);
+    if (!grading->options.unsafe && shell(PATH_OF("%s true 2>/dev/null", sandbox(grading, ""))) != 0) {
         return error_set(
             error, ERROR_PROCESS,
             "no sandbox: bubblewrap is missing (apt install bubblewrap), or this system forbids user "
             "namespaces (see docs/grading.md). --unsafe runs submissions without a sandbox");
     }
-    if (grading->sandbox == SANDBOX_OTHER_USER) {
+    grading->as_other_user =
+        grading->options.unsafe && geteuid() == 0 && shell(OTHER_USER " true 2>/dev/null") == 0;
+    if (grading->as_other_user) {
         chmod(grading->scratch, 0711);
     }
-    bool built = task->cluster != NULL
-                     ? cluster_task_make(task->cluster, task->parts)
-                     : try_build(task->parts, task->folder,
-                                 PATH_OF("%s/common/lab/program/order_program.c", task->parts),
-                                 PATH_OF("%s/try", grading->scratch));
+    int code = task->cluster != NULL
+                   ? task_make(task, error)
+                   : task_compile_for_program(task, PATH_OF("%s/try", grading->scratch), error);
 
     /* Submissions are compiled against a copy of the tree that has the headers, but no solution. */
     setenv("MORE",
@@ -82,30 +73,32 @@ int trial_prepare(struct grading *grading, struct error *error)
     setenv("TASK", task->name, 1);
     setenv("RULE", task->rule_file, 1);
     setenv("FOLDER", task->folder, 1);
-    setenv("SOURCES", task->parts, 1);
+    setenv("SOURCES", task->top, 1);
     setenv("KIT", PATH_OF("%s/kit", grading->scratch), 1);
-    built = built && shell("mkdir $KIT && cd \"$SOURCES\" && cp --parents common/*.h $MORE "
-                           "common/lab/program/* build/libcore.a $KIT && chmod -R a+rX $KIT") == 0;
-    if (built && task->cluster != NULL) {
+    if (code == 0 && shell("mkdir $KIT && cd \"$SOURCES\" && cp --parents common/*.h $MORE "
+                           "common/lab/program/* build/libcore.a $KIT && chmod -R a+rX $KIT") != 0) {
+        code = error_set(error, ERROR_PROCESS, "the simulation could not be built");
+    }
+    if (code == 0 && task->cluster != NULL) {
         setenv("WORDS", bindtextdomain("ordem", NULL), 1);
         shell("mkdir $KIT/locale && cd \"$WORDS\" 2>/dev/null && cp --parents pt_BR/*/ordem.mo $KIT/locale "
               "2>/dev/null");
     }
-    return built ? 0 : error_set(error, ERROR_PROCESS, "the simulation could not be built");
+    return code;
 }
 
 /* A repository's configuration can name programs to run, so git gets the sandbox too. */
 time_t trial_commit_time(const struct grading *grading, const char *repository, const char *file)
 {
+    const char *jail =
+        grading->options.unsafe ? "" : sandbox(grading, "--ro-bind \"$REPOSITORY\" \"$REPOSITORY\"");
     char line[32] = "";
 
     setenv("REPOSITORY", repository, 1);
     setenv("FILE", file, 1);
     FILE *git = popen(PATH_OF("%s git -C \"$REPOSITORY\" --git-dir=.git log -1 --no-show-signature "
                               "--format=%%ct -- \":(literal)$FILE\" '*.h' 2>/dev/null",
-                              grading->sandbox == SANDBOX_BUBBLEWRAP
-                                  ? sandbox(grading, "--ro-bind \"$REPOSITORY\" \"$REPOSITORY\"")
-                                  : ""),
+                              jail),
                       "r");
     if (git == NULL) {
         return 0;
@@ -123,7 +116,7 @@ static bool compile(const struct grading *grading, const struct grade *grade)
 
     if (task->cluster != NULL) {
         struct buffer source = {0};
-        cluster_task_source(task->cluster, task->parts, task->rule_file, &source);
+        cluster_task_source(task->cluster, task->top, task->rule_file, &source);
         unlink(PATH_OF("%s/rule/rule.c", grade->work));
         path_write(PATH_OF("%s/rule/rule.c", grade->work), buffer_text(&source), NULL);
         buffer_free(&source);
@@ -134,16 +127,13 @@ static bool compile(const struct grading *grading, const struct grade *grade)
                          sandbox(grading, BUILD_MOUNTS), script)) == 0;
 }
 
-/* The name under which the simulation starts selects the exercise, and the folder for its findings. */
+/* The simulation starts through a link. The name of the link selects the exercise and the folder for the findings. */
 static int simulate_outside(const struct grading *grading)
 {
     setenv(RULE_PROGRAM_VARIABLE,
            PATH_OF("%s --fsize=0 $WORK/rule/rule; [ $? != %d ] || : >$WORK/slow",
                    sandbox(grading, "--ro-bind $WORK/rule $WORK/rule --remount-ro /"), EXIT_CPU_LIMIT),
            1);
-    if (grading->is_retry) {
-        setenv("RULE_PATIENCE_MS", "30000", 0);
-    }
     return shell(PATH_OF("cd $WORK && rm -rf details slow try-* && ln -s ../try \"try-$TASK\" && "
                          "\"$WORK/try-$TASK\" --json order.c %" PRId64 " >found 2>/dev/null",
                          grading->options.seed));
@@ -167,29 +157,33 @@ static uint64_t number_in(const cJSON *object, const char *name)
     return cJSON_IsNumber(number) ? (uint64_t)number->valueint : 0;
 }
 
-static bool read_findings(const struct task *task, struct grade *grade, const char *text)
+static bool read_findings(const struct grading *grading, struct grade *grade)
 {
+    const struct cluster_task *cluster = grading->task.cluster;
+    char *text = utf8_from_file(PATH_OF("%s/found", grade->work));
     cJSON *findings = cJSON_Parse(text);
     const cJSON *guarantees = cJSON_GetObjectItem(findings, "guarantees");
     bool complete = guarantees != NULL;
 
-    for (size_t c = 0; c < task->criterion_count; c++) {
-        const cJSON *found = cJSON_GetObjectItem(guarantees, task->criteria[c].name);
+    for (size_t c = 0; c < grading->rubric.count; c++) {
+        const struct criterion *criterion = &grading->rubric.criteria[c];
+        const cJSON *found = cJSON_GetObjectItem(guarantees, criterion->name);
         struct grade_result *result = &grade->results[c];
         result->promised = cJSON_IsTrue(cJSON_GetObjectItem(found, "promised"));
         result->broken = number_in(found, "broken");
-        if (task->criteria[c].is_progress && (found != NULL || task->criteria[c].points > 0)) {
-            result->broken +=
-                number_in(findings, "restless_runs"); /* an endless run never finishes its work */
+        /* A run that has a problem, such as an endless one, does not finish its work. */
+        if (criterion->is_progress && (found != NULL || criterion->points > 0)) {
+            result->broken += number_in(findings, "restless_runs");
         }
         result->runs = number_in(findings, "runs");
-        if (task->cluster != NULL) { /* not every run checks every property */
+        if (cluster != NULL) { /* not every run checks every property */
             result->runs = result->broken + number_in(found, "held");
-            result->promised = (task->cluster->graded & 1U << c) != 0;
+            result->promised = (cluster->graded & 1U << c) != 0;
         }
         result->holds = result->broken == 0 && number_in(found, "held") > 0;
     }
     cJSON_Delete(findings);
+    free(text);
     return complete;
 }
 
@@ -204,14 +198,11 @@ enum grade_state trial_run(const struct grading *grading, struct grade *grade)
                    : GRADE_NO_PROGRAM;
     }
     int status = grading->task.cluster != NULL ? simulate_inside(grading) : simulate_outside(grading);
-    if (status == EXIT_TIMED_OUT || status == EXIT_CPU_LIMIT ||
+    if (status == RULE_PROGRAM_LATE || status == EXIT_CPU_LIMIT ||
         access(PATH_OF("%s/slow", grade->work), F_OK) == 0) {
         return GRADE_SLOW;
     }
-    char *found = utf8_from_file(PATH_OF("%s/found", grade->work));
-    bool complete = read_findings(&grading->task, grade, found);
-    free(found);
-    if (complete) {
+    if (read_findings(grading, grade)) {
         return GRADE_TRIED;
     }
     /* The simulation has explained the failure. Drop the lines that point to scratch files. */

@@ -1,6 +1,8 @@
-/* Compiled once for each part; PARTE is its number. Without PARTE, it only reports crashes. */
+/* Implements checks.h. Compiled once for each part; PARTE is its number. Paxos and the chat compile it without PARTE, and get
+ * only the report of crashes. */
 #include "common/lab/program/checks.h"
 
+#include "common/text.h"
 #include "common/words.h"
 #ifdef PARTE
 #include "order.h"
@@ -10,10 +12,8 @@
 #include <execinfo.h>
 #include <link.h>
 #include <signal.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 
 #define FRAMES_MAX   24
@@ -43,7 +43,7 @@ static int find_load_address(struct dl_phdr_info *program, size_t size, void *ad
 /* Prints the frames of the stack that are in the rule's file. It is not async-signal-safe, but the process ends anyway. */
 static void on_crash(int number)
 {
-    const int interrupted = 2; /* follows the frames of this handler and of the signal's return */
+    const int interrupted = 2; /* the first two frames belong to this handler and to the signal's return */
     const char *file = basename(checks_rule_file);
     void *frames[FRAMES_MAX];
     int count = backtrace(frames, FRAMES_MAX);
@@ -54,7 +54,7 @@ static void on_crash(int number)
 
     dl_iterate_phdr(find_load_address, &base);
     for (int i = interrupted; i < count; i++) {
-        /* A return address is the one after its call. */
+        /* A return address may belong to the line after the call, so subtract one byte. */
         uintptr_t address = (uintptr_t)frames[i] - base - (i > interrupted);
         snprintf(command + strlen(command), 20, " %llx", (unsigned long long)address);
     }
@@ -120,7 +120,7 @@ _Noreturn void __wrap_rand(void)
 __attribute__((noreturn, alias("__wrap_rand"))) void __wrap_random(void), __wrap_drand48(void),
     __wrap_lrand48(void);
 
-/* A rule must not read the clock. If it does, one seed still gives one grade. */
+/* A rule must not read the clock. If it does, it gets a constant, so that its grade depends only on the seed. */
 time_t __wrap_time(time_t *out)
 {
     return out != NULL ? *out = 0 : 0;
@@ -128,14 +128,14 @@ time_t __wrap_time(time_t *out)
 
 /* ---- references ---- */
 
-/* The message that the node has passed to the rule, during that call. */
+/* The message that the node passes to the rule in the current call. */
 static struct loan {
     const struct message *message;
-    unsigned references; /* the node's */
+    unsigned references; /* the node's references to it */
     const struct actions *out;
 } loan;
 
-/* The rule's message_unref. Without this check, the node would crash later, far from the wrong line. */
+/* Replaces message_unref in the rule. Without this check, a wrong call would crash the node later, far from its line. */
 void checks_message_unref(struct message *message)
 {
     if (message == NULL) {
@@ -152,7 +152,7 @@ void checks_message_unref(struct message *message)
     message_unref(message);
 }
 
-/* ---- calls of the rule ---- */
+/* ---- the linker redirects the node's calls of the rule to these functions ---- */
 
 __typeof__(order_submit) __real_order_submit, __real_order_receive;
 

@@ -1,4 +1,4 @@
-/* Checks around a student's rule: they turn a crash into the line that caused it.
+/* Checks around a student's rule. After a crash, they print the line that caused it.
  *
  * The script `compile` includes this file in front of the rule, with the file's name in CHECKED_RULE. */
 #ifndef ORDEM_CHECKS_H
@@ -9,7 +9,7 @@ const char checks_rule_file[] = CHECKED_RULE;
 #define message_unref checks_message_unref
 #else
 
-/* The functions of order.h that only some runs reach. */
+/* The functions of order.h that a search may fail to reach. */
 enum rule_function {
     RULE_SUBMIT,
     RULE_RECEIVE,
@@ -20,7 +20,7 @@ enum rule_function {
     RULE_FUNCTIONS
 };
 
-/* A bit for each of them that was called. The main program defines it. */
+/* A bit for each rule_function that was called. The main program defines this variable. */
 extern unsigned checks_called;
 
 /* Freed memory is filled with this byte. */

@@ -3,51 +3,49 @@
 #include "order.h"
 
 #include "common/json.h"
-#include "common/lab/program/places.h"
 #include "common/rule_program.h"
 
-static struct buffer fields; /* of the next event */
+static struct buffer fields; /* of the next event, as JSON members */
+static struct order *mirror; /* the node's copy of the rule's state */
 static bool installed;       /* the rule's answer to "install" */
 
-/* ---- the answer ---- */
-
-static void set_state(void *owner, struct text name, int64_t value)
+static void set_state(struct text name, int64_t value)
 {
-    struct order *order = owner;
-
     if (text_is(name, "installed")) {
         installed = value != 0;
-    }
-#if PARTE == 4
-    if (text_is(name, "leading")) {
-        order->leading = value != 0;
-    }
+#if PARTE >= 3
+    } else if (text_is(name, "next_seq")) {
+        mirror->next_seq = value;
+    } else if (text_is(name, "known_seq")) {
+        mirror->known_seq = value;
 #endif
-    for (const struct place *place = places; place->name != NULL; place++) {
-        if (text_is(name, place->name)) {
-            *(int64_t *)(void *)((char *)order + place->offset) = value;
-        }
+#if PARTE == 4
+    } else if (text_is(name, "leading")) {
+        mirror->leading = value != 0;
+    } else if (text_is(name, "epoch")) {
+        mirror->epoch = value;
+    } else if (text_is(name, "known_epoch")) {
+        mirror->known_epoch = value;
+#endif
     }
 }
-
-/* ---- the events ---- */
 
 /* Sends the event with the fields that were added to `fields`. `out` is NULL for events that have no actions. Returns the
  * answer's "installed". */
 static bool ask(struct order *order, const char *name, struct actions *out)
 {
     static struct buffer event;
-    struct rule_state state = {.set = set_state, .owner = order};
     struct actions ignored = {0};
 
     buffer_clear(&event);
     json_add_string(&event, "{\"event\":", text_of(name));
-    buffer_add_text(&event, fields);
+    buffer_add_text(&event, buffer_text(&fields));
     buffer_add_string(&event, "}\n");
     buffer_clear(&fields);
+    mirror = order;
     installed = false;
     rule_answer_take(buffer_text(&event), rule_program_ask(order->options.node_id, buffer_text(&event)),
-                     out != NULL ? out : &ignored, &state);
+                     out != NULL ? out : &ignored, set_state);
     actions_free(&ignored);
     return installed;
 }
@@ -94,14 +92,14 @@ void order_free(struct order *order)
 
 #if PARTE >= 3
 /* The leader repeats its position every second. The program gets only the changes. */
-static bool is_news(int64_t epoch, int64_t seq)
+static bool is_new_position(int64_t epoch, int64_t seq)
 {
     static int64_t last_epoch, last_seq;
-    bool news = epoch != last_epoch || seq != last_seq;
+    bool is_new = epoch != last_epoch || seq != last_seq;
 
     last_epoch = epoch;
     last_seq = seq;
-    return news;
+    return is_new;
 }
 
 void order_give_up(struct order *order, struct actions *out)
@@ -113,7 +111,7 @@ void order_give_up(struct order *order, struct actions *out)
 #if PARTE == 3
 void order_hear(struct order *order, int64_t seq)
 {
-    if (is_news(MESSAGE_NO_EPOCH, seq)) {
+    if (is_new_position(MESSAGE_NO_EPOCH, seq)) {
         json_add_int(&fields, ",\"seq\":", seq);
         ask(order, "hear", NULL);
     }
@@ -133,7 +131,7 @@ void order_lead(struct order *order, int64_t epoch)
 
 void order_hear(struct order *order, int64_t epoch, int64_t seq, struct actions *out)
 {
-    if (is_news(epoch, seq)) {
+    if (is_new_position(epoch, seq)) {
         json_add_int(&fields, ",\"epoch\":", epoch);
         json_add_int(&fields, ",\"seq\":", seq);
         ask(order, "hear", out);

@@ -2,28 +2,26 @@
  * with the submission's order.h; PARTE is the part's number. */
 #include "order.h"
 
+#include "common/config.h"
 #include "common/json.h"
 #include "common/json_scan.h"
 #include "common/lab/program/checks.h"
-#include "common/lab/program/places.h"
 #include "common/rule_program.h"
 
-#include <inttypes.h>
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/time.h>
 #include <unistd.h>
 
-#define MEMBERS_MAX   64
-#define EVENT_SECONDS 1 /* of processor time; an event takes a thousandth of it */
+#define EVENT_SECONDS 1 /* of processor time; an event takes less than a millisecond */
 
 unsigned checks_called;
 
 static struct order order;
 static char node_id[MESSAGE_SENDER_MAX + 1];
-static struct buffer names; /* of all nodes, to which `members` point */
-static struct text members[MEMBERS_MAX];
+static struct buffer names; /* the storage of `members` */
+static struct text members[CONFIG_MEMBERS_MAX];
 static bool started;
 
 static int64_t number_in(const struct json_object *event, const char *name)
@@ -37,15 +35,14 @@ static int64_t number_in(const struct json_object *event, const char *name)
 /* Returns the number of members. A node's name has no escapes. */
 static size_t read_members(const struct json_object *event)
 {
-    const struct json_member *list = json_object_get(event, "members");
     size_t count = 0;
     struct text name;
 
     buffer_clear(&names);
-    buffer_add_text(&names, list->text);
+    buffer_add_text(&names, json_object_get(event, "members")->text);
     struct json_scan scan = json_scan_of(buffer_text(&names));
     json_scan_enter(&scan, '[');
-    while (count < MEMBERS_MAX && json_scan_item(&scan) && json_scan_skip(&scan, &name)) {
+    while (count < CONFIG_MEMBERS_MAX && json_scan_item(&scan) && json_scan_skip(&scan, &name)) {
         members[count++] = (struct text){name.bytes + 1, name.length - 2};
     }
     return count;
@@ -53,15 +50,13 @@ static size_t read_members(const struct json_object *event)
 
 static void restart(const struct json_object *event)
 {
-    const struct json_member *name = json_object_get(event, "node_id");
-
     if (started) {
         order_free(&order);
     }
     started = true;
     checks_reset_statics();
     order = (struct order){0};
-    text_copy(node_id, sizeof node_id, name->text);
+    text_copy(node_id, sizeof node_id, json_object_get(event, "node_id")->text);
     order_init(&order, &(struct order_options){.node_id = text_of(node_id),
                                                .members = members,
                                                .member_count = read_members(event)});
@@ -90,26 +85,24 @@ static bool pass_event(struct text name, const struct json_object *event, struct
         pass_message(event, out, order_receive);
     } else if (text_is(name, "tick")) {
         order_tick(&order, (uint64_t)number_in(event, "now_ms"), out);
-    }
 #if PARTE == 3
-    if (text_is(name, "hear")) {
+    } else if (text_is(name, "hear")) {
         order_hear(&order, number_in(event, "seq"));
     } else if (text_is(name, "install")) {
         return order_install(&order, number_in(event, "seq"), out);
-    } else if (text_is(name, "give_up")) {
-        order_give_up(&order, out);
-    }
 #elif PARTE == 4
-    if (text_is(name, "lead")) {
+    } else if (text_is(name, "lead")) {
         order_lead(&order, number_in(event, "epoch"));
     } else if (text_is(name, "hear")) {
         order_hear(&order, number_in(event, "epoch"), number_in(event, "seq"), out);
     } else if (text_is(name, "install")) {
         return order_install(&order, number_in(event, "epoch"), number_in(event, "seq"), out);
+#endif
+#if PARTE >= 3
     } else if (text_is(name, "give_up")) {
         order_give_up(&order, out);
-    }
 #endif
+    }
     return false;
 }
 
@@ -124,23 +117,18 @@ static void answer(FILE *out, const struct actions *actions, bool installed)
         buffer_add_char(&line, ',');
     }
     buffer_add_format(&line, "{\"action\":\"state\",\"installed\":%s", installed ? "true" : "false");
+#if PARTE >= 3
+    json_add_int(&line, ",\"next_seq\":", order.next_seq);
+    json_add_int(&line, ",\"known_seq\":", order.known_seq);
+#endif
 #if PARTE == 4
     buffer_add_format(&line, ",\"leading\":%s", order.leading ? "true" : "false");
+    json_add_int(&line, ",\"epoch\":", order.epoch);
+    json_add_int(&line, ",\"known_epoch\":", order.known_epoch);
 #endif
-    for (const struct place *place = places; place->name != NULL; place++) {
-        const void *value = (const char *)&order + place->offset;
-        buffer_add_format(&line, ",\"%s\":%" PRId64, place->name, *(const int64_t *)value);
-    }
     buffer_add_string(&line, "}]\n");
     fwrite(line.bytes, 1, line.length, out);
     fflush(out);
-}
-
-/* SIGPROF ends a rule that never returns; a busy machine does not. */
-static void bound_time(void)
-{
-    const struct itimerval bound = {.it_value.tv_sec = EVENT_SECONDS};
-    setitimer(ITIMER_PROF, &bound, NULL);
 }
 
 int main(void)
@@ -161,7 +149,8 @@ int main(void)
             (name = json_object_get(&event, "event")) == NULL) {
             return EXIT_FAILURE;
         }
-        bound_time();
+        /* SIGPROF ends an endless loop. It counts processor time, so a busy machine does not cause it. */
+        setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = EVENT_SECONDS}, NULL);
         bool installed = pass_event(name->text, &event, &actions);
         answer(out, &actions, installed);
         actions_clear(&actions);

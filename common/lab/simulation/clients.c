@@ -4,27 +4,24 @@
 #include "common/net/replica/kv_client.h"
 #include "common/term/prompt.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
-#include <string.h>
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
 #define NO_LEADER SIM_NODES
 
-/* An election is over after so long without a change. Nodes that have no leader yet get more time. */
-#define SETTLED_MS  1000
-#define GIVE_UP_MS  3000
-#define PATIENCE_MS 500 /* after the last fault, a client waits so long before it asks for another leader */
+#define SETTLED_MS  1000 /* an election is over after this time without a change */
+#define GIVE_UP_MS  3000 /* replaces SETTLED_MS while a node has no leader */
+#define PATIENCE_MS 500 /* after the last fault, a client waits this long before it asks for another leader */
 
 /* Each command has a client of its own, which repeats the call at the same node until it gets an answer. */
 struct grpc_call {
     const struct sim_process *node;
     struct grpc_server *server;
     char client[16];
-    char fields[128]; /* of the request, as JSON members */
-    bool failed;
-    uint64_t failed_ms; /* 0: never */
+    char fields[128];   /* of the request, as JSON members */
+    bool failed;        /* it waits to be repeated */
+    uint64_t failed_ms; /* the time of its last failure; 0 if it has never failed */
     char *reply;        /* NULL until it is answered */
 };
 
@@ -36,8 +33,7 @@ struct exercise_client {
 
 static struct sim_clients {
     struct grpc_call calls[TRY_COMMANDS_MAX + SIM_NODES];
-    struct clients_count count;
-    unsigned failed;
+    unsigned failed; /* calls that wait to be repeated */
     struct exercise_client at[SIM_PROCESSES_MAX];
 } clients;
 
@@ -45,11 +41,6 @@ void clients_begin(void)
 {
     clients =
         (struct sim_clients){.at = {{.leader = NO_LEADER}, {.leader = NO_LEADER}, {.leader = NO_LEADER}}};
-}
-
-struct clients_count clients_count(void)
-{
-    return clients.count;
 }
 
 /* ---- grpc_server.h ---- */
@@ -81,9 +72,9 @@ void grpc_call_reply(struct grpc_call *call, struct text message)
 {
     call->reply = memcpy(sim_allocate(message.length + 1), message.bytes, message.length);
     bool ok = strstr(call->reply, "\"ok\"") != NULL;
-    clients.count.answered++;
-    clients.count.repeating -= call->failed_ms != 0;
-    clients.count.ok += ok;
+    sim.calls.answered++;
+    sim.calls.repeating -= call->failed_ms != 0;
+    sim.calls.ok += ok;
     if (clients_log()) {
         sim_log(call->client, "complete", "\"status\":\"%s\",%s", ok ? "ok" : "error", call->fields);
     }
@@ -92,7 +83,7 @@ void grpc_call_reply(struct grpc_call *call, struct text message)
 void grpc_call_fail(struct grpc_call *call, enum grpc_status status, const char *sentence)
 {
     clients.failed += !call->failed;
-    clients.count.repeating += call->failed_ms == 0;
+    sim.calls.repeating += call->failed_ms == 0;
     call->failed = true;
     call->failed_ms = sim.now_ms;
 }
@@ -104,7 +95,7 @@ int kv_client_main(const char *program, int argc, char **argv)
 
 static void call_set(struct grpc_call *call)
 {
-    bool wait = sim.task == SIM_PARTE3 && clients_log() && random_below(&sim.luck, 2) == 0;
+    bool wait = sim.task == SIM_PARTE3 && clients_log() && random_below(&sim.step_random, 2) == 0;
     char request[sizeof call->fields + 32];
 
     snprintf(request, sizeof request, "{%s,\"wait\":%s}", call->fields, wait ? "true" : "false");
@@ -165,20 +156,8 @@ int prompt_open(struct prompt *prompt, uv_loop_t *loop, struct log *log, const c
     return 0;
 }
 
-/* The node of an exercise answers with a node's number: that of the leader, or its own if the client may enter. */
 void prompt_answer(struct prompt *prompt, const char *format, ...)
 {
-    struct exercise_client *client = &clients.at[sim.current->number];
-    va_list arguments;
-
-    if (sim.task >= SIM_EXCLUSION) {
-        va_start(arguments, format);
-        unsigned node = va_arg(arguments, unsigned);
-        va_end(arguments);
-        sim.trial->result.entries +=
-            sim.task == SIM_EXCLUSION || (node == sim.current->number && node != client->leader);
-        *client = (struct exercise_client){.inside = sim.task == SIM_EXCLUSION, .leader = node};
-    }
 }
 
 void prompt_close(struct prompt *prompt)
@@ -189,9 +168,18 @@ void prompt_free(struct prompt *prompt)
 {
 }
 
-/* ---- the election ---- */
+/* ---- the exercises ---- */
 
-/* Is this node's leader up, and does it follow `followed`? */
+void clients_answer(unsigned node)
+{
+    struct exercise_client *client = &clients.at[sim.current->number];
+
+    sim.trial->result.entries +=
+        sim.task == SIM_EXCLUSION || (node == sim.current->number && node != client->leader);
+    *client = (struct exercise_client){.inside = sim.task == SIM_EXCLUSION, .leader = node};
+}
+
+/* True if this node's leader is up, and itself follows `followed`. */
 static bool leader_follows(unsigned node, unsigned followed)
 {
     unsigned leader = clients.at[node].leader;
@@ -204,7 +192,7 @@ static bool is_led(unsigned node)
     return leader_follows(node, clients.at[node].leader);
 }
 
-/* If the leader has just restarted, the leader's own client asks. */
+/* True if the node's client asks for a leader. If the leader has just restarted, only the leader's own client asks. */
 static bool misses_leader(unsigned node)
 {
     return !is_led(node) && !leader_follows(node, NO_LEADER) &&
@@ -226,10 +214,9 @@ bool clients_election_is_over(void)
 void clients_offer(const struct sim_process *process)
 {
     const struct exercise_client *client = &clients.at[process->number];
-    bool submits = sim.task == SIM_ELECTION
-                       ? misses_leader(process->number)
-                       : sim.chaos && clients.count.submitted < sim.trial->run.commands &&
-                             strcmp(process->role, "follower") != 0;
+    bool submits = sim.task == SIM_ELECTION ? misses_leader(process->number)
+                                            : sim.chaos && sim.calls.submitted < sim.trial->run.commands &&
+                                                  strcmp(process->role, "follower") != 0;
 
     if (process->open.server == NULL && process->open.prompt == NULL) {
         return;
@@ -239,7 +226,7 @@ void clients_offer(const struct sim_process *process)
     } else if (submits && !client->waits) {
         sim_offer(sim.task >= SIM_EXCLUSION ? 4 : 1 + sim.trial->run.seed % 3, STEP_SUBMIT, process, 0);
     }
-    for (unsigned i = 0; clients.failed > 0 && i < clients.count.submitted; i++) {
+    for (unsigned i = 0; clients.failed > 0 && i < sim.calls.submitted; i++) {
         const struct grpc_call *call = &clients.calls[i];
         if (call->failed && call->node == process && call->failed_ms < sim.now_ms) {
             sim_offer(4, STEP_RETRY, process, i);
@@ -254,7 +241,7 @@ void clients_take_step(void *argument)
     struct prompt *prompt = sim.current->open.prompt;
     char line[] = "SET x a";
 
-    line[strlen(line) - 1] += clients.count.submitted % 26;
+    line[strlen(line) - 1] += sim.calls.submitted % 26;
     if (step->kind == STEP_SUBMIT && sim.task < SIM_EXCLUSION && sim.trial->run.faults != TRY_TWO_LEADERS) {
         sim_log(sim.current->name, "request", "\"key\":\"x\",\"value\":\"%s\"", line + strlen(line) - 1);
     }
@@ -267,9 +254,9 @@ void clients_take_step(void *argument)
         client->inside = false;
         prompt->on_line(prompt, text_of("leave"));
     } else if (prompt == NULL) {
-        begin_call(clients.count.submitted++);
+        begin_call(sim.calls.submitted++);
     } else {
-        clients.count.submitted++;
+        sim.calls.submitted++;
         client->waits = sim.task != SIM_PARTE1;
         sim.changed_ms = sim.now_ms;
         prompt->on_line(prompt, text_of(line));
@@ -279,7 +266,7 @@ void clients_take_step(void *argument)
 void clients_drop(const struct sim_process *process)
 {
     clients.at[process->number] = (struct exercise_client){.leader = NO_LEADER};
-    for (unsigned i = 0; process->open.server != NULL && i < clients.count.submitted; i++) {
+    for (unsigned i = 0; process->open.server != NULL && i < sim.calls.submitted; i++) {
         if (clients.calls[i].node == process && clients.calls[i].reply == NULL) {
             grpc_call_fail(&clients.calls[i], GRPC_UNAVAILABLE, "");
         }

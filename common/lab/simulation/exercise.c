@@ -1,6 +1,5 @@
-/* The node of the exercises mutual-exclusion and election. Their rules have the functions of Parte 2, but no store: to deliver
- * a message lets the client enter the critical section, or makes the node follow the message's sender. */
-#include "common/config.h"
+/* The node of the exercises mutual-exclusion and election. Their rules have the functions of Parte 2, but no store. A delivery
+ * lets the client enter the critical section, or makes the node follow the message's sender. */
 #include "common/event.h"
 #include "common/lab/simulation/simulation.h"
 #include "common/net/multicast.h"
@@ -8,6 +7,8 @@
 #include "common/stamp.h"
 #include "common/term/prompt.h"
 #include "parte2-multipub/order.h"
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
 
 static const struct text members[SIM_NODES] = {{"node1", 5}, {"node2", 5}, {"node3", 5}};
 
@@ -19,8 +20,8 @@ static struct {
     struct order order;
     struct actions actions;
     struct buffer encoded;
-    struct message *request; /* the client's last */
-    bool waits;              /* to enter */
+    struct message *request; /* the client's last request */
+    bool waits;              /* the client waits to enter */
     unsigned leader;
     uint64_t deliveries;
 } node;
@@ -36,7 +37,7 @@ static struct message *new_command(enum command_type type, const char *key, unsi
                                          .seq = MESSAGE_NO_SEQ});
 }
 
-/* Logs a message between rules. The judge must not take it for a request, even if it is a copy of one. */
+/* Logs a message as one between rules, even if it is a copy of a request. The judge would count that as a further request. */
 static void log_message(void (*event)(struct log *, const struct message *), const struct message *message)
 {
     event(&node.log, &(struct message){.command_type = COMMAND_RULE,
@@ -50,7 +51,7 @@ static void enter(const struct message *message)
     if (node.waits && text_equal(message->message_uuid, node.request->message_uuid)) {
         node.waits = false;
         event_deliver(&node.log, node.request, ++node.deliveries, (struct text){0});
-        prompt_answer(&node.prompt, "%u", sim.current->number);
+        clients_answer(sim.current->number);
     }
 }
 
@@ -64,7 +65,7 @@ static void follow(const struct message *message)
         event_deliver(&node.log, new_command(COMMAND_GET, "leader", leader, text_of(uuid.text)),
                       ++node.deliveries, (struct text){0});
     }
-    prompt_answer(&node.prompt, "%u", node.leader);
+    clients_answer(node.leader);
 }
 
 static void perform_actions(void)
@@ -87,7 +88,6 @@ static void on_line(struct prompt *prompt, struct text line)
 {
     unsigned self = sim.current->number;
 
-    (void)prompt;
     if (text_is(line, "leave")) {
         sim_log(sim.current->name, "leave",
                 "\"message_uuid\":\"%.*s\",\"sender_id\":\"%s\",\"command_type\":\"SET\",\"key\":\"x\","
@@ -110,8 +110,6 @@ static void on_datagram(struct multicast *multicast, struct text bytes, const st
     struct error error;
     struct message *message = message_decode(bytes, MESSAGE_STREAM_MAX, &error);
 
-    (void)multicast;
-    (void)from;
     if (message == NULL) {
         log_say(&node.log, LOG_WARNING, "discard", "%s", error.text);
         return;
@@ -124,19 +122,17 @@ static void on_datagram(struct multicast *multicast, struct text bytes, const st
 
 static void on_tick(struct runtime *runtime, uint64_t now_ms)
 {
-    (void)runtime;
     order_tick(&node.order, now_ms, &node.actions);
     perform_actions();
 }
 
 static void on_signal(struct runtime *runtime, const char *name)
 {
-    (void)name;
     sim_log(sim.current->name, "stop", "\"ordem_local\":%u", (unsigned)node.deliveries);
     runtime_close(runtime);
 }
 
-int exercise_main(const char *exercise)
+int exercise_main(void)
 {
     node.leader = SIM_NODES;
     node.runtime.on_signal = on_signal;
@@ -147,7 +143,7 @@ int exercise_main(const char *exercise)
     runtime_open(&node.runtime, &node.log, NULL);
     multicast_open(&node.multicast, NULL, NULL, NULL);
     prompt_open(&node.prompt, NULL, NULL, NULL, NULL);
-    event_start(&node.log, exercise, "node");
+    event_start(&node.log, sim.task == SIM_ELECTION ? "election" : "mutual-exclusion", "node");
     order_init(&node.order, &(struct order_options){members[sim.current->number], members, SIM_NODES});
     runtime_run(&node.runtime);
     order_free(&node.order);

@@ -2,23 +2,22 @@
 #include "common/lab/program/checks.h"
 #include "common/lab/simulation/simulation.h"
 
-int main(int argc, char **argv); /* the part's */
+int main(int argc, char **argv); /* of the real program */
 
 static int enter(int argc, char **argv)
 {
 #if PARTE == 2
     if (sim.task != SIM_PARTE2) {
-        return exercise_main(sim.task == SIM_ELECTION ? "election" : "mutual-exclusion");
+        return exercise_main();
     }
 #endif
     return main(argc, argv);
 }
 
-const struct sim_program simulated_program = {PARTE, enter, checks_reset_statics};
-
-__attribute__((constructor)) static void register_copy(void)
+__attribute__((constructor)) void inside_register(void)
 {
-    process_register(&simulated_program);
+    sim.task = PARTE;
+    process_register(enter, checks_reset_statics);
 }
 
 /* ---- update_log.h: a disk that survives a crash. A write is a step of its own. ---- */
@@ -33,8 +32,8 @@ struct sim_disk {
     struct update_log *log;
     struct buffer state; /* a snapshot of all updates up to state_seq */
     int64_t state_seq, epoch;
-    struct actions updates; /* after the snapshot; a crash keeps the first `written` */
-    size_t written;
+    struct actions updates; /* those after the snapshot */
+    size_t written;         /* the number of updates that survive a crash */
 };
 
 int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder, struct kv_store *store,

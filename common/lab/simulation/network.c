@@ -13,15 +13,14 @@
 #include "common/net/multicast.h"
 
 #include <assert.h>
-#include <string.h>
 #include <utlist.h>
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
 #define QUEUES_MAX   24
-#define WINDOW       32 /* only so many messages at the head of a queue can be received next */
-#define OVERTAKE_MAX 4  /* and so many of one sender, where its order may change */
-#define ASK          "{\"type\":\"ask\"" /* common/net/replica/recovery.h */
+#define WINDOW       32 /* the next receipt is one of this many messages at the head of a queue */
+#define OVERTAKE_MAX 4  /* where a sender's messages may be reordered, this many of them can come next */
+#define ASK          "{\"type\":\"ask\"" /* starts a request of common/net/replica/recovery.h */
 
 struct packet {
     struct text body, reply_to;
@@ -29,16 +28,16 @@ struct packet {
     struct amqp_publish *publish;
     unsigned sender;
     uint64_t sent_ms;
-    unsigned place;        /* in its queue */
-    unsigned acknowledged; /* as the link's nth; 0: not yet */
-    bool again;
+    unsigned place;        /* its position in its queue */
+    unsigned acknowledged; /* its position among the link's acknowledgements, from 1; 0 for none */
+    bool again;            /* it is delivered again */
     struct packet *prev, *next;
 };
 
 /* A lock is a queue with an owner and no messages, as in RabbitMQ. */
 struct sim_queue {
     const char *name;
-    const char *exchange; /* that it is bound to, or NULL */
+    const char *exchange; /* the exchange that it is bound to, or NULL */
     bool exists, passing;
     unsigned max_length, added;
     struct sim_link *owner;
@@ -50,7 +49,7 @@ struct sim_link {
     struct amqp_link *link;
     struct amqp_step *steps;
     size_t step_count;
-    struct sim_queue *lock; /* the last one that it had to wait for */
+    struct sim_queue *lock; /* the last lock that the link had to wait for */
     uint64_t connection;
     unsigned acknowledgements;
     struct packet *unsent, *unconfirmed;
@@ -148,7 +147,7 @@ static void route(const struct packet *packet, bool dying)
         if (!bound) {
             continue;
         }
-        if (dying && random_below(&sim.luck, 2) == 0) {
+        if (dying && random_below(&sim.step_random, 2) == 0) {
             network.torn = queue->max_length > 0 ? packet : network.torn;
         } else if (sim.trial->run.faults == TRY_GAP && queue == network.inboxes[1][0] && queue->added == 0) {
             queue->added++;
@@ -244,8 +243,8 @@ void amqp_link_close(struct amqp_link *link)
 
 /* ---- connections ---- */
 
-static void hand_over(struct sim_link *own, const struct sim_queue *queue, const struct packet *packet,
-                      bool looked_at)
+static void pass_to_link(struct sim_link *own, const struct sim_queue *queue, const struct packet *packet,
+                         bool looked_at)
 {
     own->link->on_delivery(own->link, &(struct amqp_delivery){.body = packet->body,
                                                               .reply_to = packet->reply_to,
@@ -288,7 +287,7 @@ static void connect_link(struct sim_link *own)
             break;
         case AMQP_LOOK:
             for (const struct packet *packet = queue->waiting; packet != NULL; packet = packet->next) {
-                hand_over(own, queue, packet, true);
+                pass_to_link(own, queue, packet, true);
             }
             break;
         case AMQP_CONSUME:
@@ -307,10 +306,11 @@ static void connect_link(struct sim_link *own)
     }
 }
 
-/* The broker's side of a connection that ends. */
+/* Ends a connection on the broker's side. */
 static void cut(struct sim_link *own, bool orderly)
 {
-    uint64_t lost = orderly ? 0 : random_below(&sim.luck, 4); /* acknowledgements */
+    uint64_t lost =
+        orderly ? 0 : random_below(&sim.step_random, 4); /* the number of acknowledgements that are lost */
 
     own->link->connected = false;
     DL_CONCAT(own->unconfirmed, own->unsent);
@@ -451,8 +451,8 @@ static bool consumes(const struct sim_process *process, const struct sim_queue *
              !owner->link->closing));
 }
 
-/* Names the nth waiting message of a sender. The name stays valid when the search removes steps of other senders. */
-static unsigned name_packet(unsigned inbox, unsigned sender, unsigned nth)
+/* Identifies the nth waiting message of a sender. The result stays valid when the search removes steps of other senders. */
+static unsigned identify_packet(unsigned inbox, unsigned sender, unsigned nth)
 {
     return (nth * SIM_PROCESSES_MAX + sender) * 2 + inbox;
 }
@@ -468,11 +468,11 @@ static void offer_packets(const struct sim_process *process, unsigned inbox)
 
     for (unsigned i = 0; packet != NULL && i < WINDOW; packet = packet->next, i++) {
         unsigned nth = seen[packet->sender]++;
-        if (nth < most) { /* in each run, a quarter of the paths are slow */
+        if (nth < most) { /* in each run, a quarter of the pairs of sender and receiver are slow */
             bool slow =
                 random_mix(sim.trial->run.seed, process->number * SIM_PROCESSES_MAX + packet->sender) % 4 ==
                 0;
-            sim_offer(slow ? 1 : 8, STEP_RECEIVE, process, name_packet(inbox, packet->sender, nth));
+            sim_offer(slow ? 1 : 8, STEP_RECEIVE, process, identify_packet(inbox, packet->sender, nth));
         }
     }
 }
@@ -536,13 +536,13 @@ static void receive(struct sim_process *process, unsigned name)
     struct packet *packet = queue->waiting;
     unsigned seen[SIM_PROCESSES_MAX] = {0};
 
-    while (name_packet(name % 2, packet->sender, seen[packet->sender]++) != name) {
+    while (identify_packet(name % 2, packet->sender, seen[packet->sender]++) != name) {
         packet = packet->next;
     }
     DL_DELETE(queue->waiting, packet);
     DL_PREPEND(queue->received, packet);
     if (process->open.multicast == NULL) {
-        hand_over(queue->owner, queue, packet, false);
+        pass_to_link(queue->owner, queue, packet, false);
         return;
     }
     if (packet->again) {
@@ -600,6 +600,6 @@ void network_take_step(void *argument)
     default: /* STEP_REPEAT */
         do {
             requeue(queue, take_first(&queue->received));
-        } while (queue->received != NULL && random_below(&sim.luck, 2) == 0);
+        } while (queue->received != NULL && random_below(&sim.step_random, 2) == 0);
     }
 }

@@ -9,9 +9,7 @@
 #include "common/words.h"
 
 #include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 #include <ucontext.h>
 #include <unistd.h>
@@ -69,7 +67,7 @@ void *sim_allocate(size_t size)
     return heap + at;
 }
 
-/* HEAP_SIZE or more for other memory, such as the result of strdup. */
+/* Returns HEAP_SIZE or more for memory outside this heap, such as the result of strdup. */
 static size_t heap_offset(const void *address)
 {
     return (uintptr_t)address - (uintptr_t)heap;
@@ -99,7 +97,7 @@ void __wrap_free(void *block)
     }
     size_t size = block_size(block);
     memset(usable + heap_offset(block) / GRANULE, CHECKS_FREED, size / GRANULE + 1);
-    /* Code without checks then finds no valid pointer in a freed message. */
+    /* Overwrite the pointers of a freed message, so that even unchecked code crashes on them. */
     memset(block, CHECKS_FREED, size < 256 ? size : 256);
 }
 
@@ -205,7 +203,7 @@ void __wrap_program_start(void)
 {
 }
 
-/* The programs of rules outlive simulated processes. */
+/* A rule's program outlives the simulated process, so its pipes are kept outside the simulated heap. */
 struct text __wrap_rule_program_ask(struct text node, struct text event)
 {
     return rule_program_ask(node, event);
@@ -230,19 +228,19 @@ static void add_line(struct text line)
 
 void sim_log(const char *node, const char *event, const char *fields, ...)
 {
-    static char line[2 * MESSAGE_DATAGRAM_MAX];
+    static struct buffer line;
     char now[CLOCK_TEXT_LENGTH + 1];
     va_list arguments;
 
     clock_format(read_wall_us(), now);
-    int length = sprintf(line, "{\"ts\":\"%s\",\"level\":\"info\",\"node\":\"%s\",\"event\":\"%s\",", now,
-                         node, event);
+    buffer_clear(&line);
+    buffer_add_format(&line, "{\"ts\":\"%s\",\"level\":\"info\",\"node\":\"%s\",\"event\":\"%s\",", now, node,
+                      event);
     va_start(arguments, fields);
-    vsnprintf(line + length, sizeof line - (size_t)length, fields, arguments);
+    buffer_add_list(&line, fields, arguments);
     va_end(arguments);
-    size_t end = strlen(line);
-    line[end] = '}';
-    add_line((struct text){line, end + 1});
+    buffer_add_char(&line, '}');
+    add_line(buffer_text(&line));
 }
 
 static bool wants_line(struct log_watcher *watcher, enum log_level level, const char *event)
@@ -283,7 +281,7 @@ static void flush_lines(struct log_watcher *watcher)
 {
 }
 
-/* Takes the lines that are waiting for the screen, and all later ones. */
+/* Moves the lines that wait for the screen into the run's log, and redirects all later ones there. */
 static void capture_log(struct log *log)
 {
     static struct log_watcher watcher = {wants_line, take_line, flush_lines};
@@ -299,20 +297,21 @@ static void capture_log(struct log *log)
  *
  * main() runs on a stack of its own, and is suspended in runtime_run. Callbacks run on the stack of the simulation. */
 
-static const struct sim_program *programs[SIM_PROCESSES_MAX];
-static ucontext_t mains[SIM_PROCESSES_MAX], scheduler;
+/* Each process has its own copy of the program. */
+static struct program_copy {
+    int (*run)(int argc, char **argv);
+    void (*reset_statics)(void);
+    ucontext_t context; /* of its main() */
+} copies[SIM_PROCESSES_MAX];
+
+static ucontext_t scheduler;
 static jmp_buf *callback_exit; /* NULL outside callbacks */
 
-void process_register(const struct sim_program *program)
+void process_register(int (*run)(int argc, char **argv), void (*reset_statics)(void))
 {
     static unsigned count;
 
-    programs[count++] = program;
-}
-
-enum sim_task process_part(void)
-{
-    return programs[0]->part;
+    copies[count++] = (struct program_copy){run, reset_statics};
 }
 
 int runtime_open(struct runtime *runtime, struct log *log, struct error *error)
@@ -325,7 +324,7 @@ int runtime_open(struct runtime *runtime, struct log *log, struct error *error)
 
 void runtime_run(struct runtime *runtime)
 {
-    swapcontext(&mains[sim.current->number], &scheduler);
+    swapcontext(&copies[sim.current->number].context, &scheduler);
 }
 
 void runtime_close(struct runtime *runtime)
@@ -346,19 +345,19 @@ static void run_main(void)
 {
     char *arguments[] = {"ordem", (char *)sim.current->role, NULL};
 
-    __wrap__exit(programs[sim.current->number]->main(2, arguments));
+    __wrap__exit(copies[sim.current->number].run(2, arguments));
 }
 
 void process_start(struct sim_process *process)
 {
     static char stacks[SIM_PROCESSES_MAX][STACK_SIZE];
-    ucontext_t *context = &mains[process->number];
+    ucontext_t *context = &copies[process->number].context;
 
     process->started = process->up = true;
     process->holds = false;
     process->epoch = MESSAGE_NO_EPOCH;
     sim.current = process;
-    programs[process->number]->reset_statics();
+    copies[process->number].reset_statics();
     getcontext(context);
     context->uc_stack = (stack_t){.ss_sp = stacks[process->number], .ss_size = STACK_SIZE};
     makecontext(context, run_main, 0);
@@ -376,30 +375,6 @@ void process_call(struct sim_process *process, void (*callback)(void *), void *a
     }
     callback_exit = NULL;
     if (process->up && process->open.runtime == NULL) {
-        swapcontext(&scheduler, &mains[process->number]);
+        swapcontext(&scheduler, &copies[process->number].context);
     }
-}
-
-static void tick(void *argument)
-{
-    struct runtime *runtime = argument;
-
-    runtime->on_tick(runtime, sim.now_ms);
-}
-
-void process_tick(struct sim_process *process)
-{
-    process_call(process, tick, process->open.runtime);
-}
-
-static void terminate(void *argument)
-{
-    struct runtime *runtime = argument;
-
-    runtime->on_signal(runtime, "SIGTERM");
-}
-
-void process_terminate(struct sim_process *process)
-{
-    process_call(process, terminate, process->open.runtime);
 }

@@ -8,14 +8,13 @@
 #include "common/net/runtime.h"
 #include "common/words.h"
 
-#include <string.h>
-
 #define OFFERS_MAX 255
 #define STEPS_MAX  20000 /* a longer run counts as endless */
 
-#define ROUND_MS     500   /* between two ticks while the run heals */
-#define QUIET_MS     4000  /* it has healed after so long without a log line, */
-#define STUCK_MS     15000 /* or without a delivery: longer than a leader waits for a state */
+#define ROUND_MS 500  /* between two ticks while the run heals */
+#define QUIET_MS 4000 /* healing ends after this time without a log line */
+/* Healing also ends after this time without a delivery. It is longer than a leader waits for a state. */
+#define STUCK_MS     15000
 #define LONG_WAIT_MS 36000 /* longer than a node of Parte 3 waits for a missing command */
 
 #define ELECTION_TICK_MS 50
@@ -104,8 +103,8 @@ static void offer_faults(void)
     }
 }
 
-/* One node always stays up. A node returns only after the others had the time to elect. */
-static void offer_election_faults(bool trouble)
+/* One node always stays up. A node restarts only after the others have had time for an election. */
+static void offer_election_faults(bool with_faults)
 {
     bool over = clients_election_is_over();
     unsigned up = 0;
@@ -114,7 +113,7 @@ static void offer_election_faults(bool trouble)
         up += process->up;
     }
     for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
-        if (process->up && up > 1 && (over || trouble)) {
+        if (process->up && up > 1 && (over || with_faults)) {
             sim_offer(2, STEP_KILL, process, 0);
         } else if (!process->up && over) {
             sim_offer(6, STEP_START, process, 0);
@@ -124,7 +123,7 @@ static void offer_election_faults(bool trouble)
 
 /* ---- choosing one ---- */
 
-static const struct try_step *choose_by_chance(void)
+static const struct try_step *choose_randomly(void)
 {
     uint64_t lot = random_below(&scheduler.random, offers.total);
     unsigned i = 0;
@@ -132,7 +131,7 @@ static const struct try_step *choose_by_chance(void)
     while (lot >= offers.weights[i]) {
         lot -= offers.weights[i++];
     }
-    offers.steps[i].luck = random_next(&scheduler.random);
+    offers.steps[i].seed = random_next(&scheduler.random);
     return &offers.steps[i];
 }
 
@@ -149,7 +148,7 @@ static const struct try_step *choose_recorded(const struct try_run *run)
     return NULL;
 }
 
-/* The path forks at the steps of clients and at arrivals, except those at the third node. Other steps are taken at once. */
+/* The path forks at the steps of clients and at receipts, except at the third node. Other steps are taken at once. */
 static const struct try_step *choose_on_path(struct try_path *path)
 {
     for (const struct try_step *offer = offers.steps; offer < offers.steps + offers.count; offer++) {
@@ -209,12 +208,26 @@ static void start_process(struct sim_process *process)
     clean_up(process);
 }
 
+static void tick(void *argument)
+{
+    struct runtime *runtime = argument;
+
+    runtime->on_tick(runtime, sim.now_ms);
+}
+
+static void terminate(void *argument)
+{
+    struct runtime *runtime = argument;
+
+    runtime->on_signal(runtime, "SIGTERM");
+}
+
 static void pass_time(unsigned ms)
 {
     sim.now_ms += ms;
     for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
         if (process->up && !process->paused) {
-            process_tick(process);
+            process_call(process, tick, process->open.runtime);
             clean_up(process);
         }
     }
@@ -226,14 +239,14 @@ static void take_step(struct try_step step)
 {
     struct sim_process *process = &sim.processes[step.process];
 
-    sim.luck = (struct random){step.luck};
+    sim.step_random = (struct random){step.seed};
     sim.trial->result.endless |= ++scheduler.steps > STEPS_MAX;
     scheduler.deleted_queue |= step.kind == STEP_DELETE_QUEUE;
     switch (step.kind) {
     case STEP_START:
         start_process(process);
         if (sim.task == SIM_ELECTION) {
-            process_tick(process);
+            process_call(process, tick, process->open.runtime);
         }
         break;
     case STEP_KILL:
@@ -252,7 +265,7 @@ static void take_step(struct try_step step)
     case STEP_TICK:
         pass_time(sim.task == SIM_ELECTION ? ELECTION_TICK_MS : RUNTIME_TICK_MS);
         break;
-    case STEP_WAIT: /* a node with a gap is alone for a long time */
+    case STEP_WAIT: /* all other processes pause, while a node with a gap waits for a long time */
         for (struct sim_process *other = sim.processes; other < sim.processes + sim.count; other++) {
             if (other != process && other->up && !other->paused) {
                 take_step((struct try_step){STEP_PAUSE, other->number});
@@ -338,7 +351,7 @@ static void begin(struct try_trial *trial)
     sim.no_recovery = faults < (sim.task == SIM_PARTE4 ? TRY_GAP : TRY_CRASHES);
 }
 
-/* Some runs lose the second leader when the follower has just heard of a new epoch, and has no state of it yet. */
+/* Some runs end their chaos, and so lose the second leader, while the follower still waits for the state of a new epoch. */
 static bool ends_early(const struct try_run *run)
 {
     const struct sim_process *follower = &sim.processes[SIM_NODES - 1];
@@ -351,18 +364,18 @@ static void run_chaos(struct try_trial *trial)
 {
     struct try_run *run = &trial->run;
     size_t most = sim.task == SIM_ELECTION ? TRY_STEPS_MAX : 60 + 24 * run->commands;
-    unsigned calm = 2U << random_below(&scheduler.random, 4); /* one in so many steps may be a fault */
+    unsigned odds = 2U << random_below(&scheduler.random, 4); /* one step in this many may be a fault */
 
     sim.chaos = true;
     while (run->count < most && !trial->result.endless && !ends_early(run)) {
-        bool trouble = trial->replay != NULL || random_below(&scheduler.random, calm) == 0;
+        bool with_faults = trial->replay != NULL || random_below(&scheduler.random, odds) == 0;
         offer_work(true);
         if (sim.task == SIM_ELECTION) {
             if (scheduler.faults_left > 0) {
-                offer_election_faults(trouble);
+                offer_election_faults(with_faults);
             }
         } else if (offers.count > 0 || run->faults >= TRY_CRASHES) {
-            if (scheduler.faults_left > 0 && trouble) {
+            if (scheduler.faults_left > 0 && with_faults) {
                 offer_faults();
             }
             if (trial->path == NULL) {
@@ -372,7 +385,7 @@ static void run_chaos(struct try_trial *trial)
         const struct try_step *step = offers.count == 0       ? NULL
                                       : trial->replay != NULL ? choose_recorded(trial->replay)
                                       : trial->path != NULL   ? choose_on_path(trial->path)
-                                                              : choose_by_chance();
+                                                              : choose_randomly();
         if (step == NULL) {
             break;
         }
@@ -405,14 +418,13 @@ static void heal(void)
 static const char *check_clients(void)
 {
     heal();
-    struct clients_count count = clients_count();
-    if (!has_numbers() || count.answered == count.submitted) {
+    if (!has_numbers() || sim.calls.answered == sim.calls.submitted) {
         return NULL;
     }
-    if (scheduler.deleted_queue || count.answered + count.repeating == count.submitted) {
+    if (scheduler.deleted_queue || sim.calls.answered + sim.calls.repeating == sim.calls.submitted) {
         wait_without_repairs(LONG_WAIT_MS);
     }
-    return clients_count().answered < count.submitted ? N_("a client never gets an answer") : NULL;
+    return sim.calls.answered < sim.calls.submitted ? N_("a client never gets an answer") : NULL;
 }
 
 /* node2 has lost the first command. It must deliver all later ones. */
@@ -421,7 +433,7 @@ static const char *check_gap(void)
     sim.trial->result.excused =
         ~(TRY_BIT(GUARANTEE_NO_DUPLICATES) | TRY_BIT(GUARANTEE_NO_CREATION) | TRY_BIT(GUARANTEE_TOTAL));
     wait_without_repairs(LONG_WAIT_MS);
-    return sim.processes[1].deliveries + 1 < clients_count().submitted
+    return sim.processes[1].deliveries + 1 < sim.calls.submitted
                ? N_("a node does not deliver the commands after one that is lost for good (ACTION_RECOVER, "
                     "then order_give_up)")
                : NULL;
@@ -440,15 +452,14 @@ static const char *check_leaders(void)
         sim.processes[0].absent = false;
     }
     heal();
-    unsigned ok = clients_count().ok;
+    unsigned ok = sim.calls.ok;
     for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
         if (process->up) {
             take_step((struct try_step){STEP_SUBMIT, process->number});
         }
     }
     heal();
-    return clients_count().ok != ok + 1
-               ? N_("two leaders were started, and in the end none or both accept writes")
+    return sim.calls.ok != ok + 1 ? N_("two leaders were started, and in the end none or both accept writes")
            : !clients_see_equal_stores() ? N_("two leaders were started, and in the end the stores differ")
                                          : NULL;
 }
@@ -471,8 +482,9 @@ static void simulate(struct try_trial *trial)
     }
     for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
         deliveries += process->deliveries;
+        /* After the second signal, a node does not wait for its clients. */
         for (int signals = 0; signals < 2 && process->up && !trial->result.endless; signals++) {
-            process_terminate(process); /* after the second signal, a node does not wait for its clients */
+            process_call(process, terminate, process->open.runtime);
         }
     }
     if (sim.task != SIM_ELECTION) {
@@ -512,15 +524,15 @@ static const struct {
      {EXERCISE("mutual-exclusion"), .promises = KEEPS(EXCLUSION) | KEEPS(ENTRY), .faults = LINKS}},
     {SIM_ELECTION,
      {EXERCISE("election"), .promises = KEEPS(SAME_LEADER) | KEEPS(HIGHEST_LEADS), .faults = LINKS,
-      .by_chance = true}},
+      .only_random = true}},
 };
 
-/* The program's name, try-NAME, selects an exercise. */
+/* inside.c has set `sim.task` to the part that is linked. In Parte 2, the program's name, try-NAME, may select an exercise. */
 int main(int argc, char **argv)
 {
-    size_t chosen = process_part() - SIM_PARTE1;
+    size_t chosen = sim.task - SIM_PARTE1;
 
-    for (size_t i = SIM_PARTE4; i < COUNT_OF(tasks) && process_part() == SIM_PARTE2; i++) {
+    for (size_t i = SIM_PARTE4; i < COUNT_OF(tasks) && sim.task == SIM_PARTE2; i++) {
         chosen = strstr(basename(argv[0]), tasks[i].task.name) != NULL ? i : chosen;
     }
     sim.task = tasks[chosen].simulated;

@@ -8,7 +8,7 @@
  *     network.c      replaces amqp_link.h and multicast.h
  *     clients.c      replaces grpc_server.h and prompt.h
  *     inside.c       is linked into each copy of the program; replaces Parte 4's update_log.h
- *     exercise.c     likewise: the node of the two exercises that have no real program */
+ *     exercise.c     the node of the two exercises that have no real program; also linked into each copy */
 #ifndef ORDEM_LAB_SIMULATION_H
 #define ORDEM_LAB_SIMULATION_H
 
@@ -44,25 +44,18 @@ enum sim_step {
     STEP_WAIT,
 };
 
-/* One copy of the program. */
-struct sim_program {
-    enum sim_task part;
-    int (*main)(int argc, char **argv);
-    void (*reset_statics)(void);
-};
-
 struct sim_process {
     unsigned number;
     const char *name, *role;
     bool started, up, paused;
-    bool absent; /* does not start at the end of the run */
+    bool absent; /* stays down while the run heals */
     unsigned deliveries;
     bool holds;    /* has held back a command since its last delivery */
     bool asks;     /* has asked for a state since it last installed one */
     int64_t epoch; /* of the last state that it installed */
     struct sim_disk *disk;
 
-    /* Lost in a crash. */
+    /* The process loses these when it crashes. */
     struct sim_handles {
         struct runtime *runtime;
         struct grpc_server *server;
@@ -79,23 +72,27 @@ extern struct simulation {
     struct sim_process processes[SIM_PROCESSES_MAX];
     unsigned count;
     struct sim_process *current; /* the process whose code runs */
-    struct random luck;
-    bool chaos;       /* clients submit commands and faults occur; afterwards the run heals */
-    bool no_recovery; /* the broker drops the nodes' requests for missing commands */
+    struct random step_random;   /* for the choices within the current step */
+    bool chaos;                  /* clients submit commands and faults occur; afterwards the run heals */
+    bool no_recovery;            /* the broker drops the nodes' requests for missing commands */
     uint64_t now_ms;
-    uint64_t changed_ms; /* the last delivery, start or crash, or a client's request for a leader */
+    uint64_t changed_ms; /* the time of the last delivery, start, crash or line typed by a client */
     uint64_t clock_reads, random_reads;
+    struct {
+        unsigned submitted, answered, ok;
+        unsigned repeating; /* unanswered calls that have failed before */
+    } calls;                /* of all clients */
 } sim;
 
 /* ---- simulation.c ---- */
 
-/* This step is possible now. Twice the weight makes it twice as likely. */
+/* Announces a step that is possible now. Its probability is proportional to its weight. */
 void sim_offer(unsigned weight, enum sim_step kind, const struct sim_process *process, unsigned item);
 
 /* ---- process.c ---- */
 
-void process_register(const struct sim_program *program);
-enum sim_task process_part(void);
+/* Adds one copy of the program. `run` is its main(). */
+void process_register(int (*run)(int argc, char **argv), void (*reset_statics)(void));
 
 /* Zeroed memory that lasts until the next run begins. */
 void *sim_allocate(size_t size);
@@ -110,8 +107,6 @@ void process_start(struct sim_process *process);
 
 /* Runs a callback of the event loop. The process may exit in it. */
 void process_call(struct sim_process *process, void (*callback)(void *), void *argument);
-void process_tick(struct sim_process *process);
-void process_terminate(struct sim_process *process);
 
 /* ---- network.c ---- */
 
@@ -121,7 +116,7 @@ void network_offer_faults(const struct sim_process *process);
 void network_take_step(void *step); /* a callback of the step's process */
 void network_drop(struct sim_process *process);
 
-/* False while only this sequencer knows a number that it has used. Parte 3 does not survive its crash then. */
+/* False while only this sequencer knows a number that it has used. Parte 3 would not survive that sequencer's crash. */
 bool network_may_kill(const struct sim_process *process);
 
 /* The time at which the oldest waiting message was sent; now if there is none. */
@@ -134,20 +129,18 @@ void clients_offer(const struct sim_process *process);
 void clients_take_step(void *step); /* a callback of the step's process */
 void clients_drop(const struct sim_process *process);
 
-struct clients_count {
-    unsigned submitted, answered, ok;
-    unsigned repeating; /* unanswered calls that have failed before */
-};
-struct clients_count clients_count(void);
-
 /* Sends PRINT to the nodes of Parte 4, and compares their answers. */
 bool clients_see_equal_stores(void);
 
-/* Has the election ended, or had enough time? */
+/* The node of an exercise answers its client: with the leader's number, or with its own if the client may enter. */
+void clients_answer(unsigned node);
+
+/* True if the election has ended, or has had enough time. */
 bool clients_election_is_over(void);
 
-/* ---- exercise.c ---- */
+/* ---- inside.c and exercise.c ---- */
 
-int exercise_main(const char *exercise);
+void inside_register(void); /* a constructor; the script `compile` names it to link inside.c */
+int exercise_main(void);
 
 #endif

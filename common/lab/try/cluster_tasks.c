@@ -1,7 +1,10 @@
-/* The tasks of try_cluster.h. Both the lab and the simulations link this table. */
+/* Implements try_cluster.h. Both the lab and the simulations link this file. */
 #include "common/lab/try/try_cluster.h"
 
+#include "common/file.h"
 #include "common/words.h"
+
+#define SOURCE_MAX (256 * 1024)
 
 static const struct cluster_property paxos[CLUSTER_PROPERTIES] = {
     [PAXOS_AGREEMENT] = {"agreement", N_("agreement")},
@@ -31,9 +34,10 @@ static const struct cluster_task tasks[] = {{"paxos", "paxos", "paxos/rules", pa
                                             {"parte5", "parte5", "parte5-chat/rules", chat},
                                             {"paxos-acceptor", "paxos", "paxos/rules", paxos, "acceptor.c",
                                              "receive_prepare receive_accept", "hold_promise has_room",
+                                             "receive_accept",
                                              CONSENSUS | 1U << PAXOS_PROMISES_KEPT | 1U << PAXOS_VALUES_KEPT},
                                             {"paxos-proposer", "paxos", "paxos/rules", paxos, "proposer.c",
-                                             "note_promise", "", CONSENSUS}};
+                                             "note_promise", "", "note_promise", CONSENSUS}};
 
 const struct cluster_task *cluster_task_find(const char *name)
 {
@@ -43,4 +47,56 @@ const struct cluster_task *cluster_task_find(const char *name)
         }
     }
     return NULL;
+}
+
+/* ---- a student's functions inside a rule ---- */
+
+/* Returns the name of the static function that this paragraph of C defines, or an empty text. */
+static struct text defined_in(const char *paragraph, const char *end, struct text *signature)
+{
+    const char *start = strstr(paragraph, "\nstatic ");
+    const char *body = start != NULL ? strstr(start, ")\n{") : NULL;
+
+    if (body == NULL || body > end) {
+        return text_of("");
+    }
+    start += strlen("\nstatic ");
+    *signature = (struct text){start, (size_t)(body + 1 - start)};
+    const char *name = strchr(start, '(');
+    while (name[-1] != ' ' && name[-1] != '*') {
+        name--;
+    }
+    return (struct text){name, strcspn(name, "(")};
+}
+
+/* A removed function leaves its prototype. The other static functions are renamed, so a solution may reuse their names. */
+void cluster_task_source(const struct cluster_task *task, const char *top, const char *solution,
+                         struct buffer *out)
+{
+    struct buffer source = {0};
+
+    file_read(PATH_OF("%s/%s/%s", top, task->rules, task->file), SOURCE_MAX, &source);
+    if (solution != NULL) {
+        buffer_add_format(out, "#include \"%s\"\n", solution);
+    }
+    for (const char *at = buffer_string(&source), *end; *at != '\0'; at = end) {
+        struct text signature = {0};
+        end = strstr(at, "\n\n") != NULL ? strstr(at, "\n\n") + 1 : strchr(at, '\0');
+        struct text name = defined_in(at, end, &signature);
+        if (name.length > 0 &&
+            (text_is_one_of(name, task->functions) || text_is_one_of(name, task->helpers)) &&
+            strstr(at, "\n}\n") != NULL) {
+            end = strstr(at, "\n}\n") + strlen("\n}\n");
+            if (text_is_one_of(name, task->functions)) {
+                buffer_add_format(out, "\n%.*s;\n", (int)signature.length, signature.bytes);
+            }
+            continue;
+        }
+        if (name.length > 0 && solution != NULL) {
+            buffer_add_format(out, "#define %.*s(...) given_%.*s(__VA_ARGS__)\n", (int)name.length,
+                              name.bytes, (int)name.length, name.bytes);
+        }
+        buffer_add(out, at, (size_t)(end - at));
+    }
+    buffer_free(&source);
 }

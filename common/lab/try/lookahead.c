@@ -11,9 +11,9 @@
 
 #define WORKERS_MAX 7
 
-/* In shared memory, like the results. NULL without workers. */
+/* The list and the results are in shared memory. `list` is NULL if there are no workers. */
 static struct lookahead {
-    atomic_llong front; /* the caller's item */
+    atomic_llong front; /* the item that the caller computes */
     atomic_llong back;  /* the workers have taken all items from this one on */
     atomic_bool ready[];
 } * list;

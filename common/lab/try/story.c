@@ -2,17 +2,19 @@
 
 #include "common/clock.h"
 #include "common/memory.h"
+#include "common/rule_program.h"
 #include "common/words.h"
 
 #include <stdlib.h>
 
-#define SENTENCE_MAX 160
+#define SCENE_STEPS_MAX 190
 
 /* The fields of a log line; "" where it has none. */
 struct story_line {
     char node[16], event[24], sender[16], key[16], value[16], seq[16], stamp[48], from[16];
     bool between_rules;
     int64_t wall_us;
+    char sentence[160]; /* without its subject, the node */
     bool marked, hidden;
 };
 
@@ -29,53 +31,6 @@ static bool is_election(const struct try_task *task)
 static bool is(const struct story_line *line, const char *events)
 {
     return text_is_one_of(text_of(line->event), events);
-}
-
-/* Leaves `out` unchanged if the field is missing. */
-static void copy_field(const struct json_object *object, const char *name, char *out, size_t size)
-{
-    const struct json_member *member = json_object_value(object, name);
-
-    if (member != NULL) {
-        struct text text = text_cut(member->text, size - 1);
-        text_copy(out, size, text);
-        text_make_printable(out);
-    }
-}
-
-static struct story_line read_line(struct text text)
-{
-    struct json_object object = {0};
-    struct story_line line = {0};
-    char type[8] = "";
-    char time[CLOCK_TEXT_LENGTH + 1] = "";
-
-    json_object_read(&object, text, NULL);
-#define COPY(name, out) copy_field(&object, name, out, sizeof(out))
-    COPY("ts", time);
-    COPY("node", line.node);
-    COPY("target", line.node);
-    COPY("event", line.event);
-    COPY("fault", line.event);
-    COPY("sender_id", line.sender);
-    COPY("command_type", type);
-    COPY("key", line.key);
-    COPY("value", line.value);
-    COPY("seq", line.seq);
-    COPY("stamp", line.stamp);
-    COPY("from", line.from);
-    if (is(&line, "disconnect")) {
-        COPY("reason", line.event);
-    } else if (is(&line, "complete")) {
-        COPY("status", line.event);
-    } else if (is(&line, "recover")) {
-        COPY("installed_seq", line.seq);
-        COPY("from_seq", line.seq);
-    }
-    line.between_rules = strcmp(type, "RULE") == 0;
-    clock_parse(text_of(time), &line.wall_us);
-    json_object_free(&object);
-    return line;
 }
 
 /* ---- sentences ---- */
@@ -129,8 +84,7 @@ static void add_message(const struct story_line *line, struct buffer *out)
     }
 }
 
-/* Writes the sentence without its subject. Returns false if the line has none. */
-static bool describe(const struct try_task *task, const struct story_line *line, char sentence[SENTENCE_MAX])
+static void describe(const struct try_task *task, struct story_line *line)
 {
     struct buffer out = {0};
 
@@ -152,18 +106,63 @@ static bool describe(const struct try_task *task, const struct story_line *line,
         buffer_add_string(&out, find_verb(line));
         add_message(line, &out);
     }
-    snprintf(sentence, SENTENCE_MAX, "%s", buffer_string(&out));
+    text_copy(line->sentence, sizeof line->sentence, buffer_text(&out));
     buffer_free(&out);
-    return sentence[0] != '\0';
+}
+
+/* Leaves `out` unchanged if the field is missing. */
+static void copy_field(const struct json_object *object, const char *name, char *out, size_t size)
+{
+    const struct json_member *member = json_object_value(object, name);
+
+    if (member != NULL) {
+        text_copy(out, size, text_cut(member->text, size - 1));
+        text_make_printable(out);
+    }
+}
+
+static struct story_line read_line(const struct try_task *task, struct text text)
+{
+    struct json_object object = {0};
+    struct story_line line = {0};
+    char type[8] = "";
+    char time[CLOCK_TEXT_LENGTH + 1] = "";
+
+    json_object_read(&object, text, NULL);
+#define COPY(name, out) copy_field(&object, name, out, sizeof(out))
+    COPY("ts", time);
+    COPY("node", line.node);
+    COPY("target", line.node);
+    COPY("event", line.event);
+    COPY("fault", line.event);
+    COPY("sender_id", line.sender);
+    COPY("command_type", type);
+    COPY("key", line.key);
+    COPY("value", line.value);
+    COPY("seq", line.seq);
+    COPY("stamp", line.stamp);
+    COPY("from", line.from);
+    if (is(&line, "disconnect")) {
+        COPY("reason", line.event);
+    } else if (is(&line, "complete")) {
+        COPY("status", line.event);
+    } else if (is(&line, "recover")) {
+        COPY("installed_seq", line.seq);
+        COPY("from_seq", line.seq);
+    }
+    line.between_rules = strcmp(type, "RULE") == 0;
+    clock_parse(text_of(time), &line.wall_us);
+    json_object_free(&object);
+    describe(task, &line);
+    return line;
 }
 
 void story_print_line(const struct try_task *task, struct text text, FILE *out)
 {
-    struct story_line line = read_line(text);
-    char sentence[SENTENCE_MAX];
+    struct story_line line = read_line(task, text);
 
-    if (describe(task, &line, sentence)) {
-        fprintf(out, "  %-10s %s\n", line.node, sentence);
+    if (line.sentence[0] != '\0') {
+        fprintf(out, "  %-10s %s\n", line.node, line.sentence);
     }
 }
 
@@ -183,24 +182,22 @@ static bool asks_for_commands(const struct story_line *line)
 static struct story read_story(const struct try_task *task, struct text log)
 {
     struct story story = {0};
-    char sentence[SENTENCE_MAX];
 
     for (bool repeats = false; log.length > 0;) {
-        struct story_line line = read_line(text_take(&log, '\n'));
+        struct story_line line = read_line(task, text_take(&log, '\n'));
         for (size_t i = story.count;
              i > 0 && asks_for_commands(&line) && asks_for_commands(&story.lines[i - 1]); i--) {
             repeats = repeats || strcmp(story.lines[i - 1].node, line.node) == 0;
         }
-        if (!repeats && describe(task, &line, sentence) && (story.count > 0 || !is(&line, "recover elect"))) {
-            story.lines = memory_grow(story.lines, &story.capacity, story.count + 1, sizeof line);
-            story.lines[story.count++] = line;
+        if (!repeats && line.sentence[0] != '\0' && (story.count > 0 || !is(&line, "recover elect"))) {
+            *memory_add(story.lines, story.count, story.capacity) = line;
         }
         repeats = is(&line, "duplicate");
     }
     return story;
 }
 
-/* Is the node named in the judge's sentence? */
+/* True if the judge's sentence names the node. */
 static bool is_involved(const struct verdict *verdict, const char *node)
 {
     return verdict->story.length == 0 ||
@@ -220,7 +217,7 @@ static bool is_repeated(const struct story *story, const struct story_line *line
     return false;
 }
 
-/* 0: the line is never shown. If the story is too long, the lines of the lowest rank are left out first. */
+/* A line of rank 0 is never shown. If the story is too long, the lines of the lowest rank are left out first. */
 static unsigned rank_line(const struct try_task *task, const struct story *story, size_t at,
                           const struct verdict *verdict)
 {
@@ -254,7 +251,7 @@ static unsigned rank_line(const struct try_task *task, const struct story *story
     return is(line, "deliver hold discard recover") ? 3 * involved : 4;
 }
 
-/* Marks the evidence, and hides lines until at most `most` are left, if it can. Returns how many are left. */
+/* Marks the evidence, and hides lines of low ranks until `most` are left. Returns how many are left, which may be more. */
 static size_t shorten(const struct try_task *task, struct story *story, const struct history *history,
                       const struct verdict *verdict, size_t most)
 {
@@ -289,16 +286,14 @@ void story_print(const struct try_task *task, struct text log, const struct hist
     struct story story = read_story(task, log);
     size_t left = verdict != NULL ? shorten(task, &story, history, verdict, most) : story.count;
     size_t excess = left > most ? left - most + 1 : 0;
-    char sentence[SENTENCE_MAX];
 
     for (size_t i = 0; i < story.count; i++) {
         const struct story_line *line = &story.lines[i];
         if (!line->hidden && !line->marked && excess > 0) {
             fputs(--excess == 0 ? "      …\n" : "", page->out);
         } else if (!line->hidden) {
-            describe(task, line, sentence);
             fprintf(page->out, "    %s %-10s ", line->marked ? "→" : " ", line->node);
-            page_print(page, line->marked ? STYLE_BAD : STYLE_PLAIN, sentence);
+            page_print(page, line->marked ? STYLE_BAD : STYLE_PLAIN, line->sentence);
             fputc('\n', page->out);
         }
     }
@@ -307,15 +302,23 @@ void story_print(const struct try_task *task, struct text log, const struct hist
 
 /* ---- a scene ---- */
 
-#define SCENE_STEPS_MAX 190
-
-bool story_add_scene(const struct try_task *task, struct text log, struct buffer *scene)
+bool story_add_scene(const struct try_task *task, enum guarantee broken, struct text log,
+                     struct buffer *scene)
 {
+    const char *file = getenv(TRY_FILE_VARIABLE);
     struct story story = read_story(task, log);
-    bool possible = !is_exclusion(task) && !is_election(task); /* they have no real program */
-    char sentence[SENTENCE_MAX];
+    bool has_own_header = file != NULL && getenv(RULE_PROGRAM_VARIABLE) != NULL;
+    /* Two exercises have no real program, and lab live cannot compile a rule with its own order.h. */
+    bool possible = !is_exclusion(task) && !is_election(task) && !has_own_header;
     unsigned steps = 0;
 
+    buffer_add_format(scene, "title ✗ %s\npart %s 3\n", guarantee_title(broken),
+                      task->promises != 0 ? "parte2" : task->name);
+    if (file != NULL) {
+        bool is_sequencer = strcmp(basename(file), "sequencer.c") == 0;
+        buffer_add_format(scene, "rule %s\n%s", file,
+                          is_sequencer ? "replaces parte3-sequencer/sequencer.c\n" : "");
+    }
     for (size_t i = 0; i < story.count && possible; i++) {
         const struct story_line *line = &story.lines[i];
         possible = !is(line, "connection_lost broker_died queue_deleted kill") &&
@@ -323,8 +326,8 @@ bool story_add_scene(const struct try_task *task, struct text log, struct buffer
         if (!is(line, "request receive duplicate loss")) {
             continue;
         }
-        describe(task, line, sentence);
-        buffer_add_format(scene, "step %s %s\n%s", line->node, sentence, steps++ == 0 ? "  hold\n" : "");
+        buffer_add_format(scene, "step %s %s\n%s", line->node, line->sentence,
+                          steps++ == 0 ? "  hold\n" : "");
         if (is(line, "request")) {
             buffer_add_format(scene, "  %s SET %s %s\n", line->node, line->key, line->value);
             continue;

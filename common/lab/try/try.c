@@ -4,8 +4,9 @@
  * parent can show its last steps. */
 #include "common/lab/try/try.h"
 
+#include "common/config.h"
 #include "common/directory.h"
-#include "common/document.h"
+#include "common/file.h"
 #include "common/lab/matrix/matrix.h"
 #include "common/lab/program/checks.h"
 #include "common/lab/try/lookahead.h"
@@ -17,7 +18,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <malloc.h>
 #include <poll.h>
 #include <signal.h>
@@ -30,15 +30,14 @@
 
 #define RUNS         2000
 #define RUN_SECONDS  2  /* of processor time; a run takes about a millisecond */
-#define ENDLESS_MAX  20 /* endless runs are slow: the search stops after so many */
-#define REPEAT_EVERY 50 /* runs; the repetition must write the same log */
-#define SIMPLE_STEPS 8
+#define ENDLESS_MAX  20 /* the search stops after this many endless runs, because they are slow */
+#define REPEAT_EVERY 50 /* one run in this many is repeated, and must write the same log */
+#define SIMPLE_STEPS 8  /* a failing run of this length needs no simpler one */
 #define STORY_LINES  15
 #define ERROR_LINES  10
-#define TITLE_WIDTH  21 /* of the longest guarantee's title, in Portuguese */
-#define AGAIN        "--again="
+#define TITLE_WIDTH  21 /* columns of the longest title of a guarantee, in Portuguese */
 
-/* A finding is a guarantee, or one of these. */
+/* A finding is a broken guarantee, a problem that the judge cannot see, or a crash. */
 enum { FINDING_PROBLEM = GUARANTEE_STORE_END, FINDING_CRASH, FINDINGS };
 
 unsigned checks_called;
@@ -47,12 +46,12 @@ static struct {
     const struct try_task *task;
     void (*simulate)(struct try_trial *);
     const char *rule;
-    char folder[PATH_MAX - 128]; /* has a folder for each finding */
+    char folder[PATH_MAX]; /* holds the saved run of each finding */
     unsigned promises;
     struct page page;
     int warnings; /* the original standard error */
     uint64_t seed, random_runs;
-    bool alone; /* no workers: lab grade runs several searches at once, and a rule's program has one pipe */
+    bool has_workers;
 
     struct search_state {
         struct try_trial trial;
@@ -62,10 +61,9 @@ static struct {
     struct judgement judgement;
 
     uint64_t runs, orders, endless, messages, entries;
-    struct tally {
-        uint64_t held, broken, unknown;
-        struct try_run smallest;
-    } of[FINDINGS];
+    unsigned judged; /* a TRY_BIT for each guarantee that a run has checked */
+    struct try_tally tallies[FINDINGS];
+    struct try_run smallest[FINDINGS];
 } search;
 
 static const char *finding_name(unsigned finding)
@@ -112,14 +110,52 @@ static void judge_log(struct text log)
     judge(&search.history, &search.judgement);
 }
 
-/* Simulates a run with the settings of `like`. Returns a TRY_BIT for each finding. */
-static unsigned simulate_run(const struct try_run *like, const struct try_run *replay, struct try_path *path)
+/* The effort to understand a run. Its faults weigh more than the number of its steps. */
+static size_t effort_of(const struct try_run *run)
+{
+    return (size_t)run->faults * 4 * TRY_STEPS_MAX + run->count;
+}
+
+/* The result of a run, without its steps. */
+struct run_summary {
+    struct try_result result;
+    unsigned findings, held, unknown; /* a TRY_BIT for each finding or guarantee */
+    unsigned called;                  /* checks_called after the run */
+    size_t effort;
+    bool replay_differs;
+};
+
+static struct run_summary judge_run(const struct try_trial *trial)
+{
+    struct run_summary summary = {trial->result, .called = checks_called, .effort = effort_of(&trial->run)};
+
+    if (trial->result.excused != ~0U) {
+        judge_log(last_log());
+    }
+    for (enum guarantee g = search.judgement.first; g < search.judgement.end; g++) {
+        const struct verdict *verdict = &search.judgement.verdicts[g];
+        unsigned bit = TRY_BIT(g) & ~trial->result.excused;
+        if (verdict->outcome == OUTCOME_VIOLATED) {
+            summary.findings |= bit;
+        } else if (g != GUARANTEE_LINEARIZABLE) { /* the clients never read */
+            summary.unknown |= verdict->outcome == OUTCOME_UNKNOWN ? bit : 0;
+            summary.held |= verdict->outcome == OUTCOME_HOLDS && !verdict->not_applicable ? bit : 0;
+        }
+    }
+    if (trial->result.problem != NULL && (summary.findings & search.promises) == 0) {
+        summary.findings |= TRY_BIT(FINDING_PROBLEM);
+    }
+    return summary;
+}
+
+/* Simulates and judges a run. It ignores the steps of `settings`. */
+static struct run_summary simulate_run(const struct try_run *settings, const struct try_run *replay,
+                                       struct try_path *path)
 {
     struct try_trial *trial = &search.shared->trial;
     struct try_result *result = &trial->result;
-    unsigned findings = 0;
 
-    memcpy(&trial->run, like, offsetof(struct try_run, count));
+    memcpy(&trial->run, settings, offsetof(struct try_run, count));
     trial->run.count = 0;
     trial->replay = replay;
     trial->path = path;
@@ -131,20 +167,12 @@ static unsigned simulate_run(const struct try_run *like, const struct try_run *r
         result->problem = N_("the nodes never stop sending messages");
         result->excused = ~0U;
     }
-    if (result->excused != ~0U) {
-        judge_log(last_log());
-    }
-    for (enum guarantee g = search.judgement.first; g < search.judgement.end; g++) {
-        findings |=
-            search.judgement.verdicts[g].outcome == OUTCOME_VIOLATED ? TRY_BIT(g) & ~result->excused : 0;
-    }
-    return findings |
-           (result->problem != NULL && (findings & search.promises) == 0 ? TRY_BIT(FINDING_PROBLEM) : 0);
+    return judge_run(trial);
 }
 
 static bool replay_shows(const struct try_run *run, unsigned finding)
 {
-    return (simulate_run(run, run, NULL) & TRY_BIT(finding)) != 0;
+    return (simulate_run(run, run, NULL).findings & TRY_BIT(finding)) != 0;
 }
 
 static void expect_repeatable(bool repeated)
@@ -161,13 +189,12 @@ static void expect_repeatable(bool repeated)
 
 /* ---- saved runs ---- */
 
-/* Valid until the next call. */
+/* The path of a file of a saved run. It is valid until the next call. */
 static const char *path_of(unsigned finding, const char *file)
 {
     static char path[PATH_MAX];
 
-    snprintf(path, sizeof path, "%s/%s%s", search.folder, finding_name(finding), file);
-    return path;
+    return path_format(path, "%s/%s%s", search.folder, finding_name(finding), file);
 }
 
 static void save_file(unsigned finding, const char *name, struct buffer *content)
@@ -207,49 +234,25 @@ static void save_logs(unsigned finding)
     }
 }
 
-static void save_scene(enum guarantee guarantee)
-{
-    const char *file = getenv(TRY_FILE_VARIABLE);
-    struct buffer scene = {0};
-
-    if (file != NULL && getenv(RULE_PROGRAM_VARIABLE) != NULL) {
-        return; /* lab live cannot compile a rule with its own order.h */
-    }
-
-    buffer_add_format(&scene, "title ✗ %s\npart %s 3\n", guarantee_title(guarantee),
-                      search.task->promises != 0 ? "parte2" : search.task->name);
-    if (file != NULL) {
-        buffer_add_format(&scene, "rule %s\n%s", file,
-                          strcmp(basename(file), "sequencer.c") == 0
-                              ? "replaces parte3-sequencer/sequencer.c\n"
-                              : "");
-    }
-    if (story_add_scene(search.task, last_log(), &scene)) {
-        save_file(guarantee, "/run.scene", &scene);
-    }
-    buffer_free(&scene);
-}
-
 /* Saves the last run: its logs for `lab report`, and its steps, which the next search tries first. */
 static void save_run(unsigned finding)
 {
     const struct try_run *run = &search.shared->trial.run;
-    struct buffer steps = {0};
-    struct error error;
+    struct buffer text = {0};
 
-    directory_remove(path_of(finding, ""), &error);
-    directory_make(path_of(finding, ""), "lab try", &error);
-    buffer_add_format(&steps, "seed=%" PRIu64 " commands=%u kind=%u\n", run->seed, run->commands,
-                      run->faults);
+    directory_remove(path_of(finding, ""), NULL);
+    directory_make(path_of(finding, ""), "lab try", NULL);
+    buffer_add_format(&text, "seed=%" PRIu64 " commands=%u kind=%u\n", run->seed, run->commands, run->faults);
     for (const struct try_step *step = run->steps; step < run->steps + run->count; step++) {
-        buffer_add_format(&steps, "%u %u %u %" PRIu64 "\n", step->kind, step->process, step->item,
-                          step->luck);
+        buffer_add_format(&text, "%u %u %u %" PRIu64 "\n", step->kind, step->process, step->item, step->seed);
     }
-    save_file(finding, "/steps", &steps);
+    save_file(finding, "/steps", &text);
     save_logs(finding);
-    if (finding < FINDING_PROBLEM && run->faults <= TRY_LINKS) {
-        save_scene(finding);
+    if (finding < FINDING_PROBLEM && run->faults <= TRY_LINKS &&
+        story_add_scene(search.task, finding, last_log(), &text)) {
+        save_file(finding, "/run.scene", &text);
     }
+    buffer_free(&text);
 }
 
 static bool load_run(unsigned finding, struct try_run *run)
@@ -268,7 +271,7 @@ static bool load_run(unsigned finding, struct try_run *run)
     run->faults = valid ? faults : TRY_DELAYS;
     for (run->count = 0;
          valid && run->count < TRY_STEPS_MAX &&
-         fscanf(file, "%u %u %u %" SCNu64, &step.kind, &step.process, &step.item, &step.luck) == 4;) {
+         fscanf(file, "%u %u %u %" SCNu64, &step.kind, &step.process, &step.item, &step.seed) == 4;) {
         run->steps[run->count++] = step;
     }
     fclose(file);
@@ -277,85 +280,51 @@ static bool load_run(unsigned finding, struct try_run *run)
 
 /* ---- counting runs ---- */
 
-/* The result of a run, without its steps. */
-struct run_summary {
-    unsigned findings, held, unknown; /* TRY_BITs */
-    unsigned called;                  /* checks_called after the run */
-    size_t effort;
-    uint64_t messages, entries;
-    bool endless, repeatable;
-};
-
-/* Milder faults are easier to understand than fewer steps. */
-static size_t effort_of(const struct try_run *run)
-{
-    return (size_t)run->faults * 4 * TRY_STEPS_MAX + run->count;
-}
-
-/* Simulates a run. With `twice`, it then checks that a replay writes the same log. */
-static struct run_summary summarize(const struct try_run *like, const struct try_run *replay,
-                                    struct try_path *path, bool twice)
+/* With `twice`, this function also checks that a replay of the run writes the same log. */
+static struct run_summary summarize(const struct try_run *settings, struct try_path *path, bool twice)
 {
     static struct try_run repeated;
-    const struct try_trial *trial = &search.shared->trial;
-    unsigned findings = simulate_run(like, replay, path);
-    struct run_summary summary = {.findings = findings,
-                                  .called = checks_called,
-                                  .effort = effort_of(&trial->run),
-                                  .messages = trial->result.messages,
-                                  .entries = trial->result.entries,
-                                  .endless = trial->result.endless,
-                                  .repeatable = true};
-    unsigned excused = trial->result.excused | TRY_BIT(GUARANTEE_LINEARIZABLE); /* the clients never read */
+    struct run_summary summary = simulate_run(settings, NULL, path);
 
-    for (enum guarantee g = search.judgement.first; g < search.judgement.end; g++) {
-        const struct verdict *verdict = &search.judgement.verdicts[g];
-        if (verdict->outcome == OUTCOME_UNKNOWN) {
-            summary.unknown |= TRY_BIT(g) & ~excused;
-        } else if (verdict->outcome == OUTCOME_HOLDS && !verdict->not_applicable) {
-            summary.held |= TRY_BIT(g) & ~excused;
-        }
-    }
     if (twice) {
         uint64_t hash = random_hash(last_log());
-        repeated = trial->run;
+        repeated = search.shared->trial.run;
         simulate_run(&repeated, &repeated, NULL);
-        summary.repeatable = random_hash(last_log()) == hash;
+        summary.replay_differs = random_hash(last_log()) != hash;
     }
     return summary;
 }
 
-/* A TRY_BIT for each finding that this run shows more simply than all runs before it. */
+/* Returns a TRY_BIT for each finding for which this run is the simplest so far. */
 static unsigned find_simplest(const struct run_summary *summary)
 {
     unsigned simplest = 0;
 
     for (unsigned f = 0; f <= FINDING_PROBLEM; f++) {
-        if (search.of[f].broken == 0 || summary->effort < effort_of(&search.of[f].smallest)) {
+        if (search.tallies[f].broken == 0 || summary->effort < effort_of(&search.smallest[f])) {
             simplest |= summary->findings & TRY_BIT(f);
         }
     }
     return simplest;
 }
 
-/* If the run is the simplest for a finding, it must be the last one that this process has simulated. */
+/* If the run is the simplest one for a finding, its steps must be in `search.shared`. */
 static void count_run(struct run_summary summary)
 {
     unsigned simplest = find_simplest(&summary);
 
-    expect_repeatable(summary.repeatable);
+    expect_repeatable(!summary.replay_differs);
     checks_called |= summary.called;
     search.runs++;
-    search.endless += summary.endless;
-    search.messages += summary.messages;
-    search.entries += summary.entries;
+    search.endless += summary.result.endless;
+    search.messages += summary.result.messages;
+    search.entries += summary.result.entries;
+    search.judged |= summary.findings | summary.held | summary.unknown;
     for (unsigned f = 0; f <= FINDING_PROBLEM; f++) {
-        struct tally *tally = &search.of[f];
-        tally->broken += (summary.findings & TRY_BIT(f)) != 0;
-        tally->held += (summary.held & TRY_BIT(f)) != 0;
-        tally->unknown += (summary.unknown & TRY_BIT(f)) != 0;
+        search.tallies[f].broken += (summary.findings & TRY_BIT(f)) != 0;
+        search.tallies[f].held += (summary.held & TRY_BIT(f)) != 0;
         if ((simplest & TRY_BIT(f)) != 0) {
-            tally->smallest = search.shared->trial.run;
+            search.smallest[f] = search.shared->trial.run;
         }
     }
 }
@@ -389,10 +358,10 @@ static struct run_summary summarize_random(uint64_t index)
     while (run.faults != TRY_DELAYS && (search.task->faults & TRY_BIT(run.faults)) == 0) {
         run.faults--;
     }
-    return summarize(&run, NULL, NULL, index % REPEAT_EVERY == 0);
+    return summarize(&run, NULL, index % REPEAT_EVERY == 0);
 }
 
-/* Runs in a worker, which must not overwrite the current run of the search. */
+/* Runs in a worker of lookahead.h. The worker must not overwrite the current run of the search. */
 static void summarize_ahead(size_t index, void *summary)
 {
     static struct search_state own;
@@ -414,7 +383,7 @@ static void try_random_runs(void)
 
 /* ---- the search ---- */
 
-/* Returns false after the last path. */
+/* Advances to the next branch, depth first. Returns false after the last one. */
 static bool next_path(struct try_path *path)
 {
     path->count = path->at;
@@ -433,7 +402,7 @@ static void try_orders(uint64_t most)
 
     settings.commands = 2;
     for (uint64_t count = 1; count <= most && search.orders == 0 && search.endless < ENDLESS_MAX; count++) {
-        count_run(summarize(&settings, NULL, &path, count % REPEAT_EVERY == 0));
+        count_run(summarize(&settings, &path, count % REPEAT_EVERY == 0));
         search.orders = next_path(&path) ? 0 : count;
     }
 }
@@ -442,15 +411,15 @@ static void try_all(void)
 {
     static struct try_run saved;
 
-    if (!search.alone) {
+    if (search.has_workers) {
         lookahead_start(search.random_runs, sizeof(struct run_summary), summarize_ahead);
     }
     for (unsigned finding = 0; finding < FINDINGS; finding++) {
         if (load_run(finding, &saved)) {
-            count_run(summarize(&saved, &saved, NULL, false));
+            count_run(simulate_run(&saved, &saved, NULL));
         }
     }
-    try_orders(search.task->by_chance ? 0 : search.random_runs);
+    try_orders(search.task->only_random ? 0 : search.random_runs);
     try_random_runs();
 }
 
@@ -475,8 +444,8 @@ static void shrink(struct try_run *run, unsigned finding)
     }
 }
 
-/* Shrinking can end at a run that is still long. This shrinks a few other runs with two or three commands, and keeps the one with
- * the shortest log. */
+/* Shrinking can end at a run that is still long. This function shrinks a few other runs with two or three commands, and
+ * keeps the one with the shortest log. */
 static void find_simpler(struct try_run *best, unsigned finding)
 {
     static struct try_run run;
@@ -487,7 +456,7 @@ static void find_simpler(struct try_run *best, unsigned finding)
     for (run.seed = 0; run.seed < RUNS / 2 && shrunk < 8 && best->count > SIMPLE_STEPS; run.seed++) {
         run.faults = best->faults;
         run.commands = run.seed < RUNS / 4 ? 2 : 3;
-        if ((simulate_run(&run, NULL, NULL) & TRY_BIT(finding)) != 0) {
+        if ((simulate_run(&run, NULL, NULL).findings & TRY_BIT(finding)) != 0) {
             run = search.shared->trial.run;
             shrink(&run, finding);
             shrunk++;
@@ -499,30 +468,27 @@ static void find_simpler(struct try_run *best, unsigned finding)
     }
 }
 
+/* Makes the smallest run of a finding the current one. */
+static void replay_smallest(unsigned finding)
+{
+    expect_repeatable(replay_shows(&search.smallest[finding], finding));
+}
+
 /* ---- the answer ---- */
-
-static bool was_judged(const struct tally *tally)
-{
-    return tally->held + tally->broken + tally->unknown > 0;
-}
-
-static enum outcome outcome_of(const struct tally *tally)
-{
-    return tally->broken > 0 ? OUTCOME_VIOLATED : tally->held > 0 ? OUTCOME_HOLDS : OUTCOME_UNKNOWN;
-}
 
 static enum outcome overall_outcome(void)
 {
-    enum outcome outcome = search.of[FINDING_PROBLEM].broken > 0 ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
+    enum outcome outcome = search.tallies[FINDING_PROBLEM].broken > 0 ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
 
     for (unsigned g = 0; g < GUARANTEE_STORE_END && outcome != OUTCOME_VIOLATED; g++) {
-        outcome = is_promised(g) && outcome_of(&search.of[g]) != OUTCOME_HOLDS ? outcome_of(&search.of[g])
-                                                                               : outcome;
+        if (is_promised(g) && try_outcome(search.tallies[g]) != OUTCOME_HOLDS) {
+            outcome = try_outcome(search.tallies[g]);
+        }
     }
     return outcome;
 }
 
-/* The function's name if the rule has it and no run has called it; otherwise NULL. */
+/* Returns the function's name if the rule has it and no run has called it, and otherwise NULL. */
 static const char *never_called(enum rule_function function)
 {
     static const char *const names[] = {"order_submit",  "order_receive", "order_hear",
@@ -532,34 +498,23 @@ static const char *never_called(enum rule_function function)
     return (functions & ~checks_called & TRY_BIT(function)) != 0 ? names[function] : NULL;
 }
 
-/* Chooses the finding to show: a broken promise first, then the simplest run. Opposite orders are so easy to see that their
- * steps count half. Returns FINDINGS if there is none. */
+/* Chooses the finding to show: a broken promise first, then the simplest run. A violation of total order is easy to see,
+ * so its steps count half. Returns FINDINGS if there is no finding. */
 static unsigned choose_finding(void)
 {
     unsigned chosen = FINDINGS;
     uint64_t least = UINT64_MAX;
 
     for (unsigned f = 0; f <= FINDING_PROBLEM; f++) {
-        const struct try_run *run = &search.of[f].smallest;
+        const struct try_run *run = &search.smallest[f];
         uint64_t rank = is_promised(f) ? 0 : f == FINDING_PROBLEM ? 1 : 2;
         uint64_t effort = (rank << 32) + effort_of(run) + (f == GUARANTEE_TOTAL ? 0 : run->count);
-        if (search.of[f].broken > 0 && effort < least) {
+        if (search.tallies[f].broken > 0 && effort < least) {
             least = effort;
             chosen = f;
         }
     }
     return chosen;
-}
-
-static void print_quoted(const char *before, const char *argument)
-{
-    const char *quote = strpbrk(argument, " \t\n'\"\\$`&;|<>()*?[#~!{") != NULL ? "'" : "";
-
-    fprintf(search.page.out, " %s %s", before, quote);
-    for (; *argument != '\0'; argument++) {
-        fputs(*argument == '\'' ? "'\\''" : (char[]){*argument, '\0'}, search.page.out);
-    }
-    fputs(quote, search.page.out);
 }
 
 static void print_commands(unsigned finding)
@@ -568,28 +523,27 @@ static void print_commands(unsigned finding)
     bool own_rule = strcmp(search.rule, search.task->own_rule) == 0;
     bool program = getenv(TRY_FILE_VARIABLE) == NULL;
     FILE *out = search.page.out;
-    char picture[PATH_MAX];
 
-    if (lab == NULL) { /* lab grade deletes the saved runs */
+    if (lab == NULL) { /* lab grade has started this program, and deletes the saved runs */
         return;
     }
     fputs(_("\n  Again, with every step and what the rule prints:\n"), out);
     fprintf(out, "    %s try %s --again %s", lab, search.task->name, finding_name(finding));
     if (!own_rule) {
-        print_quoted(program ? "--program" : "--rule", search.rule);
+        try_print_argument(out, program ? "--program" : "--rule", search.rule);
     }
     if (finding < FINDING_PROBLEM) {
-        snprintf(picture, sizeof picture, "%.*sreport/try.html",
-                 (int)(basename(search.folder) - search.folder), search.folder);
         fprintf(out, "%s    %s", _("\n  Drawn, for a browser:\n"), lab);
-        print_quoted("report", path_of(finding, ""));
-        print_quoted("--out", picture);
+        try_print_argument(out, "report", path_of(finding, ""));
+        try_print_argument(out, "--out",
+                           PATH_OF("%.*sreport/try.html", (int)(basename(search.folder) - search.folder),
+                                   search.folder));
     }
     if (access(path_of(finding, "/run.scene"), R_OK) == 0) {
         fprintf(out, "%s    %s", _("\n  Step by step, with real processes:\n"), lab);
-        print_quoted("live", path_of(finding, "/run.scene"));
+        try_print_argument(out, "live", path_of(finding, "/run.scene"));
         if (program) {
-            print_quoted("--program", search.rule);
+            try_print_argument(out, "--program", search.rule);
         }
     } else if (finding < FINDING_PROBLEM && own_rule && search.task->processes != NULL) {
         fprintf(out, "%s    make %s && %s %s", _("\n  With real processes:\n"), search.task->name, lab,
@@ -605,16 +559,17 @@ static void print_finding(unsigned finding)
     struct buffer sentence = {0};
 
     if (is_promised(finding) && search.endless == 0) {
-        find_simpler(&search.of[finding].smallest, finding);
+        find_simpler(&search.smallest[finding], finding);
     }
-    expect_repeatable(replay_shows(&search.of[finding].smallest, finding));
+    replay_smallest(finding);
     save_run(finding);
     if (verdict != NULL) {
         buffer_add_format(&sentence, "%s: %.*s.", guarantee_title(finding), (int)verdict->story.length,
                           verdict->story.bytes);
     } else {
-        buffer_add_format(&sentence, _("In %" PRIu64 " of %" PRIu64 " runs: %s."), search.of[finding].broken,
-                          search.runs, _(search.shared->trial.result.problem));
+        buffer_add_format(&sentence, _("In %" PRIu64 " of %" PRIu64 " runs: %s."),
+                          search.tallies[finding].broken, search.runs,
+                          _(search.shared->trial.result.problem));
     }
     page_print(page, STYLE_BAD, "\n  ✗ ");
     page_print_wrapped(page, buffer_text(&sentence), 4, 4);
@@ -642,18 +597,18 @@ static void print_table(void)
     buffer_free(&head);
     fputs("\n\n", page->out);
     for (unsigned g = 0; g < GUARANTEE_STORE_END; g++) {
-        const struct tally *tally = &search.of[g];
+        struct try_tally tally = search.tallies[g];
         const char *promise = is_promised(g) ? "" : _("  (not promised)");
-        if (!was_judged(tally)) {
+        if ((search.judged & TRY_BIT(g)) == 0) {
             continue;
         }
-        page_print(page, styles[outcome_of(tally)], marks[outcome_of(tally)]);
+        page_print(page, styles[try_outcome(tally)], marks[try_outcome(tally)]);
         page_print_padded(page, guarantee_title(g), TITLE_WIDTH + 1);
-        if (tally->broken > 0) {
-            fprintf(page->out, _("broken in %" PRIu64 " of %" PRIu64 " runs%s\n"), tally->broken, search.runs,
+        if (tally.broken > 0) {
+            fprintf(page->out, _("broken in %" PRIu64 " of %" PRIu64 " runs%s\n"), tally.broken, search.runs,
                     promise);
         } else {
-            fprintf(page->out, _("held in %" PRIu64 " runs%s\n"), tally->held, promise);
+            fprintf(page->out, _("held in %" PRIu64 " runs%s\n"), tally.held, promise);
         }
     }
 }
@@ -690,16 +645,10 @@ static void print_text(void)
 
 static void add_guarantee(cJSON *guarantees, enum guarantee g)
 {
-    static const char *const outcomes[] = {"holds", "violated", "unknown"};
-    const struct tally *tally = &search.of[g];
-    cJSON *object = cJSON_AddObjectToObject(guarantees, guarantee_name(g));
+    cJSON *object = try_add_tally(guarantees, guarantee_name(g), is_promised(g), search.tallies[g]);
 
-    cJSON_AddBoolToObject(object, "promised", is_promised(g));
-    cJSON_AddStringToObject(object, "outcome", outcomes[outcome_of(tally)]);
-    document_add_unsigned(object, "held", tally->held);
-    document_add_unsigned(object, "broken", tally->broken);
-    if (tally->broken > 0) {
-        expect_repeatable(replay_shows(&tally->smallest, g));
+    if (search.tallies[g].broken > 0) {
+        replay_smallest(g);
         cJSON_AddStringToObject(object, "logs", path_of(g, ""));
         document_add_text(object, "story", buffer_text(&search.judgement.verdicts[g].story));
         if (access(path_of(g, "/run.scene"), R_OK) == 0) {
@@ -710,16 +659,15 @@ static void add_guarantee(cJSON *guarantees, enum guarantee g)
 
 static void print_json(void)
 {
-    const struct tally *problems = &search.of[FINDING_PROBLEM];
     cJSON *answer = cJSON_CreateObject();
 
     cJSON_AddStringToObject(answer, "part", search.task->name);
     document_add_unsigned(answer, "runs", search.runs);
     document_add_unsigned(answer, "orders", search.orders);
-    document_add_unsigned(answer, "restless_runs", problems->broken);
+    document_add_unsigned(answer, "restless_runs", search.tallies[FINDING_PROBLEM].broken);
     cJSON *guarantees = cJSON_AddObjectToObject(answer, "guarantees");
     for (enum guarantee g = 0; g < GUARANTEE_STORE_END; g++) {
-        if (was_judged(&search.of[g])) {
+        if ((search.judged & TRY_BIT(g)) != 0) {
             add_guarantee(guarantees, g);
         }
     }
@@ -728,8 +676,8 @@ static void print_json(void)
         document_add_unsigned(answer, is_promised(GUARANTEE_SAME_LEADER) ? "elections" : "entries",
                               search.entries);
     }
-    if (problems->broken > 0) {
-        expect_repeatable(replay_shows(&problems->smallest, FINDING_PROBLEM));
+    if (search.tallies[FINDING_PROBLEM].broken > 0) {
+        replay_smallest(FINDING_PROBLEM);
         cJSON_AddStringToObject(answer, "problem", _(search.shared->trial.result.problem));
     }
     cJSON *functions = cJSON_AddArrayToObject(answer, "never_called");
@@ -746,17 +694,16 @@ static void print_json(void)
 static _Noreturn void search_and_answer(bool json, int errors)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    mallopt(M_TRIM_THRESHOLD, INT_MAX); /* the judge needs the same memory after each run */
+    mallopt(M_TRIM_THRESHOLD, INT_MAX); /* keep freed memory: the judge needs it again for the next run */
     search.page.out = fdopen(fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3), "w");
-    /* The rule may print in thousands of runs. */
+    /* Discard what the rule prints in thousands of runs. */
     dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDOUT_FILENO);
     dup2(errors, STDERR_FILENO);
     try_all();
     for (unsigned finding = 0; finding <= FINDING_PROBLEM; finding++) {
-        struct tally *tally = &search.of[finding];
-        if (tally->broken > 0) {
-            shrink(&tally->smallest, finding);
-            expect_repeatable(replay_shows(&tally->smallest, finding));
+        if (search.tallies[finding].broken > 0) {
+            shrink(&search.smallest[finding], finding);
+            replay_smallest(finding);
             save_run(finding);
         }
     }
@@ -777,7 +724,8 @@ static void keep_last_lines(struct buffer *text, unsigned lines, size_t most_byt
     text->length = kept;
 }
 
-/* Waits for the child, and keeps the last lines of its standard error. A rule's program may hold the pipe open for longer. */
+/* Waits for the child, and keeps the last lines of its standard error. It does not wait for the end of the pipe, because a
+ * rule's program may hold that open. */
 static int wait_for(pid_t child, int errors, struct buffer *tail)
 {
     const size_t block = 65536;
@@ -806,9 +754,8 @@ static void print_crash(int signal, struct text errors)
     story_print(search.task, last_log(), NULL, NULL, 6, &search.page);
     putchar('\n');
     while (errors.length > 0) {
-        struct text text = text_take(&errors, '\n');
         char line[240];
-        text_copy(line, sizeof line, text);
+        text_copy(line, sizeof line, text_take(&errors, '\n'));
         text_make_printable(line);
         printf("    %s\n", line);
     }
@@ -845,8 +792,7 @@ static enum outcome try_again(const char *name)
 int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), int argc, char **argv)
 {
     const struct part_plan *plan = part_plan_find(task->name);
-    const char *no_colour = getenv("NO_COLOR");
-    const char *runs = getenv(TRY_RUNS_VARIABLE);
+    const char *runs = config_text(TRY_RUNS_VARIABLE, NULL);
     const char *form = argc > 1 ? argv[1] : "";
     struct buffer tail = {0};
     int errors[2];
@@ -856,19 +802,20 @@ int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), 
     search.task = task;
     search.simulate = simulate;
     search.rule = argc > 2 ? argv[2] : task->own_rule;
-    search.page = page_on(NULL, stdout, isatty(STDOUT_FILENO) && (no_colour == NULL || no_colour[0] == '\0'));
+    search.page = page_on(NULL, stdout, isatty(STDOUT_FILENO) && config_text("NO_COLOR", NULL) == NULL);
     search.promises = task->promises;
     for (enum guarantee g = 0; plan != NULL && g < GUARANTEE_STORE_END; g++) {
         search.promises |= part_promises(plan, g) ? TRY_BIT(g) : 0;
     }
-    snprintf(search.folder, sizeof search.folder, "%s.found", argv[0]);
+    path_format(search.folder, "%s.found", argv[0]);
     search.seed = argc > 3 ? strtoull(argv[3], NULL, 10) : 0;
-    search.random_runs = runs != NULL && runs[0] != '\0' ? strtoul(runs, NULL, 10) : RUNS;
-    search.alone = argc > 3 || getenv(RULE_PROGRAM_VARIABLE) != NULL;
+    search.random_runs = runs != NULL ? strtoul(runs, NULL, 10) : RUNS;
+    /* lab grade passes a seed, and runs several searches at once. A rule's program has only one pipe. */
+    search.has_workers = argc <= 3 && getenv(RULE_PROGRAM_VARIABLE) == NULL;
     search.shared =
         mmap(NULL, sizeof *search.shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (search.shared != MAP_FAILED && strncmp(form, AGAIN, strlen(AGAIN)) == 0) {
-        return (int)try_again(form + strlen(AGAIN));
+    if (search.shared != MAP_FAILED && strncmp(form, TRY_AGAIN, strlen(TRY_AGAIN)) == 0) {
+        return (int)try_again(form + strlen(TRY_AGAIN));
     }
     pid_t child = search.shared == MAP_FAILED || pipe2(errors, O_CLOEXEC) != 0 ? -1 : fork();
     if (child < 0) {

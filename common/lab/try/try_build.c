@@ -1,123 +1,170 @@
 #include "common/lab/try/try_build.h"
 
-#include "common/lab/run/run.h"
+#include "common/lab/run/run_options.h"
 #include "common/words.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define INSTALLED   "/../lib/ordem" /* seen from the program's folder */
-#define NO_COMPILER 127
+#define SOURCE_MAX  (256 * 1024)
+#define NO_COMPILER 127 /* an exit status of the scripts */
+
+/* ---- finding ---- */
 
 static bool has_file(const char *folder, const char *name)
 {
-    char file[PATH_MAX + 64];
-
-    snprintf(file, sizeof file, "%s/%s", folder, name);
-    return access(file, R_OK) == 0;
+    return access(PATH_OF("%s/%s", folder, name), R_OK) == 0;
 }
 
 /* Shortens `folder` to the top of the sources. */
 static bool go_up_to_sources(char *folder)
 {
-    char *slash = folder;
-
-    while (slash != NULL) {
-        if (has_file(folder, "common/lab/try/try.h")) {
-            return true;
+    while (!has_file(folder, "common/lab/try/try.h")) {
+        char *slash = strrchr(folder, '/');
+        if (slash == NULL) {
+            return false;
         }
-        slash = strrchr(folder, '/');
-        if (slash != NULL) {
-            *slash = '\0';
-        }
+        *slash = '\0';
     }
-    return false;
+    return true;
 }
 
 bool try_find_sources(char *sources, size_t size)
 {
-    struct error error;
-
-    return (run_program_folder(sources, size, &error) == 0 && go_up_to_sources(sources)) ||
+    return (run_program_folder(sources, size, NULL) == 0 && go_up_to_sources(sources)) ||
            (getcwd(sources, size) != NULL && go_up_to_sources(sources));
 }
 
-bool try_find_parts(char *folder, size_t size)
+static bool find_installed(char top[PATH_MAX])
 {
-    struct error error;
-    char program[PATH_MAX];
-    char installed[PATH_MAX + sizeof INSTALLED];
-    char found[PATH_MAX];
-
-    if (try_find_sources(folder, size)) {
-        return true;
-    }
-    if (run_program_folder(program, sizeof program, &error) != 0) {
-        return false;
-    }
-    snprintf(installed, sizeof installed, "%s" INSTALLED, program);
-    return realpath(installed, found) != NULL && has_file(found, "common/actions.h") &&
-           (size_t)snprintf(folder, size, "%s", found) < size;
+    return run_program_folder(top, PATH_MAX, NULL) == 0 &&
+           realpath(PATH_OF("%s/../lib/ordem", top), top) != NULL && has_file(top, "common/actions.h");
 }
 
-const char *try_part_folder(const char *parts, const char *name)
+static const char *find_folder(const char *part)
 {
     static const char *const folders[] = {"parte1-multicast", "parte2-multipub", "parte3-sequencer",
                                           "parte4-leader"};
-    char rule[128];
 
     for (size_t i = 0; i < COUNT_OF(folders); i++) {
-        if (strncmp(folders[i], name, strlen("parteN")) == 0 && strlen(name) == strlen("parteN")) {
+        if (text_is((struct text){folders[i], strlen("parteN")}, part)) {
             return folders[i];
         }
     }
-    snprintf(rule, sizeof rule, "docs/exercises/%.40s/order.c", name);
-    return strchr(name, '/') == NULL && has_file(parts, rule) ? folders[1] : NULL;
+    return NULL;
 }
+
+int task_find(struct task *task, const char *name, struct error *error)
+{
+    const struct cluster_task *cluster = cluster_task_find(name);
+
+    *task = (struct task){.name = name, .cluster = cluster};
+    task->is_installed = !try_find_sources(task->top, sizeof task->top);
+    if (task->is_installed && !find_installed(task->top)) {
+        return error_set(error, ERROR_CONFIG,
+                         "Ordem's files were not found: run this in its sources, or after make install");
+    }
+    if (cluster != NULL) {
+        task->is_exercise = cluster->file != NULL;
+        task->folder = cluster->rules;
+        task->rule_file = cluster->file;
+        snprintf(task->library, sizeof task->library, "librules-%s.a", cluster->part);
+    } else {
+        task->is_exercise =
+            strchr(name, '/') == NULL && has_file(task->top, PATH_OF("docs/exercises/%s/order.c", name));
+        const char *part = task->is_exercise ? "parte2" : name; /* these exercises are rules for Parte 2 */
+        task->folder = find_folder(part);
+        task->rule_file = "order.c";
+        snprintf(task->library, sizeof task->library, "libtry-%.6s.a", part);
+    }
+    if (task->is_exercise) {
+        path_format(task->own_rule, "%s/docs/exercises/%s/%s", task->top, name, task->rule_file);
+    } else if (cluster == NULL && task->folder != NULL) {
+        path_format(task->own_rule, "%s/%s/order.c", task->top, task->folder);
+    }
+    return 0;
+}
+
+/* Parts 1 to 4 share one skeleton. Appends the lines that its `#if PARTE` conditions select for one part. */
+static void add_lines_of_part(struct buffer *out, const char *code, char part)
+{
+    bool selected = true;
+
+    for (struct text rest = text_of(code); rest.length > 0;) {
+        struct text line = text_take(&rest, '\n');
+        char relation;
+        char number;
+        if (sscanf(line.bytes, "#%*[elif] PARTE %c= %c", &relation, &number) == 2) {
+            selected = part == number || (relation == '>' && part > number);
+        } else if (text_is(line, "#endif")) {
+            selected = true;
+        } else if (selected) {
+            buffer_add_format(out, "%.*s\n", (int)line.length, line.bytes);
+        }
+    }
+}
+
+void task_read_skeleton(const struct task *task, struct buffer *out)
+{
+    struct buffer all = {0};
+
+    if (task->is_exercise) {
+        file_read(task->own_rule, SOURCE_MAX, out);
+        return;
+    }
+    file_read(PATH_OF("%s/common/lab/program/skeleton.c", task->top), SOURCE_MAX, &all);
+    add_lines_of_part(out, strstr(buffer_string(&all), "#include"), task->name[strlen("parte")]);
+    buffer_free(&all);
+}
+
+/* ---- building; paths reach the shell in variables, so they need no quoting ---- */
 
 bool try_make(const char *sources, const char *target)
 {
-    setenv("TRY_PARTS", sources, 1);
+    setenv("TRY_TOP", sources, 1);
     setenv("TRY_TARGET", target, 1);
     /* A make that started the lab does not share its job server. */
-    return system("unset MAKEFLAGS; ${TRY_MAKE:-make} -s --no-print-directory V=1 -C \"$TRY_PARTS\" "
+    return system("unset MAKEFLAGS; ${TRY_MAKE:-make} -s --no-print-directory V=1 -C \"$TRY_TOP\" "
                   "\"$TRY_TARGET\" >&2") == 0;
 }
 
-bool try_compile(const char *parts, const char *folder, const char *kind, const char *rule,
-                 const char *program)
+int task_make(const struct task *task, struct error *error)
 {
-    char library[64];
-    char lab[PATH_MAX];
+    bool made = task->is_installed || try_make(task->top, PATH_OF("build/%s", task->library));
 
-    snprintf(library, sizeof library, "build/libtry-%.6s.a", folder);
-    if (has_file(parts, "Makefile") && !try_make(parts, library)) {
-        return false;
-    }
-    if (realpath("/proc/self/exe", lab) != NULL) {
-        setenv(WORDS_PROGRAM_VARIABLE, lab, 1);
-    }
-    setenv("TRY_PARTS", parts, 1);
-    setenv("TRY_PART", folder, 1);
-    setenv("TRY_KIND", kind, 1);
-    setenv("TRY_RULE", rule, 1);
-    setenv("TRY_PROGRAM", program, 1);
-    int status = system("/bin/sh \"$TRY_PARTS/common/lab/program/compile\" $TRY_KIND $TRY_PART \"$TRY_RULE\" "
-                        "\"$TRY_PROGRAM\" >&2");
-    if (status != 0) {
-        fprintf(stderr, "lab: %s\n",
-                WEXITSTATUS(status) == NO_COMPILER
-                    ? _("there is no C compiler here: sudo apt install gcc libc6-dev")
-                    : _("the rule does not compile"));
-    }
-    return status == 0;
+    return made ? 0 : error_set(error, ERROR_PROCESS, "the simulation could not be built");
 }
 
-bool try_build(const char *parts, const char *folder, const char *rule, const char *program)
+int task_compile(const struct task *task, const char *how, const char *rule, const char *program,
+                 struct error *error)
 {
-    return try_compile(parts, folder, "simulation", rule, program);
+    const char *script = task->cluster != NULL
+                             ? "cluster/compile $TRY_FOLDER \"$TRY_PROGRAM\" \"$TRY_HOW\" \"$TRY_RULE\""
+                             : "program/compile $TRY_HOW $TRY_FOLDER \"$TRY_RULE\" \"$TRY_PROGRAM\"";
+    char lab[PATH_MAX];
+
+    if (task_make(task, error) != 0) {
+        return ERROR_PROCESS;
+    }
+    if (realpath("/proc/self/exe", lab) != NULL) {
+        setenv(WORDS_PROGRAM_VARIABLE, lab, 1); /* for the compiled program */
+    }
+    setenv("TRY_TOP", task->top, 1);
+    setenv("TRY_FOLDER", task->folder, 1);
+    setenv("TRY_HOW", how, 1);
+    setenv("TRY_RULE", rule, 1);
+    setenv("TRY_PROGRAM", program, 1);
+    int status = system(PATH_OF("/bin/sh \"$TRY_TOP\"/common/lab/%s >&2", script));
+    if (WEXITSTATUS(status) == NO_COMPILER) {
+        return error_set(error, ERROR_PROCESS, "there is no C compiler here: sudo apt install gcc libc6-dev");
+    }
+    return status == 0 ? 0 : error_set(error, ERROR_PROCESS, "the rule does not compile");
+}
+
+int task_compile_for_program(const struct task *task, const char *program, struct error *error)
+{
+    return task_compile(task, "simulation", PATH_OF("%s/common/lab/program/order_program.c", task->top),
+                        program, error);
 }

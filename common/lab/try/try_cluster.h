@@ -1,4 +1,4 @@
-/* `lab try` for Paxos and the chat: the tasks, and how a student's file joins the other rules.
+/* `lab try` for Paxos and the chat: the tasks, and the rules that the exercises leave incomplete.
  * The simulations are in common/lab/cluster. */
 #ifndef ORDEM_TRY_CLUSTER_H
 #define ORDEM_TRY_CLUSTER_H
@@ -31,34 +31,29 @@ enum chat_property {
 #define CLUSTER_PROPERTIES 9 /* of each part */
 
 struct cluster_property {
-    const char *name, *title; /* the title is not translated yet */
+    const char *name, *title; /* the title is in English; pass it to _() */
 };
 
 struct cluster_task {
     const char *name;
     const char *part;  /* "paxos" or "parte5" */
-    const char *rules; /* its folder */
+    const char *rules; /* the folder of the rules */
     const struct cluster_property *properties;
 
-    /* An exercise replaces some functions of one rule. These are NULL for a whole part. */
+    /* An exercise replaces some functions of one rule. A whole part leaves these fields empty. */
     const char *file;
-    const char *functions; /* separated by spaces */
-    const char *helpers;   /* only those functions call them */
-    unsigned graded;       /* a bit for each property that earns a point by default */
+    const char *functions;    /* the names of these functions, separated by spaces */
+    const char *helpers;      /* functions that only `functions` call; they are removed too */
+    const char *key_function; /* identifies a solution under another file name */
+    unsigned graded;          /* a bit for each property that earns a point by default */
 };
 
-/* Returns NULL for the name of another task. */
+/* Returns NULL if `name` is not a task of Paxos or the chat. */
 const struct cluster_task *cluster_task_find(const char *name);
 
-/* Appends an exercise's rule from the sources in `parts`, without the functions that students write. With `solution`,
- * the result includes that file in their place. Returns false if the rule cannot be read. */
-bool cluster_task_source(const struct cluster_task *task, const char *parts, const char *solution,
+/* Appends an exercise's rule from the sources in `top`, without the functions that students write. Unless `solution` is
+ * NULL, the result includes that file in their place. */
+void cluster_task_source(const struct cluster_task *task, const char *top, const char *solution,
                          struct buffer *out);
-
-/* Brings the libraries up to date, if `parts` holds sources. */
-bool cluster_task_make(const struct cluster_task *task, const char *parts);
-
-/* Builds the simulation and becomes it. `rule` and `again` may be NULL. Returns an exit status if that fails. */
-int cluster_try(const struct cluster_task *task, const char *rule, const char *again, bool json);
 
 #endif

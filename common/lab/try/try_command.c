@@ -2,24 +2,17 @@
 
 #include "common/config.h"
 #include "common/directory.h"
-#include "common/file.h"
 #include "common/lab/try/try.h"
 #include "common/lab/try/try_build.h"
-#include "common/lab/try/try_cluster.h"
 #include "common/rule_program.h"
 #include "common/words.h"
 
 #include <errno.h>
 #include <getopt.h>
-#include <limits.h>
-#include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#define EXIT_CANNOT_TELL 2
-#define HEADER_MAX       (1024 * 1024)
+#define HEADER_MAX (1024 * 1024)
 
 static const char *const help =
     N_("usage: lab try TASK [--rule FILE | --program COMMAND] [--again NAME] [--json]\n"
@@ -42,19 +35,10 @@ static const char *const help =
        "not compile, crashes, is not deterministic, or delivers nothing).\n");
 
 struct try_options {
-    const char *part;
-    const char *rule;    /* a file; NULL for the part's own */
-    const char *program; /* a command, in place of a file; NULL for none */
-    const char *again;   /* the name of a saved run, or NULL */
+    const char *task;
+    const char *rule, *program, *again; /* NULL if not given */
     bool json, help;
-    char parts[PATH_MAX]; /* see try_find_parts */
 };
-
-static int refuse(const char *words)
-{
-    fprintf(stderr, "lab: %s\n", words);
-    return EXIT_CANNOT_TELL;
-}
 
 static bool read_arguments(struct try_options *options, int argc, char **argv)
 {
@@ -63,12 +47,10 @@ static bool read_arguments(struct try_options *options, int argc, char **argv)
                                           {"again", required_argument, NULL, 'a'},
                                           {"json", no_argument, NULL, 'j'},
                                           {"help", no_argument, NULL, 'h'},
-                                          {NULL, 0, NULL, 0}};
-    int letter;
+                                          {NULL}};
 
-    optind = 0; /* lab has read its own */
-    opterr = 0;
-    while ((letter = getopt_long(argc, argv, "h", known, NULL)) != -1) {
+    optind = opterr = 0;
+    for (int letter; (letter = getopt_long(argc, argv, "h", known, NULL)) != -1;) {
         if (letter == '?') {
             fprintf(stderr, _("lab: unknown option or missing value: %s\n"), argv[optind - 1]);
             return false;
@@ -79,140 +61,167 @@ static bool read_arguments(struct try_options *options, int argc, char **argv)
         options->again = letter == 'a' ? optarg : options->again;
         options->program = letter == 'p' ? optarg : options->program;
     }
-    options->part = optind == argc - 1 ? argv[optind] : NULL;
-    return options->help || (options->part != NULL && (options->rule == NULL || options->program == NULL));
+    options->task = argv[optind];
+    return options->help || (optind == argc - 1 && (options->rule == NULL || options->program == NULL));
 }
 
-/* Chooses the path of the program: below build/ of the sources, or below ./runs/ for an installed lab. */
-static bool find_place(const struct try_options *options, bool has_sources, char *place, size_t size)
+/* ---- building the program ---- */
+
+/* The program goes into ./runs or into the sources' build/. */
+static int find_place(const struct task *task, const struct try_options *options, char program[PATH_MAX],
+                      struct error *error)
 {
     char here[PATH_MAX];
-    bool inside = getcwd(here, sizeof here) != NULL && strcmp(here, options->parts) == 0;
-    struct error error;
+    const char *folder =
+        task->is_installed || task->cluster != NULL ? "runs" : PATH_OF("%s/build", task->top);
+    const char *suffix = options->rule != NULL ? "-own" : "";
 
-    if (!has_sources && directory_make("runs", "lab try", &error) != 0) {
-        fprintf(stderr, "lab: %s\n", error.words);
-        return false;
+    if (!task->is_installed && getcwd(here, sizeof here) != NULL && strcmp(here, task->top) == 0) {
+        folder = "build";
     }
-    snprintf(place, size, "%s%s/try-%.40s%s", has_sources && !inside ? options->parts : "",
-             !has_sources ? "runs"
-             : inside     ? "build"
-                          : "/build",
-             options->part,
-             options->program != NULL ? "-program"
-             : options->rule != NULL  ? "-own"
-                                      : "");
-    return true;
-}
-
-static void find_rule(const struct try_options *options, const char *folder, char *rule, size_t size)
-{
-    bool exercise = strncmp(options->part, folder, strlen(options->part)) != 0;
-
-    if (options->rule != NULL) {
-        snprintf(rule, size, "%s", options->rule);
-    } else {
-        snprintf(rule, size, "%s/%s%s/order.c", options->parts, exercise ? "docs/exercises/" : "",
-                 exercise ? options->part : folder);
-    }
+    path_format(program, "%s/try-%s%s", folder, task->name, options->program != NULL ? "-program" : suffix);
+    return directory_make(folder, "cd", error);
 }
 
 /* The precompiled node cannot use a changed `struct order`. */
-static bool has_own_header(const struct try_options *options, const char *folder, const char *rule)
+static bool has_own_header(const struct task *task, const char *rule)
 {
     struct buffer own = {0};
     struct buffer standard = {0};
-    char path[PATH_MAX + 96];
 
-    snprintf(path, sizeof path, "%s/%s/order.h", options->parts, folder);
-    file_read(path, HEADER_MAX, &standard);
-    snprintf(path, sizeof path, "%.*sorder.h", (int)(basename(rule) - rule), rule);
+    file_read(PATH_OF("%s/%s/order.h", task->top, task->folder), HEADER_MAX, &standard);
     bool differs =
-        file_read(path, HEADER_MAX, &own) == 0 && !text_equal(buffer_text(&own), buffer_text(&standard));
+        file_read(PATH_OF("%.*sorder.h", (int)(basename(rule) - rule), rule), HEADER_MAX, &own) == 0 &&
+        !text_equal(buffer_text(&own), buffer_text(&standard));
     buffer_free(&own);
     buffer_free(&standard);
     return differs && strcmp(basename(rule), "sequencer.c") != 0;
 }
 
 /* A rule with its own order.h runs as a separate program, as in `lab grade`. */
-static bool build(const struct try_options *options, const char *folder, const char *rule,
-                  const char *program)
+static int build_order(const struct task *task, const char *rule, const char *program, struct error *error)
 {
-    char path[PATH_MAX + 96];
+    const char *separate = PATH_OF("%s.rule", program);
+
+    if (!has_own_header(task, rule)) {
+        return task_compile(task, "simulation", rule, program, error);
+    }
+    setenv("TRY_PIPED", separate, 1);
+    setenv(RULE_PROGRAM_VARIABLE, "exec \"$TRY_PIPED\"", 1);
+    int code = task_compile(task, "pipe", rule, separate, error);
+    return code != 0 ? code : task_compile_for_program(task, program, error);
+}
+
+/* Writes PROGRAM.c, which includes the file at `path` and replaces one of the cluster's rules. */
+static int build_cluster(const struct task *task, const char *replaced, const char *path, const char *program,
+                         struct error *error)
+{
+    const char *source_path = PATH_OF("%s.c", program);
+    struct buffer source = {0};
+
+    if (access(PATH_OF("%s/%s/%s", task->top, task->folder, replaced), R_OK) != 0 ||
+        strstr(replaced, ".c") == NULL) {
+        return error_set(error, ERROR_CONFIG,
+                         "--rule must have the name of the C file in %s that it replaces", task->folder);
+    }
+    if (strcmp(replaced, "accounts.c") == 0) {
+        return error_set(error, ERROR_CONFIG, "the simulation does not use accounts.c");
+    }
+    if (task->is_exercise) {
+        cluster_task_source(task->cluster, task->top, path, &source);
+    } else {
+        buffer_add_format(&source, "#include \"%s\"\n", path);
+    }
+    int number = file_replace(source_path, buffer_text(&source), 0666);
+    buffer_free(&source);
+    return number == 0 ? task_compile(task, replaced, path, program, error)
+                       : error_set_errno(error, ERROR_FILE, number, "%s cannot be written", source_path);
+}
+
+static int build(const struct task *task, const struct try_options *options, const char *program,
+                 struct error *error)
+{
+    const char *rule = options->rule != NULL ? options->rule : task->own_rule;
+    char absolute[PATH_MAX];
+    const char *path = realpath(rule, absolute) != NULL ? absolute : rule;
 
     if (options->program != NULL) {
         setenv(RULE_PROGRAM_VARIABLE, options->program, 1);
-    } else {
-        setenv(TRY_FILE_VARIABLE, realpath(rule, path) != NULL ? path : rule, 1);
-        if (!has_own_header(options, folder, rule)) {
-            return try_build(options->parts, folder, rule, program);
-        }
-        snprintf(path, sizeof path, "%s.rule", program);
-        setenv("TRY_PIPED", path, 1);
-        setenv(RULE_PROGRAM_VARIABLE, "exec \"$TRY_PIPED\"", 1);
-        if (!try_compile(options->parts, folder, "pipe", rule, path)) {
-            return false;
-        }
+        return task_compile_for_program(task, program, error);
     }
-    snprintf(path, sizeof path, "%s/common/lab/program/order_program.c", options->parts);
-    return try_build(options->parts, folder, path, program);
+    if (options->rule == NULL && task->rule_file == NULL) { /* all of Paxos or the chat, unchanged */
+        return task_compile(task, "", "", program, error);
+    }
+    if (access(rule, R_OK) != 0) {
+        return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", rule);
+    }
+    if (task->cluster != NULL) {
+        return build_cluster(task, task->is_exercise ? task->rule_file : basename(rule), path, program,
+                             error);
+    }
+    setenv(TRY_FILE_VARIABLE, path, 1);
+    return build_order(task, rule, program, error);
+}
+
+/* ---- the command ---- */
+
+/* Replaces this process by the program, with the arguments that try_main or cluster_main expects. */
+static int exec_search(const struct task *task, const struct try_options *options, const char *program,
+                       struct error *error)
+{
+    const char *form = options->json ? "--json" : "--text";
+    const char *mode = options->again != NULL ? PATH_OF(TRY_AGAIN "%s", options->again) : form;
+
+    setenv(TRY_LAB_VARIABLE, program_invocation_name, 1);
+    if (task->cluster != NULL) {
+        execl(program, program, task->name, mode, options->rule != NULL ? options->rule : "", "0", NULL);
+    } else {
+        execl(program, program, mode, options->program != NULL ? options->program : options->rule, NULL);
+    }
+    return error_set_errno(error, ERROR_PROCESS, errno, "%s", program);
+}
+
+/* Returns only with an error. */
+static int run_task(struct try_options *options, struct error *error)
+{
+    struct task task;
+    char program[PATH_MAX];
+    int64_t runs;
+
+    if (config_int(TRY_RUNS_VARIABLE, 0, INT32_MAX, 0, &runs, error) != 0 ||
+        task_find(&task, options->task, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    if (task.folder == NULL) {
+        return error_set(error, ERROR_CONFIG, "%s is not a part or an exercise; see lab try --help",
+                         task.name);
+    }
+    if (task.cluster != NULL && options->program != NULL) {
+        return error_set(error, ERROR_CONFIG, "--program works only for parts 1 to 4 and their exercises");
+    }
+    if (task.is_installed && task.cluster == NULL && options->rule == NULL && options->program == NULL) {
+        options->rule = task.own_rule; /* the answer shows the full path of an installed rule */
+    }
+    if (find_place(&task, options, program, error) != 0 || build(&task, options, program, error) != 0) {
+        return error->code;
+    }
+    return exec_search(&task, options, program, error);
 }
 
 int try_command(int argc, char **argv)
 {
     struct try_options options = {0};
-    char rule[PATH_MAX + 80];
-    char program[PATH_MAX + 64];
-    char how[64];
     struct error error;
-    int64_t runs;
 
     if (!read_arguments(&options, argc, argv)) {
-        return refuse(_("lab try takes one task, and either --rule or --program; see lab try --help"));
-    }
-    if (options.help) {
+        error_set(&error, ERROR_CONFIG,
+                  "lab try takes one task, and either --rule or --program; see lab try --help");
+    } else if (options.help) {
         fputs(_(help), stdout);
-        return 0;
+        return EXIT_SUCCESS;
+    } else {
+        run_task(&options, &error);
     }
-    if (config_int(TRY_RUNS_VARIABLE, 0, INT32_MAX, 0, &runs, &error) != 0) {
-        return refuse(error.words);
-    }
-    const struct cluster_task *cluster = cluster_task_find(options.part);
-    if (cluster != NULL) {
-        return options.program != NULL
-                   ? refuse(_("--program works only for parts 1 to 4 and their exercises"))
-                   : cluster_try(cluster, options.rule, options.again, options.json);
-    }
-    if (!try_find_parts(options.parts, sizeof options.parts)) {
-        return refuse(_("lab try finds neither Ordem's sources nor the installed lib/ordem"));
-    }
-    const char *folder = try_part_folder(options.parts, options.part);
-    if (folder == NULL) {
-        fprintf(stderr, _("lab: %s is not a part or an exercise; see lab try --help\n"), options.part);
-        return EXIT_CANNOT_TELL;
-    }
-    if (options.rule != NULL && access(options.rule, R_OK) != 0) {
-        perror(options.rule);
-        return EXIT_CANNOT_TELL;
-    }
-    char sources[PATH_MAX];
-    bool has_sources = try_find_sources(sources, sizeof sources);
-    find_rule(&options, folder, rule, sizeof rule);
-    if (!has_sources && options.program == NULL) {
-        options.rule = rule; /* the answer shows the full path of an installed rule */
-    }
-    if (!find_place(&options, has_sources, program, sizeof program) ||
-        !build(&options, folder, rule, program)) {
-        return EXIT_CANNOT_TELL;
-    }
-    snprintf(how, sizeof how, options.again != NULL ? "--again=%s" : "%s",
-             options.again != NULL ? options.again
-             : options.json        ? "--json"
-                                   : "--text");
-    char *arguments[] = {program, how, (char *)(options.program != NULL ? options.program : options.rule),
-                         NULL};
-    setenv(TRY_LAB_VARIABLE, program_invocation_name, 1);
-    execv(program, arguments);
-    perror(program);
-    return EXIT_CANNOT_TELL;
+    fprintf(stderr, "lab: %s\n", error.words);
+    return OUTCOME_UNKNOWN;
 }
