@@ -182,30 +182,30 @@ static int exec_search(const struct task *task, const struct try_options *option
 }
 
 /* Returns only with an error. */
-static int run_task(struct try_options *options, struct error *error)
+static int run_task(struct try_options options, struct error *error)
 {
     struct task task;
     char program[PATH_MAX];
     int64_t runs;
 
     if (config_int(TRY_RUNS_VARIABLE, 0, INT32_MAX, 0, &runs, error) != 0 ||
-        task_find(&task, options->task, error) != 0) {
+        task_find(&task, options.task, error) != 0) {
         return ERROR_CONFIG;
     }
     if (task.folder == NULL) {
         return error_set(error, ERROR_CONFIG, "%s is not a part or an exercise; see lab try --help",
                          task.name);
     }
-    if (task.cluster != NULL && options->program != NULL) {
+    if (task.cluster != NULL && options.program != NULL) {
         return error_set(error, ERROR_CONFIG, "--program works only for parts 1 to 4 and their exercises");
     }
-    if (task.is_installed && task.cluster == NULL && options->rule == NULL && options->program == NULL) {
-        options->rule = task.own_rule; /* the answer shows the full path of an installed rule */
+    if (task.is_installed && task.cluster == NULL && options.rule == NULL && options.program == NULL) {
+        options.rule = task.own_rule; /* the answer shows the full path of an installed rule */
     }
-    if (find_place(&task, options, program, error) != 0 || build(&task, options, program, error) != 0) {
+    if (find_place(&task, &options, program, error) != 0 || build(&task, &options, program, error) != 0) {
         return error->code;
     }
-    return exec_search(&task, options, program, error);
+    return exec_search(&task, &options, program, error);
 }
 
 int try_command(int argc, char **argv)
@@ -220,7 +220,7 @@ int try_command(int argc, char **argv)
         fputs(_(help), stdout);
         return EXIT_SUCCESS;
     } else {
-        run_task(&options, &error);
+        run_task(options, &error);
     }
     fprintf(stderr, "lab: %s\n", error.words);
     return OUTCOME_UNKNOWN;
