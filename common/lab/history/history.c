@@ -8,7 +8,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/param.h>
 
 /* ---- problems ---- */
 
@@ -65,19 +64,6 @@ bool history_is_of(const struct history *history, const char *name)
         }
     }
     return false;
-}
-
-int64_t history_installed(const struct history *history, uint32_t process)
-{
-    int64_t highest = -1;
-
-    for (size_t i = 0; i < history->store_count; i++) {
-        const struct event *event = &history->events[history->stores[i].event];
-        if (event->kind == EVENT_RECOVER && event->process == process) {
-            highest = MAX(highest, event->seq);
-        }
-    }
-    return highest;
 }
 
 /* ---- events ---- */
@@ -190,27 +176,9 @@ uint32_t *history_sort_events(const struct history *history)
     return order;
 }
 
-/* Each record begins with its event's number, and the lists are sorted by it. */
-static const void *find_record(uint32_t event, const void *records, size_t count, size_t size)
+bool history_is_fault(const struct history *history, const struct event *event, const char *kinds)
 {
-    return count == 0 ? NULL /* bsearch() does not accept NULL */
-                      : bsearch(&event, records, count, size, history_compare_events);
-}
-
-const struct fault_record *history_fault_of(const struct history *history, uint32_t event)
-{
-    return find_record(event, history->faults, history->fault_count, sizeof *history->faults);
-}
-
-const struct store_record *history_store_of(const struct history *history, uint32_t event)
-{
-    return find_record(event, history->stores, history->store_count, sizeof *history->stores);
-}
-
-const struct intervention *history_intervention_of(const struct history *history, uint32_t event)
-{
-    return find_record(event, history->interventions, history->intervention_count,
-                       sizeof *history->interventions);
+    return event->kind == EVENT_FAULT && text_is_one_of(history_text(history, event->fault.name), kinds);
 }
 
 /* ---- commands ---- */
@@ -222,18 +190,17 @@ const struct operation *history_operation_of(const struct history *history, uint
     return operation != HISTORY_NONE ? &history->operations[operation] : NULL;
 }
 
-const struct fault_record *history_find_fault(const struct history *history, uint32_t process,
-                                              uint32_t command, const char *kinds)
+uint32_t history_find_fault(const struct history *history, uint32_t process, uint32_t command,
+                            const char *kinds)
 {
-    for (size_t i = 0; i < history->fault_count; i++) {
-        const struct fault_record *fault = &history->faults[i];
-        const struct event *event = &history->events[fault->event];
-        if (event->process == process && event->command == command &&
-            text_is_one_of(history_text(history, fault->name), kinds)) {
-            return fault;
+    for (uint32_t number = 0; number < history->event_count; number++) {
+        const struct event *event = &history->events[number];
+        if (event->command == command && event->process == process &&
+            history_is_fault(history, event, kinds)) {
+            return number;
         }
     }
-    return NULL;
+    return HISTORY_NONE;
 }
 
 uint32_t history_delivery(const struct history *history, uint32_t process, uint32_t command)
@@ -260,11 +227,9 @@ void history_free(struct history *history)
     free(history->events);
     free(history->commands);
     free(history->variants);
-    free(history->faults);
     free(history->lives);
     free(history->operations);
     free(history->interventions);
-    free(history->stores);
     free(history->numbered);
     free(history->renumberings);
     free(history->tears);

@@ -63,6 +63,21 @@ struct event {
     int64_t ordem_local; /* of deliver and stop */
     int64_t seq, epoch;  /* of the command, or of the installed state */
     struct line_place place;
+    union { /* the details of some kinds */
+        struct {
+            uint32_t name; /* in `texts`: "loss", "delay", … */
+            int64_t delay_ms;
+        } fault;
+        struct {
+            bool failed; /* the line has a reason and no counts */
+            int64_t keys;
+        } stop;
+        struct {
+            bool installed; /* false for a chat server, which only read its own disk */
+            uint32_t from;  /* the source of the installed state, in `texts` */
+        } recover;
+        uint32_t target; /* events of the lab: the affected member, in `texts` */
+    };
 };
 
 /* A command, with the fields of the first line that mentions it. */
@@ -80,6 +95,7 @@ struct command_record {
     int8_t type;             /* enum command_type, or -1 for another type */
     uint32_t type_name;      /* in `texts` */
     bool unnamed;            /* identified only by its content */
+    bool at_sender;          /* some line in its sender's log mentions it */
     uint32_t sends;          /* the number of its send lines */
 };
 
@@ -104,25 +120,8 @@ struct operation {
 /* The lab killed, restarted, paused or partitioned a process. */
 struct intervention {
     uint32_t event;
-    uint32_t target;  /* in `texts` */
     uint32_t process; /* absent for a target without a log, such as RabbitMQ */
     bool too_late;    /* a kill, pause or partition after the last line about any command */
-};
-
-/* The details of a stop or recover line. */
-struct store_record {
-    uint32_t event;
-    uint32_t from; /* the source of the installed state, in `texts` */
-    int64_t keys;
-    int64_t messages; /* exchanged with other processes, if they are not logged one by one */
-    bool failed;      /* a stop with a reason and without counts */
-};
-
-/* A fault that was injected on purpose. */
-struct fault_record {
-    uint32_t event;
-    uint32_t name; /* in `texts`: "loss", "delay", … */
-    int64_t delay_ms;
 };
 
 /* A reason to distrust a log, such as a gap. */
@@ -200,6 +199,7 @@ struct process {
     uint32_t send_count;
     size_t delivery_count;
     bool logs_ready; /* it logged a ready event */
+    bool logs_seq;   /* one of its deliveries has a seq */
     unsigned starts;
     bool stopped;
     int64_t stopped_us, last_us;
@@ -213,6 +213,7 @@ struct process {
     /* Only replicas and coordinators have lives. */
     struct life *lives, *last_life;
     int64_t ready_us, earliest_us; /* the lowest of all its lives */
+    int64_t installed;             /* the highest seq up to which a life installed a state, or -1 */
     uint32_t life_count;
     bool has_crashed; /* in any life */
 };
@@ -240,10 +241,6 @@ struct history {
     bool operations_merged; /* their lines were merged from several logs: only their times show their order */
     struct intervention *interventions;
     size_t intervention_count, intervention_capacity;
-    struct store_record *stores;
-    size_t store_count, store_capacity;
-    struct fault_record *faults;
-    size_t fault_count, fault_capacity;
     uint32_t *renumberings; /* events that give their command another seq than its `seq_event` */
     size_t renumbering_count, renumbering_capacity;
     struct names messages; /* ids of the chat's messages */
@@ -265,6 +262,8 @@ struct history {
     bool has_copies;           /* a deliver line occurred twice and was counted once */
     uint64_t further_problems; /* above HISTORY_PROBLEMS_MAX they are only counted */
     uint64_t lines;            /* records added */
+    uint64_t fault_count;
+    uint64_t counted_messages; /* messages that stop lines count, because they are not logged one by one */
 };
 
 /* The runs in files that contain several, because LOG_FILE appends. */
@@ -321,6 +320,12 @@ static inline struct text history_process_name(const struct history *history, ui
     return history_text(history, history->processes[process].name);
 }
 
+/* The process whose name is this entry of `texts`, or HISTORY_NONE. */
+static inline uint32_t history_find_process(const struct history *history, uint32_t name)
+{
+    return names_find(&history->process_names, history_text(history, name));
+}
+
 /* Returns true for a replica that is up in the end and has a whole log. */
 static inline bool process_is_up(const struct process *process)
 {
@@ -338,13 +343,15 @@ static inline bool process_is_correct(const struct history *history, uint32_t pr
  * smaller by more than this. 0 for processes that share a steady clock. */
 int64_t history_slack(const struct history *history, uint32_t earlier, uint32_t later);
 
-/* The highest seq up to which the process has installed a state, in any life; -1 if it never has. */
-int64_t history_installed(const struct history *history, uint32_t process);
-
 /* ---- events ---- */
 
 /* "start", "ready", …: as the log names it. */
 const char *event_kind_name(enum event_kind kind);
+
+static inline bool event_is_intervention(const struct event *event)
+{
+    return event->kind >= EVENT_KILL && event->kind <= EVENT_HEAL;
+}
 
 static inline int64_t history_time(const struct history *history, uint32_t event)
 {
@@ -373,10 +380,8 @@ uint32_t history_cause(const struct history *history, uint32_t event);
 /* The lab's last restart of the event's process before that event, or HISTORY_NONE. */
 uint32_t history_last_restart(const struct history *history, uint32_t event);
 
-/* The details of a fault, of a stop or recover, and of an event of the lab; NULL for other events. */
-const struct fault_record *history_fault_of(const struct history *history, uint32_t event);
-const struct store_record *history_store_of(const struct history *history, uint32_t event);
-const struct intervention *history_intervention_of(const struct history *history, uint32_t event);
+/* Returns true if the event is a fault of one of the space-separated `kinds`. */
+bool history_is_fault(const struct history *history, const struct event *event, const char *kinds);
 
 /* ---- commands ---- */
 
@@ -399,12 +404,18 @@ static inline bool command_is_set(const struct command_record *command)
     return command->type == COMMAND_SET && command->key != NAMES_NONE;
 }
 
+/* Returns true if a state that was installed up to that seq contains the command. */
+static inline bool command_is_in_state(const struct command_record *command, int64_t installed)
+{
+    return command->seq != LOG_RECORD_NO_NUMBER && command->seq <= installed;
+}
+
 /* The client's request for the command, or NULL. Accepts HISTORY_NONE. */
 const struct operation *history_operation_of(const struct history *history, uint32_t command);
 
-/* The first fault of a command at a process that is one of the space-separated `kinds`, or NULL. */
-const struct fault_record *history_find_fault(const struct history *history, uint32_t process,
-                                              uint32_t command, const char *kinds);
+/* The first fault of one of these `kinds` that hit the command at the process, or HISTORY_NONE. */
+uint32_t history_find_fault(const struct history *history, uint32_t process, uint32_t command,
+                            const char *kinds);
 
 /* ---- deliveries ---- */
 

@@ -170,6 +170,7 @@ static void report_count(struct history *history, const struct event *line, bool
 static void count_delivery(struct history *history, struct process *process, const struct event *line)
 {
     process->delivery_count++;
+    process->logs_seq |= line->seq != LOG_RECORD_NO_NUMBER;
     if (line->ordem_local == LOG_RECORD_NO_NUMBER) {
         if (process->last_ordem_local > 0) { /* other programs need not count at all */
             report_count(history, line, false, N_("has a delivery without its number"));
@@ -291,19 +292,15 @@ static void add_start(struct history *history, struct process *process, const st
     }
 }
 
-static void add_store(struct history *history, const struct log_record *record, uint32_t event)
+static void add_stop(struct history *history, struct process *process, const struct log_record *record,
+                     struct event *line)
 {
     bool has_reason = record->reason.bytes != NULL || record->message.bytes != NULL;
     bool has_counts = record->ordem_local != LOG_RECORD_NO_NUMBER || record->messages != LOG_RECORD_NO_NUMBER;
 
-    *memory_add(history->stores, history->store_count, history->store_capacity) =
-        (struct store_record){event, names_number(&history->texts, record->from), record->keys,
-                              record->messages, has_reason && !has_counts};
-}
-
-/* Compares the count in a stop line with the deliveries in the log. */
-static void add_stop(struct history *history, struct process *process, const struct event *line)
-{
+    line->stop.failed = has_reason && !has_counts;
+    line->stop.keys = record->keys;
+    history->counted_messages += (uint64_t)MAX(record->messages, 0);
     process->stopped = true;
     process->stopped_us = line->wall_us;
     if (line->ordem_local != LOG_RECORD_NO_NUMBER && line->ordem_local != process->last_ordem_local) {
@@ -315,16 +312,15 @@ static void add_stop(struct history *history, struct process *process, const str
 
 /* A chat server logs its position as `seq`, not as `installed_seq`. */
 static void add_recover(struct history *history, struct process *process, const struct log_record *record,
-                        uint32_t event)
+                        struct event *line)
 {
-    process->on_volume |= text_is(record->from, "volume");
     bool installed = record->installed_seq != LOG_RECORD_NO_NUMBER;
-    history->events[event].seq =
-        installed || !history_is_of(history, PART_CHAT) ? record->installed_seq : record->seq;
-    history->events[event].ordem_local = LOG_RECORD_NO_NUMBER;
-    if (installed) {
-        add_store(history, record, event);
-    }
+
+    process->on_volume |= text_is(record->from, "volume");
+    line->seq = installed || !history_is_of(history, PART_CHAT) ? record->installed_seq : record->seq;
+    line->ordem_local = LOG_RECORD_NO_NUMBER;
+    line->recover.installed = installed;
+    line->recover.from = names_number(&history->texts, record->from);
 }
 
 static void add_line(struct history *history, uint32_t writer, const struct log_record *record,
@@ -351,8 +347,9 @@ static void add_line(struct history *history, uint32_t writer, const struct log_
     }
     note_seq(history, event);
     if (kinds[kind].role == ROLE_LAB) {
+        line->target = names_number(&history->texts, record->target);
         *memory_add(history->interventions, history->intervention_count, history->intervention_capacity) =
-            (struct intervention){event, names_number(&history->texts, record->target), HISTORY_NONE};
+            (struct intervention){event, HISTORY_NONE};
     }
     switch (kind) {
     case EVENT_START:
@@ -368,15 +365,15 @@ static void add_line(struct history *history, uint32_t writer, const struct log_
         count_delivery(history, process, line);
         break;
     case EVENT_FAULT:
-        *memory_add(history->faults, history->fault_count, history->fault_capacity) =
-            (struct fault_record){event, names_number(&history->texts, record->fault), record->delay_ms};
+        line->fault.name = names_number(&history->texts, record->fault);
+        line->fault.delay_ms = record->delay_ms;
+        history->fault_count++;
         break;
     case EVENT_STOP:
-        add_store(history, record, event);
-        add_stop(history, process, line);
+        add_stop(history, process, record, line);
         break;
     case EVENT_RECOVER:
-        add_recover(history, process, record, event);
+        add_recover(history, process, record, line);
         break;
     case EVENT_ELECT:
         if (text_is(record->state, "leads")) { /* not while it takes over */
@@ -484,7 +481,8 @@ void history_add(struct history *history, const struct log_record *record, struc
             (struct process){.name = names_number(&history->texts, record->node),
                              .part = NAMES_NONE,
                              .role_name = NAMES_NONE,
-                             .machine = NAMES_NONE};
+                             .machine = NAMES_NONE,
+                             .installed = -1};
     }
     struct process *process = &history->processes[writer];
     if (process->source == HISTORY_NONE) {

@@ -56,8 +56,10 @@ static void add_life(struct history *history, uint32_t process, size_t first, si
             last_command = MAX(last_command, event->command);
             life.span = last_command - life.first_command + 1;
         } else if (event->kind == EVENT_STOP) {
-            life.crashed = history_store_of(history, life.events[i])->failed;
+            life.crashed = event->stop.failed;
             life.left = !life.crashed;
+        } else if (event->kind == EVENT_RECOVER) {
+            log->installed = MAX(log->installed, event->seq);
         }
     }
     /* A life that lacks its ready line may have been ready from its start on. */
@@ -198,10 +200,11 @@ static void note_interventions(struct history *history)
 {
     for (size_t i = 0; i < history->intervention_count; i++) {
         struct intervention *intervention = &history->interventions[i];
-        uint32_t process = names_find(&history->process_names, history_text(history, intervention->target));
+        const struct event *event = &history->events[intervention->event];
+        uint32_t process = history_find_process(history, event->target);
         bool known = process != NAMES_NONE && history->processes[process].life_count > 0;
         intervention->process = known ? process : HISTORY_NONE;
-        if (known && history->events[intervention->event].kind == EVENT_KILL) {
+        if (known && event->kind == EVENT_KILL) {
             note_kill(history, process, intervention->event);
         }
     }
@@ -343,15 +346,12 @@ static void check_clients(struct history *history)
     }
 }
 
-static bool counts_from_one(const struct history *history, const struct process *process)
+/* Returns false if the first delivery of a process without a start line shows that earlier ones are missing. */
+static bool counts_from_one(const struct history *history, const struct life *life)
 {
-    for (size_t i = 0; i < process->event_count; i++) {
-        const struct event *event = &history->events[process->events[i]];
-        if (event->kind == EVENT_DELIVER) {
-            return event->ordem_local == 1 || event->ordem_local == LOG_RECORD_NO_NUMBER;
-        }
-    }
-    return true;
+    int64_t first = life->delivery_count > 0 ? history->events[life->deliveries[0]].ordem_local : 1;
+
+    return first == 1 || first == LOG_RECORD_NO_NUMBER;
 }
 
 /* Returns true if the last line of its file is cut, which check_tears reports. */
@@ -384,7 +384,7 @@ static void check_ends(struct history *history)
         const struct process *process = &history->processes[p];
         struct text name = history_process_name(history, p);
         if (process->life_count > 0 && process->starts == 0 &&
-            (any_started || !counts_from_one(history, process))) {
+            (any_started || !counts_from_one(history, &process->lives[0]))) {
             history_add_problem(
                 history, p, true,
                 "%.*s's log lacks its beginning (no start event): cut, or LOG_LEVEL quieter than info",
@@ -441,12 +441,9 @@ static void find_sends(struct history *history)
             is_in_own_name(history, operation->invoke)) {
             command->send_event = operation->invoke;
         }
-        if (command->send_event != HISTORY_NONE) {
-            command->sender_process = history->events[command->send_event].process;
-        } else if (command->sender != NAMES_NONE) {
-            command->sender_process =
-                names_find(&history->process_names, history_text(history, command->sender));
-        }
+        command->sender_process = command->send_event != HISTORY_NONE
+                                      ? history->events[command->send_event].process
+                                      : history_find_process(history, command->sender);
     }
 }
 
@@ -542,8 +539,13 @@ static void number_sends(struct history *history)
 {
     for (uint32_t number = 0; number < history->event_count; number++) {
         const struct event *event = &history->events[number];
-        if (event->command != HISTORY_NONE && history->commands[event->command].send_event == number) {
-            history->commands[event->command].send_index = ++history->processes[event->process].send_count;
+        if (event->command == HISTORY_NONE) {
+            continue;
+        }
+        struct command_record *command = &history->commands[event->command];
+        command->at_sender |= command->sender_process == event->process;
+        if (command->send_event == number) {
+            command->send_index = ++history->processes[event->process].send_count;
         }
     }
 }

@@ -30,9 +30,7 @@ void tell_count(struct buffer *story, const struct history *history, int64_t cou
 
 void tell_name(struct buffer *story, const struct history *history, int64_t text)
 {
-    struct text name = history_text(history, text);
-
-    buffer_add_text(story, name);
+    buffer_add_text(story, history_text(history, text));
 }
 
 void tell_value(struct buffer *story, const struct history *history, int64_t value)
@@ -89,12 +87,11 @@ void tell_place(struct buffer *story, const struct history *history, int64_t eve
 
 void tell_intervention(struct buffer *story, const struct history *history, uint32_t event)
 {
-    const struct intervention *intervention = history_intervention_of(history, event);
-    const struct store_record *store = history_store_of(history, event);
+    const struct event *line = &history->events[event];
 
-    if (intervention != NULL) {
-        tell_name(story, history, intervention->target);
-    } else if (store != NULL && history->events[event].kind == EVENT_RECOVER) {
-        tell_that(story, history, _("from {1}"), the_name(store->from));
+    if (event_is_intervention(line)) {
+        tell_name(story, history, line->target);
+    } else if (line->kind == EVENT_RECOVER && line->recover.installed) {
+        tell_that(story, history, _("from {1}"), the_name(line->recover.from));
     }
 }

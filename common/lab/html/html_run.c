@@ -101,8 +101,7 @@ static void trace_event(struct html_run *run, uint32_t number, uint32_t *arrival
         }
         break;
     case EVENT_FAULT:
-        drawn->lost =
-            text_is_one_of(history_text(history, history_fault_of(history, number)->name), "loss partition");
+        drawn->lost = history_is_fault(history, event, "loss partition");
         losses[event->command] = drawn->lost ? number : loss;
         break;
     case EVENT_HOLD:
@@ -365,9 +364,8 @@ static void add_details(struct block *block, uint32_t number)
     uint64_t c = 0;
 
     if (event->kind == EVENT_FAULT) {
-        const struct fault_record *fault = history_fault_of(history, number);
-        a = text_number(block, fault->name);
-        b = optional(fault->delay_ms);
+        a = text_number(block, event->fault.name);
+        b = optional(event->fault.delay_ms);
     } else if (event->kind == EVENT_COMPLETE && operation != NULL) {
         a = (uint64_t)operation->status + 1;
         b = optional(operation->latency_us);
@@ -376,8 +374,7 @@ static void add_details(struct block *block, uint32_t number)
         uint32_t value = history_value_at(history, number);
         c = value != history->commands[event->command].value ? text_number(block, value) : 0;
     } else if (event->kind != EVENT_COMPLETE && event->command == HISTORY_NONE) {
-        const struct intervention *intervention = history_intervention_of(history, number);
-        a = intervention != NULL ? text_number(block, intervention->target) : 0;
+        a = event_is_intervention(event) ? text_number(block, event->target) : 0;
         if (block->run->lines_wanted++ < LINES_SHOWN) {
             c = add_text(block, read_line(block->run, number)) + 1;
         }
@@ -545,9 +542,8 @@ static void add_marks(struct html_run *run, cJSON *out)
         document_add_int(item, "kind", event->kind);
         document_add_int(item, "process", event->process);
         document_add_int(item, "t", since_start(run, event->wall_us));
-        const struct intervention *intervention = history_intervention_of(history, number);
-        if (intervention != NULL) {
-            document_add_text(item, "target", history_text(history, intervention->target));
+        if (event_is_intervention(event)) {
+            document_add_text(item, "target", history_text(history, event->target));
         } else if (event->kind == EVENT_NETWORK) {
             document_add_text(item, "text", read_line(run, number));
         }

@@ -23,77 +23,75 @@ static uint32_t find_arrival(const struct history *history, uint32_t process, ui
 }
 
 /* Returns the time at which the delay of a fault ended. */
-static int64_t end_of_delay(const struct history *history, const struct fault_record *fault)
+static int64_t end_of_delay(const struct event *event)
 {
-    bool plausible = fault->delay_ms > 0 && fault->delay_ms <= INT32_MAX;
-    return history_time(history, fault->event) + (plausible ? fault->delay_ms * 1000 : 0);
+    bool plausible = event->fault.delay_ms > 0 && event->fault.delay_ms <= INT32_MAX;
+    return event->wall_us + (plausible ? event->fault.delay_ms * 1000 : 0);
 }
 
-/* Returns the delay that kept `overtaken` from the process until `by` was due, or NULL. On an ordered connection this
- * may be the delay of an earlier command of the same sender. */
-static const struct fault_record *find_delay(const struct history *history, const struct life *life,
-                                             uint32_t by, uint32_t overtaken)
+/* Returns the fault that kept `overtaken` from the process until `by` was due, or HISTORY_NONE. On an ordered connection
+ * this may be the delay of an earlier command of the same sender. */
+static uint32_t find_delay(const struct history *history, const struct life *life, uint32_t by,
+                           uint32_t overtaken)
 {
     const struct command_record *late = &history->commands[overtaken];
-    uint32_t process = life->process;
-    const struct fault_record *found = NULL;
-    const struct fault_record *of_by = history_find_fault(history, process, by, "delay");
-    int64_t due_us =
-        of_by != NULL ? end_of_delay(history, of_by) : history->events[life_delivery(life, by)].wall_us;
+    uint32_t found = HISTORY_NONE;
+    uint32_t of_by = history_find_fault(history, life->process, by, "delay");
+    int64_t due_us = of_by != HISTORY_NONE ? end_of_delay(&history->events[of_by])
+                                           : history_time(history, life_delivery(life, by));
     bool ordered = !history_is_of(history, PART_MULTICAST);
 
     due_us -= 1000; /* delays are logged in whole milliseconds */
-    for (size_t i = 0; i < history->fault_count; i++) {
-        const struct fault_record *fault = &history->faults[i];
-        const struct event *event = &history->events[fault->event];
+    for (uint32_t number = 0; number < history->event_count; number++) {
+        const struct event *event = &history->events[number];
+        if (event->process != life->process || !history_is_fault(history, event, "delay loss")) {
+            continue;
+        }
         const struct command_record *struck = &history->commands[event->command];
         uint32_t position = life_position(life, event->command);
         bool blocks = ordered && struck->sender_process == late->sender_process &&
                       struck->send_index < late->send_index && position > life_position(life, by) &&
                       position < life_position(life, overtaken);
-        if (event->process == process && (struck == late || blocks) && fault->delay_ms > 0 &&
-            text_is_one_of(history_text(history, fault->name), "delay loss") &&
-            end_of_delay(history, fault) >= due_us) {
-            found = fault;
-            due_us = end_of_delay(history, fault);
+        if ((struck == late || blocks) && event->fault.delay_ms > 0 && end_of_delay(event) >= due_us) {
+            found = number;
+            due_us = end_of_delay(event);
         }
     }
     return found;
 }
 
-static void tell_delay(struct verdict *verdict, const struct fault_record *delay, uint32_t overtaken)
+static void tell_delay(struct verdict *verdict, uint32_t delay, uint32_t overtaken)
 {
-    const struct history *history = verdict->history;
-    const struct event *event = &history->events[delay->event];
-    bool lost = text_is(history_text(history, delay->name), "loss");
+    const struct event *event = &verdict->history->events[delay];
 
     verdict_tell(verdict,
-                 lost ? _(": the simulated network lost {1} on the way to {3} and repeated it after {2} ms")
-                      : _(": the simulated network held {1} back for {2} ms on its way to {3}"),
-                 the_command(event->command), the_count(delay->delay_ms), the_process(event->process));
+                 history_is_fault(verdict->history, event, "loss")
+                     ? _(": the simulated network lost {1} on the way to {3} and repeated it after {2} ms")
+                     : _(": the simulated network held {1} back for {2} ms on its way to {3}"),
+                 the_command(event->command), the_count(event->fault.delay_ms), the_process(event->process));
     if (event->command != overtaken) {
         verdict_tell(verdict, _("; {1} waited behind that command"), the_command(overtaken));
     }
-    verdict_cite(verdict, delay->event);
+    verdict_cite(verdict, delay);
 }
 
 void tell_overtaking(struct verdict *verdict, const struct life *life, uint32_t by, uint32_t overtaken)
 {
     const struct history *history = verdict->history;
     uint32_t process = life->process;
-    const struct fault_record *reorder = history_find_fault(history, process, overtaken, "reorder");
-    const struct fault_record *delay = find_delay(history, life, by, overtaken);
+    uint32_t reorder = history_find_fault(history, process, overtaken, "reorder");
+    uint32_t delay = find_delay(history, life, by, overtaken);
     uint32_t first = find_arrival(history, process, by);
     uint32_t second = find_arrival(history, process, overtaken);
 
     tell_order_at(verdict, life, by, overtaken);
-    if (reorder != NULL && (history->commands[by].sender == history->commands[overtaken].sender ||
-                            reorder->event > life_delivery(life, by))) {
+    if (reorder != HISTORY_NONE && (history->commands[by].sender == history->commands[overtaken].sender ||
+                                    reorder > life_delivery(life, by))) {
         verdict_tell(verdict,
                      _(": the simulated network brought {1} to {2} only after its sender's next command"),
                      the_command(overtaken), the_process(process));
-        verdict_cite(verdict, reorder->event);
-    } else if (delay != NULL) {
+        verdict_cite(verdict, reorder);
+    } else if (delay != HISTORY_NONE) {
         tell_delay(verdict, delay, overtaken);
     } else if (second != HISTORY_NONE && first < second) {
         buffer_add_string(&verdict->story,
@@ -117,28 +115,30 @@ void tell_loss(struct verdict *verdict, uint32_t process, uint32_t command)
 {
     const struct history *history = verdict->history;
     const struct process *at = &history->processes[process];
-    const struct fault_record *fault = history_find_fault(history, process, command, "loss");
-    const struct fault_record *hold = history_find_fault(history, process, command, "hold");
+    uint32_t fault = history_find_fault(history, process, command, "loss");
+    uint32_t hold = history_find_fault(history, process, command, "hold");
     uint32_t arrival = find_arrival(history, process, command);
 
-    if (fault == NULL || fault->delay_ms > 0) { /* a loss with a delay was repeated */
+    if (fault == HISTORY_NONE ||
+        history->events[fault].fault.delay_ms > 0) { /* a loss with a delay was repeated */
         fault = history_find_fault(history, process, command, "partition drop");
     }
     if (arrival != HISTORY_NONE) {
         buffer_add_string(&verdict->story, _(": the command arrived there, and was not applied"));
         verdict_cite(verdict, arrival);
-    } else if (fault != NULL) {
-        bool lost = !text_is(history_text(history, fault->name), "partition");
+    } else if (fault != HISTORY_NONE) {
+        bool lost = !history_is_fault(history, &history->events[fault], "partition");
         buffer_add_string(&verdict->story, lost ? _(": the simulated network lost the command")
                                                 : _(": a simulated partition blocked the command"));
-        verdict_cite(verdict, fault->event);
+        verdict_cite(verdict, fault);
     } else if (joined_later(history, process, command)) {
         verdict_tell(verdict, _(": {1} joined after the command was sent"), the_process(process));
         verdict_cite(verdict, at->events[0]);
-    } else if (hold != NULL && history_find_fault(history, process, command, "release") == NULL) {
+    } else if (hold != HISTORY_NONE &&
+               history_find_fault(history, process, command, "release") == HISTORY_NONE) {
         buffer_add_string(&verdict->story,
                           _(": the simulated network held the command and never released it"));
-        verdict_cite(verdict, hold->event);
+        verdict_cite(verdict, hold);
     } else if (at->dropped > 0) {
         buffer_add_format(&verdict->story,
                           ngettext(": the node's kernel dropped %" PRIu64 " datagram, possibly this command",

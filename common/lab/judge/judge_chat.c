@@ -533,17 +533,18 @@ static uint32_t find_election(const struct history *history, const struct event 
 static void tell_partition(struct verdict *verdict, int64_t time_us)
 {
     const struct history *history = verdict->history;
-    const struct intervention *partition = NULL;
+    uint32_t partition = HISTORY_NONE;
 
     for (size_t i = 0; i < history->intervention_count; i++) {
         const struct event *event = &history->events[history->interventions[i].event];
         if ((event->kind == EVENT_PARTITION || event->kind == EVENT_HEAL) && event->wall_us <= time_us) {
-            partition = event->kind == EVENT_PARTITION ? &history->interventions[i] : NULL;
+            partition = event->kind == EVENT_PARTITION ? history->interventions[i].event : HISTORY_NONE;
         }
     }
-    if (partition != NULL) {
-        verdict_tell(verdict, _(": {1} was cut off from the others"), the_name(partition->target));
-        verdict_cite(verdict, partition->event);
+    if (partition != HISTORY_NONE) {
+        verdict_tell(verdict, _(": {1} was cut off from the others"),
+                     the_name(history->events[partition].target));
+        verdict_cite(verdict, partition);
     }
 }
 

@@ -46,7 +46,7 @@ static struct final_state read_final_state(const struct judging *judging, size_t
         uint32_t number = life->events[i - 1];
         const struct event *event = &history->events[number];
         if (event->kind == EVENT_STOP) {
-            state.keys_logged = history_store_of(history, number)->keys;
+            state.keys_logged = event->stop.keys;
         } else if (event->kind == EVENT_DELIVER) {
             state.keys += note_set(judging, replica, number);
         } else if (event->kind == EVENT_RECOVER && event->seq != LOG_RECORD_NO_NUMBER) {
@@ -68,8 +68,7 @@ static struct final_state read_final_state(const struct judging *judging, size_t
 /* Returns true if the replica installed the command of this line. */
 static bool has_installed(const struct history *history, const struct final_state *state, uint32_t line)
 {
-    int64_t seq = history->commands[history->events[line].command].seq;
-    return seq != LOG_RECORD_NO_NUMBER && seq <= state->installed;
+    return command_is_in_state(&history->commands[history->events[line].command], state->installed);
 }
 
 /* The first delivery of this line's command in the replica's last life, or HISTORY_NONE. */

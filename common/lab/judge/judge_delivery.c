@@ -248,11 +248,12 @@ static bool *find_lost(const struct history *history, uint32_t process)
     if (!history->running || (!multicast && !text_is(part, "parte2"))) { /* later parts recover */
         return lost;
     }
-    for (size_t i = 0; i < history->fault_count; i++) {
-        const struct event *event = &history->events[history->faults[i].event];
-        lost[event->command] |=
-            event->process == process && text_is_one_of(history_text(history, history->faults[i].name),
-                                                        multicast ? "loss partition drop" : "drop");
+    for (size_t i = 0; i < history->event_count; i++) {
+        const struct event *event = &history->events[i];
+        if (event->process == process &&
+            history_is_fault(history, event, multicast ? "loss partition drop" : "drop")) {
+            lost[event->command] = true;
+        }
     }
     for (uint32_t c = 0; c < history->command_count; c++) {
         uint32_t send = history->commands[c].send_event;
@@ -268,7 +269,7 @@ static void check_process(struct judging *judging, struct delivering *delivering
     const struct history *history = judging->history;
     bool correct = process_is_correct(history, process);
     bool runs = history->running && !history->processes[process].stopped;
-    int64_t installed = history_installed(history, process);
+    int64_t installed = history->processes[process].installed;
     bool installed_unknown = find_unlogged_seq(history, installed) > 0;
     bool *lost = find_lost(history, process);
 
@@ -278,8 +279,7 @@ static void check_process(struct judging *judging, struct delivering *delivering
             continue;
         }
         const struct command_record *command = &history->commands[c];
-        bool in_state = command->seq != LOG_RECORD_NO_NUMBER && command->seq <= installed;
-        if (!correct || in_state || !is_owed(delivering, c)) {
+        if (!correct || command_is_in_state(command, installed) || !is_owed(delivering, c)) {
             continue;
         }
         enum duty duty = duty_of(delivering, process, c);
@@ -364,8 +364,7 @@ static void tell_duplicate(struct verdict *verdict, uint32_t first, uint32_t sec
 {
     const struct history *history = verdict->history;
     const struct event *event = &history->events[first];
-    const struct fault_record *fault =
-        history_find_fault(history, event->process, event->command, "duplicate");
+    uint32_t fault = history_find_fault(history, event->process, event->command, "duplicate");
 
     verdict_cite(verdict, first, second);
     verdict_tell(verdict,
@@ -374,9 +373,9 @@ static void tell_duplicate(struct verdict *verdict, uint32_t first, uint32_t sec
                      : _("{1} delivered {2} twice, as its commands {3} and {4}"),
                  the_process(event->process), the_command(event->command), the_count(event->ordem_local),
                  the_count(history->events[second].ordem_local));
-    if (fault != NULL) {
+    if (fault != HISTORY_NONE) {
         buffer_add_string(&verdict->story, _(": the simulated network duplicated the command"));
-        verdict_cite(verdict, fault->event);
+        verdict_cite(verdict, fault);
     }
 }
 
@@ -448,24 +447,9 @@ static void tell_altered(struct verdict *verdict, uint32_t second)
     }
 }
 
-/* By command: its sender's log mentions it. The caller frees the array. */
-static bool *find_mentioned(const struct history *history)
-{
-    bool *mentioned = memory_new_zeroed(history->command_count, sizeof *mentioned);
-
-    for (size_t i = 0; i < history->event_count; i++) {
-        const struct event *event = &history->events[i];
-        if (event->command != HISTORY_NONE) {
-            mentioned[event->command] |= history->commands[event->command].sender_process == event->process;
-        }
-    }
-    return mentioned;
-}
-
 void judge_no_creation(struct judging *judging, struct verdict *verdict)
 {
     const struct history *history = judging->history;
-    bool *mentioned = find_mentioned(history);
     uint64_t unlogged = 0; /* send lines are not numbered, so a lost one leaves no trace */
 
     for (size_t i = 0; i < history->variant_count; i++) {
@@ -476,7 +460,7 @@ void judge_no_creation(struct judging *judging, struct verdict *verdict)
     for (uint32_t c = 0; c < history->command_count; c++) {
         const struct command_record *command = &history->commands[c];
         if (command->delivery == HISTORY_NONE || command->operation != HISTORY_NONE ||
-            command->sender_process == HISTORY_NONE || mentioned[c]) {
+            command->sender_process == HISTORY_NONE || command->at_sender) {
             continue;
         }
         /* No client requested this delivered command, and its sender's log never mentions it. */
@@ -492,7 +476,6 @@ void judge_no_creation(struct judging *judging, struct verdict *verdict)
             verdict_cite(verdict, command->delivery);
         }
     }
-    free(mentioned);
     if (verdict->count > 0) {
         verdict_count(verdict, verdict->count, "%" PRIu64 " command was delivered unsent or altered",
                       "%" PRIu64 " commands were delivered unsent or altered");

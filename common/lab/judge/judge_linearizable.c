@@ -175,7 +175,7 @@ static bool may_hold_more(const struct judging *judging)
     const struct history *history = judging->history;
 
     for (uint32_t p = 0; p < history->process_count; p++) {
-        if (find_unlogged_seq(history, history_installed(history, p)) > 0) {
+        if (find_unlogged_seq(history, history->processes[p].installed) > 0) {
             return true;
         }
     }
@@ -198,8 +198,7 @@ static struct thing the_access(const struct history *history, const struct key_a
 static void tell_late_delivery(struct verdict *verdict, const struct key_access *read, uint32_t write)
 {
     const struct history *history = verdict->history;
-    uint32_t node =
-        names_find(&history->process_names, history_text(history, history->commands[read->command].sender));
+    uint32_t node = history_find_process(history, history->commands[read->command].sender);
     uint32_t delivery = history_delivery(history, node, write);
     char room[WORDS_NUMBER_MAX];
 

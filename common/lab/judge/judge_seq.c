@@ -153,18 +153,6 @@ static bool check_life(struct verdict *verdict, const struct life *life)
     return whole;
 }
 
-/* Other programs need not log numbers. */
-static bool logs_numbers(const struct history *history, const struct process *process)
-{
-    for (size_t i = 0; i < process->event_count; i++) {
-        const struct event *event = &history->events[process->events[i]];
-        if (event->kind == EVENT_DELIVER && event->seq != LOG_RECORD_NO_NUMBER) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void judge_gap_free(struct judging *judging, struct verdict *verdict)
 {
     const struct history *history = judging->history;
@@ -182,8 +170,8 @@ void judge_gap_free(struct judging *judging, struct verdict *verdict)
     }
     for (size_t i = 0; i < history->life_count; i++) {
         const struct process *process = &history->processes[history->lives[i].process];
-        whole &= logs_numbers(history, process) ? check_life(verdict, &history->lives[i])
-                                                : process->delivery_count == 0;
+        /* Other programs need not log numbers. */
+        whole &= process->logs_seq ? check_life(verdict, &history->lives[i]) : process->delivery_count == 0;
     }
     if (verdict->count > 0) {
         verdict_count(verdict, verdict->count,

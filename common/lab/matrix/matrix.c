@@ -182,7 +182,7 @@ static void find_kill(struct drill *drill)
     for (size_t i = 0; drill->restart == HISTORY_NONE && i < history->intervention_count; i++) {
         const struct intervention *intervention = &history->interventions[i];
         enum event_kind kind = history->events[intervention->event].kind;
-        struct text name = names_text(&history->texts, intervention->target);
+        struct text name = history_text(history, history->events[intervention->event].target);
         if (kind == EVENT_KILL && drill->kill == HISTORY_NONE) {
             drill->kill = intervention->event;
             drill->from_us = time_of(drill, drill->kill);
@@ -254,24 +254,16 @@ static void add_typed(struct drill *drill)
 static void count_missing(struct drill *drill, uint32_t process)
 {
     const struct history *history = drill->history;
-    bool *delivered = memory_new_zeroed(history->command_count, sizeof *delivered);
-    int64_t installed = history_installed(history, process);
 
-    for (size_t e = 0; e < history->event_count; e++) {
-        if (history->events[e].kind == EVENT_DELIVER && history->events[e].process == process) {
-            delivered[history->events[e].command] = true;
-        }
-    }
     for (size_t i = 0; i < history->operation_count; i++) {
         const struct operation *operation = &history->operations[i];
         const struct command_record *command = &history->commands[operation->command];
         bool acknowledged = operation->status == OPERATION_OK && command->type == COMMAND_SET;
-        bool covered = command->seq != LOG_RECORD_NO_NUMBER && command->seq <= installed;
-        if (acknowledged && !covered && !delivered[operation->command] && drill->missing++ == 0) {
+        if (acknowledged && !command_is_in_state(command, history->processes[process].installed) &&
+            history_delivery(history, process, operation->command) == HISTORY_NONE && drill->missing++ == 0) {
             drill->first_missing = operation;
         }
     }
-    free(delivered);
 }
 
 static void consider(struct drill *drill, const struct verdict *verdict)
@@ -445,7 +437,7 @@ static void add_drill(struct matrix_cell *cell, const struct run_options *run, c
  * in all parts. */
 static double count_messages(const struct history *history, bool has_broker)
 {
-    uint64_t messages = 0;
+    uint64_t messages = history->counted_messages;
     uint64_t commands = 0;
 
     for (size_t e = 0; e < history->event_count; e++) {
@@ -453,10 +445,6 @@ static double count_messages(const struct history *history, bool has_broker)
         if (event->kind == EVENT_RECEIVE || (event->kind == EVENT_SEND && has_broker)) {
             messages++;
         }
-    }
-    for (size_t i = 0; i < history->store_count; i++) {
-        int64_t logged = history->stores[i].messages;
-        messages += logged != LOG_RECORD_NO_NUMBER ? (uint64_t)logged : 0;
     }
     for (size_t c = 0; c < history->command_count; c++) {
         commands += history->commands[c].send_event != HISTORY_NONE;

@@ -104,12 +104,13 @@ static void add_history(cJSON *document, const struct history *history)
     }
     for (size_t i = 0; i < history->intervention_count; i++) {
         const struct intervention *intervention = &history->interventions[i];
+        const struct event *event = &history->events[intervention->event];
         cJSON *object = document_add(interventions, NULL, cJSON_CreateObject());
         char time[CLOCK_TEXT_LENGTH + 1];
-        clock_format(history_time(history, intervention->event), time);
+        clock_format(event->wall_us, time);
         cJSON_AddStringToObject(object, "ts", time);
-        cJSON_AddStringToObject(object, "event", event_kind_name(history->events[intervention->event].kind));
-        document_add_text(object, "target", history_text(history, intervention->target));
+        cJSON_AddStringToObject(object, "event", event_kind_name(event->kind));
+        document_add_text(object, "target", history_text(history, event->target));
         if (intervention->too_late) {
             cJSON_AddTrueToObject(object, "too_late");
         }

@@ -41,7 +41,6 @@ static void tell_event(struct buffer *out, const struct history *history, uint32
 {
     static const char *const statuses[] = {N_("ok"), N_("error"), N_("unknown")};
     const struct event *event = &history->events[number];
-    const struct fault_record *fault = history_fault_of(history, number);
     const struct operation *operation = history_operation_of(history, event->command);
     struct text node = history_process_name(history, event->process);
     char time[CLOCK_TEXT_LENGTH + 1];
@@ -49,9 +48,9 @@ static void tell_event(struct buffer *out, const struct history *history, uint32
     clock_format(event->wall_us, time);
     buffer_add_format(out, "%.15s  %-*.*s %-8s ", time + 11, (int)(8 + node.length - text_width(node)),
                       (int)node.length, node.bytes, event_kind_name(event->kind));
-    if (fault != NULL) { /* "loss ", "delay 26 ms " */
-        const char *form = fault->delay_ms != LOG_RECORD_NO_NUMBER ? "{1} {2} ms " : "{1} ";
-        tell_that(out, history, form, the_name(fault->name), the_count(fault->delay_ms));
+    if (event->kind == EVENT_FAULT) { /* "loss ", "delay 26 ms " */
+        const char *form = event->fault.delay_ms != LOG_RECORD_NO_NUMBER ? "{1} {2} ms " : "{1} ";
+        tell_that(out, history, form, the_name(event->fault.name), the_count(event->fault.delay_ms));
     }
     if (event->command != HISTORY_NONE) {
         tell_logged(out, history, number);
