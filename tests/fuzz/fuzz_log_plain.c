@@ -17,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (descriptor < 0 || write(descriptor, data, size) != (ssize_t)size) {
         abort();
     }
-    if (log_make_plain(&descriptor, "a file", &error) == 0) {
+    if (log_make_plain(descriptor, "a file", &error) == 0) {
         struct log_source source = {.path = "a file", .descriptor = descriptor};
         struct log_sources sources = {.items = &source, .count = 1};
         struct history history = {0};

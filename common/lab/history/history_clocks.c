@@ -66,11 +66,13 @@ static void assign(struct machine_clocks *clocks, bool apart)
 /* If the logs name only one machine, the lab and its clients, which name none, ran on it too. */
 static void join_unnamed(struct machine_clocks *clocks)
 {
-    if (clocks->count == 2 && (clocks->history->processes[clocks->items[0].first].machine == NAMES_NONE ||
-                               clocks->history->processes[clocks->items[1].first].machine == NAMES_NONE)) {
+    struct process *processes = clocks->history->processes;
+
+    if (clocks->count == 2 &&
+        (processes[0].machine == NAMES_NONE || processes[clocks->items[1].first].machine == NAMES_NONE)) {
         clocks->count = 1;
         for (uint32_t p = 0; p < clocks->history->process_count; p++) {
-            clocks->history->processes[p].clock = 0;
+            processes[p].clock = 0;
         }
     }
 }
@@ -158,10 +160,10 @@ static bool is_near(int64_t ahead)
     return ahead > -REPORTED_US && ahead < REPORTED_US;
 }
 
-/* Returns the first of the clocks that agree with most others. */
+/* Returns the first of the clocks that agree with most others, or HISTORY_NONE if there is no clock. */
 static uint32_t find_reference(const struct machine_clocks *clocks)
 {
-    uint32_t best = 0;
+    uint32_t best = clocks->count > 0 ? 0 : HISTORY_NONE;
     uint32_t most = 0;
 
     for (uint32_t i = 0; i < clocks->count; i++) {
@@ -227,38 +229,26 @@ static void report_offset(const struct machine_clocks *clocks, const struct cloc
                         (int)name.length, name.bytes, duration, (int)other.length, other.bytes);
 }
 
+/* A clock that was set back makes all times of its machine uncertain by that step. */
 static void correct_times(struct machine_clocks *clocks)
 {
     struct history *history = clocks->history;
 
     for (uint32_t p = 0; p < history->process_count; p++) {
+        struct clock *clock = &clocks->items[history->processes[p].clock];
+        clock->set_back = MAX(clock->set_back, history->processes[p].set_back_us);
+    }
+    for (uint32_t p = 0; p < history->process_count; p++) {
         struct process *process = &history->processes[p];
         const struct clock *clock = &clocks->items[process->clock];
-        process->early_us = clock->linked ? clock->early : UNKNOWN;
-        process->late_us = clock->linked ? clock->late : UNKNOWN;
+        process->set_back_us = clock->set_back > TOLERATED_US ? clock->set_back : 0;
+        process->early_us = (clock->linked ? clock->early : UNKNOWN) + process->set_back_us;
+        process->late_us = (clock->linked ? clock->late : UNKNOWN) + process->set_back_us;
         process->stopped_us -= clock->ahead;
         process->last_us -= clock->ahead;
         for (size_t i = 0; clock->ahead != 0 && i < process->event_count; i++) {
             history->events[process->events[i]].wall_us -= clock->ahead;
         }
-    }
-}
-
-/* A clock that was set back makes all times of its machine uncertain by that step. */
-static void note_set_back(struct machine_clocks *clocks)
-{
-    for (uint32_t p = 0; p < clocks->history->process_count; p++) {
-        const struct process *process = &clocks->history->processes[p];
-        if (process->set_back_us > TOLERATED_US) {
-            clocks->items[process->clock].set_back =
-                MAX(clocks->items[process->clock].set_back, process->set_back_us);
-        }
-    }
-    for (uint32_t p = 0; p < clocks->history->process_count; p++) {
-        struct process *process = &clocks->history->processes[p];
-        process->set_back_us = clocks->items[process->clock].set_back;
-        process->early_us += process->set_back_us;
-        process->late_us += process->set_back_us;
     }
 }
 
@@ -284,17 +274,14 @@ void history_set_clocks(struct history *history)
         assign(&clocks, true);
         measure(&clocks);
     }
-    if (clocks.count > 1) {
-        uint32_t reference = find_reference(&clocks);
-        link_clocks(&clocks, reference);
-        for (uint32_t i = 0; i < clocks.count; i++) {
-            if (clocks.items[i].linked && !is_near(clocks.items[i].ahead)) {
-                report_offset(&clocks, &clocks.items[i], reference);
-            }
+    uint32_t reference = find_reference(&clocks);
+    link_clocks(&clocks, reference);
+    for (uint32_t i = 0; i < clocks.count; i++) {
+        if (clocks.items[i].linked && !is_near(clocks.items[i].ahead)) {
+            report_offset(&clocks, &clocks.items[i], reference);
         }
-        correct_times(&clocks);
     }
-    note_set_back(&clocks);
+    correct_times(&clocks);
     free(clocks.ahead_max);
     free(clocks.items);
 }

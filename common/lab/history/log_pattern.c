@@ -166,7 +166,7 @@ static int64_t number_of(struct text digits)
 {
     int64_t number;
 
-    return digits.length > 0 && text_to_int(digits, 0, INT64_MAX, &number) ? number : LOG_RECORD_NO_NUMBER;
+    return text_to_int(digits, 0, INT64_MAX, &number) ? number : LOG_RECORD_NO_NUMBER;
 }
 
 /* A value that is not JSON becomes a string. */
@@ -178,13 +178,10 @@ static struct text value_of(struct log_line_reader *reader, struct text value)
     buffer_clear(&reader->json);
     json_add_value(&reader->json, "{\"value\":", value);
     buffer_add_char(&reader->json, '}');
-    buffer_clear(&reader->value);
-    if (json_object_read(&reader->object, buffer_text(&reader->json), NULL) == 0 &&
-        reader->object.count == 1) {
-        return log_record_value(reader, &reader->object.members[0]);
-    }
-    json_write_string(&reader->value, value);
-    return buffer_text(&reader->value);
+    bool is_json =
+        json_object_read(&reader->object, buffer_text(&reader->json), NULL) == 0 && reader->object.count == 1;
+    return log_record_value(reader, is_json ? &reader->object.members[0]
+                                            : &(struct json_member){.text = value, .kind = JSON_STRING});
 }
 
 static struct text event_of(const struct line_match *match)

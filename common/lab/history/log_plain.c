@@ -1,5 +1,6 @@
 #include "common/lab/history/log_plain.h"
 
+#include "common/json_scan.h"
 #include "common/lab/history/log_record.h"
 #include "common/memory.h"
 #include "common/uuid.h"
@@ -13,17 +14,33 @@
 #include <unistd.h>
 #include <zlib.h>
 
-#define BLOCK        (256 * 1024)
 #define UNPACKED_MAX (INT64_C(16) << 30) /* bytes */
 #define LOOKED_AT    (1024 * 1024)       /* bytes that are examined to detect the layout */
-#define WIDTH_MIN    40                  /* columns: no terminal is narrower */
-#define TRIMMED_MAX  8                   /* spaces that a terminal may leave out where it breaks a line */
+#define SAMPLE       4096 /* bytes that are examined to detect the encoding and the line breaks */
+#define WIDTH_MIN    40   /* columns: no terminal is narrower */
+#define TRIMMED_MAX  8    /* spaces that a terminal may leave out where it breaks a line */
 
-/* ---- files ---- */
+/* ---- one conversion ---- */
 
-static int refuse(const char *path, struct error *error)
+/* A log that passes through the conversions. After an error, the remaining ones do nothing. */
+struct conversion {
+    int descriptor;
+    const char *path;
+    struct error *error;
+    int code;
+    char *room;        /* holds `start`; owned */
+    struct text start; /* the first LOOKED_AT bytes of the last conversion's result */
+    gzFile in;         /* also reads files that are not compressed */
+    FILE *out;
+    size_t lines; /* the number of lines that put_line wrote */
+    size_t width; /* of the terminal that wrapped the lines */
+    struct json_object object;
+    struct buffer partial; /* the line that is being read; Docker stores a long line in pieces */
+};
+
+static void refuse(struct conversion *log, const char *file)
 {
-    return error_set_errno(error, ERROR_FILE, errno, "%s", path);
+    log->code = error_set_errno(log->error, ERROR_FILE, errno, "%s", file);
 }
 
 struct text log_read_beginning(int descriptor, char *room, size_t size)
@@ -33,60 +50,38 @@ struct text log_read_beginning(int descriptor, char *room, size_t size)
     return (struct text){room, length > 0 ? (size_t)length : 0};
 }
 
-/* Closes `out`, and makes `*descriptor` refer to its file. */
-static int replace(int *descriptor, FILE *out, struct error *error)
+/* Replaces the log by a temporary file, which `rewrite` fills from `in` to `out`. */
+static void convert(struct conversion *log, void (*rewrite)(struct conversion *log))
 {
-    int written = fflush(out) == 0 && ferror(out) == 0 ? fcntl(fileno(out), F_DUPFD_CLOEXEC, 0) : -1;
-    int code = written < 0 ? refuse("a temporary file", error) : 0;
-
-    fclose(out);
-    if (code == 0) {
-        close(*descriptor);
-        *descriptor = written;
+    if (log->code != 0) {
+        return;
     }
-    return code;
+    lseek(log->descriptor, 0, SEEK_SET);
+    log->in = gzdopen(fcntl(log->descriptor, F_DUPFD_CLOEXEC, 0), "rb");
+    log->out = log->in != NULL ? tmpfile() : NULL;
+    if (log->out == NULL) {
+        refuse(log, log->in != NULL ? "a temporary file" : log->path);
+        gzclose(log->in);
+        return;
+    }
+    rewrite(log);
+    if (fflush(log->out) != 0 || ferror(log->out) || dup3(fileno(log->out), log->descriptor, O_CLOEXEC) < 0) {
+        refuse(log, "a temporary file");
+    }
+    gzclose(log->in);
+    fclose(log->out);
+    log->start = log_read_beginning(log->descriptor, log->room, LOOKED_AT);
 }
-
-/* Converts `in` to `out`. `how` is a parameter for the rewriter. */
-typedef void log_rewriter(FILE *in, FILE *out, size_t how);
-
-/* Replaces `*descriptor` by a temporary file with the rewriter's output. */
-static int log_rewrite(int *descriptor, const char *path, log_rewriter *rewrite, size_t how,
-                       struct error *error)
-{
-    char name[32];
-    snprintf(name, sizeof name, "/proc/self/fd/%d", *descriptor);
-    FILE *in = fopen(name, "re"); /* with an offset of its own */
-
-    if (in == NULL) {
-        return refuse(path, error);
-    }
-    FILE *out = tmpfile();
-    if (out != NULL) {
-        rewrite(in, out, how);
-    }
-    fclose(in);
-    return out != NULL ? replace(descriptor, out, error) : refuse("a temporary file", error);
-}
-
-/* ---- writing ---- */
-
-struct layout {
-    FILE *out;
-    size_t lines; /* the number of lines written to `out` */
-    struct json_object object;
-    struct buffer partial; /* Docker keeps a long line in pieces */
-};
 
 /* Writes a line, with empty lines before it so that it keeps its original `number` if possible. */
-static void put_line(struct layout *layout, struct text line, size_t number)
+static void put_line(struct conversion *log, struct text line, size_t number)
 {
-    for (; layout->lines + 1 < number; layout->lines++) {
-        putc_unlocked('\n', layout->out);
+    for (; log->lines + 1 < number; log->lines++) {
+        putc_unlocked('\n', log->out);
     }
-    fwrite(line.bytes, 1, line.length, layout->out);
-    putc_unlocked('\n', layout->out);
-    layout->lines++;
+    fwrite(line.bytes, 1, line.length, log->out);
+    putc_unlocked('\n', log->out);
+    log->lines++;
 }
 
 /* ---- JSON that is not one object on each line ---- */
@@ -94,55 +89,51 @@ static void put_line(struct layout *layout, struct text line, size_t number)
 /* journalctl writes text with control characters as an array of bytes. */
 static void add_bytes(struct buffer *out, struct text array)
 {
-    unsigned byte = 0;
+    struct json_scan scan = json_scan_of(array);
 
-    for (size_t i = 1; i < array.length; i++) {
-        char c = array.bytes[i];
-        if (c >= '0' && c <= '9') {
-            byte = byte * 10 + (unsigned)(c - '0');
-        } else {
-            buffer_add_char(out, (char)byte);
-            byte = 0;
-        }
+    json_scan_enter(&scan, '[');
+    for (uint64_t byte; json_scan_item(&scan) && json_scan_number(&scan, &byte);) {
+        buffer_add_char(out, (char)byte);
     }
 }
 
 /* Appends the text of a journal entry or of Docker's json-file to `partial`. Returns false for any other object. */
-static bool open_envelope(struct layout *layout)
+static bool open_envelope(struct conversion *log, struct text json)
 {
-    const struct json_member *message = json_object_get(&layout->object, "MESSAGE");
-    const struct json_member *log = json_object_get(&layout->object, "log");
-
-    if (message != NULL && json_object_get(&layout->object, "event") == NULL) {
+    if (json_object_read(&log->object, json, NULL) != 0) {
+        return false;
+    }
+    const struct json_member *message = json_object_get(&log->object, "MESSAGE");
+    const struct json_member *piece = json_object_get(&log->object, "log");
+    if (message != NULL && json_object_get(&log->object, "event") == NULL) {
         if (message->kind == JSON_ARRAY) {
-            add_bytes(&layout->partial, message->text);
+            add_bytes(&log->partial, message->text);
         } else {
-            buffer_add_text(&layout->partial, message->text);
+            buffer_add_text(&log->partial, message->text);
         }
-        buffer_add_char(&layout->partial, '\n');
+        buffer_add_char(&log->partial, '\n');
         return true;
     }
-    if (log != NULL && log->kind == JSON_STRING &&
-        (json_object_get(&layout->object, "stream") != NULL ||
-         json_object_get(&layout->object, "time") != NULL)) {
-        buffer_add_text(&layout->partial, log->text);
+    if (piece != NULL && piece->kind == JSON_STRING &&
+        (json_object_get(&log->object, "stream") != NULL || json_object_get(&log->object, "time") != NULL)) {
+        buffer_add_text(&log->partial, piece->text);
         return true;
     }
     return false;
 }
 
-static void put_value(struct layout *layout, struct text value, size_t number)
+static void put_value(struct conversion *log, struct text value, size_t number)
 {
-    if (json_object_read(&layout->object, value, NULL) != 0 || !open_envelope(layout)) {
-        put_line(layout, value, number);
+    if (!open_envelope(log, value)) {
+        put_line(log, value, number);
         return;
     }
-    struct text rest = buffer_text(&layout->partial);
+    struct text rest = buffer_text(&log->partial);
     for (struct text line; log_take_line(&rest, &line);) {
-        put_line(layout, line, number);
+        put_line(log, line, number);
     }
-    layout->partial.length = rest.length;
-    memmove(layout->partial.bytes, rest.bytes, rest.length);
+    log->partial.length = rest.length;
+    memmove(log->partial.bytes, rest.bytes, rest.length);
 }
 
 /* An object that is being collected, without white space. */
@@ -175,30 +166,26 @@ static bool take_character(struct spread_value *value, char c)
     return value->depth == 0;
 }
 
-static void put_values(FILE *in, FILE *out, size_t how)
+static void put_values(struct conversion *log)
 {
-    struct layout layout = {.out = out};
-    struct spread_value value = {.number = 0};
+    struct spread_value value = {0};
     size_t line = 1;
-    int c;
 
-    (void)how;
-    while ((c = getc_unlocked(in)) != EOF) {
+    buffer_clear(&log->partial);
+    for (int c; (c = gzgetc(log->in)) != EOF;) {
         if (value.depth == 0 && c == '{') {
             buffer_clear(&value.text);
             value = (struct spread_value){.text = value.text, .number = line};
         }
         if ((value.depth > 0 || c == '{') && take_character(&value, (char)c)) {
-            put_value(&layout, buffer_text(&value.text), value.number);
+            put_value(log, buffer_text(&value.text), value.number);
         }
         line += c == '\n';
     }
     if (value.depth > 0) { /* the reader will report it as cut */
-        put_line(&layout, buffer_text(&value.text), value.number);
+        put_line(log, buffer_text(&value.text), value.number);
     }
     buffer_free(&value.text);
-    json_object_free(&layout.object);
-    buffer_free(&layout.partial);
 }
 
 /* ---- lines that a terminal has broken ---- */
@@ -258,29 +245,36 @@ static struct text without_return(struct text line)
     return (struct text){line.bytes, line.length - (line.length > 0 && line.bytes[line.length - 1] == '\r')};
 }
 
-static void join_lines(FILE *in, FILE *out, size_t width)
+/* Reads the next line into `line`, without its line break. Returns false at the end of the file. */
+static bool read_line(gzFile in, struct buffer *line)
 {
-    struct layout layout = {.out = out};
+    int c;
+
+    buffer_clear(line);
+    while ((c = gzgetc(in)) != EOF && c != '\n') {
+        buffer_add_char(line, (char)c);
+    }
+    return c != EOF || line->length > 0;
+}
+
+static void join_lines(struct conversion *log)
+{
     struct log_line_reader reader = {0};
     struct buffer line = {0};
-    char *read = NULL;
-    size_t capacity = 0;
     size_t last_width = 0;
     size_t began = 1;
-    ssize_t length;
 
-    for (size_t number = 1; (length = getline(&read, &capacity, in)) > 0; number++) {
-        struct text next = without_return((struct text){read, (size_t)length - (read[length - 1] == '\n')});
-        if (number > 1 && !continues_line(&reader, buffer_text(&line), last_width, next, width)) {
-            put_line(&layout, buffer_text(&line), began);
+    for (size_t number = 1; read_line(log->in, &log->partial); number++) {
+        struct text next = without_return(buffer_text(&log->partial));
+        if (number > 1 && !continues_line(&reader, buffer_text(&line), last_width, next, log->width)) {
+            put_line(log, buffer_text(&line), began);
             buffer_clear(&line);
             began = number;
         }
-        add_piece(&line, next, width);
+        add_piece(&line, next, log->width);
         last_width = text_width(next);
     }
-    put_line(&layout, buffer_text(&line), began);
-    free(read);
+    put_line(log, buffer_text(&line), began);
     buffer_free(&line);
     log_line_reader_free(&reader);
 }
@@ -312,82 +306,77 @@ static size_t find_width(struct text start)
 }
 
 /* Returns true if the first JSON in the text spans lines, is an array, or is an entry of the journal or of Docker. */
-static bool holds_values(struct text start)
+static bool holds_values(struct conversion *log)
 {
-    struct layout layout = {0};
-    struct text line;
-    bool holds = false;
+    struct text rest = text_trim(log_skip_mark(log->start));
 
-    start = text_trim(log_skip_mark(start));
-    if (start.length > 1 && start.bytes[0] == '[') {
-        struct text items = text_trim((struct text){start.bytes + 1, start.length - 1});
-        return items.length > 0 && items.bytes[0] == '{';
+    if (text_skip(&rest, "[")) {
+        rest = text_trim(rest);
+        return text_skip(&rest, "{");
     }
-    for (struct text rest = start; !holds && log_take_line(&rest, &line);) {
+    for (struct text line; log_take_line(&rest, &line);) {
         line = text_trim(line);
-        if (line.length > 0 && line.bytes[0] == '{') {
-            holds = line.length == 1 ||
-                    (json_object_read(&layout.object, line, NULL) == 0 && open_envelope(&layout));
-            if (line.length < 3 || line.bytes[1] != ' ' || line.bytes[2] == '"') {
-                break; /* only console.log() mixes objects on one line with objects on several */
-            }
+        if (line.length == 0 || line.bytes[0] != '{') {
+            continue;
+        }
+        if (line.length == 1 || open_envelope(log, line)) {
+            return true;
+        }
+        if (line.length < 3 || line.bytes[1] != ' ' || line.bytes[2] == '"') {
+            break; /* only console.log() mixes objects on one line with objects on several */
         }
     }
-    json_object_free(&layout.object);
-    buffer_free(&layout.partial);
-    return holds;
-}
-
-/* Rewrites UTF-8 text so that each line has one event. */
-static int log_lay_out(int *descriptor, const char *path, struct error *error)
-{
-    char *start = memory_new(LOOKED_AT);
-    struct text text = log_read_beginning(*descriptor, start, LOOKED_AT);
-    bool values = holds_values(text);
-    size_t width = values ? 0 : find_width(text);
-
-    free(start);
-    if (values) {
-        return log_rewrite(descriptor, path, put_values, 0, error);
-    }
-    return width > 0 ? log_rewrite(descriptor, path, join_lines, width, error) : 0;
+    return false;
 }
 
 /* ---- pipes and gzip ---- */
 
-/* Copies a pipe or a file into a temporary file, and decompresses it if it is gzip. */
-static int unpack(int *descriptor, const char *path, struct error *error)
+/* Copies a pipe or a file, and decompresses it if it is gzip. */
+static void unpack(struct conversion *log)
 {
-    int copy = fcntl(*descriptor, F_DUPFD_CLOEXEC, 0);
-    lseek(copy, 0, SEEK_SET);
-    gzFile in = copy >= 0 ? gzdopen(copy, "rb") : NULL;
-    FILE *out = in != NULL ? tmpfile() : NULL;
-
-    if (out == NULL) {
-        int code = refuse(in != NULL ? "a temporary file" : path, error);
-        gzclose(in);
-        return code;
-    }
-    char *block = memory_new(BLOCK);
     int64_t unpacked = 0;
     int length;
-    while ((length = gzread(in, block, BLOCK)) > 0 && unpacked <= UNPACKED_MAX) {
-        fwrite(block, 1, (size_t)length, out);
+    int status;
+
+    while ((length = gzread(log->in, log->room, LOOKED_AT)) > 0 && unpacked <= UNPACKED_MAX) {
+        fwrite(log->room, 1, (size_t)length, log->out);
         unpacked += length;
     }
-    free(block);
-    bool whole = gzclose(in) == Z_OK && length == 0;
-    if (whole) {
-        return replace(descriptor, out, error);
+    gzerror(log->in, &status);
+    if (length > 0) {
+        log->code =
+            error_set(log->error, ERROR_FILE, "%s: unpacked it is larger than %d GiB, which is the limit",
+                      log->path, (int)(UNPACKED_MAX >> 30));
+    } else if (status != Z_OK) {
+        log->code = error_set(log->error, ERROR_FILE, "%s: the gzip file is damaged or cut", log->path);
     }
-    fclose(out);
-    return length > 0
-               ? error_set(error, ERROR_FILE, "%s: unpacked it is larger than %d GiB, which is the limit",
-                           path, (int)(UNPACKED_MAX >> 30))
-               : error_set(error, ERROR_FILE, "%s: the gzip file is damaged or cut", path);
 }
 
 /* ---- UTF-16 ---- */
+
+enum encoding { ENCODING_UTF8, ENCODING_UTF16_LITTLE, ENCODING_UTF16_BIG };
+
+/* A log is mostly ASCII, so UTF-16 without a byte-order mark has a zero in every other byte. */
+static enum encoding encoding_of(struct text start)
+{
+    size_t length = MIN(start.length, SAMPLE);
+    size_t zeros[2] = {0, 0}; /* at even and at odd offsets */
+
+    if (text_skip(&start, "\xFF\xFE")) {
+        return ENCODING_UTF16_LITTLE;
+    }
+    if (text_skip(&start, "\xFE\xFF")) {
+        return ENCODING_UTF16_BIG;
+    }
+    for (size_t i = 0; i < length; i++) {
+        zeros[i % 2] += start.bytes[i] == '\0';
+    }
+    if (length >= 8 && zeros[0] + zeros[1] > length / 3 &&
+        (zeros[0] < zeros[1] / 8 || zeros[1] < zeros[0] / 8)) {
+        return zeros[0] < zeros[1] ? ENCODING_UTF16_LITTLE : ENCODING_UTF16_BIG;
+    }
+    return ENCODING_UTF8;
+}
 
 static void put_utf8(FILE *out, uint32_t character)
 {
@@ -403,116 +392,94 @@ static void put_utf8(FILE *out, uint32_t character)
     }
 }
 
-static void decode_utf16(FILE *in, FILE *out, size_t big_endian)
+static void decode_utf16(struct conversion *log)
 {
+    bool big_endian = encoding_of(log->start) == ENCODING_UTF16_BIG;
     uint32_t high = 0; /* the first half of a pair */
     int first;
     int second;
 
-    while ((first = getc_unlocked(in)) != EOF && (second = getc_unlocked(in)) != EOF) {
+    while ((first = gzgetc(log->in)) != EOF && (second = gzgetc(log->in)) != EOF) {
         uint32_t unit = (uint32_t)(big_endian ? first << 8 | second : second << 8 | first);
         if (high != 0 && unit >= 0xDC00 && unit < 0xE000) {
-            put_utf8(out, 0x10000 + ((high - 0xD800) << 10) + (unit - 0xDC00));
+            put_utf8(log->out, 0x10000 + ((high - 0xD800) << 10) + (unit - 0xDC00));
             high = 0;
             continue;
         }
         if (high != 0) {
-            put_utf8(out, 0xFFFD);
+            put_utf8(log->out, 0xFFFD);
         }
         high = unit >= 0xD800 && unit < 0xDC00 ? unit : 0;
         if (high == 0 && unit != 0xFEFF) { /* the byte-order mark */
-            put_utf8(out, unit >= 0xDC00 && unit < 0xE000 ? 0xFFFD : unit);
+            put_utf8(log->out, unit >= 0xDC00 && unit < 0xE000 ? 0xFFFD : unit);
         }
     }
 }
 
-/* ---- detecting the encoding ---- */
-
-enum encoding { ENCODING_UTF8, ENCODING_UTF16_LITTLE, ENCODING_UTF16_BIG };
-
-/* A log is mostly ASCII, so UTF-16 without a byte-order mark has a zero in every other byte. */
-static enum encoding encoding_of(const unsigned char *start, size_t length)
-{
-    size_t zeros[2] = {0, 0}; /* at even places, at odd ones */
-
-    if (length >= 2 && start[0] + start[1] == 0xFF + 0xFE && (start[0] == 0xFF || start[0] == 0xFE)) {
-        return start[0] == 0xFF ? ENCODING_UTF16_LITTLE : ENCODING_UTF16_BIG;
-    }
-    for (size_t i = 0; i < length; i++) {
-        zeros[i % 2] += start[i] == 0;
-    }
-    if (length >= 8 && zeros[0] + zeros[1] > length / 3 &&
-        (zeros[0] < zeros[1] / 8 || zeros[1] < zeros[0] / 8)) {
-        return zeros[0] < zeros[1] ? ENCODING_UTF16_LITTLE : ENCODING_UTF16_BIG;
-    }
-    return ENCODING_UTF8;
-}
+/* ---- the conversions in their order ---- */
 
 /* Refuses binary formats by their magic numbers. */
-static int refuse_foreign(const unsigned char *start, size_t length, const char *path, struct error *error)
+static void refuse_binary(struct conversion *log)
 {
     static const struct {
         const char *bytes;
-        size_t at, length;
+        size_t at;
         const char *what;
-    } kinds[] = {{"PK\x03\x04", 0, 4, N_("it is a ZIP archive, or a document of an office program")},
-                 {"ustar", 257, 5, N_("it is a tar archive")},
-                 {"\xFD\x37zXZ", 0, 5, N_("it is packed with xz")},
-                 {"\x28\xB5\x2F\xFD", 0, 4, N_("it is packed with zstd")},
-                 {"BZh", 0, 3, N_("it is packed with bzip2")},
-                 {"7z\xBC\xAF", 0, 4, N_("it is a 7z archive")},
-                 {"%PDF", 0, 4, N_("it is a PDF document")},
-                 {"{\\rtf", 0, 5, N_("it is a document in rich text")},
-                 {"SQLite format 3", 0, 15, N_("it is a database of SQLite")},
-                 {"LPKSHHRH", 0, 8, N_("it is a journal of systemd, which journalctl -o json --file reads")}};
+    } kinds[] = {{"PK\x03\x04", 0, N_("it is a ZIP archive, or a document of an office program")},
+                 {"ustar", 257, N_("it is a tar archive")},
+                 {"\xFD\x37zXZ", 0, N_("it is packed with xz")},
+                 {"\x28\xB5\x2F\xFD", 0, N_("it is packed with zstd")},
+                 {"BZh", 0, N_("it is packed with bzip2")},
+                 {"7z\xBC\xAF", 0, N_("it is a 7z archive")},
+                 {"%PDF", 0, N_("it is a PDF document")},
+                 {"{\\rtf", 0, N_("it is a document in rich text")},
+                 {"SQLite format 3", 0, N_("it is a database of SQLite")},
+                 {"LPKSHHRH", 0, N_("it is a journal of systemd, which journalctl -o json --file reads")}};
 
-    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
-        if (length >= kinds[i].at + kinds[i].length &&
-            memcmp(start + kinds[i].at, kinds[i].bytes, kinds[i].length) == 0) {
-            return error_set_because(error, ERROR_FILE, kinds[i].what, "%s is not a text file", path);
+    for (size_t i = 0; log->code == 0 && i < COUNT_OF(kinds); i++) {
+        size_t length = strlen(kinds[i].bytes);
+        if (log->start.length >= kinds[i].at + length &&
+            memcmp(log->start.bytes + kinds[i].at, kinds[i].bytes, length) == 0) {
+            log->code =
+                error_set_because(log->error, ERROR_FILE, kinds[i].what, "%s is not a text file", log->path);
         }
     }
-    return 0;
 }
-
-/* ---- carriage returns ---- */
 
 /* Some editors end lines with a carriage return alone. */
-static void end_lines(FILE *in, FILE *out, size_t how)
+static void end_lines(struct conversion *log)
 {
-    (void)how;
-    for (int c; (c = getc_unlocked(in)) != EOF;) {
-        putc_unlocked(c == '\r' ? '\n' : c, out);
+    for (int c; (c = gzgetc(log->in)) != EOF;) {
+        putc_unlocked(c == '\r' ? '\n' : c, log->out);
     }
 }
 
-int log_make_plain(int *descriptor, const char *path, struct error *error)
+int log_make_plain(int descriptor, const char *path, struct error *error)
 {
-    unsigned char start[4096];
-    ssize_t length = pread(*descriptor, start, sizeof start, 0);
+    struct conversion log = {descriptor, path, error, .room = memory_new(LOOKED_AT)};
+    ssize_t length = pread(descriptor, log.room, LOOKED_AT, 0);
 
-    if ((length < 0 && errno == ESPIPE) || (length >= 2 && start[0] == 0x1F && start[1] == 0x8B)) {
-        if (unpack(descriptor, path, error) != 0) {
-            return ERROR_FILE;
-        }
-        length = pread(*descriptor, start, sizeof start, 0);
+    log.start = (struct text){log.room, (size_t)MAX(length, 0)};
+    if (length < 0 && errno != ESPIPE) {
+        refuse(&log, path);
+    } else if (length < 0 || text_skip(&log.start, "\x1F\x8B")) {
+        convert(&log, unpack);
     }
-    if (length < 0) {
-        return refuse(path, error);
+    refuse_binary(&log);
+    if (encoding_of(log.start) != ENCODING_UTF8) {
+        convert(&log, decode_utf16);
     }
-    if (refuse_foreign(start, (size_t)length, path, error) != 0) {
-        return ERROR_FILE;
+    size_t sample = MIN(log.start.length, SAMPLE);
+    if (memchr(log.start.bytes, '\r', sample) != NULL && memchr(log.start.bytes, '\n', sample) == NULL) {
+        convert(&log, end_lines);
     }
-    enum encoding encoding = encoding_of(start, (size_t)length);
-    if (encoding != ENCODING_UTF8 &&
-        log_rewrite(descriptor, path, decode_utf16, encoding == ENCODING_UTF16_BIG, error) != 0) {
-        return ERROR_FILE;
+    if (holds_values(&log)) {
+        convert(&log, put_values);
+    } else if ((log.width = find_width(log.start)) > 0) {
+        convert(&log, join_lines);
     }
-    length = pread(*descriptor, start, sizeof start, 0);
-    if (length > 0 && memchr(start, '\r', (size_t)length) != NULL &&
-        memchr(start, '\n', (size_t)length) == NULL &&
-        log_rewrite(descriptor, path, end_lines, 0, error) != 0) {
-        return ERROR_FILE;
-    }
-    return log_lay_out(descriptor, path, error);
+    free(log.room);
+    json_object_free(&log.object);
+    buffer_free(&log.partial);
+    return log.code;
 }

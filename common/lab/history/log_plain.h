@@ -8,8 +8,8 @@
 #include "common/error.h"
 #include "common/text.h"
 
-/* Replaces `*descriptor` by that of the converted text, if the log needs conversion. Errors: ERROR_FILE. */
-int log_make_plain(int *descriptor, const char *path, struct error *error);
+/* If the log needs conversion, makes `descriptor` refer to a temporary file with the result. Errors: ERROR_FILE. */
+int log_make_plain(int descriptor, const char *path, struct error *error);
 
 /* Reads the first bytes of a file into `room`. The text is empty after an error. */
 struct text log_read_beginning(int descriptor, char *room, size_t size);

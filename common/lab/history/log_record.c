@@ -61,13 +61,11 @@ static const struct {
     {FIELD(message)},
 };
 
-#define FIELD_COUNT COUNT_OF(fields)
-
 struct log_record log_record_empty(void)
 {
     struct log_record record = {0};
 
-    for (size_t i = 0; i < FIELD_COUNT; i++) {
+    for (size_t i = 0; i < COUNT_OF(fields); i++) {
         if (fields[i].is_number) {
             *(int64_t *)((char *)&record + fields[i].offset) = LOG_RECORD_NO_NUMBER;
         }
@@ -93,18 +91,17 @@ static int64_t number_from(struct text digits, int64_t low)
     if (digits.length > 2 && memcmp(digits.bytes + digits.length - 2, ".0", 2) == 0) {
         digits.length -= 2;
     }
-
-    return digits.length > 0 && text_to_int(digits, low, INT64_MAX, &number) ? number : LOG_RECORD_NO_NUMBER;
+    return text_to_int(digits, low, INT64_MAX, &number) ? number : LOG_RECORD_NO_NUMBER;
 }
 
 static void fill_field(struct log_record *record, const struct json_member *member)
 {
     size_t i = 0;
 
-    while (i < FIELD_COUNT && !text_equal(fields[i].name, member->name)) {
+    while (i < COUNT_OF(fields) && !text_equal(fields[i].name, member->name)) {
         i++;
     }
-    if (i == FIELD_COUNT || member->kind == JSON_NULL) {
+    if (i == COUNT_OF(fields) || member->kind == JSON_NULL) {
         return;
     }
     void *place = (char *)record + fields[i].offset;
@@ -133,9 +130,7 @@ static void add_number(struct buffer *out, struct text number)
     char room[400];
     int64_t point = 0; /* digits in front of the decimal point */
 
-    if (rest.length > 0 && rest.bytes[0] == '+') {
-        text_take(&rest, '+');
-    }
+    text_skip(&rest, "+");
     if (number.length > sizeof room ||
         (rest.length > 0 && !text_to_int(rest, -INT32_MAX, INT32_MAX, &point))) {
         buffer_add_text(out, number);
@@ -378,8 +373,8 @@ static struct text clean(struct buffer *out, struct text line)
 
 struct text log_skip_mark(struct text text)
 {
-    bool marked = text.length >= 3 && memcmp(text.bytes, "\xEF\xBB\xBF", 3) == 0;
-    return marked ? (struct text){text.bytes + 3, text.length - 3} : text;
+    text_skip(&text, "\xEF\xBB\xBF");
+    return text;
 }
 
 /* Returns the line from `start` on, without white space at its ends. */

@@ -1,5 +1,6 @@
 #include "common/lab/history/log_source.h"
 
+#include "common/file.h"
 #include "common/lab/history/log_pattern.h"
 #include "common/lab/history/log_plain.h"
 #include "common/memory.h"
@@ -8,11 +9,11 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <glob.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -43,26 +44,18 @@ static bool is_known(const struct log_sources *sources, const struct stat *statu
 static int add(struct log_sources *sources, const char *path, int descriptor, bool optional,
                struct error *error)
 {
-    struct stat status = {0};
+    struct stat status;
+    int code = fstat(descriptor, &status) != 0 ? refuse(path, error) : 0;
 
-    if (fstat(descriptor, &status) != 0) {
+    if (code != 0 || is_known(sources, &status)) {
         close(descriptor);
-        return refuse(path, error);
+        return code;
     }
     char *shown = memory_copy_text(path, strlen(path));
     text_make_printable(shown);
-    if (is_known(sources, &status) || log_make_plain(&descriptor, shown, error) != 0) {
-        free(shown);
-        close(descriptor);
-        return is_known(sources, &status) ? 0 : ERROR_FILE;
-    }
     *memory_add(sources->items, sources->count, sources->capacity) =
-        (struct log_source){.path = shown,
-                            .descriptor = descriptor,
-                            .optional = optional,
-                            .device = status.st_dev,
-                            .inode = status.st_ino};
-    return 0;
+        (struct log_source){shown, descriptor, optional, status.st_dev, status.st_ino};
+    return log_make_plain(descriptor, shown, error);
 }
 
 /* Returns true if the file continues a rotated log, FILE.1. */
@@ -78,14 +71,13 @@ static int add_file(struct log_sources *sources, const char *path, bool optional
 {
     int descriptor = open(path, O_RDONLY | O_CLOEXEC);
     size_t count = sources->count;
-    char before[4096];
 
     if (descriptor < 0) {
         return refuse(path, error);
     }
     int code = add(sources, path, descriptor, optional, error);
     if (code == 0 && sources->count > count && is_rotated(&sources->items[count])) {
-        snprintf(before, sizeof before, "%s.1", path);
+        const char *before = PATH_OF("%s.1", path);
         descriptor = open(before, O_RDONLY | O_CLOEXEC);
         /* If it is missing, the history reports that. */
         code = descriptor >= 0 ? add(sources, before, descriptor, optional, error) : 0;
@@ -95,34 +87,20 @@ static int add_file(struct log_sources *sources, const char *path, bool optional
 
 /* ---- folders ---- */
 
-static bool ends_with(const char *name, const char *ending)
-{
-    size_t length = strlen(name);
-    size_t end = strlen(ending);
-
-    return length > end && strcasecmp(name + length - end, ending) == 0;
-}
-
 static bool is_json_lines(const char *name)
 {
-    return ends_with(name, ".jsonl") || ends_with(name, ".jsonl.gz");
+    return fnmatch("*.jsonl?(.gz)", name, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
 }
 
 static int is_log(const struct dirent *entry)
 {
-    static const char *const endings[] = {".jsonl", ".ndjson", ".json", ".log", ".txt"};
-    char name[300];
+    return entry->d_type != DT_DIR && fnmatch("[!.]*.@(jsonl|ndjson|json|log|txt)?(.gz)", entry->d_name,
+                                              FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
 
-    snprintf(name, sizeof name, "%s", entry->d_name);
-    if (ends_with(name, ".gz")) {
-        name[strlen(name) - 3] = '\0';
-    }
-    for (size_t i = 0; i < COUNT_OF(endings); i++) {
-        if (entry->d_type != DT_DIR && name[0] != '.' && ends_with(name, endings[i])) {
-            return true;
-        }
-    }
-    return false;
+static int is_folder(const struct dirent *entry)
+{
+    return entry->d_type == DT_DIR && entry->d_name[0] != '.';
 }
 
 /* node1.screen.txt repeats node1.jsonl. */
@@ -139,87 +117,58 @@ static bool has_json_twin(struct dirent *const *entries, int count, const char *
     return false;
 }
 
-static int join_path(char out[4096], const char *folder, const char *name, struct error *error)
-{
-    bool slash = ends_with(folder, "/");
-    int length = snprintf(out, 4096, "%s%s%s", folder, slash ? "" : "/", name);
-
-    return length >= 0 && length < 4096
-               ? 0
-               : error_set(error, ERROR_FILE, "%.60s…: the path is too long", folder);
-}
-
-static int is_folder(const struct dirent *entry)
-{
-    return entry->d_type == DT_DIR && entry->d_name[0] != '.';
-}
-
-static void free_entries(struct dirent **entries, int count)
-{
-    for (int i = 0; i < count; i++) {
-        free(entries[i]);
-    }
-    free(entries);
-}
-
-/* Adds the logs of a folder. If it has none, adds those of its subfolders. */
+/* Adds the logs of a folder, and counts them in `*found`. If it has none, adds those of its subfolders. */
 static int add_folder(struct log_sources *sources, const char *folder, unsigned depth, size_t *found,
                       struct error *error)
 {
     struct dirent **entries;
-    char path[4096];
-    int code = 0;
     int count = scandir(folder, &entries, is_log, alphasort);
+    bool descends = count == 0 && depth < DEPTH_MAX;
+    int code = 0;
 
+    if (descends) {
+        free(entries);
+        count = scandir(folder, &entries, is_folder, alphasort);
+    }
     if (count < 0) {
         return refuse(folder, error);
     }
-    *found += (size_t)count;
     for (int i = 0; code == 0 && i < count; i++) {
         const char *name = entries[i]->d_name;
-        if (!has_json_twin(entries, count, name)) {
-            code = join_path(path, folder, name, error);
-            code = code == 0 ? add_file(sources, path, !is_json_lines(name), error) : code;
+        const char *path = PATH_OF("%s%s%s", folder, folder[strlen(folder) - 1] == '/' ? "" : "/", name);
+        if (path[0] == '\0') {
+            code = error_set(error, ERROR_FILE, "%.60s…: the path is too long", folder);
+        } else if (descends) {
+            code = add_folder(sources, path, depth + 1, found, error);
+        } else if (!has_json_twin(entries, count, name)) {
+            ++*found;
+            code = add_file(sources, path, !is_json_lines(name), error);
         }
     }
-    free_entries(entries, count);
-    if (count > 0 || depth == DEPTH_MAX || (count = scandir(folder, &entries, is_folder, alphasort)) < 0) {
-        return code;
+    for (int i = 0; i < count; i++) {
+        free(entries[i]);
     }
-    for (int i = 0; code == 0 && i < count; i++) {
-        code = join_path(path, folder, entries[i]->d_name, error);
-        code = code == 0 ? add_folder(sources, path, depth + 1, found, error) : code;
-    }
-    free_entries(entries, count);
+    free(entries);
     return code;
 }
 
 /* ---- patterns ---- */
 
-/* Escapes brackets, as in the folder name "Turma [A]". */
-static void keep_brackets(char out[4096], const char *pattern)
-{
-    size_t length = 0;
-
-    for (const char *c = pattern; *c != '\0' && length < 4094; c++) {
-        if (*c == '[' || *c == ']') {
-            out[length++] = '\\';
-        }
-        out[length++] = *c;
-    }
-    out[length] = '\0';
-}
-
+/* If the pattern matches nothing, its brackets are taken literally, as in the folder name "Turma [A]". */
 static int add_pattern(struct log_sources *sources, const char *pattern, struct error *error)
 {
-    char plain[4096];
+    struct buffer escaped = {0};
     glob_t found;
     int code = 0;
 
-    keep_brackets(plain, pattern);
-    if (glob(pattern, 0, NULL, &found) != 0 && glob(plain, 0, NULL, &found) != 0) {
-        return error_set(error, ERROR_FILE, "%s: no such file", pattern);
+    for (const char *c = pattern; *c != '\0'; c++) {
+        buffer_add_string(&escaped, *c == '[' || *c == ']' ? "\\" : "");
+        buffer_add_char(&escaped, *c);
     }
+    if (glob(pattern, 0, NULL, &found) != 0 && glob(buffer_string(&escaped), 0, NULL, &found) != 0) {
+        code = error_set(error, ERROR_FILE, "%s: no such file", pattern);
+    }
+    buffer_free(&escaped);
     for (size_t i = 0; code == 0 && i < found.gl_pathc; i++) {
         code = add_file(sources, found.gl_pathv[i], false, error);
     }
@@ -278,10 +227,10 @@ struct file_scan {
     bool torn;               /* the previous line is cut, which is normal before a restart */
 };
 
-static void count_damaged(struct file_scan *scan, uint32_t line)
+static void count_damaged(struct file_scan *scan)
 {
     if (scan->damaged++ == 0) {
-        scan->first_damaged = line;
+        scan->first_damaged = scan->place.number;
     }
 }
 
@@ -299,7 +248,7 @@ static void scan_line(struct file_scan *scan, struct text line)
     enum log_line_kind kind = log_line_read(&scan->reader, line, &record);
 
     if (scan->torn && !(kind == LOG_LINE_RECORD && is_restart(scan->history, &record))) {
-        count_damaged(scan, scan->place.number);
+        count_damaged(scan);
     }
     scan->torn = kind == LOG_LINE_DAMAGED;
     scan->place.number++;
@@ -365,7 +314,7 @@ static int scan_source(struct file_scan *scan, const struct log_source *source, 
         scan_last_line(scan, buffer_text(&pending));
     }
     if (scan->torn) {
-        count_damaged(scan, scan->place.number);
+        count_damaged(scan);
     }
     buffer_free(&pending);
     if (scan->reader.pattern_error != 0) {
@@ -459,8 +408,8 @@ int log_sources_read_run(struct log_sources *sources, const struct history_runs 
                                   .reader = scan.reader,
                                   .name = log_sources_name(sources, (uint32_t)i),
                                   .place = {(uint32_t)i, start.number - 1, start.offset}};
-        snprintf(scan.reader.file, sizeof scan.reader.file, "%s", end_of_path(sources->items[i].path, 1));
-        scan.reader.file[strcspn(scan.reader.file, ".")] = '\0';
+        struct text file = text_of(end_of_path(sources->items[i].path, 1));
+        text_copy(scan.reader.file, sizeof scan.reader.file, text_take(&file, '.'));
         uint64_t lines_before = history->lines;
         code = scan_source(&scan, &sources->items[i], end, error);
         if (code == 0) {
@@ -544,8 +493,7 @@ void log_sources_line(const struct log_sources *sources, struct line_place place
         more = length > 0 && taken == (size_t)length;
     }
     if (!text_is_utf8(buffer_text(out))) { /* a prefix may contain any bytes */
-        buffer_add_char(out, '\0');
-        text_make_printable(out->bytes);
+        text_make_printable(buffer_string(out));
         out->length = strlen(out->bytes);
     }
 }
@@ -558,10 +506,9 @@ const char *log_sources_name(const struct log_sources *sources, uint32_t source)
     if (strcmp(path, "-") == 0) {
         return "standard input";
     }
-    for (size_t parts = 2, i = 0; i < sources->count && name > path; i++) {
-        if (i != source && strcmp(end_of_path(sources->items[i].path, parts - 1), name) == 0) {
-            name = end_of_path(path, parts++);
-            i = (size_t)-1; /* start again with the longer name */
+    for (size_t parts = 1, i = 0; i < sources->count; i++) {
+        while (i != source && name > path && strcmp(end_of_path(sources->items[i].path, parts), name) == 0) {
+            name = end_of_path(path, ++parts);
         }
     }
     return name[0] != '\0' ? name : path;
