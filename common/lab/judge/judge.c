@@ -149,11 +149,25 @@ static int compare_latencies(const void *a, const void *b)
     return *first < *second ? -1 : *first > *second;
 }
 
-void find_percentiles(int64_t *times, size_t count, int64_t *p50_us, int64_t *p99_us)
+struct clients_summary summarize_operations(const struct operation *operations, size_t count)
 {
-    qsort(times, count, sizeof *times, compare_latencies);
-    *p50_us = count > 0 ? times[(count * 50 + 99) / 100 - 1] : -1;
-    *p99_us = count > 0 ? times[(count * 99 + 99) / 100 - 1] : -1;
+    struct clients_summary clients = {.operations = count, .silence = {-1, HISTORY_NONE}};
+    int64_t *latencies = memory_new(count * sizeof *latencies);
+    size_t timed = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        clients.ok += operations[i].status == OPERATION_OK;
+        clients.errors += operations[i].status == OPERATION_ERROR;
+        clients.unknown += operations[i].status == OPERATION_UNKNOWN;
+        if (operations[i].status == OPERATION_OK && operations[i].latency_us != LOG_RECORD_NO_NUMBER) {
+            latencies[timed++] = operations[i].latency_us;
+        }
+    }
+    qsort(latencies, timed, sizeof *latencies, compare_latencies);
+    clients.p50_us = timed > 0 ? latencies[(timed * 50 + 99) / 100 - 1] : -1;
+    clients.p99_us = timed > 0 ? latencies[(timed * 99 + 99) / 100 - 1] : -1;
+    free(latencies);
+    return clients;
 }
 
 struct silence history_find_silence(const struct history *history, int64_t from_us, int64_t to_us)
@@ -207,29 +221,16 @@ static int64_t first_client_done_us(const struct history *history)
 
 static void summarize_clients(const struct history *history, struct clients_summary *clients)
 {
-    int64_t *latencies = memory_new(history->operation_count * sizeof *latencies);
-    size_t count = 0;
-
-    for (size_t i = 0; i < history->operation_count; i++) {
-        const struct operation *operation = &history->operations[i];
-        clients->operations++;
-        clients->ok += operation->status == OPERATION_OK;
-        clients->errors += operation->status == OPERATION_ERROR;
-        clients->unknown += operation->status == OPERATION_UNKNOWN;
-        if (operation->status == OPERATION_OK && operation->latency_us != LOG_RECORD_NO_NUMBER) {
-            latencies[count++] = operation->latency_us;
-        }
-    }
-    find_percentiles(latencies, count, &clients->p50_us, &clients->p99_us);
-    free(latencies);
-
     int64_t from_us = INT64_MAX;
+
+    *clients = summarize_operations(history->operations, history->operation_count);
     for (size_t i = 0; i < history->intervention_count; i++) {
         from_us = MIN(from_us, history_time(history, history->interventions[i].event));
     }
     int64_t to_us = from_us != INT64_MAX ? first_client_done_us(history) : INT64_MAX;
-    clients->silence = to_us != INT64_MAX && from_us < to_us ? history_find_silence(history, from_us, to_us)
-                                                             : (struct silence){-1, HISTORY_NONE};
+    if (from_us < to_us && to_us != INT64_MAX) {
+        clients->silence = history_find_silence(history, from_us, to_us);
+    }
 }
 
 /* ---- incomplete logs ---- */

@@ -106,8 +106,8 @@ struct judgement {
 /* Finds the longest silence in an interval. It is unknown if the order of the clients' lines is. */
 struct silence history_find_silence(const struct history *history, int64_t from_us, int64_t to_us);
 
-/* Sorts `times`, and returns their 50th and 99th percentiles, or -1 if there are none. */
-void find_percentiles(int64_t *times, size_t count, int64_t *p50_us, int64_t *p99_us);
+/* Counts the operations by status, and finds the percentiles of their latency. The silence stays unknown. */
+struct clients_summary summarize_operations(const struct operation *operations, size_t count);
 
 /* The judgement refers to the history, and must not outlive it. */
 void judge(const struct history *history, struct judgement *judgement);
@@ -116,6 +116,11 @@ void judgement_free(struct judgement *judgement);
 
 /* Sets a callback for the progress of the linearizability search, in keys. Its last call has done == total. */
 void judge_on_progress(void (*draw)(unsigned done, unsigned total));
+
+/* Adds events to the evidence: verdict_cite(verdict, send, delivery). Ignores HISTORY_NONE and repeats. */
+#define verdict_cite(verdict, ...)                                                                           \
+    verdict_cite_lines(verdict, (uint32_t[]){__VA_ARGS__}, COUNT_OF(((uint32_t[]){__VA_ARGS__})))
+void verdict_cite_lines(struct verdict *verdict, const uint32_t *events, size_t count);
 
 /* "✓", "✗" or "?"; in parentheses if the verdict is valid only so far. */
 const char *verdict_sign(const struct verdict *verdict);

@@ -69,12 +69,6 @@ static inline bool verdict_break(struct verdict *verdict)
 /* Appends a clause to the counterexample; see tell_that. */
 #define verdict_tell(verdict, ...) tell_that(&(verdict)->story, (verdict)->history, __VA_ARGS__)
 
-/* Adds events to the evidence: verdict_cite(verdict, send, delivery). Ignores HISTORY_NONE and repeats. */
-#define verdict_cite(verdict, ...)                                                                           \
-    verdict_cite_lines(verdict, (uint32_t[]){__VA_ARGS__},                                                   \
-                       sizeof((uint32_t[]){__VA_ARGS__}) / sizeof(uint32_t))
-void verdict_cite_lines(struct verdict *verdict, const uint32_t *events, size_t count);
-
 /* Appends a translated count to the finding, in singular or plural. */
 #define verdict_count(verdict, count, one, many)                                                             \
     buffer_add_format(&(verdict)->finding, ngettext(one, many, count), count)

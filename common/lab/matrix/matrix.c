@@ -6,28 +6,28 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* ---- columns ---- */
 
-struct matrix_column {
+static const struct matrix_column {
     enum guarantee guarantee; /* GUARANTEE_COUNT if drills measure it */
     const char *head;         /* NULL: it appears below the table */
     const char *title, *name; /* NULL: those of the guarantee */
-};
-
-static const struct matrix_column matrix_columns[PROMISE_COUNT] = {
-    [PROMISE_DELIVERY] = {GUARANTEE_DELIVERY, N_("deliv-\nery")},
-    [PROMISE_NO_DUPLICATES] = {GUARANTEE_NO_DUPLICATES, N_("no du-\nplicate")},
-    [PROMISE_FIFO] = {GUARANTEE_FIFO, N_("FIFO\n")},
-    [PROMISE_CAUSAL] = {GUARANTEE_CAUSAL, N_("causal\norder")},
-    [PROMISE_TOTAL] = {GUARANTEE_TOTAL, N_("total\norder")},
-    [PROMISE_CONVERGENCE] = {GUARANTEE_CONVERGENCE, N_("conver-\ngence")},
-    [PROMISE_LINEARIZABLE] = {GUARANTEE_LINEARIZABLE, N_("linear.\nreads")},
-    [PROMISE_NODE] = {GUARANTEE_COUNT, N_("surv.\na node"), N_("survives a node"), "survives_node"},
-    [PROMISE_COORDINATOR] = {GUARANTEE_COUNT, N_("surv.\ncoord."), N_("survives the coordinator"),
-                             "survives_coordinator"},
-    [PROMISE_NO_CREATION] = {.guarantee = GUARANTEE_NO_CREATION},
-    [PROMISE_GAP_FREE] = {.guarantee = GUARANTEE_GAP_FREE}};
+} matrix_columns[PROMISE_COUNT] = {[PROMISE_DELIVERY] = {GUARANTEE_DELIVERY, N_("deliv-\nery")},
+                                   [PROMISE_NO_DUPLICATES] = {GUARANTEE_NO_DUPLICATES, N_("no du-\nplicate")},
+                                   [PROMISE_FIFO] = {GUARANTEE_FIFO, N_("FIFO\n")},
+                                   [PROMISE_CAUSAL] = {GUARANTEE_CAUSAL, N_("causal\norder")},
+                                   [PROMISE_TOTAL] = {GUARANTEE_TOTAL, N_("total\norder")},
+                                   [PROMISE_CONVERGENCE] = {GUARANTEE_CONVERGENCE, N_("conver-\ngence")},
+                                   [PROMISE_LINEARIZABLE] = {GUARANTEE_LINEARIZABLE, N_("linear.\nreads")},
+                                   [PROMISE_NODE] = {GUARANTEE_COUNT, N_("surv.\na node"),
+                                                     N_("survives a node"), "survives_node"},
+                                   [PROMISE_COORDINATOR] = {GUARANTEE_COUNT, N_("surv.\ncoord."),
+                                                            N_("survives the coordinator"),
+                                                            "survives_coordinator"},
+                                   [PROMISE_NO_CREATION] = {.guarantee = GUARANTEE_NO_CREATION},
+                                   [PROMISE_GAP_FREE] = {.guarantee = GUARANTEE_GAP_FREE}};
 
 const char *promise_title(enum promise promise)
 {
@@ -71,54 +71,47 @@ static void cell_add_outcome(struct matrix_cell *cell, enum outcome outcome, uin
     }
 }
 
-static void set_text(struct buffer *buffer, const struct buffer *text)
+static void cell_explain(struct matrix_cell *cell, struct text why)
 {
-    buffer_clear(buffer);
-    buffer_add(buffer, text->bytes, text->length);
-}
-
-/* Adds the line of an event, unless the proof has it already. */
-static void proof_quote_line(struct proof *proof, const struct report *report, uint32_t event)
-{
-    if (event == HISTORY_NONE || proof->line_count == EVIDENCE_MAX) {
-        return;
-    }
-    struct line_place place = report->history->events[event].place;
-    const char *file = log_sources_name(report->sources, place.source);
-    for (size_t i = 0; i < proof->line_count; i++) {
-        if (proof->lines[i].number == place.number && strcmp(proof->lines[i].file, file) == 0) {
-            return;
-        }
-    }
-    struct proof_line *line = &proof->lines[proof->line_count++];
-    snprintf(line->file, sizeof line->file, "%.63s", file);
-    line->number = place.number;
-    log_sources_line(report->sources, place, &line->text);
-    buffer_add_char(&line->text, '\0');
-    text_make_printable(line->text.bytes);
-    line->text.length = strlen(line->text.bytes);
-}
-
-static void proof_begin(struct proof *proof, const struct run_options *run, const struct buffer *story)
-{
-    proof->directory = memory_copy_text(run->directory, strlen(run->directory));
-    proof->seed = run->network.seed;
-    set_text(&proof->story, story);
-}
-
-static void proof_quote_verdict(struct proof *proof, const struct report *report,
-                                const struct verdict *verdict)
-{
-    for (size_t i = 0; i < verdict->evidence_count; i++) {
-        proof_quote_line(proof, report, verdict->evidence[i]);
-    }
+    buffer_clear(&cell->why);
+    buffer_add_text(&cell->why, why);
 }
 
 static void cell_add_failure(struct matrix_cell *cell, const char *reason)
 {
-    buffer_clear(&cell->why);
-    buffer_add_string(&cell->why, reason);
+    cell_explain(cell, text_of(reason));
     cell_add_outcome(cell, OUTCOME_UNKNOWN, 0);
+}
+
+static void keep_proof(struct proof *proof, const struct run_options *run, const struct report *report,
+                       const struct verdict *verdict)
+{
+    const char *slash = strrchr(run->directory, '/');
+    struct buffer line = {0};
+    uint32_t last_source = HISTORY_NONE;
+
+    proof->directory = memory_copy_text(run->directory, strlen(run->directory));
+    proof->seed = run->network.seed;
+    proof->evidence = cJSON_CreateArray();
+    buffer_add_text(&proof->story, buffer_text(&verdict->story));
+    buffer_add_format(&proof->places, "%s:", slash != NULL ? slash + 1 : run->directory);
+    for (size_t i = 0; i < verdict->evidence_count; i++) {
+        struct line_place place = report->history->events[verdict->evidence[i]].place;
+        const char *file = log_sources_name(report->sources, place.source);
+        if (place.source != last_source) {
+            buffer_add_format(&proof->places, " %s:%" PRIu32, file, place.number);
+        } else {
+            buffer_add_format(&proof->places, ",%" PRIu32, place.number);
+        }
+        last_source = place.source;
+        log_sources_line(report->sources, place, &line);
+        text_make_printable(buffer_string(&line));
+        cJSON *item = document_add(proof->evidence, NULL, cJSON_CreateObject());
+        document_add_text(item, "file", text_of(file));
+        document_add_int(item, "line", place.number);
+        document_add_text(item, "text", text_of(line.bytes));
+    }
+    buffer_free(&line);
 }
 
 static void add_verdict(struct matrix_cell *cell, const struct run_options *run, const struct report *report,
@@ -129,34 +122,62 @@ static void add_verdict(struct matrix_cell *cell, const struct run_options *run,
         return;
     }
     if (verdict->outcome == OUTCOME_VIOLATED && cell->violated_runs == 0) {
-        proof_begin(&cell->proof, run, &verdict->story);
-        proof_quote_verdict(&cell->proof, report, verdict);
+        keep_proof(&cell->proof, run, report, verdict);
     }
     if (verdict->outcome == OUTCOME_UNKNOWN) {
-        set_text(&cell->why, &verdict->finding);
+        cell_explain(cell, buffer_text(&verdict->finding));
     }
-    cell_add_outcome(cell, verdict->outcome, verdict->outcome == OUTCOME_VIOLATED ? verdict->count : 0);
+    cell_add_outcome(cell, verdict->outcome, verdict->count);
+}
+
+/* ---- requests ---- */
+
+/* Returns the clients' operations. Parte 1 has no clients: there an operation lasts from the send of a command to its
+ * delivery at the sender. The caller frees the array. */
+static struct operation *list_requests(const struct history *history, size_t *count)
+{
+    struct operation *requests = memory_new(history->command_count * sizeof *requests);
+
+    for (*count = 0; *count < history->operation_count; ++*count) {
+        requests[*count] = history->operations[*count];
+    }
+    for (uint32_t c = 0; history->operation_count == 0 && c < history->command_count; c++) {
+        uint32_t send = history->commands[c].send_event;
+        uint32_t delivery = history_delivery(history, history->commands[c].sender_process, c);
+        struct operation request = {.command = c,
+                                    .invoke = send,
+                                    .complete = delivery,
+                                    .status = OPERATION_UNKNOWN};
+        if (send == HISTORY_NONE) {
+            continue;
+        }
+        if (delivery != HISTORY_NONE) {
+            request.status = OPERATION_OK;
+            request.latency_us = history_time(history, delivery) - history_time(history, send);
+        }
+        requests[(*count)++] = request;
+    }
+    return requests;
 }
 
 /* ---- drills: the service while the member was down ---- */
 
 /* The first kill of a run, and its consequences. */
 struct drill {
-    const struct report *report;
     const struct history *history;
-    bool coordinator;       /* all clients depend on the killed process, so requests to it count too */
-    uint32_t kill, restart; /* events, or HISTORY_NONE */
-    int64_t from_us, to_us; /* their times */
-    uint32_t process;       /* the killed one; HISTORY_NONE for a broker */
+    struct operation *requests; /* owned */
+    bool coordinator;           /* all clients depend on the killed process, so requests to it count too */
+    uint32_t kill, restart;     /* events, or HISTORY_NONE */
+    int64_t from_us, to_us;     /* their times */
+    uint32_t process;           /* the killed one; HISTORY_NONE for a broker */
     struct text target;
     struct buffer others; /* killed before the restart: " (and acceptor-2)" */
 
     /* The commands that were sent between the kill and the restart: */
     uint64_t sent, answered;
-    int64_t back_us;     /* from the kill until all commands succeed; -1: never */
-    uint32_t unanswered; /* the invocation of the first failed command */
-    uint32_t refusal;    /* its completion, or HISTORY_NONE */
-    bool was_answering;  /* a command succeeded before the kill */
+    int64_t back_us;                /* from the kill until all commands succeed; -1: never */
+    const struct operation *failed; /* the first that did not succeed, or NULL */
+    bool was_answering;             /* a command succeeded before the kill */
     bool served;
 
     /* The state in the end: */
@@ -170,81 +191,55 @@ struct drill {
 /* A command sent this shortly before the restart may be answered after it, as on a busy machine. */
 #define ON_ITS_WAY_US 600000
 
-static int64_t time_of(const struct drill *drill, uint32_t event)
-{
-    return drill->history->events[event].wall_us;
-}
-
 static void find_kill(struct drill *drill)
 {
     const struct history *history = drill->history;
 
     for (size_t i = 0; drill->restart == HISTORY_NONE && i < history->intervention_count; i++) {
         const struct intervention *intervention = &history->interventions[i];
-        enum event_kind kind = history->events[intervention->event].kind;
-        struct text name = history_text(history, history->events[intervention->event].target);
-        if (kind == EVENT_KILL && drill->kill == HISTORY_NONE) {
+        const struct event *event = &history->events[intervention->event];
+        struct text name = history_text(history, event->target);
+        if (event->kind == EVENT_KILL && drill->kill == HISTORY_NONE) {
             drill->kill = intervention->event;
-            drill->from_us = time_of(drill, drill->kill);
+            drill->from_us = event->wall_us;
             drill->process = intervention->process;
             drill->target = name;
-        } else if (kind == EVENT_KILL) {
+        } else if (event->kind == EVENT_KILL) {
             buffer_add_format(&drill->others, _(" (and %.*s)"), (int)name.length, name.bytes);
-        } else if (kind == EVENT_RESTART && text_equal(name, drill->target)) {
+        } else if (event->kind == EVENT_RESTART && text_equal(name, drill->target)) {
             drill->restart = intervention->event;
-            drill->to_us = time_of(drill, drill->restart);
+            drill->to_us = event->wall_us;
         }
     }
 }
 
-/* `sent` and `ended` are events. back_us is correct only if the requests come in the order of their times. */
-static void add_request(struct drill *drill, uint32_t sent, uint32_t ended, bool succeeded)
+/* `back_us` is correct only if the requests are added in the order of their times. */
+static void add_request(struct drill *drill, const struct operation *request)
 {
-    int64_t sent_us = time_of(drill, sent);
-    bool in_time = ended != HISTORY_NONE && time_of(drill, ended) <= drill->to_us;
+    const struct history *history = drill->history;
+    struct text asked = history_text(history, history->commands[request->command].sender);
+    int64_t sent_us = history_time(history, request->invoke);
+    bool in_time =
+        request->complete != HISTORY_NONE && history_time(history, request->complete) <= drill->to_us;
+    bool answered = in_time && request->status == OPERATION_OK;
 
-    drill->was_answering |= succeeded && in_time && time_of(drill, ended) <= drill->from_us;
+    if (!drill->coordinator && text_equal(asked, drill->target)) {
+        return;
+    }
+    drill->was_answering |= answered && history_time(history, request->complete) <= drill->from_us;
     if (sent_us <= drill->from_us || sent_us >= drill->to_us ||
         (!in_time && sent_us + ON_ITS_WAY_US > drill->to_us)) {
         return;
     }
     drill->sent++;
-    if (succeeded && in_time) {
+    if (answered) {
         drill->answered++;
         drill->back_us = drill->back_us < 0 ? sent_us - drill->from_us : drill->back_us;
         return;
     }
     drill->back_us = -1;
-    if (drill->unanswered == HISTORY_NONE || sent_us < time_of(drill, drill->unanswered)) {
-        drill->unanswered = sent;
-        drill->refusal = ended;
-    }
-}
-
-/* Takes the requests from the clients' log. */
-static void add_operations(struct drill *drill)
-{
-    const struct history *history = drill->history;
-
-    for (size_t i = 0; i < history->operation_count; i++) {
-        const struct operation *operation = &history->operations[i];
-        struct text asked = names_text(&history->texts, history->commands[operation->command].sender);
-        if (drill->coordinator || !text_equal(asked, drill->target)) {
-            add_request(drill, operation->invoke, operation->complete, operation->status == OPERATION_OK);
-        }
-    }
-}
-
-/* Parte 1 has no clients and no coordinator. A command counts as answered when its sender delivers it. */
-static void add_typed(struct drill *drill)
-{
-    const struct history *history = drill->history;
-
-    for (uint32_t c = 0; c < history->command_count; c++) {
-        uint32_t sent = history->commands[c].send_event;
-        if (sent != HISTORY_NONE && history->events[sent].process != drill->process) {
-            add_request(drill, sent, history_delivery(history, history->commands[c].sender_process, c), true);
-        }
+    if (drill->failed == NULL || sent_us < history_time(history, drill->failed->invoke)) {
+        drill->failed = request;
     }
 }
 
@@ -276,10 +271,9 @@ static void consider(struct drill *drill, const struct verdict *verdict)
     }
 }
 
-static void find_losses(struct drill *drill)
+static void find_losses(struct drill *drill, const struct verdict *verdicts)
 {
     const struct history *history = drill->history;
-    const struct verdict *verdicts = drill->report->judgement->verdicts;
     bool is_cut = false;
 
     for (uint32_t p = 0; p < history->process_count; p++) {
@@ -361,24 +355,25 @@ static void describe_losses(const struct drill *drill, struct buffer *story)
     }
 }
 
-static void quote_drill(struct proof *proof, const struct drill *drill)
+static void cite_drill(const struct drill *drill, struct verdict *verdict)
 {
-    proof_quote_line(proof, drill->report, drill->kill);
+    verdict_cite(verdict, drill->kill);
     if (!drill->served) {
-        proof_quote_line(proof, drill->report, drill->unanswered);
-        proof_quote_line(proof, drill->report, drill->refusal);
+        verdict_cite(verdict, drill->failed->invoke, drill->failed->complete);
     }
-    proof_quote_line(proof, drill->report, drill->restart);
+    verdict_cite(verdict, drill->restart);
     if (drill->missing > 0) {
-        proof_quote_line(proof, drill->report, drill->first_missing->complete);
+        verdict_cite(verdict, drill->first_missing->complete);
     } else if (drill->broken != NULL) {
-        proof_quote_verdict(proof, drill->report, drill->broken);
+        verdict_cite_lines(verdict, drill->broken->evidence, drill->broken->evidence_count);
     }
 }
 
 /* Returns the reason why the drill shows nothing, or NULL. */
-static const char *measure_drill(struct drill *drill)
+static const char *measure_drill(struct drill *drill, const struct judgement *judgement)
 {
+    size_t count;
+
     find_kill(drill);
     if (drill->kill == HISTORY_NONE) {
         return _("the lab logged no kill");
@@ -386,13 +381,12 @@ static const char *measure_drill(struct drill *drill)
     if (!drill->coordinator && drill->restart == HISTORY_NONE) {
         return _("the member was not restarted");
     }
-    if (drill->history->operation_count > 0) {
-        add_operations(drill);
-    } else {
-        add_typed(drill);
+    drill->requests = list_requests(drill->history, &count);
+    for (size_t i = 0; i < count; i++) {
+        add_request(drill, &drill->requests[i]);
     }
     drill->served = drill->coordinator ? drill->back_us >= 0 : drill->answered == drill->sent;
-    find_losses(drill);
+    find_losses(drill, judgement->verdicts);
     if (!drill->coordinator && !drill->served && !drill->was_answering && drill->losses == 0) {
         return _("no command was answered before the kill either: the machine may be overloaded");
     }
@@ -401,32 +395,28 @@ static const char *measure_drill(struct drill *drill)
 
 static void add_drill(struct matrix_cell *cell, const struct run_options *run, const struct report *report)
 {
-    struct drill drill = {.report = report,
-                          .history = report->history,
+    struct drill drill = {.history = report->history,
                           .coordinator = run_kind_of(run) == RUN_COORDINATOR,
                           .kill = HISTORY_NONE,
                           .restart = HISTORY_NONE,
                           .to_us = INT64_MAX,
-                          .back_us = -1,
-                          .unanswered = HISTORY_NONE,
-                          .refusal = HISTORY_NONE};
-    const char *reason = measure_drill(&drill);
+                          .back_us = -1};
+    const char *reason = measure_drill(&drill, report->judgement);
 
     if (reason != NULL) {
         cell_add_failure(cell, reason);
     } else {
-        enum outcome outcome = drill.doubt != NULL ? OUTCOME_UNKNOWN : OUTCOME_HOLDS;
-        bool violated = !drill.served || drill.losses > 0;
-        buffer_clear(&cell->why);
-        describe_service(&drill, part_plan_find(run->part), &cell->why);
-        describe_losses(&drill, &cell->why);
-        if (violated && cell->violated_runs == 0) {
-            proof_begin(&cell->proof, run, &cell->why);
-            quote_drill(&cell->proof, &drill);
-        }
-        cell_add_outcome(cell, violated ? OUTCOME_VIOLATED : outcome,
-                         drill.losses + (drill.served ? 0 : drill.sent - drill.answered));
+        struct verdict verdict = {.count = drill.losses + (drill.served ? 0 : drill.sent - drill.answered)};
+        enum outcome otherwise = drill.doubt != NULL ? OUTCOME_UNKNOWN : OUTCOME_HOLDS;
+        verdict.outcome = verdict.count > 0 ? OUTCOME_VIOLATED : otherwise;
+        describe_service(&drill, part_plan_find(run->part), &verdict.story);
+        describe_losses(&drill, &verdict.story);
+        cite_drill(&drill, &verdict);
+        add_verdict(cell, run, report, &verdict);
+        cell_explain(cell, buffer_text(&verdict.story));
+        buffer_free(&verdict.story);
     }
+    free(drill.requests);
     buffer_free(&drill.others);
 }
 
@@ -441,10 +431,8 @@ static double count_messages(const struct history *history, bool has_broker)
     uint64_t commands = 0;
 
     for (size_t e = 0; e < history->event_count; e++) {
-        const struct event *event = &history->events[e];
-        if (event->kind == EVENT_RECEIVE || (event->kind == EVENT_SEND && has_broker)) {
-            messages++;
-        }
+        enum event_kind kind = history->events[e].kind;
+        messages += kind == EVENT_RECEIVE || (kind == EVENT_SEND && has_broker);
     }
     for (size_t c = 0; c < history->command_count; c++) {
         commands += history->commands[c].send_event != HISTORY_NONE;
@@ -452,67 +440,30 @@ static double count_messages(const struct history *history, bool has_broker)
     return commands > 0 ? (double)messages / (double)commands : -1;
 }
 
-/* The commands that succeeded in a run, and the time from the first call to the last effect. */
-struct throughput {
-    size_t count;
-    int64_t first_us, last_us;
-};
-
-static void add_success(struct throughput *throughput, int64_t from_us, int64_t to_us)
-{
-    throughput->count++;
-    throughput->first_us = from_us < throughput->first_us ? from_us : throughput->first_us;
-    throughput->last_us = to_us > throughput->last_us ? to_us : throughput->last_us;
-}
-
-/* Without clients, the latency runs from the send to the sender's own delivery. */
-static void time_typed(const struct history *history, struct throughput *throughput, int64_t *p50_us,
-                       int64_t *p99_us)
-{
-    int64_t *times = memory_new(history->event_count * sizeof *times);
-
-    for (size_t e = 0; e < history->event_count; e++) {
-        const struct event *event = &history->events[e];
-        const struct command_record *command =
-            event->kind == EVENT_DELIVER ? &history->commands[event->command] : NULL;
-        if (command != NULL && command->send_event != HISTORY_NONE &&
-            command->sender_process == event->process) {
-            int64_t sent_us = history->events[command->send_event].wall_us;
-            times[throughput->count] = event->wall_us - sent_us;
-            add_success(throughput, sent_us, event->wall_us);
-        }
-    }
-    find_percentiles(times, throughput->count, p50_us, p99_us);
-    free(times);
-}
-
 /* Keeps the lowest latency, with the message count of that run, and the highest rate. */
-static void add_price(struct matrix_row *row, const struct report *report)
+static void add_price(struct matrix_row *row, const struct history *history)
 {
-    const struct history *history = report->history;
     struct matrix_price *price = &row->price;
-    struct throughput throughput = {0, INT64_MAX, INT64_MIN};
-    int64_t p50_us = report->judgement->clients.p50_us;
-    int64_t p99_us = report->judgement->clients.p99_us;
+    size_t count;
+    struct operation *requests = list_requests(history, &count);
+    struct clients_summary summary = summarize_operations(requests, count);
+    int64_t first_us = INT64_MAX;
+    int64_t last_us = INT64_MIN;
 
-    for (size_t i = 0; i < history->operation_count; i++) {
-        const struct operation *operation = &history->operations[i];
-        if (operation->status == OPERATION_OK && operation->complete != HISTORY_NONE) {
-            add_success(&throughput, history->events[operation->invoke].wall_us,
-                        history->events[operation->complete].wall_us);
+    for (size_t i = 0; i < count; i++) {
+        if (requests[i].status == OPERATION_OK) {
+            first_us = MIN(first_us, history_time(history, requests[i].invoke));
+            last_us = MAX(last_us, history_time(history, requests[i].complete));
         }
     }
-    if (history->operation_count == 0) {
-        time_typed(history, &throughput, &p50_us, &p99_us);
-    }
-    if (p50_us >= 0 && (price->p50_us < 0 || p50_us < price->p50_us)) {
-        price->p50_us = p50_us;
-        price->p99_us = p99_us;
+    free(requests);
+    if (summary.p50_us >= 0 && (price->p50_us < 0 || summary.p50_us < price->p50_us)) {
+        price->p50_us = summary.p50_us;
+        price->p99_us = summary.p99_us;
         price->messages = count_messages(history, part_plan_find(row->part)->has_broker);
     }
-    if (throughput.last_us > throughput.first_us) {
-        double rate = (double)throughput.count * 1e6 / (double)(throughput.last_us - throughput.first_us);
-        price->rate = rate > price->rate ? rate : price->rate;
+    if (last_us > first_us) {
+        price->rate = MAX(price->rate, (double)summary.ok * 1e6 / (double)(last_us - first_us));
     }
 }
 
@@ -566,7 +517,7 @@ static void add(struct matrix_row *row, const struct run_options *run, const str
     *memory_add(row->directories, row->runs, row->capacity) =
         memory_copy_text(run->directory, strlen(run->directory));
     if (kind == RUN_CLEAN) {
-        add_price(row, report);
+        add_price(row, report->history);
     }
     for (enum promise column = 0; column < PROMISE_COUNT; column++) {
         if (kind_of_column(column) == kind && kind == RUN_NETWORK) {
@@ -615,9 +566,8 @@ static void free_cell(struct matrix_cell *cell)
     buffer_free(&cell->why);
     buffer_free(&cell->proof.story);
     free(cell->proof.directory);
-    for (size_t i = 0; i < cell->proof.line_count; i++) {
-        buffer_free(&cell->proof.lines[i].text);
-    }
+    buffer_free(&cell->proof.places);
+    cJSON_Delete(cell->proof.evidence);
 }
 
 void matrix_free(struct matrix *matrix)

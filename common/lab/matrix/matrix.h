@@ -13,9 +13,7 @@
 #ifndef ORDEM_MATRIX_H
 #define ORDEM_MATRIX_H
 
-#include "common/lab/judge/judge.h"
 #include "common/lab/plan/part_plan.h"
-#include "common/lab/report/report.h"
 #include "common/lab/report/report_page.h"
 #include "common/lab/run/run.h"
 
@@ -26,20 +24,13 @@ enum cell_outcome {
     CELL_NOT_APPLICABLE
 };
 
-/* A line of a log that a counterexample quotes. */
-struct proof_line {
-    char file[64];      /* its name in the run's directory */
-    uint32_t number;    /* from 1 */
-    struct buffer text; /* the line, made printable */
-};
-
-/* A counterexample, and where to look further. */
+/* A counterexample. It outlives the history that it was found in. */
 struct proof {
-    char *directory; /* of the run; owned; NULL where there is none */
+    char *directory; /* of the run; NULL if the cell has no counterexample; owned */
     uint64_t seed;
-    struct buffer story; /* a sentence or two, no full stop at the end */
-    struct proof_line lines[EVIDENCE_MAX];
-    size_t line_count;
+    struct buffer story;  /* a sentence or two, without a full stop at the end */
+    struct buffer places; /* of the quoted lines: "parte1-seed42: node1.jsonl:27,29 node2.jsonl:18,30" */
+    cJSON *evidence;      /* the quoted lines, as --json prints them; owned */
 };
 
 struct matrix_cell {

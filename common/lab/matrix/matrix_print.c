@@ -3,6 +3,7 @@
 #include "common/words.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 
 /* ---- the table ---- */
 
@@ -23,9 +24,10 @@ static const struct {
 /* One of a head's two lines, translated. */
 static struct text line_of(const char *head, int line)
 {
-    const char *upper = _(head);
-    size_t length = strcspn(upper, "\n");
-    return line == 0 ? (struct text){upper, length} : text_of(upper + length + (upper[length] != '\0'));
+    struct text lower = text_of(_(head));
+    struct text upper = text_take(&lower, '\n');
+
+    return line == 0 ? upper : lower;
 }
 
 static void print_right(struct text text, int width, FILE *out)
@@ -42,13 +44,10 @@ static bool is_wide(const struct page *page)
 
 static int cell_width(const struct page *page, enum promise column)
 {
-    size_t width = CELL_MIN;
+    size_t upper = text_width(line_of(promise_head(column), 0));
+    size_t lower = text_width(line_of(promise_head(column), 1));
 
-    for (int line = 0; line < 2; line++) {
-        size_t here = text_width(line_of(promise_head(column), line)) + 1;
-        width = here > width ? here : width;
-    }
-    return is_wide(page) ? CELL_WIDTH : (int)width;
+    return is_wide(page) ? CELL_WIDTH : (int)MAX(MAX(upper, lower) + 1, CELL_MIN);
 }
 
 /* The groups of columns after the part's name. */
@@ -226,43 +225,20 @@ static void print_legend(const struct page *page, const struct matrix *matrix)
     fputc('\n', page->out);
 }
 
-/* Prints the lines of a proof: "parte1-seed42: node1.jsonl:27,29 node2.jsonl:18,30" */
-static void print_places(const struct page *page, const struct proof *proof)
+/* Prints the counterexample of a ✗, or the reason for a ?. */
+static void print_reason(const struct page *page, const struct matrix_cell *cell, const char *title)
 {
-    const char *slash = strrchr(proof->directory, '/');
-    struct buffer places = {0};
-    const char *last = "";
-
-    buffer_add_format(&places, "%s:", slash != NULL ? slash + 1 : proof->directory);
-    for (size_t i = 0; i < proof->line_count; i++) {
-        const struct proof_line *line = &proof->lines[i];
-        if (strcmp(line->file, last) != 0) {
-            buffer_add_format(&places, " %s:%" PRIu32, line->file, line->number);
-        } else {
-            buffer_add_format(&places, ",%" PRIu32, line->number);
-        }
-        last = line->file;
+    if (cell->outcome == CELL_UNKNOWN) {
+        page_print_entry(page, STYLE_DOUBT, "? ", title,
+                         cell->why.length > 0 ? buffer_text(&cell->why) : text_of(_("no run measured it")));
+        return;
     }
+    page_print_entry(page, STYLE_BAD, "✗ ", title, buffer_text(&cell->proof.story));
     page_set_style(page, STYLE_FAINT);
     fputs("    ", page->out);
-    page_print_line(page, buffer_text(&places), 4, 6);
+    page_print_line(page, buffer_text(&cell->proof.places), 4, 6);
     page_set_style(page, STYLE_PLAIN);
     fputc('\n', page->out);
-    buffer_free(&places);
-}
-
-/* "✗ total order: " and the words, as a sentence. */
-static void print_reason(const struct page *page, enum cell_outcome outcome, enum promise column,
-                         struct text words)
-{
-    const char *title = _(promise_title(column));
-
-    fputs("  ", page->out);
-    page_print(page, marks[outcome].style, outcome == CELL_VIOLATED ? "✗ " : "? ");
-    page_print(page, STYLE_STRONG, title);
-    fputs(": ", page->out);
-    page_print_wrapped(page, words, text_width(text_of(title)) + 6, 4);
-    fputs(".\n", page->out);
 }
 
 void matrix_print_foot(const struct page *page, const struct matrix *matrix)
@@ -282,14 +258,7 @@ void matrix_print_foot(const struct page *page, const struct matrix *matrix)
                 page_print_heading(page, heading);
                 first = false;
             }
-            if (cell->outcome == CELL_VIOLATED) {
-                print_reason(page, cell->outcome, column, buffer_text(&cell->proof.story));
-                print_places(page, &cell->proof);
-            } else {
-                print_reason(page, cell->outcome, column,
-                             cell->why.length > 0 ? buffer_text(&cell->why)
-                                                  : text_of(_("no run measured it")));
-            }
+            print_reason(page, cell, _(promise_title(column)));
         }
     }
 }
@@ -309,13 +278,7 @@ static cJSON *describe_proof(const struct proof *proof)
     add_string(object, "run", text_of(proof->directory));
     document_add_unsigned(object, "seed", proof->seed);
     add_string(object, "story", buffer_text(&proof->story));
-    cJSON *evidence = cJSON_AddArrayToObject(object, "evidence");
-    for (size_t i = 0; i < proof->line_count; i++) {
-        cJSON *line = document_add(evidence, NULL, cJSON_CreateObject());
-        add_string(line, "file", text_of(proof->lines[i].file));
-        document_add_int(line, "line", proof->lines[i].number);
-        add_string(line, "text", buffer_text(&proof->lines[i].text));
-    }
+    document_add(object, "evidence", cJSON_Duplicate(proof->evidence, true));
     return object;
 }
 

@@ -9,8 +9,7 @@ struct page page_on(const struct report *report, FILE *out, bool colour)
     struct winsize size;
     bool is_terminal = ioctl(fileno(out), TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
 
-    return (
-        struct page){.report = report, .out = out, .colour = colour, .width = is_terminal ? size.ws_col : 0};
+    return (struct page){report, out, colour, .width = is_terminal ? size.ws_col : 0};
 }
 
 void page_set_style(const struct page *page, enum style style)
@@ -69,4 +68,15 @@ void page_print_wrapped(const struct page *page, struct text text, size_t column
 void page_print_line(const struct page *page, struct text text, size_t column, size_t indent)
 {
     print_between(page, text, column, indent, page->width > 0 ? page->width - 1 : SIZE_MAX);
+}
+
+void page_print_entry(const struct page *page, enum style style, const char *sign, const char *title,
+                      struct text sentence)
+{
+    fputs("  ", page->out);
+    page_print(page, style, sign);
+    page_print(page, STYLE_STRONG, title);
+    fputs(": ", page->out);
+    page_print_wrapped(page, sentence, 6 + text_width(text_of(title)), 4);
+    fputs(".\n", page->out);
 }

@@ -28,7 +28,11 @@ void page_print_padded(const struct page *page, const char *text, size_t width);
 /* Wraps `text`, which begins at `column`. Further lines are indented by `indent`. */
 void page_print_wrapped(const struct page *page, struct text text, size_t column, size_t indent);
 
-/* The same, but wraps only on a terminal. */
+/* As page_print_wrapped, but wraps only on a terminal. */
 void page_print_line(const struct page *page, struct text text, size_t column, size_t indent);
+
+/* Prints "  ✗ total order: " and a wrapped sentence with its full stop. `sign` is two columns wide. */
+void page_print_entry(const struct page *page, enum style style, const char *sign, const char *title,
+                      struct text sentence);
 
 #endif

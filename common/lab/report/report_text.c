@@ -98,13 +98,7 @@ static void print_counterexample(struct page *page, enum guarantee guarantee)
     size_t width = PLACE_WIDTH;
     char place[PLACE_MAX];
 
-    fputs("  ", page->out);
-    page_print(page, STYLE_BAD, "✗ ");
-    page_print(page, STYLE_STRONG, guarantee_title(guarantee));
-    fputs(": ", page->out);
-    page_print_wrapped(page, buffer_text(&verdict->story),
-                       6 + text_width(text_of(guarantee_title(guarantee))), 4);
-    fputs(".\n", page->out);
+    page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(guarantee), buffer_text(&verdict->story));
     for (size_t i = 0; i < verdict->evidence_count; i++) {
         write_place(page, &page->report->history->events[verdict->evidence[i]], place);
         width = MAX(width, text_width(text_of(place)));
