@@ -158,7 +158,7 @@ static int add_folder(struct log_sources *sources, const char *folder, unsigned 
 static int add_pattern(struct log_sources *sources, const char *pattern, struct error *error)
 {
     struct buffer escaped = {0};
-    glob_t found;
+    glob_t found = {0};
     int code = 0;
 
     for (const char *c = pattern; *c != '\0'; c++) {

@@ -29,10 +29,11 @@ uint32_t names_number(struct names *names, struct text text)
     if (number != NAMES_NONE || text.bytes == NULL) {
         return number;
     }
-    struct name *name = memory_new(sizeof *name + text.length);
+    struct name *name = memory_new(sizeof *name + text.length + 1);
     name->number = (uint32_t)names->count;
     name->length = (uint32_t)text.length;
     memcpy(name->text, text.bytes, text.length);
+    name->text[text.length] = '\0';
     HASH_ADD_KEYPTR(hh, names->table, name->text, text.length, name);
     names->order = memory_grow(names->order, &names->capacity, names->count + 1, sizeof(struct name *));
     names->order[names->count++] = name;

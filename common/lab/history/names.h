@@ -21,7 +21,7 @@ uint32_t names_number(struct names *names, struct text text);
 /* The number of `text`, NAMES_NONE if it is not there. */
 uint32_t names_find(const struct names *names, struct text text);
 
-/* The text of a number; an empty text for NAMES_NONE. */
+/* The text of a number, followed by a NUL. NAMES_NONE has an empty text. */
 struct text names_text(const struct names *names, uint32_t number);
 
 /* Returns an array filled with NAMES_NONE. The caller frees it. */

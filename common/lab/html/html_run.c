@@ -4,9 +4,12 @@
 #include "common/uuid.h"
 
 #include <math.h>
+#include <openssl/evp.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <zlib.h>
 
+#define DEFLATE_LEVEL     5
 #define BLOCK_EVENTS      32768
 #define EXACT_MAX         (INT64_C(1) << 53) /* a browser's numbers are doubles */
 #define TEXT_SHOWN        4096               /* bytes of a key, a value or a line that go into the report */
@@ -143,14 +146,14 @@ static void line_up(struct html_run *run, uint32_t number)
     }
 }
 
-struct html_run *html_run_new(const struct report *report)
+/* Sorts the events by time, and finds their causes and their places in the table of orders. */
+static void prepare_run(struct html_run *run)
 {
-    const struct history *history = report->history;
-    struct html_run *run = memory_new(sizeof *run);
+    const struct history *history = run->history;
     uint32_t *arrivals = names_new_none(history->command_count);
     uint32_t *losses = names_new_none(history->command_count);
 
-    *run = (struct html_run){.report = report, .history = history, .order = history_sort_events(history)};
+    run->order = history_sort_events(history);
     run->drawn = memory_new_zeroed(history->event_count, sizeof *run->drawn);
     run->columns = memory_new_zeroed(history->life_count, sizeof *run->columns);
     run->short_commands = memory_new_zeroed(history->command_count, sizeof *run->short_commands);
@@ -172,18 +175,6 @@ struct html_run *html_run_new(const struct report *report)
     for (uint32_t i = 0; i < history->life_count; i++) {
         line_up(run, i);
     }
-    return run;
-}
-
-void html_run_free(struct html_run *run)
-{
-    free(run->drawn);
-    free(run->order);
-    free(run->columns);
-    free(run->short_commands);
-    free(run->short_texts);
-    buffer_free(&run->line);
-    free(run);
 }
 
 /* Returns the log line of an event; valid until the next call. */
@@ -251,15 +242,10 @@ struct block {
 
 static void add_varint(struct buffer *out, uint64_t number)
 {
-    char *room = buffer_reserve(out, 10);
-
-    while (number >= 0x80) {
-        *room++ = (char)(number | 0x80);
-        out->length++;
-        number >>= 7;
+    for (; number >= 0x80; number >>= 7) {
+        buffer_add_char(out, (char)(number | 0x80));
     }
-    *room = (char)number;
-    out->length++;
+    buffer_add_char(out, (char)number);
 }
 
 static uint64_t zigzag(int64_t number)
@@ -309,16 +295,12 @@ static uint32_t text_number(struct block *block, uint32_t text)
     return known->number + 1;
 }
 
-/* Stores a lower-case UUID as 16 bytes, and any other id as text. */
+/* Stores a lower-case UUID as 16 bytes, and any other id as text. A NUL follows `text`. */
 static void add_uuid(struct block *block, struct text text)
 {
     uint8_t bytes[16];
-    bool lower_case = true;
 
-    for (size_t i = 0; i < text.length; i++) {
-        lower_case &= text.bytes[i] < 'A' || text.bytes[i] > 'Z';
-    }
-    if (lower_case && uuid_is_valid(text)) {
+    if (uuid_is_valid(text) && strpbrk(text.bytes, "ABCDEF") == NULL) {
         uuid_to_bytes(text, bytes);
         buffer_add_char(&block->columns[COLUMN_UUIDS], 1);
         buffer_add(&block->columns[COLUMN_UUIDS], (const char *)bytes, sizeof bytes);
@@ -411,15 +393,12 @@ static void add_event(struct block *block, size_t rank, int64_t previous_us)
     add_varint(&block->columns[COLUMN_LIFE], drawn->place > 0 ? drawn->life + 1 : 0);
 }
 
-bool html_run_write_block(struct html_run *run, size_t number, struct buffer *out)
+static void write_block(struct html_run *run, size_t number, struct buffer *out)
 {
     struct block block = {.run = run, .number = (uint32_t)number + 1};
     size_t first = number * BLOCK_EVENTS;
     size_t end = MIN(first + BLOCK_EVENTS, run->history->event_count);
 
-    if (first >= end) {
-        return false;
-    }
     block.previous = memory_new_zeroed(run->history->process_count, sizeof *block.previous);
     for (size_t rank = first; rank < end; rank++) {
         add_event(&block, rank,
@@ -433,7 +412,6 @@ bool html_run_write_block(struct html_run *run, size_t number, struct buffer *ou
         buffer_add_text(out, buffer_text(&block.columns[i]));
         buffer_free(&block.columns[i]);
     }
-    return true;
 }
 
 /* ---- the summary: processes and their lives ---- */
@@ -458,9 +436,6 @@ static void add_life(const struct html_run *run, const struct life *life, cJSON 
 {
     document_add_int(out, "start", since_start(run, life->start_us));
     document_add_int(out, "last", since_start(run, life->last_us));
-    if (life->ready_us != INT64_MAX) {
-        document_add_int(out, "ready", since_start(run, life->ready_us));
-    }
     if (life->crashed) {
         int64_t end_us =
             life->kill_event != HISTORY_NONE ? history_time(run->history, life->kill_event) : life->last_us;
@@ -495,12 +470,12 @@ static void add_processes(const struct html_run *run, cJSON *out)
 
 static void add_verdict(struct html_run *run, enum guarantee guarantee, cJSON *out)
 {
-    static const char *const outcomes[] = {"holds", "violated", "unknown"};
     const struct verdict *verdict = &run->report->judgement->verdicts[guarantee];
 
     document_add_text(out, "name", text_of(guarantee_name(guarantee)));
     document_add_text(out, "title", text_of(guarantee_title(guarantee)));
-    document_add_text(out, "outcome", text_of(verdict->not_applicable ? "none" : outcomes[verdict->outcome]));
+    document_add_text(out, "outcome",
+                      text_of(verdict->not_applicable ? "none" : outcome_name(verdict->outcome)));
     cJSON_AddBoolToObject(out, "so_far", verdict->so_far);
     document_add_int(out, "count", (int64_t)verdict->count);
     document_add_text(out, "finding", buffer_text(&verdict->finding));
@@ -607,7 +582,7 @@ static void add_blocks(const struct html_run *run, cJSON *out)
         uint32_t highest = 0;
         for (size_t rank = first; rank < end; rank++) {
             uint32_t place = run->drawn[run->order[rank]].place;
-            lowest = place > 0 && place < lowest ? place : lowest;
+            lowest = place > 0 ? MIN(lowest, place) : lowest;
             highest = MAX(highest, place);
         }
         int64_t first_us = since_start(run, history_time(history, run->order[first]));
@@ -795,7 +770,7 @@ static void add_names(const struct html_run *run, cJSON *out)
     }
 }
 
-cJSON *html_run_summary(struct html_run *run, const char *name)
+static cJSON *summarize(struct html_run *run, const char *name)
 {
     cJSON *out = cJSON_CreateObject();
     const struct history *history = run->history;
@@ -810,7 +785,6 @@ cJSON *html_run_summary(struct html_run *run, const char *name)
     document_add_int(out, "events", (int64_t)history->event_count);
     document_add_int(out, "block", BLOCK_EVENTS);
     document_add_unsigned(out, "nodes", judgement->nodes);
-    document_add_unsigned(out, "coordinators", judgement->coordinators);
     document_add_unsigned(out, "commands", judgement->commands);
     document_add_unsigned(out, "deliveries", judgement->deliveries);
     add_names(run, out);
@@ -832,4 +806,53 @@ cJSON *html_run_summary(struct html_run *run, const char *name)
     add_all_latencies(run, out);
     add_traffic(run, out);
     return out;
+}
+
+/* ---- elements of the page ---- */
+
+/* Writes the data, deflated and in base64, into an element that the browser neither shows nor runs. Frees the data. */
+static void put_data(FILE *out, const char *id, struct buffer *data)
+{
+    uLongf length = compressBound(data->length);
+    unsigned char *packed = memory_new(length);
+    unsigned char *base64 = memory_new(length / 3 * 4 + 5);
+
+    if (compress2(packed, &length, (const unsigned char *)data->bytes, data->length, DEFLATE_LEVEL) != Z_OK) {
+        memory_exhausted(); /* compressBound excludes the other errors */
+    }
+    EVP_EncodeBlock(base64, packed, (int)length);
+    fprintf(out, "<script type=\"text/plain\" id=\"%s\">%s</script>\n", id, base64);
+    free(base64);
+    free(packed);
+    buffer_free(data);
+}
+
+void html_put_document(FILE *out, const char *id, cJSON *document)
+{
+    struct buffer json = {0};
+
+    document_write(&json, document);
+    put_data(out, id, &json);
+}
+
+void html_put_run(FILE *out, size_t number, const char *name, const struct report *report)
+{
+    struct html_run run = {.report = report, .history = report->history};
+    char id[64];
+
+    prepare_run(&run);
+    snprintf(id, sizeof id, "run%zu", number);
+    html_put_document(out, id, summarize(&run, name));
+    for (size_t block = 0; block * BLOCK_EVENTS < run.history->event_count; block++) {
+        struct buffer data = {0};
+        write_block(&run, block, &data);
+        snprintf(id, sizeof id, "run%zu-%zu", number, block);
+        put_data(out, id, &data);
+    }
+    free(run.drawn);
+    free(run.order);
+    free(run.columns);
+    free(run.short_commands);
+    free(run.short_texts);
+    buffer_free(&run.line);
 }

@@ -1,20 +1,13 @@
-/* One run, converted into the data of the report page. page/run.js reads it. */
+/* The data in the report page. page/run.js reads it. */
 #ifndef ORDEM_HTML_RUN_H
 #define ORDEM_HTML_RUN_H
 
 #include "common/lab/report/report.h"
 
-struct html_run;
+/* Writes a document into the element with that `id`, and frees the document. */
+void html_put_document(FILE *out, const char *id, cJSON *document);
 
-/* Sorts the events by time and finds their causes. The result refers to the report. */
-struct html_run *html_run_new(const struct report *report);
-void html_run_free(struct html_run *run);
-
-/* The document about the whole run: processes, verdicts, final states, delivery orders and costs. The caller owns
- * it. */
-cJSON *html_run_summary(struct html_run *run, const char *name);
-
-/* Appends the block of events with that number, from 0. Returns false if the run has no such block. */
-bool html_run_write_block(struct html_run *run, size_t number, struct buffer *out);
+/* Writes the summary of a run into the element "runNUMBER", and its events into "runNUMBER-0", "runNUMBER-1", …. */
+void html_put_run(FILE *out, size_t number, const char *name, const struct report *report);
 
 #endif

@@ -1,20 +1,16 @@
 #include "common/lab/html/report_html.h"
 
 #include "common/lab/html/html_run.h"
-#include "common/memory.h"
 #include "common/words.h"
 
 #include <errno.h>
 #include <openssl/evp.h>
 #include <openssl/sha.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <zlib.h>
 
-/* From page/page.S. */
+/* C strings from page/page.S. */
 extern const char page_style[], page_script[];
-extern const uint64_t page_style_length, page_script_length; /* bytes */
 
 /* ---- the page's texts ---- */
 
@@ -149,9 +145,9 @@ static cJSON *translate_words(void)
     return object;
 }
 
-/* ---- pieces of the file ---- */
+/* ---- the file ---- */
 
-#define DEFLATE_LEVEL 5
+#define DIGEST_LENGTH 44 /* SHA-256 in base64 */
 
 struct report_html {
     FILE *out;
@@ -159,98 +155,36 @@ struct report_html {
     size_t runs;
 };
 
-static void put_base64(struct report_html *html, const unsigned char *bytes, size_t length)
+/* The Content-Security-Policy allows only the style and the script that have these hashes. Returns `room`. */
+static unsigned char *digest_of(unsigned char room[DIGEST_LENGTH + 1], const char *text)
 {
-    enum { PIECE = 3 * 1024 }; /* a multiple of 3 needs no padding */
-    unsigned char text[PIECE / 3 * 4 + 1];
+    unsigned char digest[SHA256_DIGEST_LENGTH] = {0};
 
-    for (size_t at = 0; at < length; at += PIECE) {
-        size_t here = length - at < PIECE ? length - at : PIECE;
-        int written = EVP_EncodeBlock(text, bytes + at, (int)here);
-        fwrite(text, 1, (size_t)written, html->out);
-    }
+    SHA256((const unsigned char *)text, strlen(text), digest);
+    EVP_EncodeBlock(room, digest, sizeof digest);
+    return room;
 }
-
-/* Writes deflated data into an element that the browser neither shows nor runs. */
-static void put_data(struct report_html *html, const char *id, const struct buffer *data)
-{
-    uLongf length = compressBound(data->length);
-    unsigned char *packed = memory_new(length);
-
-    if (compress2(packed, &length, (const unsigned char *)data->bytes, data->length, DEFLATE_LEVEL) != Z_OK) {
-        abort(); /* compressBound guarantees the room */
-    }
-    fprintf(html->out, "<script type=\"text/plain\" id=\"%s\">", id);
-    put_base64(html, packed, length);
-    fputs("</script>\n", html->out);
-    free(packed);
-}
-
-static void put_document(struct report_html *html, const char *id, cJSON *document)
-{
-    struct buffer json = {0};
-
-    document_write(&json, document);
-    put_data(html, id, &json);
-    buffer_free(&json);
-}
-
-/* Writes the hash by which the Content-Security-Policy allows this one style or script. */
-static void put_digest(struct report_html *html, const char *text, size_t size)
-{
-    unsigned char digest[SHA256_DIGEST_LENGTH];
-
-    if (SHA256((const unsigned char *)text, size, digest) != NULL) {
-        fputs(" 'sha256-", html->out);
-        put_base64(html, digest, sizeof digest);
-        fputc('\'', html->out);
-    }
-}
-
-/* Writes text with HTML escapes. */
-static void put_words(struct report_html *html, const char *words)
-{
-    for (const char *c = words; *c != '\0'; c++) {
-        if (*c == '&' || *c == '<' || *c == '"') {
-            fprintf(html->out, "&#%d;", *c);
-        } else {
-            fputc(*c, html->out);
-        }
-    }
-}
-
-static void put_head(struct report_html *html)
-{
-    bool is_portuguese = strstr(gettext(""), "Language: pt_BR") != NULL; /* the head of gettext's catalogue */
-
-    fprintf(html->out, "<!DOCTYPE html>\n<html lang=\"%s\">\n", is_portuguese ? "pt-BR" : "en");
-    fputs("<meta charset=\"utf-8\">\n"
-          "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src",
-          html->out);
-    put_digest(html, page_style, page_style_length);
-    fputs("; script-src", html->out);
-    put_digest(html, page_script, page_script_length);
-    fputs("\">\n<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<title>",
-          html->out);
-    put_words(html, _("Ordem: report"));
-    fputs("</title>\n<style>", html->out);
-    fwrite(page_style, 1, page_style_length, html->out);
-    fputs("</style>\n<noscript>", html->out);
-    put_words(html, _("This page draws with JavaScript."));
-    fputs("</noscript>\n<main id=\"page\"></main>\n", html->out);
-    put_document(html, "words", translate_words());
-}
-
-/* ---- the file ---- */
 
 static int open_file(struct report_html *html, const char *path, struct error *error)
 {
+    bool is_portuguese = strstr(gettext(""), "Language: pt_BR") != NULL; /* the head of gettext's catalogue */
+    unsigned char digests[2][DIGEST_LENGTH + 1];
+
     *html = (struct report_html){.out = fopen(path, "we"), .path = path};
     if (html->out == NULL) {
         error_set_errno(error, ERROR_FILE, errno, "%s", path);
         return ERROR_FILE;
     }
-    put_head(html);
+    fprintf(html->out,
+            "<!DOCTYPE html>\n<html lang=\"%s\">\n<meta charset=\"utf-8\">\n"
+            "<meta http-equiv=\"Content-Security-Policy\" "
+            "content=\"default-src 'none'; style-src 'sha256-%s'; script-src 'sha256-%s'\">\n"
+            "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
+            "<title>%s</title>\n<style>%s</style>\n<noscript>%s</noscript>\n<main id=\"page\"></main>\n",
+            is_portuguese ? "pt-BR" : "en", digest_of(digests[0], page_style),
+            digest_of(digests[1], page_script), _("Ordem: report"), page_style,
+            _("This page draws with JavaScript."));
+    html_put_document(html->out, "words", translate_words());
     return 0;
 }
 
@@ -261,9 +195,7 @@ static int close_file(struct report_html *html, int code, struct error *error)
     bool is_file = fstat(fileno(html->out), &status) == 0 && S_ISREG(status.st_mode);
 
     errno = 0;
-    fputs("<script>", html->out);
-    fwrite(page_script, 1, page_script_length, html->out);
-    fputs("</script>\n</html>\n", html->out);
+    fprintf(html->out, "<script>%s</script>\n</html>\n", page_script);
     bool failed = ferror(html->out) != 0;
     if ((fclose(html->out) != 0 || failed) && code == 0) {
         code = error_set_errno(error, ERROR_FILE, errno != 0 ? errno : EIO, "%s", html->path);
@@ -275,24 +207,6 @@ static int close_file(struct report_html *html, int code, struct error *error)
 }
 
 /* ---- a run ---- */
-
-static void add_run(struct report_html *html, const char *name, const struct report *report)
-{
-    struct html_run *run = html_run_new(report);
-    struct buffer data = {0};
-    char id[64];
-
-    snprintf(id, sizeof id, "run%zu", html->runs);
-    put_document(html, id, html_run_summary(run, name));
-    for (size_t block = 0; html_run_write_block(run, block, &data); block++) {
-        snprintf(id, sizeof id, "run%zu-%zu", html->runs, block);
-        put_data(html, id, &data);
-        buffer_clear(&data);
-    }
-    html->runs++;
-    buffer_free(&data);
-    html_run_free(run);
-}
 
 static int add_logs(struct report_html *html, const char *argument, struct error *error)
 {
@@ -309,7 +223,8 @@ static int add_logs(struct report_html *html, const char *argument, struct error
     }
     if (code == 0) {
         judge(&history, &judgement);
-        add_run(html, report_html_name(argument), &(struct report){&history, &judgement, &sources});
+        html_put_run(html->out, html->runs++, report_html_name(argument),
+                     &(struct report){&history, &judgement, &sources});
         judgement_free(&judgement);
     }
     history_free(&history);
@@ -324,7 +239,7 @@ int report_html_write(const char *path, const char *name, const struct report *r
     if (open_file(&html, path, error) != 0) {
         return ERROR_FILE;
     }
-    add_run(&html, name, report);
+    html_put_run(html.out, 0, name, report);
     return close_file(&html, 0, error);
 }
 
@@ -358,17 +273,16 @@ const char *report_html_name(const char *path)
 static cJSON *describe_matrix(const struct matrix *matrix)
 {
     const char *const prices[] = {_("messages per command"), _("p50"), _("p99"), _("commands per second")};
-    struct matrix *shown = memory_new(sizeof *shown);
+    struct matrix shown = *matrix;
     cJSON *object = cJSON_CreateObject();
     cJSON *columns = cJSON_AddObjectToObject(object, "columns");
     cJSON *titles = cJSON_AddObjectToObject(object, "titles");
 
-    *shown = *matrix;
     for (enum promise c = 0; c < PROMISE_TABLE_COUNT; c++) {
         cJSON_AddStringToObject(columns, promise_name(c), _(promise_title(c)));
     }
     for (size_t r = 0; r < matrix->row_count; r++) {
-        struct matrix_row *row = &shown->rows[r];
+        struct matrix_row *row = &shown.rows[r];
         cJSON_AddStringToObject(titles, row->part, _(row->title));
         row->runs = 0;
         for (enum promise c = 0; c < PROMISE_COUNT; c++) {
@@ -377,42 +291,31 @@ static cJSON *describe_matrix(const struct matrix *matrix)
         }
     }
     document_add(object, "priceTitles", cJSON_CreateStringArray(prices, COUNT_OF(prices)));
-    document_add(object, "rows", matrix_document(shown));
-    free(shown);
+    document_add(object, "rows", matrix_document(&shown));
     return object;
-}
-
-static bool is_among(const char *directory, const char *const *directories, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (strcmp(directory, directories[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Adds the given runs that have logs, and the runs that the counterexamples come from. */
 static int add_runs(struct report_html *html, const struct matrix *matrix, const char *const *directories,
                     size_t count, struct error *error)
 {
-    const char *proofs[MATRIX_ROWS_MAX * PROMISE_COUNT];
-    size_t proof_count = 0;
+    struct names added = {0};
     int code = 0;
 
     for (size_t i = 0; i < count; i++) {
+        names_number(&added, text_of(directories[i]));
         add_logs(html, directories[i], NULL);
     }
     for (size_t r = 0; r < matrix->row_count; r++) {
         for (size_t c = 0; code == 0 && c < PROMISE_COUNT; c++) {
             const char *proof = matrix->rows[r].cells[c].proof.directory;
-            if (proof != NULL && !is_among(proof, directories, count) &&
-                !is_among(proof, proofs, proof_count)) {
-                proofs[proof_count++] = proof;
+            if (proof != NULL && names_find(&added, text_of(proof)) == NAMES_NONE) {
+                names_number(&added, text_of(proof));
                 code = add_logs(html, proof, error);
             }
         }
     }
+    names_free(&added);
     return code;
 }
 
@@ -425,6 +328,6 @@ int report_html_write_matrix(const char *path, const struct matrix *matrix, cons
     if (code != 0) {
         return code;
     }
-    put_document(&html, "matrix", describe_matrix(matrix));
+    html_put_document(html.out, "matrix", describe_matrix(matrix));
     return close_file(&html, add_runs(&html, matrix, directories, count, error), error);
 }

@@ -184,14 +184,16 @@ static bool may_hold_more(const struct judging *judging)
 
 /* ---- the counterexample ---- */
 
-/* Writes "client1's SET x="1"" into `out`, to which the result refers. */
-static struct thing the_access(const struct history *history, const struct key_access *access,
-                               struct buffer *out)
+#define the_access(access) ((struct thing){tell_request, (access)->command})
+
+/* Appends "client1's SET x="1"", or a GET with the value that it read. */
+static void tell_request(struct buffer *story, const struct history *history, int64_t command)
 {
-    tell_that(out, history, access->operation.is_write ? _("{1}'s {2}") : _("{1}'s {2}, which read {3},"),
-              the_process(access->request->client), the_command(access->command),
-              the_value(access->operation.value));
-    return the_text(buffer_text(out));
+    const struct operation *request = history_operation_of(history, command);
+    bool is_write = history_command_at(history, request->invoke)->type == COMMAND_SET;
+
+    tell_that(story, history, is_write ? _("{1}'s {2}") : _("{1}'s {2}, which read {3},"),
+              the_process(request->client), the_command(command), the_value(request->value));
 }
 
 /* Adds when the node applied the missed write, if that was after the read began. */
@@ -212,22 +214,16 @@ static void tell_late_delivery(struct verdict *verdict, const struct key_access 
 
 static void tell_stale(struct verdict *verdict, const struct key_history *key)
 {
-    const struct history *history = verdict->history;
     const struct key_access *read = wrong_read(key);
     const struct key_access *begun = &key->accesses[key->found.newer_begun];
     const struct key_access *ended = &key->accesses[key->found.newer_ended];
-    struct buffer texts[3] = {{0}};
 
-    verdict_tell(verdict, _(", although {1} had been answered before the read began"),
-                 the_access(history, ended, &texts[0]));
+    verdict_tell(verdict, _(", although {1} had been answered before the read began"), the_access(ended));
     if (key->found.older != REGISTER_NONE) {
         const struct key_access *older = &key->accesses[key->found.older];
         verdict_tell(verdict, _("; the value read is older, because {1} ended before {2} began"),
-                     the_access(history, older, &texts[1]), the_access(history, begun, &texts[2]));
+                     the_access(older), the_access(begun));
         verdict_cite(verdict, older->request->complete);
-    }
-    for (size_t i = 0; i < COUNT_OF(texts); i++) {
-        buffer_free(&texts[i]);
     }
     verdict_cite(verdict, begun->request->invoke, ended->request->complete, read->request->invoke,
                  read->request->complete);

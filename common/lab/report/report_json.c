@@ -2,19 +2,11 @@
 #include "common/lab/report/report.h"
 
 #include "common/clock.h"
-#include "common/memory.h"
 
-#include <stdlib.h>
-
-static const char *const outcomes[] = {"holds", "violated", "unknown"};
-
-/* Adds a member whose name is a node or a key; the log reader accepts no NUL in either. */
-static void add_named(cJSON *object, struct text name, cJSON *item)
+const char *outcome_name(enum outcome outcome)
 {
-    char *string = memory_copy_text(name.bytes, name.length);
-
-    document_add(object, string, item);
-    free(string);
+    static const char *const names[] = {"holds", "violated", "unknown"};
+    return names[outcome];
 }
 
 static void add_evidence(cJSON *lines, const struct report *report, uint32_t event)
@@ -36,7 +28,7 @@ static void add_verdict(cJSON *verdicts, const struct report *report, enum guara
     cJSON *object = cJSON_AddObjectToObject(verdicts, guarantee_name(guarantee));
 
     cJSON_AddStringToObject(object, "outcome",
-                            verdict->not_applicable ? "not_applicable" : outcomes[verdict->outcome]);
+                            verdict->not_applicable ? "not_applicable" : outcome_name(verdict->outcome));
     document_add_unsigned(object, "count", verdict->count);
     document_add_text(object, "finding", buffer_text(&verdict->finding));
     if (verdict->outcome == OUTCOME_VIOLATED) {
@@ -49,19 +41,17 @@ static void add_verdict(cJSON *verdicts, const struct report *report, enum guara
     cJSON_AddBoolToObject(object, "so_far", verdict->so_far);
 }
 
+/* Keys and nodes can be the names of members, because the log reader accepts no NUL in them. */
 static void add_difference(cJSON *differences, const struct report *report,
                            const struct difference *difference)
 {
     const struct history *history = report->history;
-    cJSON *values = cJSON_CreateObject();
+    cJSON *values = cJSON_AddObjectToObject(differences, history_text(history, difference->key).bytes);
 
-    add_named(differences, history_text(history, difference->key), values);
     for (size_t r = 0; r < report->judgement->replica_count; r++) {
         uint32_t value = history_value_at(history, difference->last_set[r]);
-        struct text name = history_process_name(history, report->judgement->replicas[r]);
-        char *node = memory_copy_text(name.bytes, name.length);
-        document_add_json(values, node, value != NAMES_NONE ? history_text(history, value) : text_of("null"));
-        free(node);
+        document_add_json(values, history_process_name(history, report->judgement->replicas[r]).bytes,
+                          value != NAMES_NONE ? history_text(history, value) : text_of("null"));
     }
 }
 
@@ -98,8 +88,7 @@ static void add_history(cJSON *document, const struct history *history)
 
     for (uint32_t p = 0; p < history->process_count; p++) {
         if (history->processes[p].life_count > 0) {
-            add_named(lives, history_process_name(history, p),
-                      cJSON_CreateNumber(history->processes[p].life_count));
+            document_add_int(lives, history_process_name(history, p).bytes, history->processes[p].life_count);
         }
     }
     for (size_t i = 0; i < history->intervention_count; i++) {
@@ -129,7 +118,7 @@ cJSON *report_document(const struct report *report)
     document_add_unsigned(document, "coordinators", judgement->coordinators);
     document_add_unsigned(document, "commands", judgement->commands);
     document_add_unsigned(document, "deliveries", judgement->deliveries);
-    cJSON_AddStringToObject(document, "outcome", outcomes[judgement_outcome(judgement)]);
+    cJSON_AddStringToObject(document, "outcome", outcome_name(judgement_outcome(judgement)));
     document_add(document, "clients", describe_clients(&judgement->clients));
     add_history(document, report->history);
     cJSON *verdicts = cJSON_AddObjectToObject(document, "verdicts");

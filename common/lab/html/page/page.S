@@ -1,10 +1,10 @@
-/* The page's style and script as bytes of the program, and how many. */
+/* The page's style and script, as C strings. */
     .section .rodata
-    .global page_style, page_style_length, page_script, page_script_length
+    .global page_style, page_script
 page_style:
     .incbin "common/lab/html/page/colours.css"
     .incbin "common/lab/html/page/page.css"
-page_style_end:
+    .byte 0
 page_script:
     .incbin "common/lab/html/page/run.js"
     .incbin "common/elements.js"
@@ -16,10 +16,5 @@ page_script:
     .incbin "common/lab/html/page/plots.js"
     .incbin "common/lab/html/page/matrix.js"
     .incbin "common/lab/html/page/page.js"
-page_script_end:
-    .balign 8
-page_style_length:
-    .quad page_style_end - page_style
-page_script_length:
-    .quad page_script_end - page_script
+    .byte 0
     .section .note.GNU-stack, "", %progbits
