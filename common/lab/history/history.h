@@ -186,15 +186,15 @@ struct process {
     uint32_t name; /* in `texts` */
     uint32_t part; /* in `texts` */
     enum process_role role;
-    uint32_t role_name; /* as logged, in `texts` */
-    bool on_volume;     /* a chat server on a shared volume */
-    bool subscribes;    /* a subscriber: it delivers, but is no replica */
-    uint32_t source;    /* the file that its lines come from */
-    uint32_t machine;   /* in `texts` */
-    uint32_t clock;     /* times of processes with the same clock compare exactly */
-    int64_t early_us;   /* the true time may be this much earlier than its corrected times */
-    int64_t late_us;    /* or this much later */
-    uint32_t *events;   /* its own, in the order of its log; owned */
+    bool is_server;   /* a chat server */
+    bool on_volume;   /* a chat server on a shared volume */
+    bool subscribes;  /* a subscriber: it delivers, but is no replica */
+    uint32_t source;  /* the file that its lines come from */
+    uint32_t machine; /* in `texts` */
+    uint32_t clock;   /* times of processes with the same clock compare exactly */
+    int64_t early_us; /* the true time may be this much earlier than its corrected times */
+    int64_t late_us;  /* or this much later */
+    uint32_t *events; /* its own, in the order of its log; owned */
     size_t event_count, event_capacity;
     uint32_t send_count;
     size_t delivery_count;

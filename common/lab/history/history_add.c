@@ -282,7 +282,6 @@ static void add_start(struct history *history, struct process *process, const st
     process->stopped = false;
     process->last_ordem_local = 0;
     process->part = names_number(&history->texts, record->part);
-    process->role_name = names_number(&history->texts, record->role);
     process->machine = names_number(&history->texts, record->machine);
     if (text_is_one_of(record->role, COORDINATORS) && process->delivery_count == 0) {
         process->role = ROLE_COORDINATOR;
@@ -290,6 +289,7 @@ static void add_start(struct history *history, struct process *process, const st
         process->role = ROLE_CLIENT;
         process->subscribes = true;
     }
+    process->is_server = process->role == ROLE_REPLICA && text_is(record->role, "server");
 }
 
 static void add_stop(struct history *history, struct process *process, const struct log_record *record,
@@ -480,7 +480,6 @@ void history_add(struct history *history, const struct log_record *record, struc
         *memory_add(history->processes, history->process_count, history->process_capacity) =
             (struct process){.name = names_number(&history->texts, record->node),
                              .part = NAMES_NONE,
-                             .role_name = NAMES_NONE,
                              .machine = NAMES_NONE,
                              .installed = -1};
     }

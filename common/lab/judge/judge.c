@@ -235,40 +235,34 @@ static void summarize_clients(const struct history *history, struct clients_summ
 
 /* ---- incomplete logs ---- */
 
-/* The gaps in the logs of the senders. */
-struct missing_sends {
-    const struct command_record *no_log; /* the first command whose sender has no log, or NULL */
-    bool no_line;                        /* some command has no send line */
-    bool nodes_send;                     /* senders are nodes, not clients */
-};
-
-static struct missing_sends count_commands(struct judging *judging)
+/* Counts the commands, and finds the gaps in the logs of their senders. */
+static void count_commands(struct judging *judging)
 {
     const struct history *history = judging->history;
-    struct missing_sends missing = {0};
 
     for (size_t c = 0; c < history->command_count; c++) {
         const struct command_record *command = &history->commands[c];
         judging->ambiguous |= command->unnamed && command->sends > 1;
-        missing.no_line |= command->send_event == HISTORY_NONE &&
-                           (command->delivery != HISTORY_NONE || command->operation == HISTORY_NONE);
+        judging->lacks_send |= command->send_event == HISTORY_NONE &&
+                               (command->delivery != HISTORY_NONE || command->operation == HISTORY_NONE);
         if (command->send_event == HISTORY_NONE && command->delivery == HISTORY_NONE) {
             continue;
         }
         judging->judgement->commands++;
         if (command->sender_process != HISTORY_NONE) {
-            missing.nodes_send |= history->processes[command->sender_process].role == ROLE_REPLICA;
-        } else if (missing.no_log == NULL) {
-            missing.no_log = command;
+            judging->nodes_send |= history->processes[command->sender_process].role == ROLE_REPLICA;
+        } else if (judging->senderless == NULL) {
+            judging->senderless = command;
         }
     }
-    return missing;
 }
 
 /* Makes the verdict unknown if missing lines could hide a violation. */
-static void doubt_if_incomplete(const struct judgement *judgement, const struct missing_sends *missing,
-                                unsigned needs, struct verdict *verdict)
+static void doubt_if_incomplete(const struct judging *judging, unsigned needs, struct verdict *verdict)
 {
+    const struct judgement *judgement = judging->judgement;
+    bool needs_senders = (needs & NEEDS_SENDS) || ((needs & NEEDS_ALL_NODES) && judging->nodes_send);
+
     if (judgement->commands == 0) {
         verdict_doubt(verdict, _("no command was sent"));
     } else if (judgement->nodes == 0) {
@@ -279,21 +273,19 @@ static void doubt_if_incomplete(const struct judgement *judgement, const struct 
         verdict_doubt(verdict, _("one node's log alone: there is nothing to compare it with"));
     } else if (verdict->history->incomplete) {
         verdict_doubt(verdict, _("a log is missing or incomplete, see above"));
-    } else if (missing->no_log != NULL &&
-               ((needs & NEEDS_SENDS) || ((needs & NEEDS_ALL_NODES) && missing->nodes_send))) {
+    } else if (judging->senderless != NULL && needs_senders) {
         verdict_doubt_that(verdict,
-                           missing->no_log->sender == NAMES_NONE
+                           judging->senderless->sender == NAMES_NONE
                                ? _("a sender's log is not among the files")
                                : _("a sender's log is not among the files: that of {1}"),
-                           the_name(missing->no_log->sender));
-    } else if (missing->no_line && (needs & NEEDS_SENDS)) {
+                           the_name(judging->senderless->sender));
+    } else if (judging->lacks_send && (needs & NEEDS_SENDS)) {
         verdict_doubt(verdict, _("some commands have no send line"));
     }
 }
 
 /* A ✗ stays, unless commands cannot be told apart or no delivery is logged at all. */
-static void apply_doubts(const struct judging *judging, const struct missing_sends *missing,
-                         enum guarantee guarantee)
+static void apply_doubts(const struct judging *judging, enum guarantee guarantee)
 {
     const struct history *history = judging->history;
     struct verdict *verdict = &judging->judgement->verdicts[guarantee];
@@ -307,7 +299,7 @@ static void apply_doubts(const struct judging *judging, const struct missing_sen
     bool unproven = guarantee == GUARANTEE_DELIVERY && verdict->outcome == OUTCOME_VIOLATED &&
                     judging->judgement->deliveries == 0 && !history->trusted && history->fault_count == 0;
     if ((verdict->outcome == OUTCOME_HOLDS || unproven) && !(needs & NEEDS_CLIENTS_ONLY)) {
-        doubt_if_incomplete(judging->judgement, missing, needs, verdict);
+        doubt_if_incomplete(judging, needs, verdict);
     }
     verdict->so_far = history->running && verdict->outcome != OUTCOME_VIOLATED;
 }
@@ -330,7 +322,7 @@ void judge(const struct history *history, struct judgement *judgement)
         judgement->deliveries += history->processes[p].delivery_count;
     }
     summarize_clients(history, &judgement->clients);
-    struct missing_sends missing = count_commands(&judging);
+    count_commands(&judging);
     bool unlogged = judgement->first == GUARANTEE_STORE_END && !judging_read_chat(&judging);
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         struct verdict *verdict = &judgement->verdicts[g];
@@ -344,7 +336,7 @@ void judge(const struct history *history, struct judgement *judgement)
     }
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         if (!judgement->verdicts[g].not_applicable) {
-            apply_doubts(&judging, &missing, g);
+            apply_doubts(&judging, g);
         }
     }
     judging_free_chat(&judging);

@@ -2,6 +2,7 @@
 #include "common/lab/judge/judge_parts.h"
 
 #define FINISHED UINT32_MAX
+#define SEVERAL  (HISTORY_NONE - 1)
 
 /* ---- happened-before ---- */
 
@@ -15,7 +16,7 @@ struct causality {
     size_t column_count;
     uint32_t *known;   /* by command and column: how many of the process's commands precede it */
     uint32_t *knows;   /* the same by process, during the replay */
-    uint32_t *setters; /* by value: the SET that wrote it; HISTORY_NONE if none or several did */
+    uint32_t *setters; /* by value: the SET that wrote it; or HISTORY_NONE, or SEVERAL */
     bool circular;     /* the logs contradict each other: commands precede each other */
 };
 
@@ -56,12 +57,9 @@ static void replay_delivery(struct causality *causality, uint32_t process, uint3
 static void replay_start(struct causality *causality, uint32_t process)
 {
     uint32_t *knows = knows_of(causality, process);
-    uint32_t own = causality->columns[process];
-    uint32_t sent = own != HISTORY_NONE ? knows[own] : 0;
 
-    memset(knows, 0, causality->column_count * sizeof *knows);
-    if (own != HISTORY_NONE) {
-        knows[own] = sent;
+    for (size_t i = 0; i < causality->column_count; i++) {
+        knows[i] = i == causality->columns[process] ? knows[i] : 0;
     }
 }
 
@@ -70,17 +68,15 @@ static void replay_start(struct causality *causality, uint32_t process)
 static void find_setters(struct causality *causality)
 {
     const struct history *history = causality->history;
-    bool *several = memory_new_zeroed(history->texts.count, sizeof *several);
 
     causality->setters = names_new_none(history->texts.count);
     for (uint32_t c = 0; c < history->command_count; c++) {
         const struct command_record *command = &history->commands[c];
         if (command->type == COMMAND_SET && command->value != NAMES_NONE) {
-            several[command->value] |= causality->setters[command->value] != HISTORY_NONE;
-            causality->setters[command->value] = several[command->value] ? HISTORY_NONE : c;
+            causality->setters[command->value] =
+                causality->setters[command->value] == HISTORY_NONE ? c : SEVERAL;
         }
     }
-    free(several);
 }
 
 /* Returns the command that the process delivered or read in this event, or HISTORY_NONE. */
@@ -97,9 +93,9 @@ static uint32_t causality_learnt(const struct causality *causality, const struct
         return HISTORY_NONE;
     }
     uint32_t setter = causality->setters[operation->value];
-    return setter != HISTORY_NONE && history->commands[setter].key == history->commands[event->command].key
-               ? setter
-               : HISTORY_NONE;
+    bool is_unique = setter != HISTORY_NONE && setter != SEVERAL;
+    return is_unique && history->commands[setter].key == history->commands[event->command].key ? setter
+                                                                                               : HISTORY_NONE;
 }
 
 /* ---- replay in causal order ---- */
@@ -166,8 +162,8 @@ static void leave(struct causal_walk *walk, uint32_t event)
     const uint32_t causes[] = {walk->before[event], cause_of(walk->causality, event)};
 
     for (size_t i = 0; i < 2; i++) {
-        if (causes[i] != HISTORY_NONE && walk->lowest[causes[i]] < walk->lowest[event]) {
-            walk->lowest[event] = walk->lowest[causes[i]];
+        if (causes[i] != HISTORY_NONE) {
+            walk->lowest[event] = MIN(walk->lowest[event], walk->lowest[causes[i]]);
         }
     }
     walk->path_length--;

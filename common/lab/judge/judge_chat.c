@@ -63,8 +63,8 @@ static void read_volume(struct chat_copy *copy, const struct history *history)
     struct volume_change *changes = memory_new(history->event_count * sizeof *changes);
     size_t count = 0;
 
-    for (const struct process *log = history->processes; log < history->processes + history->process_count;
-         log++) {
+    for (size_t p = 0; p < history->process_count; p++) {
+        const struct process *log = &history->processes[p];
         uint32_t recover = HISTORY_NONE;
         for (size_t i = 0; i < log->event_count; i++) {
             const struct event *event = &history->events[log->events[i]];
@@ -134,11 +134,6 @@ static void compare_last_messages(struct judging *judging)
     judging_compare_keys(judging, command_of);
 }
 
-static bool is_server(const struct history *history, const struct process *process)
-{
-    return process->role == ROLE_REPLICA && text_is(history_text(history, process->role_name), "server");
-}
-
 bool judging_read_chat(struct judging *judging)
 {
     const struct history *history = judging->history;
@@ -147,11 +142,11 @@ bool judging_read_chat(struct judging *judging)
 
     judging->copies = memory_new(history->process_count * sizeof *judging->copies);
     for (uint32_t p = 0; p < history->process_count; p++) {
-        judging->shared |= is_server(history, &history->processes[p]) && history->processes[p].on_volume;
-        has_changes |= is_server(history, &history->processes[p]) && history->processes[p].delivery_count > 0;
+        judging->shared |= history->processes[p].is_server && history->processes[p].on_volume;
+        has_changes |= history->processes[p].is_server && history->processes[p].delivery_count > 0;
     }
     for (uint32_t p = 0; p < history->process_count && !judging->shared; p++) {
-        if (is_server(history, &history->processes[p])) {
+        if (history->processes[p].is_server) {
             add_copy(judging, p, process_is_up(&history->processes[p]));
         }
     }
@@ -220,7 +215,7 @@ static bool ends_before(const struct history *history, const struct chat_copy *s
            log->last_us < line->wall_us + history_slack(history, server->process, line->process);
 }
 
-/* Returns true if the group still runs and a server that is up has the command, so the others may yet copy it. */
+/* Returns true if the group still runs and a correct server has the command, so the others may yet copy it. */
 static bool may_be_copied(const struct judging *judging, uint32_t command)
 {
     for (size_t i = 0; judging->history->running && i < judging->copy_count; i++) {

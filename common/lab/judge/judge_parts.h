@@ -14,7 +14,10 @@
 struct judging {
     const struct history *history;
     struct judgement *judgement;
-    bool ambiguous;           /* commands without a uuid have equal content */
+    const struct command_record *senderless; /* the first command whose sender has no log, or NULL */
+    bool lacks_send;                         /* some command has no send line */
+    bool nodes_send;                         /* some sender is a node, not a client */
+    bool ambiguous;                          /* commands without a uuid have equal content */
     bool *in_transit;         /* by key: a SET of it may still reach a replica; filled by judge_delivery */
     bool *open;               /* by process: its log may lack a SET; filled by judge_delivery */
     struct chat_copy *copies; /* the final data of the chat's servers; filled by judging_read_chat */

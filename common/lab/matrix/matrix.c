@@ -11,23 +11,23 @@
 /* ---- columns ---- */
 
 static const struct matrix_column {
-    enum guarantee guarantee; /* GUARANTEE_COUNT if drills measure it */
+    enum run_kind kind;       /* of the runs that measure it */
+    enum guarantee guarantee; /* only for RUN_NETWORK */
     const char *head;         /* NULL: it appears below the table */
     const char *title, *name; /* NULL: those of the guarantee */
-} matrix_columns[PROMISE_COUNT] = {[PROMISE_DELIVERY] = {GUARANTEE_DELIVERY, N_("deliv-\nery")},
-                                   [PROMISE_NO_DUPLICATES] = {GUARANTEE_NO_DUPLICATES, N_("no du-\nplicate")},
-                                   [PROMISE_FIFO] = {GUARANTEE_FIFO, N_("FIFO\n")},
-                                   [PROMISE_CAUSAL] = {GUARANTEE_CAUSAL, N_("causal\norder")},
-                                   [PROMISE_TOTAL] = {GUARANTEE_TOTAL, N_("total\norder")},
-                                   [PROMISE_CONVERGENCE] = {GUARANTEE_CONVERGENCE, N_("conver-\ngence")},
-                                   [PROMISE_LINEARIZABLE] = {GUARANTEE_LINEARIZABLE, N_("linear.\nreads")},
-                                   [PROMISE_NODE] = {GUARANTEE_COUNT, N_("surv.\na node"),
-                                                     N_("survives a node"), "survives_node"},
-                                   [PROMISE_COORDINATOR] = {GUARANTEE_COUNT, N_("surv.\ncoord."),
-                                                            N_("survives the coordinator"),
-                                                            "survives_coordinator"},
-                                   [PROMISE_NO_CREATION] = {.guarantee = GUARANTEE_NO_CREATION},
-                                   [PROMISE_GAP_FREE] = {.guarantee = GUARANTEE_GAP_FREE}};
+} matrix_columns[PROMISE_COUNT] = {
+    [PROMISE_DELIVERY] = {RUN_NETWORK, GUARANTEE_DELIVERY, N_("deliv-\nery")},
+    [PROMISE_NO_DUPLICATES] = {RUN_NETWORK, GUARANTEE_NO_DUPLICATES, N_("no du-\nplicate")},
+    [PROMISE_FIFO] = {RUN_NETWORK, GUARANTEE_FIFO, N_("FIFO\n")},
+    [PROMISE_CAUSAL] = {RUN_NETWORK, GUARANTEE_CAUSAL, N_("causal\norder")},
+    [PROMISE_TOTAL] = {RUN_NETWORK, GUARANTEE_TOTAL, N_("total\norder")},
+    [PROMISE_CONVERGENCE] = {RUN_NETWORK, GUARANTEE_CONVERGENCE, N_("conver-\ngence")},
+    [PROMISE_LINEARIZABLE] = {RUN_NETWORK, GUARANTEE_LINEARIZABLE, N_("linear.\nreads")},
+    [PROMISE_NODE] = {RUN_NODE, GUARANTEE_COUNT, N_("surv.\na node"), N_("survives a node"), "survives_node"},
+    [PROMISE_COORDINATOR] = {RUN_COORDINATOR, GUARANTEE_COUNT, N_("surv.\ncoord."),
+                             N_("survives the coordinator"), "survives_coordinator"},
+    [PROMISE_NO_CREATION] = {RUN_NETWORK, GUARANTEE_NO_CREATION},
+    [PROMISE_GAP_FREE] = {RUN_NETWORK, GUARANTEE_GAP_FREE}};
 
 const char *promise_title(enum promise promise)
 {
@@ -501,16 +501,7 @@ static struct matrix_row *find_row(struct matrix *matrix, const char *part)
     return NULL;
 }
 
-/* The kind of run that measures a column. */
-static enum run_kind kind_of_column(enum promise column)
-{
-    if (column == PROMISE_NODE) {
-        return RUN_NODE;
-    }
-    return column == PROMISE_COORDINATOR ? RUN_COORDINATOR : RUN_NETWORK;
-}
-
-static void add(struct matrix_row *row, const struct run_options *run, const struct report *report)
+static void add_to_row(struct matrix_row *row, const struct run_options *run, const struct report *report)
 {
     enum run_kind kind = run_kind_of(run);
 
@@ -520,10 +511,10 @@ static void add(struct matrix_row *row, const struct run_options *run, const str
         add_price(row, report->history);
     }
     for (enum promise column = 0; column < PROMISE_COUNT; column++) {
-        if (kind_of_column(column) == kind && kind == RUN_NETWORK) {
+        if (matrix_columns[column].kind == kind && kind == RUN_NETWORK) {
             add_verdict(&row->cells[column], run, report,
                         &report->judgement->verdicts[matrix_columns[column].guarantee]);
-        } else if (kind_of_column(column) == kind) {
+        } else if (matrix_columns[column].kind == kind) {
             add_drill(&row->cells[column], run, report);
         }
     }
@@ -534,7 +525,7 @@ void matrix_add_failure(struct matrix *matrix, const struct run_options *run, co
     struct matrix_row *row = find_row(matrix, run->part);
 
     for (enum promise column = 0; row != NULL && column < PROMISE_COUNT; column++) {
-        if (kind_of_column(column) == run_kind_of(run)) {
+        if (matrix_columns[column].kind == run_kind_of(run)) {
             cell_add_failure(&row->cells[column], reason);
         }
     }
@@ -553,7 +544,7 @@ int matrix_add_run(struct matrix *matrix, const char *directory, struct error *e
     if (code == 0 && (row = find_row(matrix, run.part)) != NULL) {
         struct judgement judgement;
         judge(&history, &judgement);
-        add(row, &run, &(struct report){&history, &judgement, &sources});
+        add_to_row(row, &run, &(struct report){&history, &judgement, &sources});
         judgement_free(&judgement);
     }
     history_free(&history);
