@@ -1,7 +1,7 @@
 /* The history of a run, built from the logs of the nodes, the clients and the lab. Every verdict is based on it.
  *
- * Files may come in any order. Only the order of each node's lines matters, and that of the clients' single file,
- * which is real time.
+ * Files may come in any order. Two orders matter: that of each node's lines, and that of the lines in the clients'
+ * file, which is their order in real time.
  *
  * Processes, commands, events and texts are referred to by index. An absent index is HISTORY_NONE (NAMES_NONE for a
  * text), and an absent number is LOG_RECORD_NO_NUMBER. */
@@ -16,8 +16,8 @@
 #define HISTORY_PROBLEMS_MAX 16
 
 struct line_place {
-    uint32_t source; /* number of the file */
-    uint32_t number; /* from 1 */
+    uint32_t source; /* the index of the file */
+    uint32_t number; /* the line number, from 1 */
     uint64_t offset; /* bytes from the start of the file */
 };
 
@@ -30,17 +30,17 @@ enum event_kind {
     EVENT_FAULT,
     EVENT_STOP,
     EVENT_HOLD,
-    EVENT_DISCARD, /* of a repeated command */
+    EVENT_DISCARD, /* a node dropped a repeated command */
     EVENT_RECOVER,
-    EVENT_INVOKE, /* of clients */
-    EVENT_COMPLETE,
-    EVENT_KILL, /* of the lab */
+    EVENT_INVOKE,   /* a client began a request */
+    EVENT_COMPLETE, /* a client got its answer, or gave up */
+    EVENT_KILL,     /* the lab logs the kinds from here to EVENT_HEAL */
     EVENT_RESTART,
     EVENT_PAUSE,
     EVENT_RESUME,
     EVENT_PARTITION,
     EVENT_HEAL,
-    EVENT_REPLY, /* the store's verdicts ignore the following kinds */
+    EVENT_REPLY, /* the guarantees of the store ignore the kinds from here on */
     EVENT_CONNECT,
     EVENT_DISCONNECT,
     EVENT_ELECT,
@@ -48,8 +48,8 @@ enum event_kind {
     EVENT_GIVE_UP,
     EVENT_LEAVE,        /* a client leaves the critical section */
     EVENT_NETWORK,      /* new settings of the simulated network */
-    EVENT_CHAT_SEND,    /* the chat sent a message of any kind */
-    EVENT_CHAT_RECEIVE, /* the chat received one */
+    EVENT_CHAT_SEND,    /* a process of the chat sent a message */
+    EVENT_CHAT_RECEIVE, /* a process of the chat received a message */
     EVENT_CLOCK,        /* a step of Berkeley's algorithm */
     EVENT_KIND_COUNT
 };
@@ -60,8 +60,8 @@ struct event {
     uint32_t command;
     uint32_t variant;    /* in `variants`, if this line contradicts the command's first line */
     int64_t wall_us;     /* history_complete converts it to the common clock */
-    int64_t ordem_local; /* of deliver and stop */
-    int64_t seq, epoch;  /* of the command, or of the installed state */
+    int64_t ordem_local; /* the count of deliveries in a deliver or stop line */
+    int64_t seq, epoch;  /* the command's; in a recover line, the installed state's */
     struct line_place place;
     union { /* the details of some kinds */
         struct {
@@ -84,17 +84,17 @@ struct event {
 struct command_record {
     uint32_t sender, key, value; /* in `texts` */
     uint32_t first_event;
-    uint32_t delivery;       /* its first in any life, in the order of `lives` */
+    uint32_t delivery;       /* the first delivery in the first life that has one */
     uint32_t sender_process; /* absent if the sender has no log */
     uint32_t send_event;     /* a node's send, or a client's invoke */
     uint32_t send_index;     /* position among its sender's commands, from 1; 0 if not sent */
     uint32_t number_event;   /* the send that carries its seq, or a coordinator's send */
-    uint32_t seq_event;      /* the first receiver's line with its seq; a seq that was only sent is unused */
-    int64_t seq;             /* of that line */
+    uint32_t seq_event;      /* the first line, other than a send, that has its seq */
+    int64_t seq;             /* as `seq_event` logged it */
     uint32_t operation;      /* the client's request */
     int8_t type;             /* enum command_type, or -1 for another type */
     uint32_t type_name;      /* in `texts` */
-    bool unnamed;            /* identified only by its content */
+    bool unnamed;            /* it has no id, so only its content identifies it */
     bool at_sender;          /* some line in its sender's log mentions it */
     uint32_t sends;          /* the number of its send lines */
 };
@@ -113,7 +113,7 @@ struct operation {
     uint32_t command;
     uint32_t invoke, complete; /* events */
     enum operation_status status;
-    uint32_t value; /* that a GET read, in `texts` */
+    uint32_t value; /* the result of a GET, in `texts` */
     int64_t latency_us;
 };
 
@@ -121,7 +121,7 @@ struct operation {
 struct intervention {
     uint32_t event;
     uint32_t process; /* absent for a target without a log, such as RabbitMQ */
-    bool too_late;    /* a kill, pause or partition after the last line about any command */
+    bool too_late;    /* a kill, pause or partition that came after all commands had finished */
 };
 
 /* A reason to distrust a log, such as a gap. */
@@ -129,9 +129,9 @@ struct problem {
     char text[256];
 };
 
-/* A last line that is cut, as a kill leaves it. */
+/* The incomplete last line of a file. A kill can leave such a line. */
 struct tear {
-    uint32_t file; /* its name, in `texts` */
+    uint32_t file; /* the file's name, in `texts` */
     struct line_place place;
 };
 
@@ -140,16 +140,16 @@ struct transfer_record {
     uint32_t event;
     uint32_t message; /* in `messages` */
     uint32_t service; /* in `texts` */
-    uint32_t send;    /* of a receipt: the first send, in `transfers` */
+    uint32_t send;    /* for a receipt: the message's first send, in `transfers` */
     int64_t clock;    /* Lamport time */
 };
 
-/* A finished round of Berkeley's algorithm (with a bound), or one server's correction (without). */
+/* A line of Berkeley's algorithm: a finished round if it has `bound_ms`, else the correction of one server. */
 struct clock_record {
     uint32_t event;
     int64_t epoch, round;
     int64_t skew_ms;  /* the spread of the clocks before the round */
-    int64_t bound_ms; /* the largest spread allowed after it */
+    int64_t bound_ms; /* the largest spread that is allowed after the round */
     int64_t after_ms; /* the server's new offset from its machine's clock */
 };
 
@@ -160,14 +160,14 @@ enum process_role {
     ROLE_LAB
 };
 
-/* One life of a process, from one start to the next. Its memory ends with it. */
+/* One life (incarnation) of a process, from one start to the next. A restart loses the process's memory. */
 struct life {
     uint32_t process;
-    uint32_t number;        /* among those of its process, from 1 */
+    uint32_t number;        /* 1 for the first life of its process */
     const uint32_t *events; /* a part of the process's events */
     size_t event_count;
-    int64_t start_us, last_us; /* its first and its last line */
-    int64_t ready_us;          /* its ready line, else its first send or delivery; INT64_MAX if never ready */
+    int64_t start_us, last_us; /* the times of its first and its last line */
+    int64_t ready_us;          /* when it logged ready, else its first send or delivery; INT64_MAX if never */
     int64_t earliest_us;       /* the earliest time at which it may have been ready */
     bool left;                 /* it stopped properly */
     bool crashed;              /* it was killed, failed, or started again without a stop */
@@ -188,13 +188,13 @@ struct process {
     enum process_role role;
     bool is_server;   /* a chat server */
     bool on_volume;   /* a chat server on a shared volume */
-    bool subscribes;  /* a subscriber: it delivers, but is no replica */
+    bool subscribes;  /* a subscriber of the chat delivers messages, but is no replica */
     uint32_t source;  /* the file that its lines come from */
     uint32_t machine; /* in `texts` */
     uint32_t clock;   /* times of processes with the same clock compare exactly */
-    int64_t early_us; /* the true time may be this much earlier than its corrected times */
-    int64_t late_us;  /* or this much later */
-    uint32_t *events; /* its own, in the order of its log; owned */
+    int64_t early_us; /* its events may have happened this much earlier than their times say */
+    int64_t late_us;  /* they may also have happened this much later */
+    uint32_t *events; /* in the order of its log; owned */
     size_t event_count, event_capacity;
     uint32_t send_count;
     size_t delivery_count;
@@ -206,13 +206,13 @@ struct process {
     int64_t latest_us;        /* the highest time in its log */
     int64_t set_back_us;      /* the largest backward step of its clock */
     int64_t last_ordem_local; /* in its current life */
-    int64_t counted_us;       /* the time of that line */
+    int64_t counted_us;       /* the time of the delivery that has `last_ordem_local` */
     uint64_t dropped;         /* datagrams that its kernel dropped because the buffer was full */
     bool cut;                 /* its log may lack deliveries */
 
     /* Only replicas and coordinators have lives. */
     struct life *lives, *last_life;
-    int64_t ready_us, earliest_us; /* the lowest of all its lives */
+    int64_t ready_us, earliest_us; /* the minimum over its lives */
     int64_t installed;             /* the highest seq up to which a life installed a state, or -1 */
     uint32_t life_count;
     bool has_crashed; /* in any life */
@@ -227,18 +227,18 @@ struct history {
     size_t event_count, event_capacity;
     struct command_record *commands;
     size_t command_count, command_capacity;
-    struct command_record *variants; /* commands as contradicting lines (`first_event`) logged them */
+    struct command_record *variants; /* a command's fields in each line that contradicts its first line */
     size_t variant_count, variant_capacity;
-    struct numbered *numbered; /* the commands that have a seq, in that order; made by history_complete */
+    struct numbered *numbered; /* the commands that have a seq, sorted by it */
     size_t numbered_count;
     struct process *processes;
     size_t process_count, process_capacity;
-    struct life *lives; /* of replicas and coordinators, by process; made by history_complete */
+    struct life *lives; /* sorted by process, then by time */
     size_t life_count, life_capacity;
     struct operation *operations; /* in the order of their invocations */
     size_t operation_count, operation_capacity;
     bool operations_unclear; /* the clients' lines are incomplete, or in several files */
-    bool operations_merged; /* their lines were merged from several logs: only their times show their order */
+    bool operations_merged;  /* several clients' logs were joined, so only times show the order of lines */
     struct intervention *interventions;
     size_t intervention_count, intervention_capacity;
     uint32_t *renumberings; /* events that give their command another seq than its `seq_event` */
@@ -254,22 +254,23 @@ struct history {
     size_t tear_count, tear_capacity;
     struct problem *problems;
     size_t problem_count, problem_capacity;
-    bool running; /* the group has not stopped: history_complete detects it, or the caller sets it before */
-    bool trusted; /* set by a caller that produced the logs itself and knows that no line was lost */
-    bool incomplete;           /* lines are missing */
-    bool logs_ready;           /* some process logged a ready event */
-    bool by_pattern;           /* some line was read with --lines */
-    bool has_copies;           /* a deliver line occurred twice and was counted once */
-    uint64_t further_problems; /* above HISTORY_PROBLEMS_MAX they are only counted */
+    bool running;    /* the group still runs; set by the caller, or by history_complete */
+    bool trusted;    /* set by a caller that produced the logs itself and knows that no line was lost */
+    bool incomplete; /* lines are missing */
+    bool logs_ready; /* some process logged a ready event */
+    bool by_pattern; /* some line was read with --lines */
+    bool has_copies; /* a deliver line occurred twice and was counted once */
+    uint64_t further_problems; /* problems beyond HISTORY_PROBLEMS_MAX are only counted */
     uint64_t lines;            /* records added */
     uint64_t fault_count;
     uint64_t counted_messages; /* messages that stop lines count, because they are not logged one by one */
 };
 
-/* The runs in files that contain several, because LOG_FILE appends. */
+/* LOG_FILE appends, so a file may contain several runs. This structure says where each run begins. */
 struct history_runs {
     size_t count, sources;
-    struct line_place *starts; /* first lines, by run and source; offset UINT64_MAX for none; owned */
+    struct line_place
+        *starts; /* by run and file: the first line; offset UINT64_MAX if there is none; owned */
 };
 
 /* ---- building a history ---- */
@@ -283,7 +284,7 @@ void history_complete(struct history *history);
 /* One step of history_complete: converts all times to one clock, as far as the messages allow. */
 void history_set_clocks(struct history *history);
 
-/* Records a reason to distrust a log. `missing_deliveries` means that lines are lost. */
+/* Records a reason to distrust a log. With `missing_deliveries`, it also marks the process's log as cut. */
 void history_add_problem(struct history *history, uint32_t process, bool missing_deliveries,
                          const char *format, ...) __attribute__((format(printf, 4, 5)));
 
@@ -326,13 +327,13 @@ static inline uint32_t history_find_process(const struct history *history, uint3
     return names_find(&history->process_names, history_text(history, name));
 }
 
-/* Returns true for a replica that is up in the end and has a whole log. */
+/* Returns true for a replica whose last life did not crash and whose log is complete. */
 static inline bool process_is_up(const struct process *process)
 {
     return process->role == ROLE_REPLICA && !process->cut && !process->last_life->crashed;
 }
 
-/* Returns true if such a replica also became ready. judge.h defines the duties of a correct process. */
+/* Returns true for a replica that is up and became ready. judge.h defines the duties of a correct process. */
 static inline bool process_is_correct(const struct history *history, uint32_t process)
 {
     return process_is_up(&history->processes[process]) &&
@@ -345,7 +346,7 @@ int64_t history_slack(const struct history *history, uint32_t earlier, uint32_t 
 
 /* ---- events ---- */
 
-/* "start", "ready", …: as the log names it. */
+/* The name of the event in a log: "start", "ready", …. */
 const char *event_kind_name(enum event_kind kind);
 
 static inline bool event_is_intervention(const struct event *event)
@@ -367,8 +368,8 @@ int history_compare_events(const void *one, const void *other);
 /* Returns true if the clocks prove that one event came before the other. */
 bool history_is_before(const struct history *history, uint32_t earlier, uint32_t later);
 
-/* Returns true if two events of one process are copies of one line. Deliveries without `ordem_local` never are: a
- * process may deliver a command twice at the same time. */
+/* Returns true if two events of one process are copies of one line. Deliveries without `ordem_local` are never copies:
+ * a process may deliver a command twice at the same time. */
 bool history_is_copy(const struct history *history, uint32_t one, uint32_t other);
 
 /* The life that an event belongs to; NULL for an event of a client or of the lab. */
@@ -428,7 +429,7 @@ static inline uint32_t life_position(const struct life *life, uint32_t command)
     return at < life->span ? life->positions[at] : NOT_DELIVERED;
 }
 
-/* The command at such a position. */
+/* The command that the life delivered at this position. */
 static inline uint32_t life_command(const struct history *history, const struct life *life, uint32_t position)
 {
     return history->events[life->deliveries[position - 1]].command;

@@ -10,7 +10,7 @@
 
 static const struct {
     const char *name;
-    enum process_role role; /* that logs it; ROLE_REPLICA includes coordinators */
+    enum process_role role; /* the role that logs this kind; ROLE_REPLICA includes coordinators */
     bool about_command;
 } kinds[EVENT_KIND_COUNT] = {
     [EVENT_START] = {"start", ROLE_REPLICA, false},
@@ -172,7 +172,7 @@ static void count_delivery(struct history *history, struct process *process, con
     process->delivery_count++;
     process->logs_seq |= line->seq != LOG_RECORD_NO_NUMBER;
     if (line->ordem_local == LOG_RECORD_NO_NUMBER) {
-        if (process->last_ordem_local > 0) { /* other programs need not count at all */
+        if (process->last_ordem_local > 0) { /* other programs may log no ordem_local at all */
             report_count(history, line, false, N_("has a delivery without its number"));
         }
         return;
@@ -201,8 +201,8 @@ static int8_t type_of(struct text name)
     return -1;
 }
 
-/* Returns the number of a field's text in this line. The first line that has the field sets `*known`, and a line
- * without the field takes that value. */
+/* Returns the index in `texts` of a command's field in this line. The first line that has the field sets `*known`.
+ * A line without the field gets `*known`. */
 static uint32_t merge_field(struct history *history, uint32_t *known, struct text logged)
 {
     if (*known == NAMES_NONE) {
@@ -341,7 +341,7 @@ static void add_line(struct history *history, uint32_t writer, const struct log_
                            .place = place};
     *memory_add(process->events, process->event_count, process->event_capacity) = event;
     if (kind == EVENT_COMPLETE || (kind == EVENT_REPLY && history_is_of(history, PART_CHAT))) {
-        line->command = names_find(&history->uuids, record->message_uuid); /* its value is only the result */
+        line->command = names_find(&history->uuids, record->message_uuid); /* `value` is a result here */
     } else if (kinds[kind].about_command) {
         add_command(history, record, event);
     }
@@ -376,7 +376,7 @@ static void add_line(struct history *history, uint32_t writer, const struct log_
         add_recover(history, process, record, line);
         break;
     case EVENT_ELECT:
-        if (text_is(record->state, "leads")) { /* not while it takes over */
+        if (text_is(record->state, "leads")) { /* it has finished its takeover */
             *memory_add(history->elections, history->election_count, history->election_capacity) = event;
         }
         break;
@@ -444,7 +444,7 @@ static bool names_no_command(const struct log_record *record)
            text_is_one_of(record->event, "send deliver");
 }
 
-/* Reports the lines which show that others are missing. */
+/* Reports a problem if this line shows that other lines are missing. */
 static void check_for_gaps(struct history *history, uint32_t writer, const struct log_record *record,
                            uint32_t line)
 {

@@ -1,7 +1,7 @@
 /* Estimates the offsets between the clocks of several machines.
  *
  * A message arrives after it was sent. So the smallest apparent delay from i to j is the most that j's clock can be
- * ahead of i's, and the messages from j to i give the least (Cristian 1989). A clock is corrected only if zero lies
+ * ahead of i's. The messages from j to i give a lower bound (Cristian 1989). A clock is corrected only if zero lies
  * outside these bounds: slow messages prove nothing. All times are converted to the clock that agrees with most
  * others, and each process keeps its remaining uncertainty.
  *
@@ -18,12 +18,12 @@
 #define REPORTED_US  100000             /* smaller offsets are not reported */
 #define UNBOUNDED_US (INT64_C(1) << 50) /* 35 years: a message may take any time */
 #define UNKNOWN      (INT64_MAX / 4)
-#define CLOCKS_MAX   512 /* the matrix then takes 2 MiB */
+#define CLOCKS_MAX   512 /* `ahead_max` then takes 2 MiB */
 
 struct clock {
-    uint32_t first;      /* of its processes */
+    uint32_t first;      /* the first process that uses this clock */
     bool linked;         /* its offset is known */
-    int64_t ahead;       /* of the reference clock, in microseconds */
+    int64_t ahead;       /* its offset from the reference clock, in microseconds */
     int64_t early, late; /* the uncertainty that remains after the correction */
     int64_t set_back;    /* its largest backward step */
 };
@@ -37,7 +37,7 @@ struct machine_clocks {
 
 /* ---- which process has which clock ---- */
 
-/* Processes without `machine` share one clock, unless `apart` is set. Then only the clients in one file do, because one
+/* Processes without `machine` share one clock. With `apart`, only the clients in one file share theirs, because one
  * process logs for all of them. */
 static bool share_clock(const struct process *a, const struct process *b, bool apart)
 {
@@ -63,7 +63,7 @@ static void assign(struct machine_clocks *clocks, bool apart)
     }
 }
 
-/* If the logs name only one machine, the lab and its clients, which name none, ran on it too. */
+/* The lab and its clients log no machine. If the other logs name only one, all processes ran on that machine. */
 static void join_unnamed(struct machine_clocks *clocks)
 {
     struct process *processes = clocks->history->processes;
@@ -90,7 +90,7 @@ static void take_bound(struct machine_clocks *clocks, uint32_t sent, uint32_t ar
     *bound = MIN(*bound, apparent);
 }
 
-/* Takes a bound from every pair of lines whose order is known. */
+/* Fills `ahead_max` from every pair of lines whose order is known. */
 static void measure(struct machine_clocks *clocks)
 {
     const struct history *history = clocks->history;

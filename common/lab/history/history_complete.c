@@ -74,7 +74,7 @@ static void add_life(struct history *history, uint32_t process, size_t first, si
     *memory_add(history->lives, history->life_count, history->life_capacity) = life;
 }
 
-/* Covers the fields that history_is_copy compares. */
+/* Copies of a line (history_is_copy) have the same hash. */
 static uint64_t hash_of(const struct event *event)
 {
     uint64_t hash = (uint64_t)event->wall_us * 31 + event->command;
@@ -94,7 +94,7 @@ static void drop_copies(struct history *history, struct process *log)
         const struct event *event = &history->events[number];
         bool uncounted = event->kind == EVENT_DELIVER && event->ordem_local == LOG_RECORD_NO_NUMBER;
         if (uncounted || event->kind == EVENT_CHAT_SEND || event->kind == EVENT_CHAT_RECEIVE) {
-            log->events[kept++] = number; /* several may happen at one time */
+            log->events[kept++] = number; /* equal lines of these kinds can be different events */
             continue;
         }
         size_t place = hash_of(event) % room;
@@ -114,7 +114,7 @@ static void drop_copies(struct history *history, struct process *log)
 }
 
 /* Returns true if a delivery reuses an `ordem_local` of the current life: the process restarted without a start
- * line. If it logs other starts, its log is cut. `counted` holds its deliveries by their numbers. */
+ * line. If the process logs other starts, its log is cut. `counted` maps each `ordem_local` to its last delivery. */
 static bool restarts_unlogged(struct history *history, struct process *log, uint32_t *counted, size_t room,
                               uint32_t first, uint32_t number)
 {
@@ -235,7 +235,8 @@ static void find_lives(struct history *history)
             split_into_lives(history, p);
         }
     }
-    for (size_t i = 0; i < history->life_count; i++) { /* the array no longer moves */
+    for (size_t i = 0; i < history->life_count;
+         i++) { /* pointers are safe now: the array has its final size */
         struct process *process = &history->processes[history->lives[i].process];
         process->last_life = &history->lives[i];
         process->lives = process->lives != NULL ? process->lives : process->last_life;
@@ -280,9 +281,9 @@ static void check_tears(struct history *history)
     }
 }
 
-/* Returns a client's line that shows that several logs were merged, or NULL: it is older than another client's line
- * above it. In a file of clients alone only first lines count, because the threads of one process may log slightly out
- * of order. */
+/* Returns a client's line that is older than another client's line above it, or NULL. Such a line shows that several
+ * logs were joined. If the file has no nodes, only each client's first line counts: the threads of one process may log
+ * slightly out of order. */
 static const struct event *find_merged_line(const struct history *history, uint32_t source)
 {
     const struct event *above = NULL;
@@ -317,7 +318,7 @@ static bool has_one_clock(const struct history *history)
         }
         named |= history->processes[p].machine != NAMES_NONE;
     }
-    for (size_t i = 0; i < history->operation_count; i++) { /* a step too small for `set_back_us` */
+    for (size_t i = 0; i < history->operation_count; i++) { /* finds steps that `set_back_us` ignores */
         const struct operation *operation = &history->operations[i];
         if (operation->complete != HISTORY_NONE &&
             history_time(history, operation->complete) < history_time(history, operation->invoke)) {
@@ -414,8 +415,8 @@ static bool is_in_own_name(const struct history *history, uint32_t event)
     return history->processes[line->process].name == history->commands[line->command].sender;
 }
 
-/* Chooses one send for each command: the first, and preferably one of the named sender. A coordinator only passes a
- * command on. A client that names itself is the sender, as in Paxos. */
+/* Chooses each command's send: the first of the sender that the command names, else the first of any other process.
+ * A coordinator's send only forwards the command. In Paxos the command names a client, whose invoke is the send. */
 static void find_sends(struct history *history)
 {
     for (uint32_t number = 0; number < history->event_count; number++) {
@@ -447,8 +448,8 @@ static void find_sends(struct history *history)
     }
 }
 
-/* For each send, the first send of the same command in the sender's next life that has one. Returns NULL if no command
- * was sent again after a restart. The caller frees the array. */
+/* Maps each send to its retry: the next send of the same command in a later life of the sender. Returns NULL if no
+ * command was sent again after a restart. The caller frees the array. */
 static uint32_t *find_retries(const struct history *history)
 {
     uint32_t *retries = NULL;
@@ -487,8 +488,8 @@ static void drop_late_retries(const struct history *history, uint32_t *retries)
     }
 }
 
-/* Moves the command to a later attempt if a command that its sender sent after it came first. `latest` has each
- * sender's last send so far. Returns true if it moved. */
+/* Call it for commands in the order of their delivery. If a later send of the same sender was delivered before this
+ * command, a retry becomes the command's send. `latest` has each sender's last send so far. Returns true on a change. */
 static bool move_to_retry(struct history *history, uint32_t command, uint32_t *latest,
                           const uint32_t *retries)
 {
@@ -569,8 +570,8 @@ static void match_transfers(struct history *history)
     free(first);
 }
 
-/* The group still runs if a node that logged its start is up at the end of its log, and either no node has stopped, or
- * this node handled a command after the last stop. Any other log without a stop was cut. */
+/* The group still runs if some node has started, and has neither stopped nor crashed. If other nodes have stopped, this
+ * node must have handled a command after the last stop. Otherwise its log was only cut. */
 static bool is_running(const struct history *history)
 {
     int64_t stopped_us = INT64_MIN;
@@ -612,7 +613,7 @@ static void mark_late_interventions(struct history *history)
     }
 }
 
-/* Returns true if two senders begin with the same seq. Each then counts its own messages. */
+/* Returns true if two senders begin with the same seq. The seq is then a counter of each sender, not a total order. */
 static bool senders_count_alone(const struct history *history)
 {
     const struct command_record *lowest = NULL;

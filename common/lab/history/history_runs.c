@@ -5,15 +5,15 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* Lives that belong together, because they know the same commands or overlap in time. */
+/* Lives of one run: their logs mention the same commands, or they overlap in time. */
 struct life_group {
     int64_t start_us;
-    uint32_t number; /* its first life */
+    uint32_t number; /* the index of its first life */
     int64_t last_us;
     int64_t first_seq, last_seq; /* INT64_MAX and 0 without seqs */
     bool recovers;               /* it installed the state of an earlier group */
     bool open;                   /* one of its lives has no known end */
-    bool acted;                  /* it knows a command */
+    bool acted;                  /* one of its lines mentions a command */
 };
 
 struct grouping {
@@ -21,7 +21,7 @@ struct grouping {
     struct life_group *groups; /* sorted by their starts */
     size_t count;
     uint32_t *joined_to; /* by life: a union-find forest, in which a root is the first life of its group */
-    size_t *run_of;      /* by such a root */
+    size_t *run_of;      /* by root: the run of its group */
     int64_t *start_us;   /* by run */
 };
 
@@ -36,7 +36,7 @@ static uint32_t find_root(const struct grouping *grouping, uint32_t life)
     return life;
 }
 
-/* Lives that know the same command belong together. */
+/* Joins the lives whose logs mention the same command. */
 static void join_by_commands(struct grouping *grouping)
 {
     const struct history *history = grouping->history;
@@ -174,7 +174,7 @@ static bool may_hold_several(const struct history *history)
     return again;
 }
 
-/* Moves the start of `run`, and of all earlier runs, up to this line if it lies before them. */
+/* This line belongs to `run`. So that run and all earlier ones begin at this line at the latest. */
 static void note_line(struct history_runs *runs, size_t run, struct line_place place)
 {
     for (size_t i = 0; i <= run; i++) {

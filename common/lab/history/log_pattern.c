@@ -11,7 +11,7 @@
 #include <pcre2.h>
 
 #define PATTERNS_MAX    32
-#define STEPS_MAX       100000000 /* for one line and a user's pattern, whose first failure ends the reading */
+#define STEPS_MAX       100000000 /* for a user's pattern on one line; exceeding it ends the reading */
 #define KNOWN_STEPS_MAX 1000000
 #define STACK_MAX       (256 * 1024 * 1024) /* bytes; only the pages in use are allocated */
 #define OPTIONS         (PCRE2_UTF | PCRE2_UCP | PCRE2_DUPNAMES)
@@ -231,7 +231,7 @@ static void name_command(struct log_line_reader *reader, struct text seq, struct
         return;
     }
     buffer_clear(&reader->name);
-    buffer_reserve(&reader->name, 1); /* an empty name is a name, too */
+    buffer_reserve(&reader->name, 1); /* an empty id must not be NULL */
     if (groups & BY_SENDER) {
         add_to_name(&reader->name, record->sender_id);
     }
@@ -271,7 +271,7 @@ static enum log_line_kind fill(struct log_line_reader *reader, const struct line
     if (record->command_type.bytes == NULL && record->value.bytes != NULL) {
         record->command_type = text_of("SET");
     }
-    /* With a uuid the history finds the sender by the send line, also if other nodes relay the command. */
+    /* A uuid lets the history find the sender from the send lines, even if other nodes relay the command. */
     bool has_uuid = record->message_uuid.bytes != NULL && !(reader->ignored & BY_UUID);
     if (!has_uuid && record->sender_id.bytes == NULL && !(reader->ignored & BY_SENDER) &&
         text_is(record->event, "send")) {
@@ -316,7 +316,7 @@ int log_patterns_refuse(const struct log_line_reader *reader, const char *file, 
 /* The furthest point of a pattern that a match reached. */
 struct mismatch {
     size_t in_pattern;
-    struct text rest; /* of the line at that point */
+    struct text rest; /* the part of the line that was not matched yet */
     unsigned steps;
 };
 

@@ -139,8 +139,8 @@ static void put_value(struct conversion *log, struct text value, size_t number)
 /* An object that is being collected, without white space. */
 struct spread_value {
     struct buffer text;
-    size_t depth, number; /* of brackets; of the line that it began on */
-    char quote;           /* that opened the current string; 0 outside of strings */
+    size_t depth, number; /* the open brackets; the number of its first line */
+    char quote;           /* the character that opened the current string; 0 outside of strings */
     bool escaped;
 };
 
@@ -190,7 +190,7 @@ static void put_values(struct conversion *log)
 
 /* ---- lines that a terminal has broken ---- */
 
-/* Returns true if the line parses and has its whole UUID, which the text form puts last. */
+/* Returns true if the line parses and its UUID is complete. The text form puts the UUID last. */
 static bool is_whole(struct log_line_reader *reader, struct text line)
 {
     struct log_record record;
@@ -395,7 +395,7 @@ static void put_utf8(FILE *out, uint32_t character)
 static void decode_utf16(struct conversion *log)
 {
     bool big_endian = encoding_of(log->start) == ENCODING_UTF16_BIG;
-    uint32_t high = 0; /* the first half of a pair */
+    uint32_t high = 0; /* the first half of a surrogate pair */
     int first;
     int second;
 
@@ -410,7 +410,7 @@ static void decode_utf16(struct conversion *log)
             put_utf8(log->out, 0xFFFD);
         }
         high = unit >= 0xD800 && unit < 0xDC00 ? unit : 0;
-        if (high == 0 && unit != 0xFEFF) { /* the byte-order mark */
+        if (high == 0 && unit != 0xFEFF) { /* skips the byte-order mark */
             put_utf8(log->out, unit >= 0xDC00 && unit < 0xE000 ? 0xFFFD : unit);
         }
     }

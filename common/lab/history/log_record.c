@@ -13,8 +13,8 @@
 /* ---- fields ---- */
 
 #define NODE_NAME_MAX      64                 /* bytes */
-#define ZEROS_MAX          20                 /* a number that needs more is written with an exponent */
-#define CLOCK_AFTER_MAX_MS (INT64_C(1) << 60) /* differences cannot overflow */
+#define ZEROS_MAX          20                 /* a number with more zeros is written with an exponent */
+#define CLOCK_AFTER_MAX_MS (INT64_C(1) << 60) /* so that differences cannot overflow */
 
 #define FIELD(member) {#member, sizeof #member - 1}, offsetof(struct log_record, member)
 
@@ -237,7 +237,7 @@ enum log_line_kind log_record_check(struct log_line_reader *reader, struct log_r
     return LOG_LINE_DAMAGED;
 }
 
-/* Returns the first member that has one of these names, which spaces separate. */
+/* Returns the value of the first member that has one of the space-separated `names`. */
 static struct text find_alias(const struct json_object *object, const char *names)
 {
     for (size_t i = 0; i < object->count; i++) {
@@ -266,7 +266,8 @@ static struct text find_time(struct text prefix)
     return (struct text){0};
 }
 
-/* Looks for "ts", "node" and "event" under other names. Returns false if one is missing, with a flaw if only one is. */
+/* Looks for "ts", "node" and "event" under other names. Returns false if any is missing. If exactly one is missing,
+ * `reader->flaw` names it. */
 static bool fill_from_aliases(struct log_line_reader *reader, struct text prefix, struct log_record *record)
 {
     record->ts =
@@ -334,7 +335,7 @@ static struct text join_pieces(struct buffer *out, struct text line)
 {
     size_t at = 0;
 
-    while (at < 200 && !is_docker_time(line.bytes + at)) { /* behind Compose's name of the container */
+    while (at < 200 && !is_docker_time(line.bytes + at)) { /* skips the container's name that Compose adds */
         at++;
     }
     if (line.length <= DOCKER_PIECE + 200 + DOCKER_TIME_LENGTH || at == 200) {
@@ -570,7 +571,7 @@ static const char *word_before(struct text line, const char *end)
 static enum log_line_kind read_pairs(struct log_line_reader *reader, struct text line, const char *equals,
                                      struct log_record *record)
 {
-    const char *time = find(line, ":time="); /* behind the prefix of grep */
+    const char *time = find(line, ":time="); /* grep puts "FILE:" in front */
     const char *pairs = time != NULL && time < equals ? time + 1 : word_before(line, equals);
     struct text prefix = text_trim((struct text){line.bytes, (size_t)(pairs - line.bytes)});
 

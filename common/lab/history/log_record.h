@@ -13,7 +13,7 @@ struct log_record {
     int64_t wall_us; /* `ts`, parsed */
     struct text message_uuid, sender_id, command_type, key, value;
     bool unnamed;    /* `message_uuid` was made from the content, and may not be unique */
-    bool by_pattern; /* from --lines: `seq` may be the sender's own counter */
+    bool by_pattern; /* a pattern read the line, so `seq` may be the sender's own counter */
     struct text part, role, fault, reason, from;
     struct text message;
     struct text machine;
@@ -37,15 +37,15 @@ struct log_line_reader {
     const struct log_patterns *patterns; /* for lines of other programs; NULL for none; not owned */
     char file[64]; /* the file's name without its extension: the default name of a node */
     struct json_object object;
-    struct buffer joined;  /* without Docker's times inside it */
-    struct buffer cleaned; /* without escape sequences */
-    struct buffer json;    /* a text line as JSON */
+    struct buffer joined;  /* the line without the times that Docker put inside it */
+    struct buffer cleaned; /* the line without escape sequences */
+    struct buffer json;    /* a line of another form, converted to JSON */
     struct buffer value;
-    struct buffer name; /* of a command without a uuid */
+    struct buffer name; /* the id that was made up for a command without a uuid */
     const char *flaw;   /* why the last line is no record, untranslated; NULL if no single cause is known */
     int pattern_error;  /* PCRE2's code if a pattern failed on the last line, else 0 */
-    unsigned present, absent; /* which of the groups uuid, sender and seq some line had, or lacked */
-    unsigned ignored;         /* those of them that must not identify commands */
+    unsigned present, absent; /* BY_* bits: the groups that some line had, and that some line lacked */
+    unsigned ignored;         /* BY_* bits: the groups that must not identify commands */
 };
 
 enum log_line_kind {
@@ -73,7 +73,7 @@ struct text log_skip_mark(struct text text);
 /* Takes the next line from `rest`, without its line break. Returns false if no complete line is left. */
 bool log_take_line(struct text *rest, struct text *line);
 
-/* Returns true if the line has the beginning of a record. */
+/* Returns true if a record begins in this line. The record may be incomplete. */
 bool log_line_begins(struct text line);
 
 void log_line_reader_free(struct log_line_reader *reader);

@@ -216,12 +216,12 @@ struct file_scan {
     struct history *history;
     struct log_line_reader reader;
     const char *name;
-    struct line_place place; /* of the next line */
+    struct line_place place; /* `number` is that of the last line read, `offset` that of the next */
     uint64_t damaged;
     uint32_t first_damaged; /* line number */
-    const char *flaw; /* of the first damaged line that has one, else of the first foreign line; or NULL */
+    const char *flaw;       /* the first known flaw, preferably of a damaged line; or NULL */
     uint32_t flawed_line;
-    bool flaw_damages;
+    bool flaw_damages;       /* `flaw` is that of a damaged line */
     int64_t last_us;         /* the time of the last record; 0 before the first */
     uint64_t later, earlier; /* records that are later, or earlier, than the one before */
     bool torn;               /* the previous line is cut, which is normal before a restart */
@@ -266,7 +266,7 @@ static void scan_line(struct file_scan *scan, struct text line)
     scan->place.offset += line.length + 1;
 }
 
-/* The last line lacks its line break: perhaps it was cut there. */
+/* Reads a last line that lacks its line break. If it does not parse, a kill may have cut it. */
 static void scan_last_line(struct file_scan *scan, struct text line)
 {
     scan_line(scan, line);
@@ -354,7 +354,7 @@ static void explain_foreign(const struct file_scan *scan, const struct log_sourc
                         _(why));
 }
 
-/* `empty`: the file should have had a record, and had none. */
+/* `empty` means that the file must be a log, but has no record. */
 static void report_problems(const struct file_scan *scan, const struct log_source *source, bool empty)
 {
     struct history *history = scan->history;
@@ -375,7 +375,7 @@ static void report_problems(const struct file_scan *scan, const struct log_sourc
     }
 }
 
-/* Returns true if different commands were sent as the first seq: each sender then counts for itself. */
+/* Returns true if different commands were sent with the first seq. The seq is then a counter of each sender. */
 static bool has_ambiguous_seq(const struct history *history)
 {
     for (size_t i = 0; history->by_pattern && i < history->variant_count; i++) {
@@ -469,7 +469,7 @@ int log_sources_read(struct log_sources *sources, struct history *history, struc
     const struct history empty = *history;
 
     order_files(sources);
-    for (;;) { /* read again if a group turns out to be missing in some lines: it cannot identify commands */
+    for (;;) { /* a group that some lines lack cannot identify commands: read again without it */
         unsigned ignored = sources->partial_groups;
         int code = log_sources_read_run(sources, &one, 0, history, error);
         if (code != 0 || sources->partial_groups == ignored) {

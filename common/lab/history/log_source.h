@@ -1,5 +1,5 @@
 /* Finds log files, reads them into a history, and fetches the lines that a verdict quotes. Standard input and
- * converted logs are kept in temporary files for that. */
+ * converted logs are kept in temporary files, so that their lines can be read again. */
 #ifndef ORDEM_LOG_SOURCE_H
 #define ORDEM_LOG_SOURCE_H
 
@@ -15,8 +15,8 @@ struct log_source {
     bool optional; /* found in a folder, with a name such as *.txt: it need not be a log */
     dev_t device;
     ino_t inode;
-    char node[64];    /* of its first record; may be empty */
-    int64_t first_us; /* the time of that record */
+    char node[64];    /* the node of its first record; may be empty */
+    int64_t first_us; /* the time of its first record */
 };
 
 /* Initialize with zeros. */
@@ -42,7 +42,7 @@ int log_sources_read_run(struct log_sources *sources, const struct history_runs 
 /* Replaces the content of `out` by the line at `place`, as UTF-8. It is empty if the file cannot be read. */
 void log_sources_line(const struct log_sources *sources, struct line_place place, struct buffer *out);
 
-/* The shortest end of the file's path that is unique, or "standard input". The source owns it. */
+/* The shortest suffix of the file's path that no other source has, or "standard input". The source owns the text. */
 const char *log_sources_name(const struct log_sources *sources, uint32_t source);
 
 void log_sources_free(struct log_sources *sources);

@@ -4,7 +4,7 @@
 
 #include "common/lab/history/history.h"
 
-/* An argument of a sentence: a function with its argument, or else a plain text. */
+/* An argument of a sentence. `tell` writes it from `number`; if `tell` is NULL, the argument is `text`. */
 struct thing {
     void (*tell)(struct buffer *story, const struct history *history, int64_t number);
     int64_t number;
@@ -28,18 +28,18 @@ struct thing {
 void tell_things(struct buffer *story, const struct history *history, const char *clause,
                  const struct thing *things);
 
-/* The name of a process, and of the process that logged an event. */
+/* Both append the name of a process. tell_writer takes the process that logged an event. */
 void tell_process(struct buffer *story, const struct history *history, int64_t process);
 void tell_writer(struct buffer *story, const struct history *history, int64_t event);
 
-/* "SET x="1"", "GET x", "PRINT". tell_logged takes the fields that the line of this event logged. */
+/* Both append a command: "SET x="1"", "GET x", "PRINT". tell_logged takes the fields from the line of an event. */
 void tell_command(struct buffer *story, const struct history *history, int64_t command);
 void tell_logged(struct buffer *story, const struct history *history, int64_t event);
 
 /* "number 7 (SET x="1")" */
 void tell_place(struct buffer *story, const struct history *history, int64_t event);
 
-/* An entry of `texts`. A value is cut where it is long, and a name is not. */
+/* Both append an entry of `texts`. tell_value shortens a long one. */
 void tell_value(struct buffer *story, const struct history *history, int64_t value);
 void tell_name(struct buffer *story, const struct history *history, int64_t text);
 

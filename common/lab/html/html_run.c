@@ -13,29 +13,29 @@
 #define BLOCK_EVENTS      32768
 #define EXACT_MAX         (INT64_C(1) << 53) /* a browser's numbers are doubles */
 #define TEXT_SHOWN        4096               /* bytes of a key, a value or a line that go into the report */
-#define LINES_SHOWN       50000              /* lines that go into the report as they are */
-#define KEYS_SHOWN        5000               /* keys whose values differ; again for the others */
+#define LINES_SHOWN       50000              /* log lines that the report quotes literally */
+#define KEYS_SHOWN        5000               /* differing keys, and as many agreeing keys */
 #define MARKS_SHOWN       20000              /* events that are drawn at every scale */
-#define COLUMNS_SHOWN     200                /* of the table of orders */
-#define OVERVIEW_BINS     1200               /* of one process */
+#define COLUMNS_SHOWN     200                /* columns in the table of orders */
+#define OVERVIEW_BINS     1200               /* bins for each process */
 #define OVERVIEW_NUMBERS  120000             /* bins of all processes together */
-#define OVERVIEW_BINS_FEW 60                 /* of one process, if there would be more in all */
-#define LATENCY_DECADES   8                  /* from 1 us to 100 s */
+#define OVERVIEW_BINS_FEW 60 /* bins for each process, if OVERVIEW_NUMBERS would be exceeded */
+#define LATENCY_DECADES   8  /* from 1 us to 100 s */
 #define LATENCY_BINS      (100 * LATENCY_DECADES)
 
 struct drawn_event {
-    uint32_t rank;  /* its place in the order of time */
+    uint32_t rank;  /* its position when the events are sorted by time */
     uint32_t cause; /* an event, or HISTORY_NONE */
-    uint32_t place; /* of a delivery, in its life, from 1 */
-    uint32_t life;  /* of a delivery, among the history's lives */
-    bool repeated;  /* a duplicate */
+    uint32_t place; /* for a delivery: its row in the table of orders, from 1 */
+    uint32_t life;  /* for a delivery: its index in `lives` */
+    bool repeated;  /* the message had arrived before */
     bool lost;      /* the message never arrived */
 };
 
 /* The deliveries of one life, a column in the table of orders. A command's place is its seq, if it has
  * one, so that a column that starts from an installed state lines up with the others. */
 struct order_column {
-    uint32_t last;   /* place; 0 for a life that delivered nothing */
+    uint32_t last;   /* the last place; 0 for a life that delivered nothing */
     bool comparable; /* it is a first life, or its places come from seq */
 };
 
@@ -51,9 +51,9 @@ struct html_run {
     struct drawn_event *drawn;                         /* by event; owned */
     uint32_t *order;                                   /* events in the order of time; owned */
     struct order_column *columns;                      /* by life; owned */
-    int64_t start_us, end_us;                          /* of its first and last event */
+    int64_t start_us, end_us;                          /* the times of the first and the last event */
     struct short_number *short_commands, *short_texts; /* by command; by text; owned */
-    size_t lines_wanted;                               /* the first LINES_SHOWN of them go into the report */
+    size_t lines_wanted; /* events without a command so far; the first LINES_SHOWN are quoted */
     struct buffer line;
 };
 
@@ -65,8 +65,8 @@ static uint32_t if_own(const struct history *history, uint32_t event, uint32_t p
     return event != HISTORY_NONE && history->events[event].process == process ? event : HISTORY_NONE;
 }
 
-/* Returns the earlier delivery at the node that was asked, or else the send. HISTORY_NONE if the line completes no open
- * request. */
+/* Returns the delivery at the node that was asked, if it came before the answer, or else the send. Returns HISTORY_NONE
+ * if the line completes no open request. */
 static uint32_t find_cause_of_answer(const struct history *history, uint32_t answer)
 {
     uint32_t number = history->events[answer].command;
@@ -81,8 +81,8 @@ static uint32_t find_cause_of_answer(const struct history *history, uint32_t ans
     return in_time ? delivery : history->commands[number].send_event;
 }
 
-/* Call for all events of one process, then for those of the next. `arrivals` and `losses` have the last such line of
- * each command. */
+/* Finds the cause of an event. Call it for all events of one process, then for those of the next. `arrivals` and `losses`
+ * have each command's last receive line and last loss. */
 static void trace_event(struct html_run *run, uint32_t number, uint32_t *arrivals, uint32_t *losses)
 {
     const struct history *history = run->history;
@@ -186,7 +186,7 @@ static struct text read_line(struct html_run *run, uint32_t event)
 
 /* ---- blocks of events ---- */
 
-/* A block stores events in columns, which compress well. 
+/* A block stores events in columns, which compress well.
  *
  *   counts    events, commands, texts
  *   columns   see enum column. Kind and flags are bytes; time and cause are distances. A, B and C hold a
@@ -226,7 +226,7 @@ enum column {
     COLUMN_COUNT
 };
 
-/* The bases of the differences, for one process. */
+/* The fields of a process's previous event. The block stores differences from them. */
 struct previous_event {
     int64_t line, seq, epoch, ordem_local, place;
 };
@@ -636,7 +636,7 @@ static void add_states(const struct html_run *run, cJSON *out)
 static uint32_t find_divergence(const struct html_run *run)
 {
     const struct history *history = run->history;
-    /* By place. A place exceeds a seq only by a count of deliveries. */
+    /* By place. No place is higher than the number of commands plus the number of deliveries. */
     uint32_t *command_at = names_new_none(history->command_count + history->event_count + 1);
     uint32_t divergence = 0;
 
@@ -673,7 +673,7 @@ static void add_orders(const struct html_run *run, cJSON *out)
 /* ---- the summary: latency ---- */
 
 struct latency_samples {
-    uint32_t bins[LATENCY_BINS]; /* of equal width in the logarithm, from 1 us */
+    uint32_t bins[LATENCY_BINS]; /* a logarithmic scale, from 1 us */
     uint64_t count;
     int64_t highest_us;
 };

@@ -284,7 +284,8 @@ static void doubt_if_incomplete(const struct judging *judging, unsigned needs, s
     }
 }
 
-/* A ✗ stays, unless commands cannot be told apart or no delivery is logged at all. */
+/* Turns ✓ into ? if the logs are incomplete. A ✗ becomes ? only if commands cannot be told apart, or if no
+ * delivery is logged at all. */
 static void apply_doubts(const struct judging *judging, enum guarantee guarantee)
 {
     const struct history *history = judging->history;
@@ -340,7 +341,7 @@ void judge(const struct history *history, struct judgement *judgement)
         }
     }
     judging_free_chat(&judging);
-    free(judging.open);
+    free(judging.may_lack_set);
     free(judging.in_transit);
 }
 

@@ -34,14 +34,14 @@ enum guarantee {
     GUARANTEE_GAP_FREE,      /* commands and seqs match one to one, and are delivered in sequence */
     GUARANTEE_LINEARIZABLE,  /* reads return what a single copy of the store would */
 
-    /* Of exercises. Add further guarantees of the store above this line. */
+    /* The guarantees of exercises. Add further guarantees of the store above this line. */
     GUARANTEE_EXCLUSION,     /* at most one client is in the critical section */
-    GUARANTEE_ENTRY,         /* every client that asks enters it */
+    GUARANTEE_ENTRY,         /* every client that asks enters the critical section */
     GUARANTEE_SAME_LEADER,   /* in the end all live nodes follow one leader */
-    GUARANTEE_HIGHEST_LEADS, /* that leader is the highest live node */
+    GUARANTEE_HIGHEST_LEADS, /* the leader is the highest live node */
     GUARANTEE_STORE_END,
 
-    /* Of the chat. */
+    /* The guarantees of the chat. */
     GUARANTEE_KEPT = GUARANTEE_STORE_END, /* every server ends with every acknowledged write */
     GUARANTEE_EQUAL,                      /* all servers end with the same changes in the same places */
     GUARANTEE_ONCE,                       /* a repeated request takes effect once */
@@ -64,7 +64,7 @@ struct verdict {
     uint64_t count;                  /* violations, in the unit that `finding` names */
     struct buffer finding;           /* translated: "8 of 900 deliveries are missing", or why it is unknown */
     struct buffer story;             /* the counterexample, in one sentence */
-    uint32_t evidence[EVIDENCE_MAX]; /* events whose lines prove it, in the order of the story */
+    uint32_t evidence[EVIDENCE_MAX]; /* the events that prove the violation, in the order of the story */
     size_t evidence_count;
 };
 
@@ -83,7 +83,7 @@ struct silence {
 struct clients_summary {
     uint64_t operations, ok, errors, unknown; /* unanswered operations are unknown */
     int64_t p50_us, p99_us;                   /* latency of successful operations; -1 without any */
-    struct silence silence;                   /* since the lab's first intervention; unknown without one */
+    struct silence silence; /* after the lab's first intervention; unknown if there was none */
 };
 
 struct judgement {
@@ -92,18 +92,19 @@ struct judgement {
     uint32_t *replicas; /* the processes that count for convergence; owned */
     size_t replica_count;
     uint32_t *last_sets; /* by key and replica: a line about the last SET, or HISTORY_NONE; owned */
-    struct difference *differences; /* by key, bytewise; owned */
+    struct difference *differences; /* the keys on which replicas disagree, sorted bytewise; owned */
     size_t difference_count;
-    struct difference *agreements; /* keys that they agree on; none if the differences are not known */
+    struct difference
+        *agreements; /* the keys on which replicas agree; none if the final stores are unknown */
     size_t agreement_count;
-    uint64_t nodes, coordinators; /* replicas with a log, and those that only order */
-    uint64_t keys;                /* keys at any replica */
-    uint64_t commands;            /* that were sent or delivered */
-    uint64_t deliveries;          /* at all nodes */
+    uint64_t nodes, coordinators; /* the processes with ROLE_REPLICA, and with ROLE_COORDINATOR */
+    uint64_t keys;                /* keys that are set at any replica */
+    uint64_t commands;            /* commands that were sent or delivered */
+    uint64_t deliveries;          /* the sum over all processes */
     struct clients_summary clients;
 };
 
-/* Finds the longest silence in an interval. It is unknown if the order of the clients' lines is. */
+/* Finds the longest silence in an interval. The result is unknown if the order of the clients' lines is unknown. */
 struct silence history_find_silence(const struct history *history, int64_t from_us, int64_t to_us);
 
 /* Counts the operations by status, and finds the percentiles of their latency. The silence stays unknown. */
@@ -125,10 +126,10 @@ void verdict_cite_lines(struct verdict *verdict, const uint32_t *events, size_t 
 /* "✓", "✗" or "?"; in parentheses if the verdict is valid only so far. */
 const char *verdict_sign(const struct verdict *verdict);
 
-/* OUTCOME_VIOLATED if anything is, else OUTCOME_UNKNOWN if anything is, else OUTCOME_HOLDS. */
+/* The worst outcome of all verdicts: "violated" is worse than "unknown", which is worse than "holds". */
 enum outcome judgement_outcome(const struct judgement *judgement);
 
-/* The same for the guarantees in `expected` only. One that does not apply to the logs is unknown. */
+/* The worst outcome of the guarantees in `expected`. A guarantee that does not apply to the logs counts as unknown. */
 enum outcome judgement_expected_outcome(const struct judgement *judgement,
                                         const bool expected[GUARANTEE_COUNT]);
 

@@ -14,41 +14,42 @@ struct causality {
     const struct history *history;
     uint32_t *columns; /* by process: its index among the senders, or HISTORY_NONE */
     size_t column_count;
-    uint32_t *known;   /* by command and column: how many of the process's commands precede it */
-    uint32_t *knows;   /* the same by process, during the replay */
-    uint32_t *setters; /* by value: the SET that wrote it; or HISTORY_NONE, or SEVERAL */
-    bool circular;     /* the logs contradict each other: commands precede each other */
+    uint32_t *
+        command_clocks; /* by command: its vector clock, which counts the commands of each sender that precede it */
+    uint32_t *process_clocks; /* by process: its vector clock during the replay */
+    uint32_t *setters;        /* by value: the SET that wrote it; or HISTORY_NONE, or SEVERAL */
+    bool circular;            /* the logs contradict each other: commands precede each other */
 };
 
-static uint32_t *known_row(const struct causality *causality, uint32_t command)
+static uint32_t *command_clock(const struct causality *causality, uint32_t command)
 {
-    return causality->known + (size_t)command * causality->column_count;
+    return causality->command_clocks + (size_t)command * causality->column_count;
 }
 
-static uint32_t *knows_of(const struct causality *causality, uint32_t process)
+static uint32_t *process_clock(const struct causality *causality, uint32_t process)
 {
-    return causality->knows + (size_t)process * causality->column_count;
+    return causality->process_clocks + (size_t)process * causality->column_count;
 }
 
 static void replay_send(struct causality *causality, uint32_t process, uint32_t command)
 {
     const struct history *history = causality->history;
-    uint32_t *knows = knows_of(causality, process);
+    uint32_t *clock = process_clock(causality, process);
 
-    memcpy(known_row(causality, command), knows, causality->column_count * sizeof *knows);
-    knows[causality->columns[process]] = history->commands[command].send_index;
+    memcpy(command_clock(causality, command), clock, causality->column_count * sizeof *clock);
+    clock[causality->columns[process]] = history->commands[command].send_index;
 }
 
 static void replay_delivery(struct causality *causality, uint32_t process, uint32_t command)
 {
     const struct command_record *record = &causality->history->commands[command];
-    uint32_t *knows = knows_of(causality, process);
+    uint32_t *clock = process_clock(causality, process);
 
     for (size_t i = 0; i < causality->column_count; i++) {
-        knows[i] = MAX(knows[i], known_row(causality, command)[i]);
+        clock[i] = MAX(clock[i], command_clock(causality, command)[i]);
     }
     if (record->send_index > 0) {
-        uint32_t *of_sender = &knows[causality->columns[record->sender_process]];
+        uint32_t *of_sender = &clock[causality->columns[record->sender_process]];
         *of_sender = MAX(*of_sender, record->send_index);
     }
 }
@@ -56,10 +57,10 @@ static void replay_delivery(struct causality *causality, uint32_t process, uint3
 /* A restarted process forgets its deliveries. Its own earlier sends still precede its later ones. */
 static void replay_start(struct causality *causality, uint32_t process)
 {
-    uint32_t *knows = knows_of(causality, process);
+    uint32_t *clock = process_clock(causality, process);
 
     for (size_t i = 0; i < causality->column_count; i++) {
-        knows[i] = i == causality->columns[process] ? knows[i] : 0;
+        clock[i] = i == causality->columns[process] ? clock[i] : 0;
     }
 }
 
@@ -80,7 +81,7 @@ static void find_setters(struct causality *causality)
 }
 
 /* Returns the command that the process delivered or read in this event, or HISTORY_NONE. */
-static uint32_t causality_learnt(const struct causality *causality, const struct event *event)
+static uint32_t command_learnt(const struct causality *causality, const struct event *event)
 {
     const struct history *history = causality->history;
 
@@ -100,11 +101,11 @@ static uint32_t causality_learnt(const struct causality *causality, const struct
 
 /* ---- replay in causal order ---- */
 
-/* Returns the send of the command that this event makes known. */
+/* Returns the send of the command that was delivered or read in this event, or HISTORY_NONE. */
 static uint32_t cause_of(const struct causality *causality, uint32_t number)
 {
     const struct history *history = causality->history;
-    uint32_t learnt = causality_learnt(causality, &history->events[number]);
+    uint32_t learnt = command_learnt(causality, &history->events[number]);
 
     return learnt != HISTORY_NONE ? history->commands[learnt].send_event : HISTORY_NONE;
 }
@@ -113,7 +114,7 @@ static uint32_t cause_of(const struct causality *causality, uint32_t number)
  * only if the logs contradict each other. */
 struct causal_walk {
     struct causality *causality;
-    uint32_t *before; /* by event: the one before it in its log; HISTORY_NONE for the first */
+    uint32_t *before; /* by event: the previous event of its process, or HISTORY_NONE */
     uint32_t *number; /* by event: the order of discovery, from 1 */
     uint32_t *lowest; /* by event: the lowest number that it reaches, or FINISHED when done */
     uint32_t *path;   /* the stack of the depth-first search */
@@ -139,7 +140,7 @@ static void replay_component(struct causality *causality, uint32_t *events, size
     }
     for (size_t i = 0; i < count; i++) {
         const struct event *event = &history->events[events[i]];
-        uint32_t learnt = causality_learnt(causality, event);
+        uint32_t learnt = command_learnt(causality, event);
         if (learnt != HISTORY_NONE) {
             replay_delivery(causality, event->process, learnt);
             causality->circular |= count > 1 && learnt != about;
@@ -193,7 +194,7 @@ static void visit(struct causal_walk *walk, uint32_t event)
     }
 }
 
-/* Fills `known`. */
+/* Computes the vector clock of every command. */
 static void replay(struct causality *causality)
 {
     const struct history *history = causality->history;
@@ -214,8 +215,10 @@ static void replay(struct causality *causality)
             walk.before[log->events[i]] = log->events[i - 1];
         }
     }
-    causality->known = memory_new_zeroed(history->command_count * causality->column_count, sizeof(uint32_t));
-    causality->knows = memory_new_zeroed(history->process_count * causality->column_count, sizeof(uint32_t));
+    causality->command_clocks =
+        memory_new_zeroed(history->command_count * causality->column_count, sizeof(uint32_t));
+    causality->process_clocks =
+        memory_new_zeroed(history->process_count * causality->column_count, sizeof(uint32_t));
     for (size_t p = 0; p < history->process_count; p++) {
         const struct process *log = &history->processes[p];
         for (size_t i = 0; i < log->event_count; i++) {
@@ -229,7 +232,7 @@ static void replay(struct causality *causality)
     free(walk.lowest);
     free(walk.path);
     free(walk.open);
-    free(causality->knows);
+    free(causality->process_clocks);
 }
 
 /* ---- the verdict ---- */
@@ -257,18 +260,18 @@ static uint32_t find_link(const struct causality *causality, uint32_t cause, uin
     }
     for (size_t i = 0; i < sender->event_count && sender->events[i] < second->send_event; i++) {
         const struct event *event = &history->events[sender->events[i]];
-        uint32_t learnt = causality_learnt(causality, event);
+        uint32_t learnt = command_learnt(causality, event);
         if (event->kind == EVENT_START) {
             link = HISTORY_NONE;
         } else if (learnt == cause || (link == HISTORY_NONE && learnt != HISTORY_NONE &&
-                                       known_row(causality, learnt)[column] >= first->send_index)) {
+                                       command_clock(causality, learnt)[column] >= first->send_index)) {
             link = sender->events[i];
         }
     }
     return link;
 }
 
-/* Tells the chain from `cause` to `effect`, one clause for each link. `links` bounds it in logs with a cycle. */
+/* Appends the chain from `cause` to `effect`, one clause for each link. `links` limits its length, in case of a cycle. */
 static void tell_chain(struct verdict *verdict, const struct causality *causality, uint32_t cause,
                        uint32_t effect, size_t links)
 {
@@ -280,7 +283,7 @@ static void tell_chain(struct verdict *verdict, const struct causality *causalit
         return;
     }
     const struct event *event = &history->events[link];
-    uint32_t known = link == history->commands[cause].send_event ? cause : causality_learnt(causality, event);
+    uint32_t known = link == history->commands[cause].send_event ? cause : command_learnt(causality, event);
     if (known != cause) {
         tell_chain(verdict, causality, cause, known, links - 1);
         buffer_add_string(&verdict->story, "; ");
@@ -338,7 +341,7 @@ static uint64_t count_early(const struct causality *causality, const struct life
 
     for (uint32_t i = 1; i <= life->delivery_count; i++) {
         uint32_t effect = life_command(history, life, i);
-        uint32_t due = latest[known_row(causality, effect)[causality->columns[sender]]];
+        uint32_t due = latest[command_clock(causality, effect)[causality->columns[sender]]];
         if (due > i) {
             count++;
             uint32_t cause = life_command(history, life, due);
@@ -373,7 +376,7 @@ void judge_causal(struct judging *judging, struct verdict *verdict)
         tell_overtaking(verdict, example.life, example.effect, example.cause);
     }
     free(causality.columns);
-    free(causality.known);
+    free(causality.command_clocks);
     free(causality.setters);
     if (verdict->count == 0 && causality.circular) {
         verdict_doubt(verdict, _("some lines are in a wrong order: commands would depend on each other"));

@@ -22,7 +22,6 @@ static uint32_t find_arrival(const struct history *history, uint32_t process, ui
     return HISTORY_NONE;
 }
 
-/* Returns the time at which the delay of a fault ended. */
 static int64_t end_of_delay(const struct event *event)
 {
     bool plausible = event->fault.delay_ms > 0 && event->fault.delay_ms <= INT32_MAX;
@@ -47,12 +46,12 @@ static uint32_t find_delay(const struct history *history, const struct life *lif
         if (event->process != life->process || !history_is_fault(history, event, "delay loss")) {
             continue;
         }
-        const struct command_record *struck = &history->commands[event->command];
+        const struct command_record *delayed = &history->commands[event->command];
         uint32_t position = life_position(life, event->command);
-        bool blocks = ordered && struck->sender_process == late->sender_process &&
-                      struck->send_index < late->send_index && position > life_position(life, by) &&
+        bool blocks = ordered && delayed->sender_process == late->sender_process &&
+                      delayed->send_index < late->send_index && position > life_position(life, by) &&
                       position < life_position(life, overtaken);
-        if ((struck == late || blocks) && event->fault.delay_ms > 0 && end_of_delay(event) >= due_us) {
+        if ((delayed == late || blocks) && event->fault.delay_ms > 0 && end_of_delay(event) >= due_us) {
             found = number;
             due_us = end_of_delay(event);
         }

@@ -1,8 +1,8 @@
 /* The guarantees of the chat (Parte 5).
  *
- * A server logs each change that it stores (deliver), the last change on its disk when it starts (recover with `seq`), and
- * the loss of all changes (recover without). Its final data follow from these lines. A server is correct if it is up in
- * the end. */
+ * A server logs `deliver` for each change that it stores. When it starts, it logs `recover` with the seq of the last
+ * change on its disk, or without a seq if it has none. Its final data follow from these lines. A server is correct if
+ * it is up in the end. */
 #include "common/lab/judge/judge_parts.h"
 
 /* ---- the final data ---- */
@@ -50,7 +50,7 @@ static void read_log(struct chat_copy *copy, const struct history *history)
     }
 }
 
-/* A change on a shared volume, and the recover line of its leader. */
+/* A change on a shared volume, and the last recover line of the leader that wrote it. */
 struct volume_change {
     int64_t epoch;
     uint32_t delivery, recover;
@@ -282,9 +282,8 @@ void judge_kept(struct judging *judging, struct verdict *verdict)
 
 /* ---- identical data ---- */
 
-/* Returns the length of the common prefix. */
-static size_t count_common(const struct history *history, const struct chat_copy *one,
-                           const struct chat_copy *other)
+static size_t common_prefix(const struct history *history, const struct chat_copy *one,
+                            const struct chat_copy *other)
 {
     for (size_t i = 0; i < one->count && i < other->count; i++) {
         const struct event *a = &history->events[one->changes[i]];
@@ -321,7 +320,7 @@ void judge_equal(struct judging *judging, struct verdict *verdict)
             continue;
         }
         first = first != NULL ? first : server;
-        size_t place = count_common(history, first, server);
+        size_t place = common_prefix(history, first, server);
         if (place == first->count && place == server->count) {
             continue;
         }
@@ -401,7 +400,8 @@ static void check_subscriber(struct verdict *verdict, uint32_t subscriber)
 {
     const struct history *history = verdict->history;
     const struct process *log = &history->processes[subscriber];
-    uint32_t *newest = names_new_none(history->process_count); /* by sender: a delivery */
+    uint32_t *newest =
+        names_new_none(history->process_count); /* by sender: the delivery of its newest message */
 
     for (size_t i = 0; i < log->event_count; i++) {
         const struct event *event = &history->events[log->events[i]];
@@ -611,7 +611,7 @@ static int compare_rounds(const void *a, const void *b)
     return history_compare_events(&first->event, &second->event);
 }
 
-/* The lines of one round. Each is NULL while there is none. */
+/* The lines of one round. A missing line is NULL. */
 struct clock_round {
     const struct clock_record *summary;        /* the coordinator's line */
     const struct clock_record *ahead, *behind; /* the extremes of the corrected clocks */
@@ -642,7 +642,7 @@ void judge_clocks(struct judging *judging, struct verdict *verdict)
     const struct history *history = judging->history;
     struct clock_record *clocks = memory_new(history->clock_count * sizeof *clocks);
     uint64_t rounds = 0;
-    int64_t skew_ms = 0; /* the largest before a round */
+    int64_t skew_ms = 0; /* the largest spread before any round */
 
     for (size_t i = 0; i < history->clock_count; i++) {
         clocks[i] = history->clocks[i];
@@ -687,7 +687,7 @@ void judge_clocks(struct judging *judging, struct verdict *verdict)
 /* A Lamport clock must not decrease within a life. */
 static void check_each_clock(const struct history *history, struct verdict *verdict)
 {
-    uint32_t *last = names_new_none(history->process_count); /* by process, in `transfers` */
+    uint32_t *last = names_new_none(history->process_count); /* by process: its previous transfer */
 
     for (uint32_t i = 0; i < history->transfer_count; i++) {
         const struct transfer_record *transfer = &history->transfers[i];

@@ -5,14 +5,14 @@
 
 /* ---- the final store of a replica ---- */
 
-/* A replica's final store is its last installed state, plus its later deliveries. The judgement's `last_sets` has its
- * keys. */
+/* A replica's final store is its last installed state, plus its later deliveries. Its values are in the judgement's
+ * `last_sets`. */
 struct final_state {
-    const struct life *life; /* its last */
-    int64_t installed;       /* the seq of that state, or -1 */
-    int64_t unlogged;        /* the highest seq of that state that is in no log, or 0 */
+    const struct life *life; /* the replica's last life */
+    int64_t installed;       /* the seq of the installed state, or -1 */
+    int64_t unlogged;        /* the highest seq up to `installed` that is in no log, or 0 */
     int64_t keys;
-    int64_t keys_logged; /* the count in its stop line, if any */
+    int64_t keys_logged; /* the count of keys in the stop line, if there is one */
 };
 
 int64_t find_unlogged_seq(const struct history *history, int64_t seq)
@@ -23,7 +23,7 @@ int64_t find_unlogged_seq(const struct history *history, int64_t seq)
     return MAX(seq, 0);
 }
 
-/* Notes a SET as the last of its key, unless a later one is known. Returns true if it was the last. */
+/* Records a SET as the last of its key, unless a later SET is recorded already. Returns true if it records the SET. */
 static bool note_set(const struct judging *judging, size_t replica, uint32_t event)
 {
     const struct command_record *command = history_command_at(judging->history, event);
@@ -132,7 +132,7 @@ static enum cause find_cause(const struct judging *judging, const struct diverge
     return repeated && !judging->ambiguous ? CAUSE_REPEATED : CAUSE_UNKNOWN;
 }
 
-/* The process's final state lacks the command. A restart is the cause only if an earlier life delivered the command. */
+/* Explains why the process's final store lacks the command. It blames a restart only if an earlier life delivered it. */
 static void tell_lacking(struct verdict *verdict, uint32_t process, uint32_t command)
 {
     uint32_t delivery = history_delivery(verdict->history, process, command);
@@ -186,7 +186,7 @@ static void tell_divergence(struct verdict *verdict, const struct divergence *tw
     }
 }
 
-/* Tells the most instructive difference between the first replica and another. */
+/* Appends the most instructive difference between the first replica and another. */
 static void tell_example(const struct judging *judging, const struct final_state *states,
                          struct verdict *verdict)
 {
@@ -243,7 +243,7 @@ static bool choose_replicas(struct judging *judging)
         bool at_end = history->running ? !process->stopped : reaches_end(history, p);
         bool whole = process->starts > 0 && process->stopped;
         bool clear = history->running ? process->last_life->earliest_us != INT64_MAX
-                                      : whole || (at_end && !judging->open[p]);
+                                      : whole || (at_end && !judging->may_lack_set[p]);
         all &= clear;
         if (clear && at_end) {
             judging->judgement->replicas[judging->judgement->replica_count++] = p;
@@ -339,7 +339,7 @@ static bool doubt_states(const struct judgement *judgement, const struct final_s
 
 /* Removes the differences that a running group may still resolve, and returns their number. A replica may yet get a SET
  * that is in transit, and may fetch a numbered command that it lacks. */
-static size_t drop_passing_differences(struct judging *judging, const struct final_state *states)
+static size_t drop_transient_differences(struct judging *judging, const struct final_state *states)
 {
     struct judgement *judgement = judging->judgement;
     size_t count = judgement->difference_count;
@@ -347,15 +347,15 @@ static size_t drop_passing_differences(struct judging *judging, const struct fin
     judgement->difference_count = 0;
     for (size_t d = 0; d < count; d++) {
         struct difference difference = judgement->differences[d];
-        bool passing = judging->in_transit[difference.key];
+        bool transient = judging->in_transit[difference.key];
         for (size_t r = 0; r < judgement->replica_count; r++) {
             uint32_t set = difference.last_set[r];
             bool numbered = set != HISTORY_NONE && judging->history->events[set].seq != LOG_RECORD_NO_NUMBER;
             for (size_t other = 0; numbered && other < judgement->replica_count; other++) {
-                passing |= lacks(judging->history, &states[other], set);
+                transient |= lacks(judging->history, &states[other], set);
             }
         }
-        if (!passing) {
+        if (!transient) {
             judgement->differences[judgement->difference_count++] = difference;
         }
     }
@@ -378,7 +378,7 @@ void judge_convergence(struct judging *judging, struct verdict *verdict)
     }
     judging_compare_keys(judging, history_value_at);
     bool undetermined = doubt_states(judgement, states, verdict);
-    size_t passing = judging->history->running ? drop_passing_differences(judging, states) : 0;
+    size_t transient = judging->history->running ? drop_transient_differences(judging, states) : 0;
     if (undetermined) {
         judgement->difference_count = judgement->agreement_count = 0;
     } else if (judgement->difference_count > 0) {
@@ -388,9 +388,9 @@ void judge_convergence(struct judging *judging, struct verdict *verdict)
                           ngettext("%" PRIu64 " of %" PRIu64 " keys ends differently",
                                    "%" PRIu64 " of %" PRIu64 " keys end differently", verdict->count),
                           verdict->count, judgement->keys);
-    } else if (passing > 0) {
+    } else if (transient > 0) {
         verdict->outcome = OUTCOME_UNKNOWN;
-        verdict_count(verdict, passing, "%zu key differs while commands are in transit",
+        verdict_count(verdict, transient, "%zu key differs while commands are in transit",
                       "%zu keys differ while commands are in transit");
     } else if (!all) {
         verdict_doubt(verdict,

@@ -11,32 +11,32 @@ struct index_range {
     uint32_t lowest, highest;
 };
 
-struct delivering {
+struct delivery_check {
     const struct history *history;
     struct index_range *ranges;        /* by life and sender */
     bool *at_correct;                  /* by command: a correct process has delivered it */
     bool logs_sends;                   /* some log has a send line */
-    uint64_t due, unclear, in_transit; /* deliveries */
+    uint64_t due, unclear, in_transit; /* counts of deliveries */
 };
 
-static struct index_range *range_of(const struct delivering *delivering, const struct life *life,
+static struct index_range *range_of(const struct delivery_check *check, const struct life *life,
                                     uint32_t sender)
 {
-    const struct history *history = delivering->history;
-    return &delivering->ranges[(size_t)(life - history->lives) * history->process_count + sender];
+    const struct history *history = check->history;
+    return &check->ranges[(size_t)(life - history->lives) * history->process_count + sender];
 }
 
-static void note_deliveries(struct delivering *delivering, const struct life *life)
+static void note_deliveries(struct delivery_check *check, const struct life *life)
 {
-    const struct history *history = delivering->history;
+    const struct history *history = check->history;
     bool correct = process_is_correct(history, life->process);
 
     for (uint32_t position = 1; position <= life->delivery_count; position++) {
         uint32_t number = life_command(history, life, position);
         const struct command_record *command = &history->commands[number];
-        delivering->at_correct[number] |= correct;
+        check->at_correct[number] |= correct;
         if (command->send_index > 0) {
-            struct index_range *range = range_of(delivering, life, command->sender_process);
+            struct index_range *range = range_of(check, life, command->sender_process);
             range->lowest =
                 range->lowest == 0 ? command->send_index : MIN(range->lowest, command->send_index);
             range->highest = MAX(range->highest, command->send_index);
@@ -65,14 +65,14 @@ static bool is_surely_sent(const struct history *history, uint32_t command)
     return life == NULL || !life->crashed;
 }
 
-static bool is_owed(const struct delivering *delivering, uint32_t command)
+static bool is_owed(const struct delivery_check *check, uint32_t command)
 {
-    const struct history *history = delivering->history;
+    const struct history *history = check->history;
     const struct operation *operation = history_operation_of(history, command);
     bool refused = operation != NULL && operation->status != OPERATION_OK &&
                    (operation->complete != HISTORY_NONE || !history->running);
 
-    return delivering->at_correct[command] || is_acknowledged(history, command) ||
+    return check->at_correct[command] || is_acknowledged(history, command) ||
            (!refused && is_surely_sent(history, command));
 }
 
@@ -94,13 +94,13 @@ enum duty { DUTY_NONE, DUTY_UNCLEAR, DUTY_IN_TRANSIT, DUTY_DELIVER };
 
 /* Returns true if the life `last`, or an earlier life of its process, delivered an earlier (or `later`) command of the
  * same sender. */
-static bool delivered_other(const struct delivering *delivering, const struct life *last, uint32_t number,
+static bool delivered_other(const struct delivery_check *check, const struct life *last, uint32_t number,
                             bool later)
 {
-    const struct command_record *command = &delivering->history->commands[number];
+    const struct command_record *command = &check->history->commands[number];
 
     for (uint32_t back = 0; back < last->number && command->send_index > 0; back++) {
-        const struct index_range *range = range_of(delivering, last - back, command->sender_process);
+        const struct index_range *range = range_of(check, last - back, command->sender_process);
         if (later ? range->highest > command->send_index
                   : range->lowest > 0 && range->lowest < command->send_index) {
             return true;
@@ -109,8 +109,8 @@ static bool delivered_other(const struct delivering *delivering, const struct li
     return false;
 }
 
-/* Returns the life after whose end (a stop if `left`, else a crash) the process was down at `sent`, or NULL. With
- * `surely` the clocks must prove it; without, they must only allow it. */
+/* If the process was down at `sent`, returns the life that had ended before; else NULL. `left` selects lives that
+ * stopped properly instead of those that crashed. With `surely` the clocks must prove the absence, not only allow it. */
 static const struct life *find_absence(const struct history *history, uint32_t number,
                                        const struct event *sent, bool left, bool surely)
 {
@@ -141,9 +141,9 @@ static bool got_older_command(const struct history *history, const struct proces
 
 /* For a command whose send line is missing: returns true if the process may have joined only after the send. In logs
  * that have no send lines at all, a delivery counts as the send, except for a process that delivered nothing. */
-static bool may_have_joined_later(const struct delivering *delivering, uint32_t process, uint32_t command)
+static bool may_have_joined_later(const struct delivery_check *check, uint32_t process, uint32_t command)
 {
-    const struct history *history = delivering->history;
+    const struct history *history = check->history;
     uint32_t sender = history->commands[command].sender_process;
     const struct process *log = sender != HISTORY_NONE ? &history->processes[sender] : NULL;
 
@@ -155,14 +155,14 @@ static bool may_have_joined_later(const struct delivering *delivering, uint32_t 
             history->processes[process].ready_us + history_slack(history, process, sender)) {
         return false;
     }
-    return delivering->logs_sends || history->processes[process].delivery_count == 0;
+    return check->logs_sends || history->processes[process].delivery_count == 0;
 }
 
 /* Decides whether a correct process must deliver an owed command. Commands from before it joined are exempt. The
  * duty is unclear near the end of a life, and where the clocks leave the order open. */
-static enum duty duty_of(const struct delivering *delivering, uint32_t number, uint32_t command)
+static enum duty duty_of(const struct delivery_check *check, uint32_t number, uint32_t command)
 {
-    const struct history *history = delivering->history;
+    const struct history *history = check->history;
     const struct process *process = &history->processes[number];
     const struct event *sent = sending_of(history, command);
     int64_t sent_us = sent->wall_us;
@@ -171,9 +171,8 @@ static enum duty duty_of(const struct delivering *delivering, uint32_t number, u
 
     /* A process that delivered an earlier and a later command of the sender was present, whatever the clocks say. */
     bool one_clock = before_us + after_us == 0;
-    bool joined = !one_clock && delivered_other(delivering, process->last_life, command, false);
-    if (joined && process->life_count == 1 &&
-        delivered_other(delivering, process->last_life, command, true)) {
+    bool joined = !one_clock && delivered_other(check, process->last_life, command, false);
+    if (joined && process->life_count == 1 && delivered_other(check, process->last_life, command, true)) {
         return DUTY_DELIVER;
     }
     if (find_absence(history, number, sent, true, true) != NULL) {
@@ -183,7 +182,7 @@ static enum duty duty_of(const struct delivering *delivering, uint32_t number, u
         return got_older_command(history, process) ? DUTY_UNCLEAR : DUTY_NONE;
     }
     if ((!joined && sent_us - after_us < process->ready_us) ||
-        (sent->kind == EVENT_DELIVER && may_have_joined_later(delivering, number, command)) ||
+        (sent->kind == EVENT_DELIVER && may_have_joined_later(check, number, command)) ||
         find_absence(history, number, sent, true, false) != NULL) {
         return DUTY_UNCLEAR;
     }
@@ -192,7 +191,7 @@ static enum duty duty_of(const struct delivering *delivering, uint32_t number, u
                       sent_us + before_us + IN_TRANSIT_US > life->last_us;
         /* A crash may have lost the deliver line, unless the log has a later command of the same sender. */
         bool unflushed = life->crashed && sent_us - after_us <= life->crashed_us &&
-                         !delivered_other(delivering, life, command, true);
+                         !delivered_other(check, life, command, true);
         if (ending || unflushed) {
             return DUTY_UNCLEAR;
         }
@@ -233,19 +232,19 @@ static void tell_missing(struct verdict *verdict, uint32_t process, uint32_t com
     } else {
         tell_loss(verdict, process, command);
     }
-    verdict_cite(verdict, log->events[log->event_count - 1]); /* its last line */
+    verdict_cite(verdict, log->events[log->event_count - 1]); /* the log's last line */
 }
 
 /* ---- delivery: the check ---- */
 
-/* By command: a line proves that the command will never reach the process. The caller frees the array. */
+/* Marks each command for which a line proves that it will never reach the process. The caller frees the array. */
 static bool *find_lost(const struct history *history, uint32_t process)
 {
     bool *lost = memory_new_zeroed(history->command_count, sizeof *lost);
     bool multicast = history_is_of(history, PART_MULTICAST);
     struct text part = history_text(history, history->processes[process].part);
 
-    if (!history->running || (!multicast && !text_is(part, "parte2"))) { /* later parts recover */
+    if (!history->running || (!multicast && !text_is(part, "parte2"))) { /* later parts fetch what is lost */
         return lost;
     }
     for (size_t i = 0; i < history->event_count; i++) {
@@ -263,7 +262,7 @@ static bool *find_lost(const struct history *history, uint32_t process)
     return lost;
 }
 
-static void check_process(struct judging *judging, struct delivering *delivering, uint32_t process,
+static void check_process(struct judging *judging, struct delivery_check *check, uint32_t process,
                           struct verdict *verdict)
 {
     const struct history *history = judging->history;
@@ -275,24 +274,24 @@ static void check_process(struct judging *judging, struct delivering *delivering
 
     for (uint32_t c = 0; c < history->command_count; c++) {
         if (history_delivery(history, process, c) != HISTORY_NONE) {
-            delivering->due++;
+            check->due++;
             continue;
         }
         const struct command_record *command = &history->commands[c];
-        if (!correct || command_is_in_state(command, installed) || !is_owed(delivering, c)) {
+        if (!correct || command_is_in_state(command, installed) || !is_owed(check, c)) {
             continue;
         }
-        enum duty duty = duty_of(delivering, process, c);
+        enum duty duty = duty_of(check, process, c);
         if (duty != DUTY_NONE && runs && !lost[c]) {
             duty = DUTY_IN_TRANSIT;
         } else if (duty == DUTY_DELIVER && installed_unknown && command->seq == LOG_RECORD_NO_NUMBER) {
             duty = DUTY_UNCLEAR; /* the installed state may contain it */
         }
-        delivering->due += duty == DUTY_DELIVER || duty == DUTY_IN_TRANSIT;
-        delivering->unclear += duty == DUTY_UNCLEAR;
-        delivering->in_transit += duty == DUTY_IN_TRANSIT;
+        check->due += duty == DUTY_DELIVER || duty == DUTY_IN_TRANSIT;
+        check->unclear += duty == DUTY_UNCLEAR;
+        check->in_transit += duty == DUTY_IN_TRANSIT;
         if (command_is_set(command)) {
-            judging->open[process] |= duty == DUTY_UNCLEAR;
+            judging->may_lack_set[process] |= duty == DUTY_UNCLEAR;
             judging->in_transit[command->key] |= duty == DUTY_IN_TRANSIT;
         }
         if (duty == DUTY_DELIVER && verdict_break(verdict)) {
@@ -305,49 +304,48 @@ static void check_process(struct judging *judging, struct delivering *delivering
 void judge_delivery(struct judging *judging, struct verdict *verdict)
 {
     const struct history *history = judging->history;
-    struct delivering delivering = {.history = history};
+    struct delivery_check check = {.history = history};
 
-    judging->open = memory_new_zeroed(history->process_count, sizeof *judging->open);
+    judging->may_lack_set = memory_new_zeroed(history->process_count, sizeof *judging->may_lack_set);
     judging->in_transit = memory_new_zeroed(history->texts.count, sizeof *judging->in_transit);
-    delivering.ranges =
-        memory_new_zeroed(history->life_count * history->process_count, sizeof *delivering.ranges);
-    delivering.at_correct = memory_new_zeroed(history->command_count, sizeof *delivering.at_correct);
+    check.ranges = memory_new_zeroed(history->life_count * history->process_count, sizeof *check.ranges);
+    check.at_correct = memory_new_zeroed(history->command_count, sizeof *check.at_correct);
     for (uint32_t p = 0; p < history->process_count; p++) {
-        delivering.logs_sends |= history->processes[p].send_count > 0;
+        check.logs_sends |= history->processes[p].send_count > 0;
     }
     for (size_t i = 0; i < history->life_count; i++) {
-        note_deliveries(&delivering, &history->lives[i]);
+        note_deliveries(&check, &history->lives[i]);
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
         if (history->processes[p].role == ROLE_REPLICA) {
-            check_process(judging, &delivering, p, verdict);
+            check_process(judging, &check, p, verdict);
         }
     }
     uint64_t at_crashed = 0; /* commands that break uniform delivery but not reliable delivery */
     for (uint32_t c = 0; c < history->command_count; c++) {
-        at_crashed += history->commands[c].delivery != HISTORY_NONE && !is_owed(&delivering, c);
+        at_crashed += history->commands[c].delivery != HISTORY_NONE && !is_owed(&check, c);
     }
-    free(delivering.ranges);
-    free(delivering.at_correct);
+    free(check.ranges);
+    free(check.at_correct);
     if (verdict->count > 0) {
         buffer_add_format(&verdict->finding,
                           ngettext("%" PRIu64 " of %" PRIu64 " deliveries is missing",
                                    "%" PRIu64 " of %" PRIu64 " deliveries are missing", verdict->count),
-                          verdict->count, delivering.due);
-    } else if (delivering.in_transit > 0) {
+                          verdict->count, check.due);
+    } else if (check.in_transit > 0) {
         verdict->outcome = OUTCOME_UNKNOWN;
         buffer_add_format(&verdict->finding,
                           ngettext("%" PRIu64 " of %" PRIu64 " deliveries is still in transit",
                                    "%" PRIu64 " of %" PRIu64 " deliveries are still in transit",
-                                   delivering.in_transit),
-                          delivering.in_transit, delivering.due);
-    } else if (delivering.unclear > 0) {
+                                   check.in_transit),
+                          check.in_transit, check.due);
+    } else if (check.unclear > 0) {
         verdict->outcome = OUTCOME_UNKNOWN;
-        verdict_count(verdict, delivering.unclear,
+        verdict_count(verdict, check.unclear,
                       "%" PRIu64 " delivery is in no log, but the logs do not prove a loss",
                       "%" PRIu64 " deliveries are in no log, but the logs do not prove a loss");
     } else {
-        buffer_add_format(&verdict->finding, _("all %" PRIu64 " deliveries happened"), delivering.due);
+        buffer_add_format(&verdict->finding, _("all %" PRIu64 " deliveries happened"), check.due);
         if (at_crashed > 0) {
             verdict_count(verdict, at_crashed,
                           "; only crashed nodes delivered %" PRIu64

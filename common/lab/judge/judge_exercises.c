@@ -9,7 +9,7 @@
 /* A client in the critical section. */
 struct visit {
     int64_t from_us;
-    uint32_t enter, process; /* an event, and its node */
+    uint32_t enter, process; /* the deliver event, and the node that logged it */
     int64_t to_us;           /* INT64_MAX if it never leaves */
 };
 
@@ -38,7 +38,7 @@ void judge_exclusion(struct judging *judging, struct verdict *verdict)
 {
     size_t count;
     struct visit *visits = list_visits(judging->history, &count);
-    const struct visit *last = visits; /* the visit so far that ends last */
+    const struct visit *last = visits; /* of the visits so far, the one that ends last */
 
     memory_sort(visits, count, sizeof *visits);
     for (size_t i = 1; i < count; i++) {

@@ -31,7 +31,7 @@ struct read_check {
 
 /* ---- the clients' operations ---- */
 
-/* By event: its position in real time, from 1. That is the order of the lines, unless the clients' logs were merged.
+/* Maps each event to its rank in real time, from 1. That is the order of the lines, unless the clients' logs were joined.
  * The caller frees the array. */
 static uint32_t *list_moments(const struct history *history)
 {
@@ -45,7 +45,7 @@ static uint32_t *list_moments(const struct history *history)
     return moments;
 }
 
-/* Leaves out an unanswered read, and a refused write that was not delivered. Any other write without an "ok" may take
+/* Skips an unanswered read, and a refused write that was not delivered. Any other write without an "ok" may take
  * effect at any time, or never. */
 static void add_access(struct read_check *check, const struct history *history, const uint32_t *moments,
                        uint32_t command)
@@ -232,7 +232,7 @@ static void tell_stale(struct verdict *verdict, const struct key_history *key)
     }
 }
 
-/* Tells a value that no write explains. A request that set it may have got "error". */
+/* Explains a read of a value that was never written. Names a refused SET of that value, if there is one. */
 static void tell_unwritten(struct verdict *verdict, const struct key_access *read)
 {
     const struct history *history = verdict->history;

@@ -19,15 +19,15 @@ struct judging {
     bool nodes_send;                         /* some sender is a node, not a client */
     bool ambiguous;                          /* commands without a uuid have equal content */
     bool *in_transit;         /* by key: a SET of it may still reach a replica; filled by judge_delivery */
-    bool *open;               /* by process: its log may lack a SET; filled by judge_delivery */
+    bool *may_lack_set;       /* by process: its log may lack a SET; filled by judge_delivery */
     struct chat_copy *copies; /* the final data of the chat's servers; filled by judging_read_chat */
     size_t copy_count;
-    bool shared; /* the only copy is a shared volume, under the name of the last leader */
+    bool shared; /* the only copy is a shared volume; its `process` is the last leader */
 };
 
 /* ---- the checks ---- */
 
-/* A check fills its verdict, which holds at first. */
+/* A check fills its verdict. The outcome is "holds" unless the check counts a violation or calls verdict_doubt. */
 typedef void guarantee_check(struct judging *judging, struct verdict *verdict);
 
 guarantee_check judge_delivery, judge_no_duplicates, judge_no_creation, judge_fifo, judge_causal, judge_total,
@@ -81,21 +81,21 @@ static inline bool verdict_break(struct verdict *verdict)
     ((verdict)->count > 0 ? verdict_count(verdict, (verdict)->count, one, many)                              \
                           : buffer_add_string(&(verdict)->finding, holds))
 
-/* Make the verdict unknown, for that reason. The reason of verdict_doubt_that has arguments; see tell_that. */
+/* Both make the verdict unknown, with `reason` as its finding. verdict_doubt_that takes arguments as tell_that does. */
 #define verdict_doubt(verdict, reason) verdict_doubt_things(verdict, reason, NULL)
 #define verdict_doubt_that(verdict, reason, ...)                                                             \
     verdict_doubt_things(verdict, reason, (const struct thing[]){__VA_ARGS__})
 void verdict_doubt_things(struct verdict *verdict, const char *reason, const struct thing *things);
 
-/* The same for a command whose effect is unknown. */
+/* Makes the verdict unknown, because the effect of this command is unknown. */
 void verdict_doubt_effect(struct verdict *verdict, uint32_t command);
 
 /* ---- clauses that several counterexamples share (judge_causes.c) ---- */
 
-/* "node3 delivered B before A", with both lines. */
+/* Appends "node3 delivered B before A", and cites both deliveries. */
 void tell_order_at(struct verdict *verdict, const struct life *life, uint32_t earlier, uint32_t later);
 
-/* The same, followed by the cause that delayed `overtaken`, if a line proves one. */
+/* As tell_order_at. Also appends the cause that delayed `overtaken`, if a line proves one. */
 void tell_overtaking(struct verdict *verdict, const struct life *life, uint32_t by, uint32_t overtaken);
 
 /* Appends why a process did not deliver a command, as far as a line proves it. */

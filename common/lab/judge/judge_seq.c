@@ -111,7 +111,7 @@ static bool check_delivery(struct verdict *verdict, const struct life *life, uin
 {
     const struct history *history = verdict->history;
     const struct event *event = &history->events[number];
-    bool cut = history->processes[life->process].cut; /* then lines are missing, not deliveries */
+    bool cut = history->processes[life->process].cut; /* a gap may then be in the log only */
     bool from_start = history->events[life->events[0]].kind == EVENT_START || event->ordem_local == 1;
     int64_t lowest = history->numbered[0].seq;
     int64_t first = from_start ? lowest : event->seq;
@@ -120,7 +120,7 @@ static bool check_delivery(struct verdict *verdict, const struct life *life, uin
     if ((event->seq < expected || (event->seq > expected && !cut)) && verdict_break(verdict)) {
         tell_jump(verdict, last, number, expected);
     }
-    /* Numbers may go on from an earlier run, but all nodes may also have skipped the first ones. */
+    /* If the lowest seq is above 1, it may continue an earlier run. But all nodes may also have skipped commands. */
     return last != HISTORY_NONE || (first <= lowest && (lowest <= 1 || !follows_unnumbered(history, number)));
 }
 

@@ -7,13 +7,13 @@
 #include <sys/param.h>
 
 #define VALUE_INITIAL 0
-#define HEAD          0 /* of the search's list, whose entries count from 1 */
+#define HEAD          0 /* the sentinel of the search's circular list */
 
 /* An operation as the checks see it. */
 struct step {
     int64_t seq;
     uint32_t invoked, completed;
-    uint32_t value; /* from 0 without gaps; VALUE_INITIAL is the initial one */
+    uint32_t value; /* renumbered, so that it can index an array */
     bool is_write;
     size_t number; /* index of the original operation */
 };
@@ -119,8 +119,8 @@ static struct zone *make_zones(const struct steps *steps)
 }
 
 /* In a forward zone, `first_end` is before `last_begin`: the register had the value in between. Two zones contradict
- * each other if each must come before the other. Forward zones do so where they overlap; another zone does so where it
- * lies within a forward one; two that are not forward never do. */
+ * each other if each must come before the other. That happens if two forward zones overlap, or if a backward zone lies
+ * within a forward zone. Two backward zones never contradict each other. */
 static bool steps_fit_zones(const struct steps *steps)
 {
     struct zone *zones = make_zones(steps);
@@ -128,16 +128,16 @@ static bool steps_fit_zones(const struct steps *steps)
     uint32_t forward_until = 0; /* the end of the last forward zone */
     bool fits = true;
 
-    for (uint32_t value = 0; value < steps->values;
-         value++) { /* a zone follows any forward zone that contains it */
+    /* In this order a zone follows any forward zone that contains it. */
+    for (uint32_t value = 0; value < steps->values; value++) {
         sorted[value] = (struct sort_entry){MIN(zones[value].first_end, zones[value].last_begin), value};
     }
     memory_sort(sorted, steps->values, sizeof *sorted);
     for (uint32_t i = 0; fits && i < steps->values; i++) {
         const struct zone *zone = &zones[sorted[i].index];
-        bool from_nowhere = zone->is_read && !zone->is_written;
-        bool from_future = zone->is_written && zone->first_end < zone->written_from;
-        fits = !from_nowhere && !from_future && zone->first_end >= forward_until;
+        bool never_written = zone->is_read && !zone->is_written;
+        bool read_too_early = zone->is_written && zone->first_end < zone->written_from;
+        fits = !never_written && !read_too_early && zone->first_end >= forward_until;
         forward_until = zone->first_end < zone->last_begin ? zone->last_begin : forward_until;
     }
     free(sorted);
@@ -185,7 +185,7 @@ static void steps_explain(const struct steps *steps, const struct step *read,
     const struct zone *own = &zones[read->value];
     uint32_t other = read->value;
 
-    for (uint32_t value = 0; value < steps->values; value++) { /* the newest that contradicts it */
+    for (uint32_t value = 0; value < steps->values; value++) { /* finds the newest conflicting zone */
         const struct zone *zone = &zones[value];
         if (value != read->value && own->first_end < zone->last_begin && zone->first_end < read->invoked &&
             (other == read->value || zone->first_end > zones[other].first_end)) {
@@ -207,13 +207,13 @@ static void steps_explain(const struct steps *steps, const struct step *read,
 /* Even with repeated values, a read is wrong without any search if no write of its value had begun, or if all such
  * writes had surely been overwritten. */
 
-/* The finished write that began last, and the last one with a different value. */
+/* Among the finished writes: the one that began last, and the one that began last of those with another value. */
 struct newest_writes {
     const struct step *first, *second;
 };
 
-/* By read: the write of its value that ends last, among those that began before the read ended; or NULL. The caller
- * frees the array. */
+/* Maps each read to a write of its value, or to NULL. Of the writes that began before the read ended, it takes the one
+ * that ends last. The caller frees the array. */
 static const struct step **find_latest(const struct steps *steps, const struct sort_entry *by_end)
 {
     const struct step **found = memory_new(steps->count * sizeof(struct step *));
@@ -247,7 +247,7 @@ static void take_write(struct newest_writes *newest, const struct step *write)
     }
 }
 
-/* Returns true if there is such a read, and fills the verdict with the one that ends first. */
+/* Returns true if some read is wrong without a search. The verdict gets the wrong read that ends first. */
 static bool steps_find_impossible(const struct steps *steps, struct register_verdict *verdict)
 {
     struct sort_entry *by_end = sort_by_end(steps);
@@ -310,8 +310,8 @@ struct order_choice {
 struct order_search {
     const struct steps *steps;
     struct mark *marks;         /* by time, from 1; owned */
-    uint32_t *begin, *end;      /* by step, marks; an end is HEAD where there is none; owned */
-    struct configuration *seen; /* a table with open addressing; zeros where it is free; owned */
+    uint32_t *begin, *end;      /* by step: its two marks; `end` is HEAD for an unanswered step; owned */
+    struct configuration *seen; /* a hash table with open addressing; free slots are zero; owned */
     size_t seen_count, seen_capacity;
     struct order_choice *choices; /* owned */
     size_t choice_count;
@@ -578,7 +578,7 @@ static void find_shortest(const struct steps *all, struct steps *prefix, struct 
 {
     struct sort_entry *reads = sort_by_end(all);
     size_t fitting = 0; /* this many reads fit an order */
-    size_t failing = 0; /* this many do not */
+    size_t failing = 0; /* this many reads fit no order */
 
     for (size_t i = 0; i < all->count; i++) {
         if (!all->items[reads[i].index].is_write && reads[i].order != REGISTER_NEVER) {

@@ -24,7 +24,7 @@
 
 struct register_operation {
     uint32_t invoked;   /* a time in any unit */
-    uint32_t completed; /* later, and unique; REGISTER_NEVER without an answer */
+    uint32_t completed; /* a later time, which no other operation has; REGISTER_NEVER without an answer */
     int64_t seq;        /* or REGISTER_NO_SEQ */
     uint32_t value;     /* read or written; an unanswered write may take effect at any later time, or never */
     bool is_write;
@@ -39,20 +39,21 @@ enum register_method { REGISTER_BY_SEQ, REGISTER_BY_ZONES, REGISTER_BY_READ, REG
 struct register_verdict {
     enum register_outcome outcome;
     enum register_method method;
-    uint64_t configurations; /* that the search visited */
+    uint64_t configurations; /* the number that the search visited */
 
     /* On a violation: the operations up to the end of this read fit no order. Except with REGISTER_BY_READ, it is
      * the first such read. */
     size_t read;
 
-    /* The reason, if known. `older` is an operation on the value that was read (REGISTER_NONE for the initial
-     * value). It ended before `newer_begun` began, and `newer_ended` ended before the read began. These two are
-     * operations on one other value. All are REGISTER_NONE after a search, or if the value was never written. */
+    /* The proof that the read is stale. `older` is an operation on the value that was read (REGISTER_NONE for the
+     * initial value). `newer_begun` and `newer_ended` are operations on one other value. `older` ended before
+     * `newer_begun` began, and `newer_ended` ended before the read began. All three are REGISTER_NONE after a search,
+     * or if the value was never written. */
     size_t older, newer_begun, newer_ended;
 };
 
 /* Judges `operations`, which are sorted by `invoked`; the register holds `initial` at first. The search gives up at
- * more than `configurations_max` configurations: with 0 there is none. */
+ * more than `configurations_max` configurations. A limit of 0 turns the search off. */
 void register_judge(const struct register_operation *operations, size_t count, uint32_t initial,
                     uint64_t configurations_max, struct register_verdict *verdict);
 

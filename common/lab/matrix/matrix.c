@@ -13,8 +13,8 @@
 static const struct matrix_column {
     enum run_kind kind;       /* of the runs that measure it */
     enum guarantee guarantee; /* only for RUN_NETWORK */
-    const char *head;         /* NULL: it appears below the table */
-    const char *title, *name; /* NULL: those of the guarantee */
+    const char *head;         /* NULL for a promise that is printed below the table */
+    const char *title, *name; /* NULL if they are the guarantee's title and name */
 } matrix_columns[PROMISE_COUNT] = {
     [PROMISE_DELIVERY] = {RUN_NETWORK, GUARANTEE_DELIVERY, N_("deliv-\nery")},
     [PROMISE_NO_DUPLICATES] = {RUN_NETWORK, GUARANTEE_NO_DUPLICATES, N_("no du-\nplicate")},
@@ -168,28 +168,28 @@ struct drill {
     struct operation *requests; /* owned */
     bool coordinator;           /* all clients depend on the killed process, so requests to it count too */
     uint32_t kill, restart;     /* events, or HISTORY_NONE */
-    int64_t from_us, to_us;     /* their times */
-    uint32_t process;           /* the killed one; HISTORY_NONE for a broker */
+    int64_t from_us, to_us;     /* the times of the kill and the restart */
+    uint32_t process;           /* the killed process; HISTORY_NONE for a broker */
     struct text target;
-    struct buffer others; /* killed before the restart: " (and acceptor-2)" */
+    struct buffer others; /* further members that were killed before the restart: " (and acceptor-2)" */
 
     /* The commands that were sent between the kill and the restart: */
     uint64_t sent, answered;
-    int64_t back_us;                /* from the kill until all commands succeed; -1: never */
-    const struct operation *failed; /* the first that did not succeed, or NULL */
+    int64_t back_us;                /* the time after the kill from which all of them succeeded, or -1 */
+    const struct operation *failed; /* the first of them that did not succeed, or NULL */
     bool was_answering;             /* a command succeeded before the kill */
-    bool served;
+    bool served;                    /* the clients got the answers that the promise requires */
 
     /* The state in the end: */
     uint64_t missing; /* acknowledged commands that live replicas lack */
     const struct operation *first_missing;
-    uint64_t losses;              /* these, and the violations of convergence and delivery */
-    const struct verdict *broken; /* convergence or delivery, if it counts and is violated */
-    const struct verdict *doubt;  /* the same, if it is unknown */
+    uint64_t losses;              /* `missing`, plus the violations of convergence and delivery */
+    const struct verdict *broken; /* a violated verdict that counts for this drill, or NULL */
+    const struct verdict *doubt;  /* an unknown verdict that counts for this drill, or NULL */
 };
 
 /* A command sent this shortly before the restart may be answered after it, as on a busy machine. */
-#define ON_ITS_WAY_US 600000
+#define IN_TRANSIT_US 600000
 
 static void find_kill(struct drill *drill)
 {
@@ -228,7 +228,7 @@ static void add_request(struct drill *drill, const struct operation *request)
     }
     drill->was_answering |= answered && history_time(history, request->complete) <= drill->from_us;
     if (sent_us <= drill->from_us || sent_us >= drill->to_us ||
-        (!in_time && sent_us + ON_ITS_WAY_US > drill->to_us)) {
+        (!in_time && sent_us + IN_TRANSIT_US > drill->to_us)) {
         return;
     }
     drill->sent++;
@@ -261,7 +261,7 @@ static void count_missing(struct drill *drill, uint32_t process)
     }
 }
 
-static void consider(struct drill *drill, const struct verdict *verdict)
+static void count_verdict(struct drill *drill, const struct verdict *verdict)
 {
     if (verdict->outcome == OUTCOME_VIOLATED) {
         drill->losses += verdict->count;
@@ -287,10 +287,10 @@ static void find_losses(struct drill *drill, const struct verdict *verdicts)
     /* Delivery matters only if there are no acknowledgements, or if a cut log may hide a loss. */
     if (history->operation_count == 0 ||
         (is_cut && verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN)) {
-        consider(drill, &verdicts[GUARANTEE_DELIVERY]);
+        count_verdict(drill, &verdicts[GUARANTEE_DELIVERY]);
     }
     if (drill->process != HISTORY_NONE && history->processes[drill->process].role == ROLE_REPLICA) {
-        consider(drill, &verdicts[GUARANTEE_CONVERGENCE]);
+        count_verdict(drill, &verdicts[GUARANTEE_CONVERGENCE]);
     }
 }
 

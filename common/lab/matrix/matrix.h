@@ -1,5 +1,6 @@
 /* The guarantee matrix: the guarantees of each part, the failures that it survives, and its price. It is
- * computed from the folders of runs. The kind of a run decides which cells it fills:
+ * computed from the folders of runs. A run that kills a member is a *drill*. The kind of a run decides which cells
+ * it fills:
  *
  *   bad network         the guarantees; a cell holds if it held in every such run
  *   node killed         "survives a node": the other nodes keep answering, no acknowledged command is lost,
@@ -26,21 +27,21 @@ enum cell_outcome {
 
 /* A counterexample. It outlives the history that it was found in. */
 struct proof {
-    char *directory; /* of the run; NULL if the cell has no counterexample; owned */
+    char *directory; /* the run's folder; NULL if the cell has no counterexample; owned */
     uint64_t seed;
     struct buffer story;  /* a sentence or two, without a full stop at the end */
-    struct buffer places; /* of the quoted lines: "parte1-seed42: node1.jsonl:27,29 node2.jsonl:18,30" */
+    struct buffer places; /* the quoted lines' places: "parte1-seed42: node1.jsonl:27,29 node2.jsonl:18,30" */
     cJSON *evidence;      /* the quoted lines, as --json prints them; owned */
 };
 
 struct matrix_cell {
     enum cell_outcome outcome;
-    unsigned runs; /* with a definite verdict */
+    unsigned runs; /* runs with a definite verdict */
     unsigned violated_runs;
     unsigned unknown_runs;
     uint64_t count;     /* violations; in drills also unanswered commands */
     struct buffer why;  /* the reason for CELL_UNKNOWN, or the story of a drill */
-    struct proof proof; /* of the first run in which it was violated */
+    struct proof proof; /* from the first run that violated the guarantee */
 };
 
 /* The cost of one command without faults. Figures that were not measured are negative. */
@@ -56,8 +57,8 @@ struct matrix_row {
     bool is_built;
     bool lacks_broker; /* it needs RabbitMQ, and there is none */
     bool is_measured;
-    char **directories;    /* of the runs; owned */
-    size_t runs, capacity; /* how many */
+    char **directories;    /* one for each run; owned */
+    size_t runs, capacity; /* the length and the capacity of `directories` */
     struct matrix_cell cells[PROMISE_COUNT];
     struct matrix_price price;
 };
@@ -83,7 +84,7 @@ void matrix_add_failure(struct matrix *matrix, const struct run_options *run, co
 const char *promise_title(enum promise promise);
 const char *promise_name(enum promise promise);
 
-/* The two lines above its column, to be translated by _(). */
+/* The two lines at the head of the promise's column, to be translated by _(). */
 const char *promise_head(enum promise promise);
 
 bool part_promises(const struct part_plan *plan, enum guarantee guarantee);
@@ -94,7 +95,7 @@ cJSON *matrix_document(const struct matrix *matrix);
 /* Prints an empty line and the table, split in two on a narrow terminal, and a short legend. */
 void matrix_print(const struct page *page, const struct matrix *matrix);
 
-/* Print the table row by row, for redirected output. */
+/* These two print the table row by row, for redirected output. */
 void matrix_print_head(const struct page *page);
 void matrix_print_row(const struct page *page, const struct matrix_row *row);
 

@@ -10,7 +10,7 @@
 #define PART_WIDTH  8
 #define NAME_WIDTH  26 /* the part and its title */
 #define CELL_WIDTH  8
-#define CELL_MIN    7    /* "✗ 1710 " */
+#define CELL_MIN    7    /* fits "✗ 1710 " */
 #define COUNT_MAX   9999 /* larger counts are shown in thousands */
 #define TABLE_WIDTH (2 + NAME_WIDTH + PROMISE_TABLE_COUNT * CELL_WIDTH + 25)
 
@@ -21,7 +21,7 @@ static const struct {
 
 #define PRICE_COUNT COUNT_OF(price_heads)
 
-/* One of a head's two lines, translated. */
+/* Returns the upper (0) or the lower (1) line of a column's head, translated. */
 static struct text line_of(const char *head, int line)
 {
     struct text lower = text_of(_(head));
@@ -79,7 +79,7 @@ static const struct {
              [CELL_VIOLATED] = {"✗", STYLE_BAD},
              [CELL_NOT_APPLICABLE] = {"–", STYLE_FAINT}};
 
-static bool cell_is_open(const struct matrix_cell *cell)
+static bool cell_is_pending(const struct matrix_cell *cell)
 {
     return cell->outcome == CELL_UNKNOWN && cell->unknown_runs == 0 && cell->why.length == 0;
 }
@@ -89,7 +89,7 @@ static int cell_print(const struct page *page, const struct matrix_cell *cell)
 {
     char count[32] = "";
 
-    if (cell_is_open(cell)) {
+    if (cell_is_pending(cell)) {
         page_print(page, STYLE_FAINT, "·");
         return 1;
     }
@@ -196,7 +196,8 @@ static void print_other_columns(const struct page *page, const struct matrix *ma
         fprintf(page->out, "  %s:", _(promise_title(column)));
         for (size_t r = 0; r < matrix->row_count; r++) {
             const struct matrix_cell *cell = &matrix->rows[r].cells[column];
-            if (matrix->rows[r].is_measured && cell->outcome != CELL_NOT_APPLICABLE && !cell_is_open(cell)) {
+            if (matrix->rows[r].is_measured && cell->outcome != CELL_NOT_APPLICABLE &&
+                !cell_is_pending(cell)) {
                 fprintf(page->out, "  %s ", matrix->rows[r].part);
                 int used = cell_print(page, cell);
                 fprintf(page->out, "%*s", page->width > 0 ? 0 : OTHER_WIDTH - used, "");

@@ -24,8 +24,8 @@ const char *outcome_name(enum outcome outcome);
 /* The document of --json. The caller owns it. */
 cJSON *report_document(const struct report *report);
 
-/* Combines a non-empty array of such documents, which it takes over as the member "runs". Each verdict is the worst of
- * all runs; the figures are those of run `worst`. */
+/* Combines the documents of several runs. `runs` is a non-empty array, and becomes the member "runs" of the result. Each
+ * verdict is the worst of all runs; the figures are those of run `worst`. */
 cJSON *report_document_of_runs(cJSON *runs, size_t worst);
 
 /* Prints the document as one line. Errors: ERROR_FILE. */

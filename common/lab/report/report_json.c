@@ -133,7 +133,7 @@ cJSON *report_document(const struct report *report)
     return document;
 }
 
-/* Orders verdicts, and whole runs, from "absent" (0) to "violated". */
+/* Ranks the outcome of a verdict or of a run. A higher rank is worse, and a missing verdict has rank 0. */
 static int severity_of(const cJSON *object)
 {
     static const char *const ascending[] = {"not_applicable", "holds", "unknown", "violated"};

@@ -59,7 +59,7 @@ static void print_between(const struct page *page, struct text text, size_t colu
     }
 }
 
-/* The last column stays free: a blank there would begin a line of its own on some terminals. */
+/* The last column stays free: some terminals would wrap a space there into an empty line. */
 void page_print_wrapped(const struct page *page, struct text text, size_t column, size_t indent)
 {
     print_between(page, text, column, indent, page->width > 0 ? page->width - 1 : LINE_WIDTH);

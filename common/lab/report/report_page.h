@@ -11,7 +11,7 @@ struct page {
     const struct report *report;
     FILE *out;
     bool colour;
-    size_t width; /* of the terminal, in columns; 0 without one */
+    size_t width; /* the terminal's columns; 0 if `out` is no terminal */
     struct buffer scratch;
 };
 
@@ -22,7 +22,7 @@ void page_set_style(const struct page *page, enum style style);
 void page_print(const struct page *page, enum style style, const char *text);
 void page_print_heading(const struct page *page, const char *text);
 
-/* All of `text`, padded to `width` columns. */
+/* Prints `text`, and spaces up to `width` columns. It does not cut a longer text. */
 void page_print_padded(const struct page *page, const char *text, size_t width);
 
 /* Wraps `text`, which begins at `column`. Further lines are indented by `indent`. */

@@ -13,24 +13,24 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define CLIENTS_MAX 12 /* more would make the diagram unreadable, so then none is drawn */
+#define CLIENTS_MAX 12 /* with more clients, none is drawn: the diagram would be unreadable */
 
 struct drawing {
     const struct history *history;
     FILE *out;
     size_t clients;
     uint32_t *clocks;  /* by process: its vector clock, one row each */
-    uint32_t **causes; /* by event: its vector clock, once drawn, if it can be a cause; owned */
+    uint32_t **causes; /* by event: the vector clock of a send, invoke or restart that is drawn; owned */
     size_t *next;      /* by process: its next event to draw */
     struct buffer line, host;
 };
 
-static bool is_drawn_at_all(const struct drawing *drawing, uint32_t process)
+static bool is_shown(const struct drawing *drawing, uint32_t process)
 {
     return drawing->clients <= CLIENTS_MAX || drawing->history->processes[process].role != ROLE_CLIENT;
 }
 
-/* Returns the name of a process without spaces, which would end it for ShiViz. Valid until the next call. */
+/* Returns the name of a process with "_" for each space, as ShiViz requires. It is valid until the next call. */
 static struct text host_of(struct drawing *drawing, uint32_t process)
 {
     struct text name = history_process_name(drawing->history, process);
@@ -78,8 +78,7 @@ static bool draw_next(struct drawing *drawing, uint32_t process, bool force)
     const struct history *history = drawing->history;
     uint32_t *clock = &drawing->clocks[process * history->process_count];
 
-    if (drawing->next[process] == history->processes[process].event_count ||
-        !is_drawn_at_all(drawing, process)) {
+    if (drawing->next[process] == history->processes[process].event_count || !is_shown(drawing, process)) {
         return false;
     }
     uint32_t number = history->processes[process].events[drawing->next[process]];
@@ -89,7 +88,7 @@ static bool draw_next(struct drawing *drawing, uint32_t process, bool force)
         for (size_t p = 0; p < history->process_count; p++) {
             clock[p] = MAX(clock[p], drawing->causes[cause][p]);
         }
-    } else if (cause != HISTORY_NONE && is_drawn_at_all(drawing, history->events[cause].process) && !force) {
+    } else if (cause != HISTORY_NONE && is_shown(drawing, history->events[cause].process) && !force) {
         return false;
     }
     clock[process]++;

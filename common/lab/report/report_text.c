@@ -55,7 +55,7 @@ static void tell_event(struct buffer *out, const struct history *history, uint32
     if (event->command != HISTORY_NONE) {
         tell_logged(out, history, number);
     }
-    if (operation != NULL && operation->complete == number) { /* "  ok", and of a GET " → "1"  ok" */
+    if (operation != NULL && operation->complete == number) { /* the value that a GET read, and the status */
         buffer_add_string(out, operation->value != NAMES_NONE ? " → " : "");
         tell_value(out, history, operation->value);
         buffer_add_format(out, "  %s", _(statuses[operation->status]));
@@ -196,8 +196,8 @@ static void print_differences(const struct page *page)
     }
 }
 
-/* Returns the command of a replica's next delivery, or HISTORY_NONE. `*next` counts the events that were read. Only
- * first lives count from the same beginning, so later ones are left out. */
+/* Returns the command of a replica's next delivery, or HISTORY_NONE. `*next` counts the events that were read. It reads
+ * only the first life, because the positions in later lives cannot be compared between replicas. */
 static uint32_t next_command(const struct report *report, size_t replica, size_t *next)
 {
     const struct life *life = &report->history->processes[report->judgement->replicas[replica]].lives[0];
@@ -294,7 +294,7 @@ static void print_clients(struct page *page)
     print_scratch(page);
 }
 
-/* "  06:14:26.708732  " */
+/* Prints "  06:14:26.708732  ". */
 static void print_time(const struct page *page, uint32_t event)
 {
     char time[CLOCK_TEXT_LENGTH + 1];
@@ -305,7 +305,7 @@ static void print_time(const struct page *page, uint32_t event)
     page_set_style(page, STYLE_PLAIN);
 }
 
-/* Kills, pauses and the like: "06:14:26.708732  kill node2" */
+/* Prints a line such as "06:14:26.708732  kill node2" for each event of the lab. */
 static void print_interventions(struct page *page)
 {
     const struct history *history = page->report->history;
@@ -327,7 +327,6 @@ static void print_interventions(struct page *page)
     }
 }
 
-/* "06:14:27.451  the longest time without an answer: 743 ms" */
 static void print_silence(struct page *page)
 {
     const struct silence *silence = &page->report->judgement->clients.silence;
@@ -394,8 +393,8 @@ static void print_verdicts(struct page *page)
     static const enum style styles[] = {
         [OUTCOME_HOLDS] = STYLE_GOOD, [OUTCOME_VIOLATED] = STYLE_BAD, [OUTCOME_UNKNOWN] = STYLE_DOUBT};
     const struct judgement *judgement = page->report->judgement;
-    size_t sign_end = page->report->history->running ? 5 : 3; /* column */
-    size_t width = 0;                                         /* of the titles, with a space */
+    size_t sign_end = page->report->history->running ? 5 : 3; /* the column after the sign */
+    size_t width = 0;                                         /* the longest title, plus a space */
 
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         width = MAX(width,
