@@ -61,7 +61,7 @@ struct event {
     uint32_t variant;    /* in `variants`, if this line contradicts the command's first line */
     int64_t wall_us;     /* history_complete converts it to the common clock */
     int64_t ordem_local; /* the count of deliveries in a deliver or stop line */
-    int64_t seq, epoch;  /* the command's; in a recover line, the installed state's */
+    int64_t seq, epoch;  /* from the line; in a recover line they describe the installed state */
     struct line_place place;
     union { /* the details of some kinds */
         struct {
@@ -193,7 +193,7 @@ struct process {
     uint32_t machine; /* in `texts` */
     uint32_t clock;   /* times of processes with the same clock compare exactly */
     int64_t early_us; /* its events may have happened this much earlier than their times say */
-    int64_t late_us;  /* they may also have happened this much later */
+    int64_t late_us;  /* its events may have happened this much later than their times say */
     uint32_t *events; /* in the order of its log; owned */
     size_t event_count, event_capacity;
     uint32_t send_count;
@@ -269,8 +269,7 @@ struct history {
 /* LOG_FILE appends, so a file may contain several runs. This structure says where each run begins. */
 struct history_runs {
     size_t count, sources;
-    struct line_place
-        *starts; /* by run and file: the first line; offset UINT64_MAX if there is none; owned */
+    struct line_place *starts; /* by run and file: the first line, or offset UINT64_MAX; owned */
 };
 
 /* ---- building a history ---- */

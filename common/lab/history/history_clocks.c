@@ -46,7 +46,7 @@ static bool share_clock(const struct process *a, const struct process *b, bool a
     return a->machine == b->machine && (a->machine != NAMES_NONE || !apart || logged_together);
 }
 
-static void assign(struct machine_clocks *clocks, bool apart)
+static void assign_clocks(struct machine_clocks *clocks, bool apart)
 {
     struct process *processes = clocks->history->processes;
 
@@ -79,7 +79,7 @@ static void join_unnamed(struct machine_clocks *clocks)
 
 /* ---- bounds from messages ---- */
 
-static void take_bound(struct machine_clocks *clocks, uint32_t sent, uint32_t arrived)
+static void tighten_bound(struct machine_clocks *clocks, uint32_t sent, uint32_t arrived)
 {
     const struct event *events = clocks->history->events;
     uint32_t from = clocks->history->processes[events[sent].process].clock;
@@ -91,7 +91,7 @@ static void take_bound(struct machine_clocks *clocks, uint32_t sent, uint32_t ar
 }
 
 /* Fills `ahead_max` from every pair of lines whose order is known. */
-static void measure(struct machine_clocks *clocks)
+static void measure_bounds(struct machine_clocks *clocks)
 {
     const struct history *history = clocks->history;
     size_t size = (size_t)clocks->count * clocks->count;
@@ -109,23 +109,23 @@ static void measure(struct machine_clocks *clocks)
         }
         uint32_t send = history->commands[event->command].send_event;
         if (send != HISTORY_NONE && history->events[send].process != event->process) {
-            take_bound(clocks, send, number);
+            tighten_bound(clocks, send, number);
         }
     }
     for (size_t i = 0; i < history->operation_count; i++) { /* invoke, then send, then complete */
         const struct operation *operation = &history->operations[i];
         uint32_t send = history->commands[operation->command].send_event;
         if (send != HISTORY_NONE && send != operation->invoke) {
-            take_bound(clocks, operation->invoke, send);
+            tighten_bound(clocks, operation->invoke, send);
         }
         if (send != HISTORY_NONE && operation->status == OPERATION_OK) {
-            take_bound(clocks, send, operation->complete);
+            tighten_bound(clocks, send, operation->complete);
         }
     }
     for (size_t i = 0; i < history->transfer_count; i++) {
         const struct transfer_record *transfer = &history->transfers[i];
         if (transfer->send != HISTORY_NONE) {
-            take_bound(clocks, history->transfers[transfer->send].event, transfer->event);
+            tighten_bound(clocks, history->transfers[transfer->send].event, transfer->event);
         }
     }
 }
@@ -133,7 +133,7 @@ static void measure(struct machine_clocks *clocks)
 /* ---- offsets ---- */
 
 /* Estimates how far clock j is ahead of clock i. Returns false if no message links them. */
-static bool compare(const struct machine_clocks *clocks, uint32_t i, uint32_t j, struct clock *offset)
+static bool estimate_offset(const struct machine_clocks *clocks, uint32_t i, uint32_t j, struct clock *offset)
 {
     int64_t forth = clocks->ahead_max[(size_t)i * clocks->count + j];
     int64_t back = clocks->ahead_max[(size_t)j * clocks->count + i];
@@ -170,7 +170,7 @@ static uint32_t find_reference(const struct machine_clocks *clocks)
         uint32_t agree = 0;
         for (uint32_t j = 0; j < clocks->count; j++) {
             struct clock offset;
-            agree += i != j && compare(clocks, i, j, &offset) && is_near(offset.ahead);
+            agree += i != j && estimate_offset(clocks, i, j, &offset) && is_near(offset.ahead);
         }
         best = agree > most ? i : best;
         most = MAX(most, agree);
@@ -191,7 +191,7 @@ static void link_clocks(struct machine_clocks *clocks, uint32_t reference)
         for (uint32_t i = 0; i < clocks->count; i++) {
             for (uint32_t j = 0; clocks->items[i].linked && j < clocks->count; j++) {
                 struct clock offset;
-                if (clocks->items[j].linked || !compare(clocks, i, j, &offset)) {
+                if (clocks->items[j].linked || !estimate_offset(clocks, i, j, &offset)) {
                     continue;
                 }
                 offset.ahead += clocks->items[i].ahead;
@@ -267,12 +267,12 @@ void history_set_clocks(struct history *history)
 {
     struct machine_clocks clocks = {history, memory_new(history->process_count * sizeof *clocks.items)};
 
-    assign(&clocks, false);
+    assign_clocks(&clocks, false);
     join_unnamed(&clocks);
-    measure(&clocks);
+    measure_bounds(&clocks);
     if (contradicts_itself(&clocks)) {
-        assign(&clocks, true);
-        measure(&clocks);
+        assign_clocks(&clocks, true);
+        measure_bounds(&clocks);
     }
     uint32_t reference = find_reference(&clocks);
     link_clocks(&clocks, reference);

@@ -30,10 +30,10 @@ struct conversion {
     int code;
     char *room;        /* holds `start`; owned */
     struct text start; /* the first LOOKED_AT bytes of the last conversion's result */
-    gzFile in;         /* also reads files that are not compressed */
+    gzFile in;         /* zlib also reads files that are not compressed */
     FILE *out;
     size_t lines; /* the number of lines that put_line wrote */
-    size_t width; /* of the terminal that wrapped the lines */
+    size_t width; /* the columns of the terminal that wrapped the lines */
     struct json_object object;
     struct buffer partial; /* the line that is being read; Docker stores a long line in pieces */
 };

@@ -320,8 +320,8 @@ static int scan_source(struct file_scan *scan, const struct log_source *source, 
     if (scan->reader.pattern_error != 0) {
         return log_patterns_refuse(&scan->reader, scan->name, scan->place.number, error);
     }
-    if (length >= 0 &&
-        scan->earlier > 3 + 9 * scan->later) { /* as from `journalctl -r`, or from a web page */
+    /* `journalctl -r` and some web pages list the newest lines first. */
+    if (length >= 0 && scan->earlier > 3 + 9 * scan->later) {
         return error_set(error, ERROR_FILE, "%s has its newest lines first: tac puts them in order",
                          scan->name);
     }

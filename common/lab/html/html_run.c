@@ -81,8 +81,8 @@ static uint32_t find_cause_of_answer(const struct history *history, uint32_t ans
     return in_time ? delivery : history->commands[number].send_event;
 }
 
-/* Finds the cause of an event. Call it for all events of one process, then for those of the next. `arrivals` and `losses`
- * have each command's last receive line and last loss. */
+/* Finds the cause of an event. Call it for all events of one process, then for those of the next. `arrivals` and
+ * `losses` have each command's last receive line and last loss. */
 static void trace_event(struct html_run *run, uint32_t number, uint32_t *arrivals, uint32_t *losses)
 {
     const struct history *history = run->history;

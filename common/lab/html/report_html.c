@@ -155,7 +155,7 @@ struct report_html {
     size_t runs;
 };
 
-/* The Content-Security-Policy allows only the style and the script that have these hashes. Returns `room`. */
+/* Returns the hash by which the Content-Security-Policy allows this style or script, and no other. */
 static unsigned char *digest_of(unsigned char room[DIGEST_LENGTH + 1], const char *text)
 {
     unsigned char digest[SHA256_DIGEST_LENGTH] = {0};
@@ -165,6 +165,7 @@ static unsigned char *digest_of(unsigned char room[DIGEST_LENGTH + 1], const cha
     return room;
 }
 
+/* Writes the head of the page. Its two translated texts are HTML, so they must not contain "<" or "&". */
 static int open_file(struct report_html *html, const char *path, struct error *error)
 {
     bool is_portuguese = strstr(gettext(""), "Language: pt_BR") != NULL; /* the head of gettext's catalogue */

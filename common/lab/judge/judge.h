@@ -94,8 +94,7 @@ struct judgement {
     uint32_t *last_sets; /* by key and replica: a line about the last SET, or HISTORY_NONE; owned */
     struct difference *differences; /* the keys on which replicas disagree, sorted bytewise; owned */
     size_t difference_count;
-    struct difference
-        *agreements; /* the keys on which replicas agree; none if the final stores are unknown */
+    struct difference *agreements; /* the keys on which they agree; none if the stores are unknown; owned */
     size_t agreement_count;
     uint64_t nodes, coordinators; /* the processes with ROLE_REPLICA, and with ROLE_COORDINATOR */
     uint64_t keys;                /* keys that are set at any replica */

@@ -14,10 +14,9 @@ struct causality {
     const struct history *history;
     uint32_t *columns; /* by process: its index among the senders, or HISTORY_NONE */
     size_t column_count;
-    uint32_t *
-        command_clocks; /* by command: its vector clock, which counts the commands of each sender that precede it */
+    uint32_t *command_clocks; /* by command: its vector clock, with an entry for each sender */
     uint32_t *process_clocks; /* by process: its vector clock during the replay */
-    uint32_t *setters;        /* by value: the SET that wrote it; or HISTORY_NONE, or SEVERAL */
+    uint32_t *setters;        /* by value: the SET that wrote it, HISTORY_NONE, or SEVERAL */
     bool circular;            /* the logs contradict each other: commands precede each other */
 };
 
@@ -271,7 +270,7 @@ static uint32_t find_link(const struct causality *causality, uint32_t cause, uin
     return link;
 }
 
-/* Appends the chain from `cause` to `effect`, one clause for each link. `links` limits its length, in case of a cycle. */
+/* Appends the chain from `cause` to `effect`, one clause for each link. `links` ends it in case of a cycle. */
 static void tell_chain(struct verdict *verdict, const struct causality *causality, uint32_t cause,
                        uint32_t effect, size_t links)
 {

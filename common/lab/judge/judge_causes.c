@@ -118,8 +118,8 @@ void tell_loss(struct verdict *verdict, uint32_t process, uint32_t command)
     uint32_t hold = history_find_fault(history, process, command, "hold");
     uint32_t arrival = find_arrival(history, process, command);
 
-    if (fault == HISTORY_NONE ||
-        history->events[fault].fault.delay_ms > 0) { /* a loss with a delay was repeated */
+    /* A loss with a delay means that the network sent the message again. */
+    if (fault == HISTORY_NONE || history->events[fault].fault.delay_ms > 0) {
         fault = history_find_fault(history, process, command, "partition drop");
     }
     if (arrival != HISTORY_NONE) {

@@ -400,8 +400,7 @@ static void check_subscriber(struct verdict *verdict, uint32_t subscriber)
 {
     const struct history *history = verdict->history;
     const struct process *log = &history->processes[subscriber];
-    uint32_t *newest =
-        names_new_none(history->process_count); /* by sender: the delivery of its newest message */
+    uint32_t *newest = names_new_none(history->process_count); /* by sender: its newest message's delivery */
 
     for (size_t i = 0; i < log->event_count; i++) {
         const struct event *event = &history->events[log->events[i]];

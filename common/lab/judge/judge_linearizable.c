@@ -31,8 +31,8 @@ struct read_check {
 
 /* ---- the clients' operations ---- */
 
-/* Maps each event to its rank in real time, from 1. That is the order of the lines, unless the clients' logs were joined.
- * The caller frees the array. */
+/* Maps each event to its rank in real time, from 1. That is the order of the lines, unless the clients' logs were
+ * joined. The caller frees the array. */
 static uint32_t *list_moments(const struct history *history)
 {
     uint32_t *moments = memory_new(history->event_count * sizeof *moments);
