@@ -108,10 +108,10 @@ static bool has_json_twin(struct dirent *const *entries, int count, const char *
 {
     size_t stem = strcspn(name, ".");
 
-    for (int i = 0; i < count && !is_json_lines(name); i++) {
+    for (int i = 0; i < count; i++) {
         const char *other = entries[i]->d_name;
-        if (is_json_lines(other) && strcspn(other, ".") == stem && strncmp(other, name, stem) == 0) {
-            return true;
+        if (strcspn(other, ".") == stem && strncmp(other, name, stem) == 0 && is_json_lines(other)) {
+            return !is_json_lines(name);
         }
     }
     return false;

@@ -358,7 +358,7 @@ static void describe_losses(const struct drill *drill, struct buffer *story)
 static void cite_drill(const struct drill *drill, struct verdict *verdict)
 {
     verdict_cite(verdict, drill->kill);
-    if (!drill->served) {
+    if (!drill->served && drill->failed != NULL) {
         verdict_cite(verdict, drill->failed->invoke, drill->failed->complete);
     }
     verdict_cite(verdict, drill->restart);
