@@ -11,7 +11,7 @@ static void put(struct alarm *alarm, size_t place, struct alarm_slot slot)
     slot.deadline->place = place;
 }
 
-/* Fills the free `place` with `slot`, and sifts that up or down. */
+/* Inserts `slot` at the free `place`, and moves it up or down until the heap is in order. */
 static void sift(struct alarm *alarm, size_t place, struct alarm_slot slot)
 {
     const struct alarm_slot *heap = alarm->heap;
@@ -91,6 +91,10 @@ struct deadline *alarm_first(const struct alarm *alarm)
 
 void alarm_free(struct alarm *alarm)
 {
+    for (; alarm->count > 0; alarm->count--) {
+        alarm->heap[alarm->count].deadline->place = 0;
+    }
     free(alarm->heap);
     alarm->heap = NULL;
+    alarm->capacity = 0;
 }

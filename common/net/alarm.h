@@ -3,13 +3,11 @@
 #ifndef ORDEM_ALARM_H
 #define ORDEM_ALARM_H
 
-#include <stddef.h>
-#include <stdint.h>
 #include <uv.h>
 
 /* Embedded in its owner. Initialise with zeros. */
 struct deadline {
-    size_t place; /* in the heap, from 1; 0 while it is not set */
+    size_t place; /* the index in the heap, from 1; 0 while the deadline is not set */
 };
 
 struct alarm_slot {
@@ -37,6 +35,7 @@ void alarm_remove(struct alarm *alarm, struct deadline *deadline);
 /* The earliest deadline, or NULL. */
 struct deadline *alarm_first(const struct alarm *alarm);
 
+/* Cancels the remaining deadlines. Call it after the timer has closed. */
 void alarm_free(struct alarm *alarm);
 
 #endif

@@ -7,7 +7,6 @@
 
 #include "common/database.h"
 
-#include <stdbool.h>
 #include <uv.h>
 
 struct journal {
@@ -27,7 +26,7 @@ struct journal {
     struct error error; /* the first error of this turn */
 };
 
-/* Set the callbacks first. */
+/* The owner sets the callbacks before this call. */
 void journal_open(struct journal *journal, uv_loop_t *loop);
 
 /* Call before each write. Returns the error to fill if the write fails; NULL if this turn has failed already. */
@@ -39,7 +38,7 @@ void journal_commit(struct journal *journal);
 /* Rolls back the writes of this turn, without a callback. */
 void journal_drop(struct journal *journal);
 
-/* Closes its libuv handles. */
+/* Closes the journal's libuv handles. */
 void journal_leave(struct journal *journal);
 
 #endif

@@ -8,12 +8,11 @@
 #include <linux/sock_diag.h>
 #include <net/if.h>
 #include <stdio.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #define DATAGRAM_MAX   65536 /* no UDP datagram is longer */
 #define BATCH_SIZE     32    /* datagrams received in one system call */
-#define BATCHES_A_TURN 8     /* then timers and the prompt have their turn */
+#define BATCHES_A_TURN 8     /* reading then yields to timers and the prompt */
 
 /* The memory for recvmmsg. Pages that no datagram reaches are never mapped. */
 static struct {
@@ -62,7 +61,58 @@ static int find_interface(const char *interface, struct ip_mreqn *request, struc
     return 0;
 }
 
-/* ---- opening ---- */
+/* ---- receiving and sending ---- */
+
+/* Receives one batch and returns its number of datagrams. */
+static int receive_batch(struct multicast *multicast)
+{
+    for (int i = 0; i < BATCH_SIZE; i++) {
+        batch.headers[i].msg_hdr.msg_namelen = sizeof batch.from[i]; /* recvmmsg overwrites it */
+    }
+    int count = recvmmsg(multicast->receiver, batch.headers, BATCH_SIZE, MSG_DONTWAIT, NULL);
+    for (int i = 0; i < count; i++) {
+        multicast->on_datagram(multicast, (struct text){batch.bytes[i], batch.headers[i].msg_len},
+                               &batch.from[i]);
+    }
+    return count;
+}
+
+static void on_readable(uv_poll_t *handle, int status, int events)
+{
+    struct multicast *multicast = container_of(handle, struct multicast, readable);
+
+    (void)status; /* recvmmsg consumes an error of the socket */
+    (void)events;
+    for (int turn = 0; turn < BATCHES_A_TURN && !uv_is_closing((uv_handle_t *)handle); turn++) {
+        if (receive_batch(multicast) < BATCH_SIZE) {
+            return;
+        }
+    }
+}
+
+int multicast_send(struct multicast *multicast, struct text bytes, struct error *error)
+{
+    if (sendto(multicast->sender, bytes.bytes, bytes.length, 0, (struct sockaddr *)&multicast->group,
+               sizeof multicast->group) < 0) {
+        return error_set_errno(error, ERROR_NETWORK, errno, "the datagram was not sent");
+    }
+    return 0;
+}
+
+uint32_t multicast_take_drops(struct multicast *multicast)
+{
+    uint32_t memory_info[SK_MEMINFO_VARS] = {0};
+    socklen_t length = sizeof memory_info;
+
+    if (getsockopt(multicast->receiver, SOL_SOCKET, SO_MEMINFO, memory_info, &length) != 0) {
+        return 0; /* unsupported before Linux 4.12 */
+    }
+    uint32_t drops = memory_info[SK_MEMINFO_DROPS] - multicast->known_drops;
+    multicast->known_drops = memory_info[SK_MEMINFO_DROPS];
+    return drops;
+}
+
+/* ---- opening and closing ---- */
 
 static int refuse_option(const char *option, struct error *error)
 {
@@ -144,8 +194,6 @@ static int set_up_sender(struct multicast *multicast, const struct multicast_opt
     return 0;
 }
 
-static void on_readable(uv_poll_t *handle, int status, int events);
-
 static int start_reading(struct multicast *multicast, uv_loop_t *loop, struct error *error)
 {
     int status = uv_poll_init_socket(loop, &multicast->readable, multicast->receiver);
@@ -166,12 +214,8 @@ static int start_reading(struct multicast *multicast, uv_loop_t *loop, struct er
 
 static void close_sockets(struct multicast *multicast)
 {
-    if (multicast->receiver >= 0) {
-        close(multicast->receiver);
-    }
-    if (multicast->sender >= 0) {
-        close(multicast->sender);
-    }
+    close(multicast->receiver); /* closing -1 is harmless */
+    close(multicast->sender);
     multicast->receiver = multicast->sender = -1;
 }
 
@@ -181,7 +225,6 @@ int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct mu
     struct ip_mreqn membership = {0};
 
     multicast->receiver = multicast->sender = -1;
-    multicast->known_drops = 0;
     multicast->group = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(options->port)};
     inet_pton(AF_INET, options->group, &multicast->group.sin_addr);
     membership.imr_multiaddr = multicast->group.sin_addr;
@@ -196,63 +239,6 @@ int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct mu
         return error->code;
     }
     return 0;
-}
-
-/* ---- receiving and sending ---- */
-
-/* Receives one batch and returns its number of datagrams. */
-static int receive_batch(struct multicast *multicast)
-{
-    for (int i = 0; i < BATCH_SIZE; i++) {
-        batch.headers[i].msg_hdr.msg_namelen = sizeof batch.from[i]; /* recvmmsg overwrites it */
-    }
-    int count = recvmmsg(multicast->receiver, batch.headers, BATCH_SIZE, MSG_DONTWAIT, NULL);
-    for (int i = 0; i < count; i++) {
-        multicast->on_datagram(multicast, (struct text){batch.bytes[i], batch.headers[i].msg_len},
-                               &batch.from[i]);
-    }
-    return count;
-}
-
-static void on_readable(uv_poll_t *handle, int status, int events)
-{
-    struct multicast *multicast = container_of(handle, struct multicast, readable);
-
-    (void)status; /* recvmmsg consumes an error of the socket */
-    (void)events;
-    for (int turn = 0; turn < BATCHES_A_TURN && !uv_is_closing((uv_handle_t *)handle); turn++) {
-        if (receive_batch(multicast) < BATCH_SIZE) {
-            return;
-        }
-    }
-}
-
-int multicast_send(struct multicast *multicast, struct text bytes, struct error *error)
-{
-    ssize_t sent;
-
-    do {
-        sent = sendto(multicast->sender, bytes.bytes, bytes.length, 0, (struct sockaddr *)&multicast->group,
-                      sizeof multicast->group);
-    } while (sent < 0 && errno == EINTR);
-    if (sent < 0) {
-        return error_set_errno(error, ERROR_NETWORK, errno, "the datagram was not sent");
-    }
-    return 0;
-}
-
-uint32_t multicast_take_drops(struct multicast *multicast)
-{
-    uint32_t memory_info[SK_MEMINFO_VARS] = {0};
-    socklen_t length = sizeof memory_info;
-
-    if (multicast->receiver < 0 ||
-        getsockopt(multicast->receiver, SOL_SOCKET, SO_MEMINFO, memory_info, &length) != 0) {
-        return 0; /* unsupported before Linux 4.12 */
-    }
-    uint32_t drops = memory_info[SK_MEMINFO_DROPS] - multicast->known_drops;
-    multicast->known_drops = memory_info[SK_MEMINFO_DROPS];
-    return drops;
 }
 
 void multicast_close(struct multicast *multicast)

@@ -8,7 +8,6 @@
 #include "common/text.h"
 
 #include <netinet/in.h>
-#include <stdint.h>
 #include <uv.h>
 
 struct multicast_options {
@@ -25,7 +24,7 @@ struct multicast {
     int receiver, sender;
     struct sockaddr_in group;
     int granted_buffer;   /* bytes of receive buffer that the kernel granted */
-    uint32_t known_drops; /* as of the last multicast_take_drops */
+    uint32_t known_drops; /* the kernel's count at the last multicast_take_drops */
 
     /* Receives each datagram of the group. `bytes` and `from` are valid during the callback. */
     void (*on_datagram)(struct multicast *, struct text bytes, const struct sockaddr_in *from);
@@ -34,7 +33,8 @@ struct multicast {
 /* Reads the MULTICAST_* variables. */
 int multicast_options_read(struct multicast_options *options, struct error *error);
 
-/* Joins the group and starts calling on_datagram. After ERROR_NETWORK or ERROR_CONFIG, nothing is left open. */
+/* Joins the group and starts calling on_datagram. `multicast` is zeroed, except for that callback. After ERROR_NETWORK
+ * or ERROR_CONFIG, nothing is left open. */
 int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct multicast_options *options,
                    struct error *error);
 
@@ -47,7 +47,7 @@ uint32_t multicast_take_drops(struct multicast *multicast);
 /* Leaves the group. The handle may be freed once the loop has run its close callback. */
 void multicast_close(struct multicast *multicast);
 
-/* "192.0.2.7:40312" */
+/* Writes an address as "192.0.2.7:40312". */
 void multicast_format_address(const struct sockaddr_in *address, char out[32]);
 
 #endif

@@ -3,10 +3,8 @@
 #ifndef ORDEM_RUNTIME_H
 #define ORDEM_RUNTIME_H
 
-#include "common/error.h"
 #include "common/log.h"
 
-#include <stdint.h>
 #include <uv.h>
 
 #define RUNTIME_TICK_MS 200

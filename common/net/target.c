@@ -6,9 +6,9 @@
 
 #include <netdb.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 int target_read(struct target *target, const char *text, struct error *error)
 {
@@ -40,22 +40,19 @@ struct target_lookup {
     target_resolved_fn *on_resolved;
     void *owner;
     uv_async_t done;
-
-    pthread_mutex_t mutex; /* guards the rest */
-    int references;        /* held by the loop and by the thread */
+    atomic_int references; /* held by the loop and by the thread */
     bool cancelled;
-    int status; /* of getaddrinfo */
+    int status; /* the result of getaddrinfo */
     struct addrinfo *addresses;
 };
 
+/* Guards `cancelled` and the result, so that a thread never wakes a closed handle. */
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+
 static void release(struct target_lookup *lookup)
 {
-    pthread_mutex_lock(&lookup->mutex);
-    bool last = --lookup->references == 0;
-    pthread_mutex_unlock(&lookup->mutex);
-    if (last) {
+    if (--lookup->references == 0) {
         uv_freeaddrinfo(lookup->addresses);
-        pthread_mutex_destroy(&lookup->mutex);
         free(lookup);
     }
 }
@@ -71,13 +68,13 @@ static int find_addresses(const struct target *target, int flags, struct addrinf
 
 static void post_result(struct target_lookup *lookup, int status, struct addrinfo *addresses)
 {
-    pthread_mutex_lock(&lookup->mutex);
+    pthread_mutex_lock(&mutex);
     lookup->status = status;
     lookup->addresses = status == 0 ? addresses : NULL;
     if (!lookup->cancelled) {
         uv_async_send(&lookup->done);
     }
-    pthread_mutex_unlock(&lookup->mutex);
+    pthread_mutex_unlock(&mutex);
 }
 
 static void *resolve_name(void *argument)
@@ -95,7 +92,7 @@ static void on_done(uv_async_t *done)
 {
     struct target_lookup *lookup = container_of(done, struct target_lookup, done);
 
-    target_lookup_cancel(lookup); /* its lock also makes the result visible to this thread */
+    target_lookup_cancel(lookup); /* taking the mutex also makes the result visible to this thread */
     struct addrinfo *addresses = lookup->addresses;
     bool unknown = lookup->status == EAI_NONAME || lookup->status == EAI_NODATA;
     const char *failure = uv_strerror(unknown ? UV_EAI_NONAME : UV_EAI_AGAIN);
@@ -111,7 +108,6 @@ struct target_lookup *target_resolve(const struct target *target, uv_loop_t *loo
     pthread_t thread;
 
     *lookup = (struct target_lookup){*target, on_resolved, owner, .references = 2};
-    pthread_mutex_init(&lookup->mutex, NULL);
     uv_async_init(loop, &lookup->done, on_done);
     bool numeric = find_addresses(target, AI_NUMERICHOST, &addresses) == 0;
     if (!numeric && pthread_create(&thread, NULL, resolve_name, lookup) == 0) {
@@ -131,9 +127,9 @@ static void on_closed(uv_handle_t *done)
 void target_lookup_cancel(struct target_lookup *lookup)
 {
     if (lookup != NULL) {
-        pthread_mutex_lock(&lookup->mutex);
+        pthread_mutex_lock(&mutex);
         lookup->cancelled = true;
-        pthread_mutex_unlock(&lookup->mutex);
+        pthread_mutex_unlock(&mutex);
         uv_close((uv_handle_t *)&lookup->done, on_closed);
     }
 }

@@ -2,24 +2,35 @@
 
 #include "common/container_of.h"
 #include "common/memory.h"
+#include "common/net/listener.h"
 
-#include <netinet/in.h>
+#include <inttypes.h>
 #include <netinet/tcp.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include <sys/socket.h>
 #include <utlist.h>
 
-#define INPUT_SIZE    65536 /* bytes read in one call */
-#define KEEPALIVE_S   60    /* idle time before TCP keep-alive probes */
-#define WRITES_A_TURN 16    /* of one wire; then the other wires have their turn */
+#define INPUT_SIZE      65536 /* bytes read in one call */
+#define KEEPALIVE_S     60    /* idle time before TCP keep-alive probes */
+#define WRITES_A_TURN   16    /* a wire then yields to the other wires */
+#define BACKLOG         1024  /* connections that may wait to be accepted */
+#define HOUSEKEEPING_MS 1000
+#define LINGER_MS       1000 /* time for a client to close a finished connection */
 
 /* A connection fails if sent data stays unacknowledged for this time. */
 #define CLIENT_SILENCE_MS 15000
 #define SERVER_SILENCE_MS 60000
 
-/* ---- the hub ---- */
+/* The port has the same offset in both families. */
+union address {
+    struct sockaddr_in6 ip6;
+    struct sockaddr_in ip4;
+    struct sockaddr any;
+};
 
-static void flush(struct wire *wire);
+static void close_hub_if_empty(struct wire_hub *hub);
+
+/* ---- closing ---- */
 
 /* Removes the wire from the dirty list; true if it was there. */
 static bool untouch(struct wire *wire)
@@ -33,64 +44,18 @@ static bool untouch(struct wire *wire)
     return was_dirty;
 }
 
-static void on_turn(uv_idle_t *handle)
-{
-    struct wire_hub *hub = container_of(handle, struct wire_hub, turn);
-    struct wire *wire;
-    size_t count = 0;
-
-    DL_COUNT2(hub->dirty, wire, count, dirty_next);
-    for (; count > 0 && hub->dirty != NULL; count--) { /* wires touched meanwhile wait for the next turn */
-        wire = hub->dirty;
-        untouch(wire);
-        flush(wire);
-    }
-    if (hub->dirty == NULL) {
-        uv_idle_stop(handle);
-    }
-}
-
-void wire_hub_open(struct wire_hub *hub, uv_loop_t *loop, const struct wire_protocol *protocol)
-{
-    *hub = (struct wire_hub){.protocol = protocol, .loop = loop, .input = memory_new(INPUT_SIZE)};
-    uv_idle_init(loop, &hub->turn);
-    uv_timer_init(loop, &hub->timer);
-    alarm_open(&hub->alarm, loop, protocol->on_due);
-}
-
-static void close_hub_if_empty(struct wire_hub *hub)
-{
-    if (hub->closing && hub->wires == NULL) {
-        closing_add(&hub->handles, (uv_handle_t *)&hub->turn);
-        closing_add(&hub->handles, (uv_handle_t *)&hub->timer);
-        closing_add(&hub->handles, (uv_handle_t *)&hub->alarm.timer);
-    }
-}
-
-void wire_hub_close(struct wire_hub *hub, void (*on_closed)(struct closing *))
-{
-    hub->closing = true;
-    hub->handles.on_closed = on_closed;
-    close_hub_if_empty(hub);
-}
-
-void wire_hub_free(struct wire_hub *hub)
-{
-    alarm_free(&hub->alarm);
-    buffer_free(&hub->output);
-    free(hub->input);
-}
-
-/* ---- closing ---- */
-
 static void on_closed(uv_handle_t *handle)
 {
     struct wire *wire = container_of((uv_tcp_t *)handle, struct wire, tcp);
     struct wire_hub *hub = wire->hub;
 
     DL_DELETE(hub->wires, wire);
+    hub->peer_count--;
+    if (hub->protocol->on_closed != NULL) {
+        hub->protocol->on_closed(wire);
+    }
     buffer_free(&wire->unsent);
-    hub->protocol->on_closed(wire);
+    free(wire);
     close_hub_if_empty(hub);
 }
 
@@ -136,6 +101,19 @@ static void finish(struct wire *wire)
 
 /* ---- reading ---- */
 
+void wire_report(struct wire *wire, const char *why)
+{
+    struct wire_hub *hub = wire->hub;
+
+    if (wire->accepted && log_limit_admit(&hub->broken, uv_now(hub->loop)) &&
+        log_begin(hub->log, LOG_WARNING, "discard")) {
+        log_string(hub->log, "reason", "connection");
+        log_string(hub->log, "from", wire->peer);
+        log_string(hub->log, "message", why);
+        log_end(hub->log);
+    }
+}
+
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
 {
     struct wire *wire = container_of((uv_tcp_t *)handle, struct wire, tcp);
@@ -150,7 +128,6 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
 
     if (length == UV_EOF && !wire->lingering && protocol->on_end != NULL && protocol->on_end(wire)) {
         wire->ended = true;
-        wire->reading = false;
         return;
     }
     if (length < 0) {
@@ -165,30 +142,34 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
         return; /* a callback closed it */
     }
     if (why != NULL) {
-        wire->misused = true;
+        wire_report(wire, why);
         wire_lose(wire, why);
     } else {
         wire_touch(wire);
     }
 }
 
+/* libuv ignores the call if nothing changes, or if the wire is closing. */
 void wire_pause(struct wire *wire, bool pause)
 {
-    if (pause && wire->reading) {
+    if (pause) {
         uv_read_stop((uv_stream_t *)&wire->tcp);
-        wire->reading = false;
-    } else if (!pause && !wire->reading && !wire->closing && !wire->ended) {
-        wire->reading = uv_read_start((uv_stream_t *)&wire->tcp, on_alloc, on_read) == 0;
+    } else if (!wire->ended) {
+        (void)uv_read_start((uv_stream_t *)&wire->tcp, on_alloc, on_read);
     }
 }
 
-/* ---- opening ---- */
+/* ---- connecting and accepting ---- */
 
-static void join_hub(struct wire *wire, struct wire_hub *hub)
+static struct wire *new_wire(struct wire_hub *hub)
 {
+    struct wire *wire = memory_new_zeroed(1, hub->protocol->connection_size);
+
     wire->hub = hub;
     DL_APPEND(hub->wires, wire);
+    hub->peer_count++;
     uv_tcp_init(hub->loop, &wire->tcp); /* creates no socket, so it cannot fail */
+    return wire;
 }
 
 /* Starts reading an established connection. Returns 0 or a libuv error. */
@@ -206,7 +187,6 @@ static int start(struct wire *wire)
     int status = uv_read_start((uv_stream_t *)&wire->tcp, on_alloc, on_read);
     if (status == 0) {
         wire->connecting = false;
-        wire->reading = true;
         wire->progress_ms = uv_now(wire->hub->loop);
         wire->hub->protocol->on_open(wire);
     }
@@ -225,24 +205,44 @@ static void on_connected(uv_connect_t *request, int status)
     }
 }
 
-void wire_connect(struct wire *wire, struct wire_hub *hub, const struct sockaddr *address)
+struct wire *wire_connect(struct wire_hub *hub, const struct sockaddr *address)
 {
-    join_hub(wire, hub);
+    struct wire *wire = new_wire(hub);
+
     wire->connecting = true;
     wire->connect_error = uv_tcp_connect(&wire->request.connect, &wire->tcp, address, on_connected);
     if (wire->connect_error != 0) {
-        wire_touch(wire); /* the flush reports it */
+        wire_touch(wire); /* the flush reports the error */
     }
+    return wire;
 }
 
-int wire_accept(struct wire *wire, struct wire_hub *hub, uv_stream_t *listener, bool refuse)
+/* Sets `peer` to "127.0.0.1:40312" or "[fe80::1]:40312", or to "?:0" if the address is unknown. */
+static void name_peer(struct wire *wire)
 {
-    join_hub(wire, hub);
+    union address address = {0};
+    int length = sizeof address;
+    char text[INET6_ADDRSTRLEN] = "?";
+
+    if (uv_tcp_getpeername(&wire->tcp, &address.any, &length) == 0) {
+        uv_ip_name(&address.any, text, sizeof text);
+    }
+    /* A dual-stack socket shows an IPv4 peer with this prefix. */
+    const char *host = strncmp(text, "::ffff:", 7) == 0 ? text + 7 : text;
+    snprintf(wire->peer, sizeof wire->peer, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host,
+             (unsigned)ntohs(address.ip4.sin_port));
+}
+
+/* Returns 0 or a libuv error. A connection beyond the limit is accepted and closed. */
+static int accept_wire(struct wire_hub *hub)
+{
+    struct wire *wire = new_wire(hub);
+    int status = uv_accept((uv_stream_t *)&hub->listener, (uv_stream_t *)&wire->tcp);
+
     wire->accepted = true;
-    int status = uv_accept(listener, (uv_stream_t *)&wire->tcp);
     if (status == 0) {
-        listener_peer_name(&wire->tcp, wire->peer);
-        status = refuse ? UV_EMFILE : start(wire);
+        name_peer(wire);
+        status = hub->peer_count > hub->protocol->connections_max ? UV_EMFILE : start(wire);
     }
     if (status != 0) {
         wire_close(wire);
@@ -250,19 +250,21 @@ int wire_accept(struct wire *wire, struct wire_hub *hub, uv_stream_t *listener, 
     return status;
 }
 
-/* ---- writing ---- */
-
-void wire_touch(struct wire *wire)
+static void on_connection(uv_stream_t *listener, int status)
 {
-    struct wire_hub *hub = wire->hub;
+    struct wire_hub *hub = container_of((uv_tcp_t *)listener, struct wire_hub, listener);
 
-    if (wire->dirty || wire->closing) {
-        return;
+    if (status == 0) {
+        status = accept_wire(hub);
     }
-    wire->dirty = true;
-    DL_APPEND2(hub->dirty, wire, dirty_prev, dirty_next);
-    uv_idle_start(&hub->turn, on_turn); /* does nothing if it runs already */
+    if (status != 0 && log_limit_admit(&hub->refused, uv_now(hub->loop))) {
+        log_say(hub->log, LOG_WARNING, "discard",
+                "a connection was refused: %s (%zu are open, at most %zu are taken)", uv_strerror(status),
+                hub->peer_count, hub->protocol->connections_max);
+    }
 }
+
+/* ---- writing ---- */
 
 static void on_written(uv_write_t *request, int status)
 {
@@ -310,10 +312,8 @@ static bool write_once(struct wire *wire)
     struct buffer *output = &wire->hub->output;
 
     buffer_clear(output);
-    const char *why = wire->hub->protocol->collect(wire, output);
-    if (why != NULL) {
-        wire_lose(wire, why);
-    } else if (output->length > 0 && !wire->closing) {
+    wire->hub->protocol->collect(wire, output);
+    if (output->length > 0 && !wire->closing) {
         write_out(wire, output);
     }
     return output->length >= WIRE_OUTPUT_SIZE && !wire->writing;
@@ -346,10 +346,180 @@ static void flush(struct wire *wire)
     }
 }
 
-void wire_close_after_flush(struct wire *wire)
+static void on_turn(uv_idle_t *handle)
 {
-    if (untouch(wire)) {
+    struct wire_hub *hub = container_of(handle, struct wire_hub, turn);
+    struct wire *wire;
+    size_t count = 0;
+
+    DL_COUNT2(hub->dirty, wire, count, dirty_next);
+    for (; count > 0 && hub->dirty != NULL; count--) { /* wires touched meanwhile wait for the next turn */
+        wire = hub->dirty;
+        untouch(wire);
         flush(wire);
     }
-    wire_close(wire);
+    if (hub->dirty == NULL) {
+        uv_idle_stop(handle);
+    }
+}
+
+void wire_touch(struct wire *wire)
+{
+    struct wire_hub *hub = wire->hub;
+
+    if (wire->dirty || wire->closing) {
+        return;
+    }
+    wire->dirty = true;
+    DL_APPEND2(hub->dirty, wire, dirty_prev, dirty_next);
+    uv_idle_start(&hub->turn, on_turn); /* does nothing if it runs already */
+}
+
+/* ---- the hub ---- */
+
+static void log_suppressed(struct wire_hub *hub, bool at_once)
+{
+    uint64_t refused = log_limit_take_suppressed(&hub->refused, uv_now(hub->loop), at_once);
+    uint64_t broken = log_limit_take_suppressed(&hub->broken, uv_now(hub->loop), at_once);
+
+    if (refused > 0) {
+        log_say(hub->log, LOG_WARNING, "discard", "%" PRIu64 " more connections were refused", refused);
+    }
+    if (broken > 0) {
+        log_say(hub->log, LOG_WARNING, "discard", "%" PRIu64 " more bad connections were closed", broken);
+    }
+}
+
+static void on_housekeeping(uv_timer_t *timer)
+{
+    struct wire_hub *hub = container_of(timer, struct wire_hub, timer);
+    uint64_t now_ms = uv_now(hub->loop);
+
+    for (struct wire *wire = hub->wires; wire != NULL; wire = wire->next) {
+        if (wire->lingering && now_ms - wire->progress_ms >= LINGER_MS) {
+            wire_close(wire);
+        } else if (!wire->lingering && !wire->closing) {
+            hub->protocol->check_timeouts(wire, now_ms);
+        }
+    }
+    log_suppressed(hub, false);
+}
+
+void wire_hub_open(struct wire_hub *hub, uv_loop_t *loop, const struct wire_protocol *protocol)
+{
+    hub->protocol = protocol;
+    hub->loop = loop;
+    hub->input = memory_new(INPUT_SIZE);
+    uv_idle_init(loop, &hub->turn);
+    uv_timer_init(loop, &hub->timer);
+    uv_timer_init(loop, &hub->grace);
+    alarm_open(&hub->alarm, loop, protocol->on_due);
+    if (protocol->check_timeouts != NULL) {
+        uv_timer_start(&hub->timer, on_housekeeping, HOUSEKEEPING_MS, HOUSEKEEPING_MS);
+        uv_unref((uv_handle_t *)&hub->timer); /* an idle client does not keep the loop running */
+    }
+}
+
+/* Binds one socket for IPv4 and IPv6; on a machine without IPv6, one for IPv4. */
+static int bind_all(uv_tcp_t *listener, uint16_t port)
+{
+    struct sockaddr_in6 ip6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    struct sockaddr_in ip4 = {.sin_family = AF_INET, .sin_port = htons(port)};
+    int status = uv_tcp_bind(listener, (const struct sockaddr *)&ip6, 0);
+
+    if (status == UV_EAFNOSUPPORT || status == UV_EADDRNOTAVAIL || status == UV_EINVAL) {
+        status = uv_tcp_bind(listener, (const struct sockaddr *)&ip4, 0);
+    }
+    return status;
+}
+
+int wire_hub_listen(struct wire_hub *hub, uv_loop_t *loop, const struct wire_protocol *protocol,
+                    struct log *log, const char *host, uint16_t port, struct error *error)
+{
+    uv_tcp_t *listener = &hub->listener;
+    union address address = {0};
+    int length = sizeof address;
+
+    if (host != NULL && uv_ip4_addr(host, port, &address.ip4) != 0 &&
+        uv_ip6_addr(host, port, &address.ip6) != 0) {
+        return error_set(error, ERROR_CONFIG,
+                         "the host is \"%.60s\": an IPv4 or IPv6 address of this machine is allowed", host);
+    }
+    listener_raise_file_limit();
+    uv_tcp_init(loop, listener);
+    int status = host != NULL ? uv_tcp_bind(listener, &address.any, 0) : bind_all(listener, port);
+    if (status == 0) {
+        status = uv_listen((uv_stream_t *)listener, BACKLOG, on_connection);
+    }
+    if (status == 0) {
+        (void)uv_tcp_getsockname(listener, &address.any, &length);
+        hub->port = ntohs(address.ip4.sin_port);
+        hub->log = log;
+        wire_hub_open(hub, loop, protocol);
+        return 0;
+    }
+    uv_close((uv_handle_t *)listener, NULL);
+    if (status == UV_EADDRINUSE) {
+        return error_set(error, ERROR_NETWORK,
+                         "port %u cannot be listened on: address already in use (stop what listens "
+                         "there, which ss -ltnp shows, or choose another port)",
+                         (unsigned)port);
+    }
+    return error_set_because(error, ERROR_NETWORK, uv_strerror(status), "port %u cannot be listened on",
+                             (unsigned)port);
+}
+
+static void on_hub_closed(struct closing *handles)
+{
+    struct wire_hub *hub = container_of(handles, struct wire_hub, handles);
+
+    log_suppressed(hub, true);
+    alarm_free(&hub->alarm);
+    buffer_free(&hub->output);
+    free(hub->input);
+    if (hub->protocol->on_hub_closed != NULL) {
+        hub->protocol->on_hub_closed(hub);
+    }
+}
+
+static void close_hub_if_empty(struct wire_hub *hub)
+{
+    if (hub->closing && hub->wires == NULL) {
+        hub->handles.on_closed = on_hub_closed;
+        closing_add(&hub->handles, (uv_handle_t *)&hub->turn);
+        closing_add(&hub->handles, (uv_handle_t *)&hub->timer);
+        closing_add(&hub->handles, (uv_handle_t *)&hub->grace);
+        closing_add(&hub->handles, (uv_handle_t *)&hub->alarm.timer);
+    }
+}
+
+/* Flushes first: if the process was paused, a reply may have been made in this very turn. */
+static void on_grace_over(uv_timer_t *timer)
+{
+    for (struct wire *wire = container_of(timer, struct wire_hub, grace)->wires; wire != NULL;
+         wire = wire->next) {
+        if (untouch(wire)) {
+            flush(wire);
+        }
+        wire_close(wire);
+    }
+}
+
+void wire_hub_close(struct wire_hub *hub, uint64_t grace_ms)
+{
+    if (hub->closing) {
+        return;
+    }
+    hub->closing = true;
+    log_suppressed(hub, true);
+    if (hub->log != NULL) {
+        uv_close((uv_handle_t *)&hub->listener, NULL);
+    }
+    for (struct wire *wire = hub->wires; wire != NULL; wire = wire->next) {
+        if (!wire->lingering && !wire->closing) {
+            hub->protocol->drain(wire);
+        }
+    }
+    uv_timer_start(&hub->grace, on_grace_over, grace_ms, 0);
+    close_hub_if_empty(hub);
 }

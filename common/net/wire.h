@@ -2,23 +2,21 @@
  *
  * A wire is one connection. All wires of one server or client share a hub with one input and one output buffer, so an idle
  * wire needs no buffer. The hub collects a wire's output once in each turn of the loop, and writes it in one call. If the
- * kernel accepts only a part, the wire keeps the rest and collects no more until that is sent. */
+ * kernel accepts only a part, the wire keeps the rest and collects no more until that is sent.
+ *
+ * A server's hub also accepts connections. It logs the first few refused or broken ones, and counts the rest. */
 #ifndef ORDEM_WIRE_H
 #define ORDEM_WIRE_H
 
-#include "common/buffer.h"
+#include "common/log.h"
+#include "common/log_limit.h"
 #include "common/net/alarm.h"
 #include "common/net/closing.h"
-#include "common/net/listener.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <uv.h>
 
 #define WIRE_OUTPUT_SIZE 65536 /* bytes collected for one write, approximately */
 
 struct wire;
+struct wire_hub;
 
 /* The callbacks of all wires of a hub. */
 struct wire_protocol {
@@ -26,12 +24,12 @@ struct wire_protocol {
     void (*on_open)(struct wire *);
     /* Consumes all received bytes. Returns a protocol error, or NULL. */
     const char *(*read)(struct wire *, const char *bytes, size_t length);
-    /* Appends pending output, up to about WIRE_OUTPUT_SIZE bytes. Returns an error, or NULL. */
-    const char *(*collect)(struct wire *, struct buffer *output);
-    /* The connection has failed or ended; on_closed follows. `why` is NULL after wire_close. */
+    /* Appends pending output, up to about WIRE_OUTPUT_SIZE bytes. */
+    void (*collect)(struct wire *, struct buffer *output);
+    /* The connection has failed or ended. `why` is NULL after wire_close. */
     void (*on_lost)(struct wire *, const char *why);
-    /* The wire may now be freed. */
-    void (*on_closed)(struct wire *);
+    /* The hub is closing. Ends the connection at once, or after its current requests. */
+    void (*drain)(struct wire *);
 
     /* The following callbacks may be NULL. */
 
@@ -41,36 +39,48 @@ struct wire_protocol {
     bool (*is_done)(struct wire *);
     /* The peer has closed its sending side. Returns true if replies are still due. */
     bool (*on_end)(struct wire *);
+    /* Called every second, to close a connection that has timed out. */
+    void (*check_timeouts)(struct wire *, uint64_t now_ms);
     /* A deadline of the hub's alarm has expired. */
     void (*on_due)(struct deadline *);
+    /* Called after on_lost, just before the hub frees the connection. */
+    void (*on_closed)(struct wire *);
+    /* The hub and all its wires are closed. */
+    void (*on_hub_closed)(struct wire_hub *);
+
+    size_t connection_size; /* of the owner's struct, whose first member is the wire */
+    size_t connections_max; /* a server refuses further connections */
 };
 
+/* Initialise with zeros. */
 struct wire_hub {
     const struct wire_protocol *protocol;
     uv_loop_t *loop;
-    struct wire *wires; /* a list; a wire stays in it until its on_closed */
+    uint16_t port;      /* the port that a server listens on */
+    struct wire *wires; /* a list; a wire stays in it until it is freed */
+    size_t peer_count;  /* the length of that list */
     struct alarm alarm; /* for the deadlines of the owner's calls */
-    uv_timer_t timer;   /* for any use by the owner */
+    uv_timer_t timer;   /* calls check_timeouts; a protocol without that callback may use it */
     bool closing;
-    struct closing handles;
 
     /* Private. */
 
     struct wire *dirty; /* a list of the wires that may have output */
-    uv_idle_t turn;     /* flushes these, and keeps the loop from blocking meanwhile */
+    uv_idle_t turn;     /* flushes the dirty wires, and keeps the loop from blocking meanwhile */
     char *input;
     struct buffer output;
+    uv_tcp_t listener;
+    struct log *log; /* NULL for a client */
+    struct log_limit refused, broken;
+    uv_timer_t grace; /* ends the drain */
+    struct closing handles;
 };
 
-/* Initialise with zeros. */
 struct wire {
     uv_tcp_t tcp;
     struct wire_hub *hub;
-    struct wire *prev, *next;        /* in hub->wires */
-    char peer[LISTENER_PEER_LENGTH]; /* the client's address, if the wire was accepted */
-    bool connecting, closing;
-    bool misused;         /* it was closed because of a protocol error */
-    bool lingering;       /* it is finished, and waits for the peer to close */
+    struct wire *prev, *next; /* in hub->wires */
+    bool accepted, connecting, closing;
     bool writing;         /* libuv is sending `unsent` */
     uint64_t writes;      /* the number of times that output was passed to the kernel or to libuv */
     uint64_t progress_ms; /* uv_now of the last successful write */
@@ -78,9 +88,11 @@ struct wire {
     /* Private. */
 
     struct wire *dirty_prev, *dirty_next;
-    bool accepted, dirty, reading;
+    char peer[64]; /* the client's address, if the wire was accepted */
+    bool dirty;
+    bool lingering;    /* the wire is finished, and waits for the peer to close */
     bool ended;        /* the peer sends no more, but still gets its replies */
-    int connect_error; /* of a uv_tcp_connect that failed at once */
+    int connect_error; /* set if uv_tcp_connect failed at once */
     struct buffer unsent;
     union {
         uv_connect_t connect;
@@ -89,19 +101,21 @@ struct wire {
     } request;
 };
 
+/* Opens a client's hub. */
 void wire_hub_open(struct wire_hub *hub, uv_loop_t *loop, const struct wire_protocol *protocol);
 
-/* Closes the hub as soon as its last wire has closed. `on_closed` gets &hub->handles, and must call wire_hub_free. */
-void wire_hub_close(struct wire_hub *hub, void (*on_closed)(struct closing *));
+/* Opens a server's hub, and raises the limit of open files. It listens on `port` (0: any free one) of the numeric address
+ * `host`, or of all IPv4 and IPv6 addresses if `host` is NULL. After ERROR_NETWORK (for example a port in use) or
+ * ERROR_CONFIG (`host` is not an address), the hub need not be closed. */
+int wire_hub_listen(struct wire_hub *hub, uv_loop_t *loop, const struct wire_protocol *protocol,
+                    struct log *log, const char *host, uint16_t port, struct error *error);
 
-void wire_hub_free(struct wire_hub *hub);
+/* Stops accepting connections, drains the open ones, and closes the remaining ones after `grace_ms`. */
+void wire_hub_close(struct wire_hub *hub, uint64_t grace_ms);
 
-/* Starts connecting. The protocol's on_open or on_lost follows, never during this call: otherwise an owner that
- * retries in its callback would recurse without end. */
-void wire_connect(struct wire *wire, struct wire_hub *hub, const struct sockaddr *address);
-
-/* Accepts a connection and calls on_open. If that fails, or with `refuse`, closes the wire and returns a libuv error. */
-int wire_accept(struct wire *wire, struct wire_hub *hub, uv_stream_t *listener, bool refuse);
+/* Allocates a zeroed connection and starts connecting. The protocol's on_open or on_lost follows, never during this call:
+ * otherwise an owner that retries in its callback would recurse without end. */
+struct wire *wire_connect(struct wire_hub *hub, const struct sockaddr *address);
 
 /* Schedules a flush before the loop next blocks. */
 void wire_touch(struct wire *wire);
@@ -113,7 +127,7 @@ void wire_pause(struct wire *wire, bool pause);
 void wire_lose(struct wire *wire, const char *why);
 void wire_close(struct wire *wire);
 
-/* Writes pending output without blocking, then closes the wire. */
-void wire_close_after_flush(struct wire *wire);
+/* Logs a client's protocol error in the server's log. */
+void wire_report(struct wire *wire, const char *why);
 
 #endif

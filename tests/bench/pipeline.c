@@ -4,7 +4,17 @@
 #include "common/net/target.h"
 #include "tests/bench/bench.h"
 
+struct pipeline_connection {
+    struct wire wire;
+    struct pipeline *pipeline;
+};
+
 static llhttp_settings_t settings;
+
+static struct pipeline *pipeline_of(struct wire *wire)
+{
+    return container_of(wire, struct pipeline_connection, wire)->pipeline;
+}
 
 static void give_up(const struct pipeline *pipeline, const char *why)
 {
@@ -37,20 +47,19 @@ static int on_message_complete(llhttp_t *parser)
 
 static const char *read_bytes(struct wire *wire, const char *bytes, size_t length)
 {
-    llhttp_t *parser = &container_of(wire, struct pipeline, wire)->parser;
+    llhttp_t *parser = &pipeline_of(wire)->parser;
 
     return llhttp_execute(parser, bytes, length) == HPE_OK ? NULL : "what it answers is not HTTP";
 }
 
 /* ---- requests ---- */
 
-static const char *collect(struct wire *wire, struct buffer *output)
+static void collect(struct wire *wire, struct buffer *output)
 {
-    struct pipeline *pipeline = container_of(wire, struct pipeline, wire);
+    struct pipeline *pipeline = pipeline_of(wire);
 
     buffer_add(output, pipeline->requests.bytes, pipeline->requests.length);
     buffer_clear(&pipeline->requests);
-    return NULL;
 }
 
 void pipeline_post(struct pipeline *pipeline, struct pipeline_ask *ask, const char *path, struct text body)
@@ -72,23 +81,21 @@ void pipeline_post(struct pipeline *pipeline, struct pipeline_ask *ask, const ch
         pipeline->last->next = ask;
     }
     pipeline->last = ask;
-    wire_touch(&pipeline->wire);
+    wire_touch(pipeline->wire);
 }
 
 /* ---- the connection ---- */
 
-static void on_gone(struct wire *wire)
-{
-    (void)wire;
-}
-
 static void on_lost(struct wire *wire, const char *why)
 {
-    give_up(container_of(wire, struct pipeline, wire), why != NULL ? why : "closed");
+    give_up(pipeline_of(wire), why != NULL ? why : "closed");
 }
 
-static const struct wire_protocol protocol = {
-    .on_open = wire_touch, .read = read_bytes, .collect = collect, .on_lost = on_lost, .on_closed = on_gone};
+static const struct wire_protocol protocol = {.on_open = wire_touch,
+                                              .read = read_bytes,
+                                              .collect = collect,
+                                              .on_lost = on_lost,
+                                              .connection_size = sizeof(struct pipeline_connection)};
 
 void pipeline_hub_open(struct wire_hub *hub, uv_loop_t *loop)
 {
@@ -113,5 +120,6 @@ void pipeline_open(struct pipeline *pipeline, struct wire_hub *hub, const char *
     if (status != 0) {
         give_up(pipeline, uv_strerror(status));
     }
-    wire_connect(&pipeline->wire, hub, (const struct sockaddr *)&address);
+    pipeline->wire = wire_connect(hub, (const struct sockaddr *)&address);
+    container_of(pipeline->wire, struct pipeline_connection, wire)->pipeline = pipeline;
 }

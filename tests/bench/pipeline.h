@@ -21,7 +21,7 @@ struct pipeline_ask {
 };
 
 struct pipeline {
-    struct wire wire;
+    struct wire *wire;
     llhttp_t parser;
     const char *target;                /* not owned */
     struct buffer requests, body;      /* not sent yet; of the answer that is coming */

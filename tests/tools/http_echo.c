@@ -46,7 +46,7 @@ static void answer_later(struct http_exchange *exchange, uint64_t delay_ms)
     struct later *later = memory_new_zeroed(1, sizeof *later);
 
     later->exchange = exchange;
-    uv_timer_init(server.tcp.hub.loop, &later->timer);
+    uv_timer_init(server.tcp.loop, &later->timer);
     uv_timer_start(&later->timer, on_later, delay_ms, 0);
 }
 

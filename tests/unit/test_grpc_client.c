@@ -97,6 +97,11 @@ static void test_connected_before_the_first_call(void **state)
     close_all(&fixture);
 }
 
+static bool pauses(const struct grpc_client *client)
+{
+    return client->connection == NULL && uv_is_active((const uv_handle_t *)&client->hub.timer);
+}
+
 static void test_connected_once_somebody_listens(void **state)
 {
     struct fixture fixture;
@@ -108,11 +113,11 @@ static void test_connected_once_somebody_listens(void **state)
     assert_int_equal(ports_hold(&ports, 1, 1, &error), 0);
     open_client(&fixture, ports.first);
     for (int refused = 0; refused < 2; refused++) {
-        while (fixture.client.state != CLIENT_PAUSING) {
+        while (!pauses(&fixture.client)) {
             assert_false(grpc_client_connect(&fixture.client));
             uv_run(&fixture.loop, UV_RUN_ONCE);
         }
-        while (fixture.client.state == CLIENT_PAUSING) {
+        while (pauses(&fixture.client)) {
             assert_false(grpc_client_connect(&fixture.client));
             uv_run(&fixture.loop, UV_RUN_ONCE);
         }

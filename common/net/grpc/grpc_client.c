@@ -1,27 +1,25 @@
 #include "common/net/grpc/grpc_client.h"
 
 #include "common/container_of.h"
-#include "common/memory.h"
 #include "common/net/grpc/http2.h"
 
 #include <netdb.h>
-#include <stdlib.h>
+#include <sys/param.h>
 #include <utlist.h>
 
 #define REPLY_MAX      (64 * 1024 * 1024) /* bytes */
 #define HEADERS_MAX    (64 * 1024)        /* bytes of a reply's headers */
-#define WINDOW_SIZE    (4 * 1024 * 1024)  /* bytes of flow control */
-#define STREAMS_MAX    10000              /* at once, however many the server allows */
-#define ATTEMPT_MS     5000               /* to connect to one address, including the HTTP/2 handshake */
-#define BACKOFF_MIN_MS 50                 /* after all addresses have failed; doubles up to the maximum */
+#define WINDOW_SIZE    (4 * 1024 * 1024)  /* bytes of the flow-control window */
+#define STREAMS_MAX    10000              /* most open streams, even if the server allows more */
+#define ATTEMPT_MS     5000               /* time-out for one address, including the HTTP/2 handshake */
+#define BACKOFF_MIN_MS 50                 /* the pause after all addresses have failed; it doubles */
 #define BACKOFF_MAX_MS 2000
 
 struct grpc_client_connection {
     struct http2 http2;
     struct grpc_client *client;
-    bool ready;                    /* the server's SETTINGS frame has arrived */
-    bool retired;                  /* it finishes its calls, and gets no new ones */
-    size_t streams;                /* that are open */
+    bool ready; /* the server's SETTINGS frame has arrived */
+    size_t open_streams;
     struct grpc_request *requests; /* a list */
 };
 
@@ -30,13 +28,19 @@ static struct grpc_client_connection *connection_of(struct wire *wire)
     return container_of(wire, struct grpc_client_connection, http2.wire);
 }
 
+/* A retired connection finishes its calls, but gets no new ones. */
+static bool is_retired(const struct grpc_client_connection *connection)
+{
+    return connection->client->connection != connection;
+}
+
 /* ---- queueing and ending a call ---- */
 
 /* Prepares an attempt, and appends the request to the waiting ones. */
 static void enqueue(struct grpc_request *request)
 {
     request->connection = NULL;
-    request->unsent = (struct text){request->frame, request->frame_length};
+    request->unsent = (struct text){request->frame.bytes, request->frame_length};
     request->last_write = 0;
     request->http_status = 0;
     request->grpc_status = -1;
@@ -56,17 +60,16 @@ static void unlink_request(struct grpc_request *request)
     }
 }
 
-/* Ends a call. The callback may free it or close the client. */
+/* Ends a call. The callback may free the request or close the client. */
 static void finish(struct grpc_request *request, int status, struct text reply, bool sent)
 {
-    char *frame = request->frame;
-    struct grpc_reader reader = request->reader; /* `reply` may point into it */
+    struct grpc_reader reader = request->reader; /* `reply` may point into these two */
     struct buffer sentence = request->sentence;
 
     alarm_remove(&request->client->hub.alarm, &request->deadline);
     unlink_request(request);
+    buffer_free(&request->frame);
     request->on_done(request, status, reply, sent);
-    free(frame);
     grpc_reader_free(&reader);
     buffer_free(&sentence);
 }
@@ -107,9 +110,9 @@ static void on_due(struct deadline *deadline)
     bool sent = was_sent(request);
     struct error error;
 
-    if (!sent && client->trouble.code != ERROR_NONE) {
+    if (!sent && client->last_failure.code != ERROR_NONE) {
         error_set(&error, ERROR_NETWORK, "not sent within %llu ms", timeout_ms);
-        error_because_of(&error, &client->trouble);
+        error_because_of(&error, &client->last_failure);
     } else {
         error_set(&error, ERROR_NETWORK, "no answer from %s within %llu ms", client->target.authority,
                   timeout_ms);
@@ -229,8 +232,8 @@ static void on_reset(struct grpc_request *request, uint32_t code)
     struct error error;
     int status = GRPC_INTERNAL;
 
-    if (code == NGHTTP2_REFUSED_STREAM && (request->connection->retired || !request->repeated)) {
-        request->repeated = !request->connection->retired;
+    if (code == NGHTTP2_REFUSED_STREAM && (is_retired(request->connection) || !request->repeated)) {
+        request->repeated = !is_retired(request->connection);
         unlink_request(request);
         enqueue(request); /* a refused stream had no effect */
         return;
@@ -251,11 +254,9 @@ static void on_reset(struct grpc_request *request, uint32_t code)
 
 /* The client resolves the name and tries each address. It backs off exponentially after failures. */
 
-static void resolve(struct grpc_client *client);
-
-static void set_trouble(struct grpc_client *client, const char *why)
+static void record_failure(struct grpc_client *client, const char *why)
 {
-    error_set_because(&client->trouble, ERROR_NETWORK, why, "%s", client->target.authority);
+    error_set_because(&client->last_failure, ERROR_NETWORK, why, "%s", client->target.authority);
 }
 
 static void stop_attempts(struct grpc_client *client)
@@ -275,9 +276,8 @@ static void on_pause_over(uv_timer_t *timer)
 {
     struct grpc_client *client = container_of(timer, struct grpc_client, hub.timer);
 
-    client->state = CLIENT_IDLE;
     if (client->waiting != NULL) {
-        resolve(client);
+        grpc_client_connect(client);
     }
 }
 
@@ -288,16 +288,13 @@ static void try_next(struct grpc_client *client)
 
     if (address == NULL) {
         stop_attempts(client);
-        client->state = CLIENT_PAUSING;
         uv_timer_start(&client->hub.timer, on_pause_over, client->backoff_ms, 0);
-        client->backoff_ms =
-            client->backoff_ms * 2 < BACKOFF_MAX_MS ? client->backoff_ms * 2 : BACKOFF_MAX_MS;
+        client->backoff_ms = MIN(client->backoff_ms * 2, BACKOFF_MAX_MS);
         return;
     }
     client->next_address = address->ai_next;
-    client->connection = memory_new_zeroed(1, sizeof *client->connection);
+    client->connection = connection_of(wire_connect(&client->hub, address->ai_addr));
     client->connection->client = client;
-    wire_connect(&client->connection->http2.wire, &client->hub, address->ai_addr);
     uv_timer_start(&client->hub.timer, on_attempt_over, ATTEMPT_MS, 0);
 }
 
@@ -307,24 +304,22 @@ static void on_resolved(void *owner, struct addrinfo *addresses, const char *fai
 
     client->lookup = NULL;
     if (failure != NULL) {
-        set_trouble(client, failure);
+        record_failure(client, failure);
     }
     client->addresses = client->next_address = addresses;
     try_next(client);
 }
 
-static void resolve(struct grpc_client *client)
-{
-    client->state = CLIENT_CONNECTING;
-    client->lookup = target_resolve(&client->target, client->hub.loop, on_resolved, client);
-}
-
 bool grpc_client_connect(struct grpc_client *client)
 {
-    if (client->state == CLIENT_IDLE && !client->hub.closing) {
-        resolve(client);
+    if (client->connection != NULL) {
+        return client->connection->ready;
     }
-    return client->state == CLIENT_READY;
+    bool pauses = uv_is_active((uv_handle_t *)&client->hub.timer);
+    if (!pauses && client->lookup == NULL && !client->hub.closing) {
+        client->lookup = target_resolve(&client->target, client->hub.loop, on_resolved, client);
+    }
+    return false;
 }
 
 /* Sends the waiting calls, connecting first if necessary. */
@@ -341,9 +336,8 @@ static void mark_ready(struct grpc_client_connection *connection)
 
     connection->ready = true;
     stop_attempts(client);
-    client->state = CLIENT_READY;
     client->backoff_ms = BACKOFF_MIN_MS;
-    client->trouble.code = ERROR_NONE;
+    client->last_failure.code = ERROR_NONE;
 }
 
 /* Lets the connection finish its calls. New calls get a new connection. */
@@ -351,13 +345,12 @@ static void retire(struct grpc_client_connection *connection, const char *why)
 {
     struct grpc_client *client = connection->client;
 
-    if (connection->retired) {
+    if (is_retired(connection)) {
         return;
     }
-    connection->retired = true;
     client->connection = NULL;
     if (!client->hub.closing) {
-        set_trouble(client, why != NULL ? why : "the connection was closed");
+        record_failure(client, why != NULL ? why : "the connection was closed");
         try_next(client);
     }
 }
@@ -395,8 +388,8 @@ static bool submit(struct grpc_client_connection *connection, struct grpc_reques
     const nghttp2_nv headers[] = {
         HTTP2_STATIC(":method", "POST"),
         HTTP2_STATIC(":scheme", "http"),
-        HTTP2_HEADER(":path", request->frame + request->frame_length, request->method_length,
-                     NGHTTP2_NV_FLAG_NONE),
+        HTTP2_HEADER(":path", request->frame.bytes + request->frame_length,
+                     request->frame.length - request->frame_length, NGHTTP2_NV_FLAG_NONE),
         HTTP2_HEADER(":authority", client->target.authority, strlen(client->target.authority),
                      NGHTTP2_NV_FLAG_NO_COPY_VALUE),
         HTTP2_STATIC("content-type", "application/grpc"),
@@ -415,7 +408,7 @@ static bool submit(struct grpc_client_connection *connection, struct grpc_reques
     DL_DELETE(client->waiting, request);
     DL_APPEND(connection->requests, request);
     request->connection = connection;
-    connection->streams++;
+    connection->open_streams++;
     return true;
 }
 
@@ -426,11 +419,12 @@ static void before_flush(struct wire *wire)
     struct grpc_client *client = connection->client;
     nghttp2_session *session = connection->http2.session;
 
-    if (!connection->ready || connection->retired) {
+    if (!connection->ready || is_retired(connection)) {
         return;
     }
     size_t allowed = nghttp2_session_get_remote_settings(session, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS);
-    while (client->waiting != NULL && connection->streams < allowed && connection->streams < STREAMS_MAX) {
+    while (client->waiting != NULL && connection->open_streams < allowed &&
+           connection->open_streams < STREAMS_MAX) {
         if (!submit(connection, client->waiting)) {
             (void)nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE, 0, NGHTTP2_NO_ERROR, NULL, 0);
             retire(connection, NULL);
@@ -463,20 +457,14 @@ static void on_stream_closed(void *context, void *call, uint32_t code)
 {
     struct grpc_client_connection *connection = context;
 
-    connection->streams--;
+    connection->open_streams--;
     if (call != NULL) {
         on_reset(call, code);
     }
     wire_touch(&connection->http2.wire); /* there is room for another stream */
-    if (connection->retired) {
+    if (is_retired(connection)) {
         wake(connection->client);
     }
-}
-
-static void configure(nghttp2_session_callbacks *callbacks, nghttp2_option *option)
-{
-    (void)callbacks;
-    nghttp2_option_set_max_reserved_remote_streams(option, 0);
 }
 
 static void on_open(struct wire *wire)
@@ -487,7 +475,6 @@ static void on_open(struct wire *wire)
                      {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, HEADERS_MAX},
                      {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}},
         .window = WINDOW_SIZE,
-        .configure = configure,
         .on_header = on_header,
         .on_data = on_data,
         .on_frame = on_frame,
@@ -520,16 +507,31 @@ static void on_lost(struct wire *wire, const char *why)
 
 /* ---- the client ---- */
 
+static void on_hub_closed(struct wire_hub *hub)
+{
+    struct grpc_client *client = container_of(hub, struct grpc_client, hub);
+
+    while (client->waiting != NULL) {
+        finish(client->waiting, GRPC_CANCELLED, text_of("the client closed"), client->waiting->sent);
+    }
+    if (client->on_closed != NULL) {
+        client->on_closed(client);
+    }
+}
+
 int grpc_client_init(struct grpc_client *client, uv_loop_t *loop, const char *target, struct error *error)
 {
     static const struct wire_protocol protocol = {.on_open = on_open,
                                                   .read = http2_read,
                                                   .collect = http2_collect,
                                                   .on_lost = on_lost,
-                                                  .on_closed = http2_free,
+                                                  .drain = wire_close,
                                                   .before_flush = before_flush,
                                                   .is_done = http2_is_done,
-                                                  .on_due = on_due};
+                                                  .on_due = on_due,
+                                                  .on_closed = http2_free,
+                                                  .on_hub_closed = on_hub_closed,
+                                                  .connection_size = sizeof(struct grpc_client_connection)};
 
     *client = (struct grpc_client){.on_closed = client->on_closed, .backoff_ms = BACKOFF_MIN_MS};
     int code = target_read(&client->target, target, error);
@@ -546,30 +548,12 @@ void grpc_client_call(struct grpc_client *client, struct grpc_request *request, 
 
     *request = (struct grpc_request){.client = client, .on_done = request->on_done, .timeout_ms = timeout_ms};
     request->deadline_ms = timeout_ms < UINT64_MAX - now_ms ? now_ms + timeout_ms : UINT64_MAX;
-    request->method_length = strlen(method);
-    request->frame_length = GRPC_PREFIX_LENGTH + message.length;
-    request->frame = memory_new(request->frame_length + request->method_length);
-    grpc_prefix_write((uint8_t *)request->frame, message.length);
-    if (message.length > 0) {
-        memcpy(request->frame + GRPC_PREFIX_LENGTH, message.bytes, message.length);
-    }
-    memcpy(request->frame + request->frame_length, method, request->method_length);
+    grpc_message_write(&request->frame, message);
+    request->frame_length = request->frame.length;
+    buffer_add_string(&request->frame, method);
     enqueue(request);
     alarm_add(&client->hub.alarm, &request->deadline, request->deadline_ms);
     wake(client);
-}
-
-static void on_hub_closed(struct closing *handles)
-{
-    struct grpc_client *client = container_of(handles, struct grpc_client, hub.handles);
-
-    while (client->waiting != NULL) {
-        finish(client->waiting, GRPC_CANCELLED, text_of("the client closed"), client->waiting->sent);
-    }
-    wire_hub_free(&client->hub);
-    if (client->on_closed != NULL) {
-        client->on_closed(client);
-    }
 }
 
 void grpc_client_close(struct grpc_client *client)
@@ -580,8 +564,5 @@ void grpc_client_close(struct grpc_client *client)
     stop_attempts(client);
     uv_timer_stop(&client->hub.alarm.timer);
     target_lookup_cancel(client->lookup);
-    wire_hub_close(&client->hub, on_hub_closed);
-    for (struct wire *wire = client->hub.wires; wire != NULL; wire = wire->next) {
-        wire_close(wire);
-    }
+    wire_hub_close(&client->hub, 0);
 }

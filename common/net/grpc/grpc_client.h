@@ -3,25 +3,9 @@
 #ifndef ORDEM_GRPC_CLIENT_H
 #define ORDEM_GRPC_CLIENT_H
 
-#include "common/buffer.h"
-#include "common/error.h"
 #include "common/net/grpc/grpc_frame.h"
-#include "common/net/grpc/grpc_status.h"
 #include "common/net/target.h"
 #include "common/net/wire.h"
-#include "common/text.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <uv.h>
-
-enum grpc_client_state {
-    CLIENT_IDLE, /* no connection, and no call */
-    CLIENT_CONNECTING,
-    CLIENT_READY,
-    CLIENT_PAUSING /* until the next attempt to connect */
-};
 
 struct grpc_client {
     void (*on_closed)(struct grpc_client *); /* after grpc_client_close; may be NULL */
@@ -29,14 +13,13 @@ struct grpc_client {
     /* Private. */
 
     struct target target;
-    enum grpc_client_state state;
     struct wire_hub hub;                       /* its timer ends an attempt to connect, or a pause */
     struct grpc_client_connection *connection; /* for new calls; NULL while there is none */
     struct grpc_request *waiting;              /* a list of the calls that are on no connection */
     struct target_lookup *lookup;
-    struct addrinfo *addresses, *next_address;
+    struct addrinfo *addresses, *next_address; /* NULL unless the client is connecting */
     uint64_t backoff_ms;
-    struct error trouble; /* why there is no connection */
+    struct error last_failure; /* why there is no connection */
 };
 
 /* A call in progress. The caller owns it, and keeps it until on_done. */
@@ -53,18 +36,17 @@ struct grpc_request {
     struct grpc_request *prev, *next;          /* in the client's list, or the connection's */
     struct deadline deadline;
     uint64_t timeout_ms, deadline_ms;
-    char *frame; /* owned: the length-prefixed message, followed by the method */
-    size_t frame_length, method_length;
-    struct text unsent; /* the part of the frame that nghttp2 has not read yet */
-    uint64_t
-        last_write; /* the number of the wire's write that has its last byte; 0 until nghttp2 has read that */
+    struct buffer frame; /* the length-prefixed message, followed by the method */
+    size_t frame_length; /* without the method */
+    struct text unsent;  /* the part of the frame that nghttp2 has not read yet */
+    uint64_t last_write; /* the wire's write that carries the last byte; 0 before that */
     int32_t stream_id;
-    bool repeated; /* it was retried after a refused stream */
-    bool sent;     /* it was sent on a connection that grpc_client_close has closed */
+    bool repeated; /* the call was retried after a refused stream */
+    bool sent;     /* the call was sent on a connection that grpc_client_close has closed */
 
     /* The reply. */
     int http_status, grpc_status; /* 0 and -1 until they arrive */
-    bool is_grpc;                 /* according to its content type */
+    bool is_grpc;                 /* the content type is that of gRPC */
     size_t header_bytes;
     struct grpc_reader reader;
     struct buffer sentence; /* grpc-message */

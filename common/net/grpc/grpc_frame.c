@@ -1,8 +1,9 @@
 #include "common/net/grpc/grpc_frame.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
-#include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 /* ---- messages ---- */
 
@@ -79,11 +80,17 @@ void grpc_reader_free(struct grpc_reader *reader)
 
 void grpc_prefix_write(uint8_t out[GRPC_PREFIX_LENGTH], size_t message_length)
 {
+    uint32_t length = htonl((uint32_t)message_length);
+
     out[0] = 0;
-    out[1] = (uint8_t)(message_length >> 24);
-    out[2] = (uint8_t)(message_length >> 16);
-    out[3] = (uint8_t)(message_length >> 8);
-    out[4] = (uint8_t)message_length;
+    memcpy(out + 1, &length, sizeof length);
+}
+
+void grpc_message_write(struct buffer *out, struct text message)
+{
+    grpc_prefix_write((uint8_t *)buffer_reserve(out, GRPC_PREFIX_LENGTH + message.length), message.length);
+    out->length += GRPC_PREFIX_LENGTH;
+    buffer_add_text(out, message);
 }
 
 /* ---- timeouts ---- */
@@ -115,17 +122,29 @@ size_t grpc_timeout_write(char out[GRPC_TIMEOUT_LENGTH + 1], uint64_t timeout_ms
     bool in_seconds = timeout_ms % 1000 == 0 || timeout_ms > 99999999;
     uint64_t number = in_seconds ? timeout_ms / 1000 : timeout_ms;
 
-    return (size_t)snprintf(out, GRPC_TIMEOUT_LENGTH + 1, "%u%c",
-                            (unsigned)(number < 99999999 ? number : 99999999), in_seconds ? 'S' : 'm');
+    return (size_t)snprintf(out, GRPC_TIMEOUT_LENGTH + 1, "%u%c", (unsigned)MIN(number, 99999999),
+                            in_seconds ? 'S' : 'm');
 }
 
 /* ---- other headers ---- */
 
+const char *grpc_status_name(int status)
+{
+    static _Thread_local char unnamed[24];
+#define X(name, number) [number] = #name,
+    static const char *const names[] = {GRPC_STATUSES(X)};
+#undef X
+
+    if (status >= 0 && (size_t)status < COUNT_OF(names)) {
+        return names[status];
+    }
+    snprintf(unnamed, sizeof unnamed, "STATUS_%d", status);
+    return unnamed;
+}
+
 void grpc_sentence_encode(struct buffer *out, struct text sentence)
 {
-    size_t length = sentence.length < GRPC_SENTENCE_MAX ? sentence.length : GRPC_SENTENCE_MAX;
-
-    for (size_t i = 0; i < length; i++) {
+    for (size_t i = 0; i < sentence.length && i < GRPC_SENTENCE_MAX; i++) {
         unsigned char c = (unsigned char)sentence.bytes[i];
         if (c >= 0x20 && c <= 0x7E && c != '%') {
             buffer_add_char(out, (char)c);

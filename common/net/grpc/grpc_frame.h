@@ -9,11 +9,6 @@
 #include "common/buffer.h"
 #include "common/error.h"
 #include "common/net/grpc/grpc_status.h"
-#include "common/text.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 
 #define GRPC_PREFIX_LENGTH  5
 #define GRPC_TIMEOUT_LENGTH 9    /* characters, at most */
@@ -23,7 +18,7 @@
 struct grpc_reader {
     size_t limit; /* bytes of the longest allowed message */
     uint8_t prefix[GRPC_PREFIX_LENGTH];
-    size_t prefix_length;  /* bytes of it that have arrived */
+    size_t prefix_length;  /* bytes of the prefix that have arrived */
     size_t message_length; /* as announced by the complete prefix */
     struct buffer message;
 };
@@ -43,6 +38,9 @@ void grpc_reader_free(struct grpc_reader *reader);
 
 /* Writes the prefix of an uncompressed message. */
 void grpc_prefix_write(uint8_t out[GRPC_PREFIX_LENGTH], size_t message_length);
+
+/* Appends a message with its prefix. */
+void grpc_message_write(struct buffer *out, struct text message);
 
 /* Parses a timeout into milliseconds, rounded up. Returns false if it is invalid. */
 bool grpc_timeout_read(struct text text, uint64_t *timeout_ms);

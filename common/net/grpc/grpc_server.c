@@ -8,11 +8,12 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <utlist.h>
 
 #define CONNECTIONS_MAX 4096
-#define STREAMS_MAX     1000               /* calls at once on one connection */
-#define METHOD_MAX      128                /* bytes of a path; no method of ours has a longer one */
+#define STREAMS_MAX     1000               /* concurrent calls on one connection */
+#define METHOD_MAX      128                /* bytes of a method's path */
 #define HEADERS_MAX     (16 * 1024)        /* bytes of a request's headers, counted as HTTP/2 does */
 #define HEADER_OVERHEAD 32                 /* bytes that HTTP/2 counts for each header besides its text */
 #define MESSAGE_MAX     (1024 * 1024)      /* bytes of a request */
@@ -26,7 +27,7 @@ struct grpc_connection {
     struct grpc_server *server;
     struct grpc_call *calls;    /* a list of the calls with an open stream */
     struct grpc_call *deferred; /* a list of complete requests that wait until the client reads its replies */
-    size_t reply_bytes;         /* of replies that nghttp2 has not read yet */
+    size_t reply_bytes;         /* bytes of replies that nghttp2 has not read yet */
     uint64_t read_ms;           /* uv_now when flow control last let reply bytes pass */
     uint64_t opened_ms;
     bool has_preface;
@@ -47,15 +48,15 @@ struct grpc_call {
     bool is_post, is_grpc, has_te, bad_timeout; /* from the headers */
     bool ended;                                 /* the client will send no more */
     size_t header_bytes;
-    size_t method_length; /* before truncation */
+    size_t method_length; /* may exceed METHOD_MAX */
     char method[METHOD_MAX];
-    struct grpc_reader reader; /* request_bytes includes the capacity of its message */
+    struct grpc_reader reader; /* the capacity of its message counts in request_bytes */
     struct deadline deadline;
     uint64_t deadline_ms; /* UINT64_MAX: none */
 
     /* The reply. */
-    char *reply;        /* owned: the length-prefixed message */
-    struct text unsent; /* the part that nghttp2 has not read yet */
+    struct buffer reply; /* the length-prefixed message */
+    struct text unsent;  /* the part that nghttp2 has not read yet */
 };
 
 static struct grpc_connection *connection_of(struct wire *wire)
@@ -95,7 +96,7 @@ static void detach(struct grpc_connection *connection, struct grpc_call *call)
 {
     mark_answered(call);
     connection->reply_bytes -= call->unsent.length;
-    free(call->reply);
+    buffer_free(&call->reply);
     DL_DELETE(connection->calls, call);
     call->connection = NULL;
     if (!call->with_owner) {
@@ -185,12 +186,8 @@ void grpc_call_reply(struct grpc_call *call, struct text message)
         refuse(call, GRPC_RESOURCE_EXHAUSTED, "the reply is longer than a message can be");
         return;
     }
-    call->reply = memory_new(GRPC_PREFIX_LENGTH + message.length);
-    call->unsent = (struct text){call->reply, GRPC_PREFIX_LENGTH + message.length};
-    grpc_prefix_write((uint8_t *)call->reply, message.length);
-    if (message.length > 0) {
-        memcpy(call->reply + GRPC_PREFIX_LENGTH, message.bytes, message.length);
-    }
+    grpc_message_write(&call->reply, message);
+    call->unsent = buffer_text(&call->reply);
     if (connection->reply_bytes == 0) {
         connection->read_ms = loop_time(connection); /* the time-out for reading starts now */
     }
@@ -239,12 +236,12 @@ static int on_header(void *context, struct text name, struct text value)
 
     call->header_bytes += name.length + value.length + HEADER_OVERHEAD;
     if (call->header_bytes > 4 * HEADERS_MAX) {
-        tcp_server_report(&call->connection->http2.wire, "headers without end");
+        wire_report(&call->connection->http2.wire, "headers without end");
         return NGHTTP2_ERR_CALLBACK_FAILURE;
     }
     if (text_is(name, ":path")) {
         call->method_length = value.length;
-        memcpy(call->method, value.bytes, value.length < METHOD_MAX ? value.length : METHOD_MAX);
+        memcpy(call->method, value.bytes, MIN(value.length, METHOD_MAX));
     } else if (text_is(name, ":method")) {
         call->is_post = text_is(value, "POST");
     } else if (text_is(name, "content-type")) {
@@ -352,7 +349,7 @@ static void after_flush(struct wire *wire)
         DL_DELETE2(connection->deferred, call, deferred_prev, deferred_next);
         dispatch(call);
     }
-    /* The server stops reading from a client that does not read. */
+    /* Back pressure: the server stops reading while the client does not read its replies. */
     wire_pause(wire, connection->deferred != NULL && wire->writing);
 }
 
@@ -364,9 +361,6 @@ static void drain(struct wire *wire)
 {
     struct grpc_connection *connection = connection_of(wire);
 
-    if (wire->closing || wire->lingering) {
-        return;
-    }
     if (connection->has_preface && nghttp2_submit_shutdown_notice(connection->http2.session) == 0) {
         wire_touch(wire);
     } else {
@@ -403,7 +397,7 @@ static int on_bad_frame(nghttp2_session *session, const nghttp2_frame *frame, in
 
     (void)session;
     (void)frame;
-    tcp_server_report(&connection->http2.wire, nghttp2_strerror(code));
+    wire_report(&connection->http2.wire, nghttp2_strerror(code));
     return 0;
 }
 
@@ -434,35 +428,25 @@ static void on_stream_closed(void *connection, void *call, uint32_t code)
     }
 }
 
-static void configure(nghttp2_session_callbacks *callbacks, nghttp2_option *option)
-{
-    nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin_headers);
-    nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(callbacks, on_bad_frame);
-    nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, on_frame_sent);
-    nghttp2_option_set_no_closed_streams(option, 1); /* only priorities would need them */
-    /* A small compression table suffices for replies, and saves memory for each connection. The table for requests
-     * keeps its default size, because some clients ignore a smaller one. */
-    nghttp2_option_set_max_deflate_dynamic_table_size(option, 512);
-}
-
 static void on_open(struct wire *wire)
 {
     static const struct http2_role role = {
-        .is_server = true,
         .settings = {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, STREAMS_MAX},
                      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, MESSAGE_MAX},
                      {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, HEADERS_MAX},
                      {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}},
         .window = MESSAGE_MAX,
-        .configure = configure,
         .on_header = on_header,
         .on_data = on_data,
         .on_frame = on_frame,
         .on_stream_closed = on_stream_closed,
+        .on_begin_headers = on_begin_headers,
+        .on_bad_frame = on_bad_frame,
+        .on_frame_sent = on_frame_sent,
     };
     struct grpc_connection *connection = connection_of(wire);
 
-    connection->server = container_of(wire->hub, struct grpc_server, tcp.hub);
+    connection->server = container_of(wire->hub, struct grpc_server, tcp);
     connection->opened_ms = loop_time(connection);
     http2_open(&connection->http2, &role);
 }
@@ -471,19 +455,11 @@ static void on_lost(struct wire *wire, const char *why)
 {
     struct grpc_connection *connection = connection_of(wire);
 
-    if (wire->misused && why != NULL) {
-        tcp_server_report(wire, why);
-    }
+    (void)why;
     for (struct grpc_call *call = connection->calls, *next; call != NULL; call = next) {
         next = call->next;
         detach(connection, call);
     }
-}
-
-static void on_closed(struct wire *wire)
-{
-    tcp_server_release(wire);
-    http2_free(wire);
 }
 
 static void check_timeouts(struct wire *wire, uint64_t now_ms)
@@ -493,10 +469,10 @@ static void check_timeouts(struct wire *wire, uint64_t now_ms)
                   (connection->reply_bytes > 0 && now_ms - connection->read_ms >= STALL_MS);
 
     if (!connection->has_preface && now_ms - connection->opened_ms >= PREFACE_MS) {
-        tcp_server_report(wire, "no HTTP/2 preface came");
+        wire_report(wire, "no HTTP/2 preface came");
         wire_close(wire);
     } else if (stalls) {
-        tcp_server_report(wire, "its replies are not read");
+        wire_report(wire, "its replies are not read");
         wire_close(wire);
     }
 }
@@ -506,24 +482,24 @@ static void check_timeouts(struct wire *wire, uint64_t now_ms)
 int grpc_server_open(struct grpc_server *server, uv_loop_t *loop, struct log *log, const char *host,
                      uint16_t port, struct error *error)
 {
-    static const struct tcp_service service = {.protocol = {.on_open = on_open,
-                                                            .read = http2_read,
-                                                            .collect = http2_collect,
-                                                            .on_lost = on_lost,
-                                                            .on_closed = on_closed,
-                                                            .after_flush = after_flush,
-                                                            .is_done = http2_is_done,
-                                                            .on_due = on_due},
-                                               .connection_size = sizeof(struct grpc_connection),
-                                               .connections_max = CONNECTIONS_MAX,
-                                               .check_timeouts = check_timeouts,
-                                               .drain = drain};
+    static const struct wire_protocol protocol = {.on_open = on_open,
+                                                  .read = http2_read,
+                                                  .collect = http2_collect,
+                                                  .on_lost = on_lost,
+                                                  .drain = drain,
+                                                  .after_flush = after_flush,
+                                                  .is_done = http2_is_done,
+                                                  .check_timeouts = check_timeouts,
+                                                  .on_due = on_due,
+                                                  .on_closed = http2_free,
+                                                  .connection_size = sizeof(struct grpc_connection),
+                                                  .connections_max = CONNECTIONS_MAX};
 
-    server->request_bytes = 0;
-    return tcp_server_open(&server->tcp, &service, loop, log, host, port, error);
+    *server = (struct grpc_server){.on_call = server->on_call};
+    return wire_hub_listen(&server->tcp, loop, &protocol, log, host, port, error);
 }
 
 void grpc_server_close(struct grpc_server *server, uint64_t grace_ms)
 {
-    tcp_server_close(&server->tcp, grace_ms);
+    wire_hub_close(&server->tcp, grace_ms);
 }

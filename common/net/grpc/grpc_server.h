@@ -3,21 +3,14 @@
 #ifndef ORDEM_GRPC_SERVER_H
 #define ORDEM_GRPC_SERVER_H
 
-#include "common/error.h"
-#include "common/log.h"
 #include "common/net/grpc/grpc_status.h"
-#include "common/net/tcp_server.h"
-#include "common/text.h"
-
-#include <stddef.h>
-#include <stdint.h>
-#include <uv.h>
+#include "common/net/wire.h"
 
 /* One call, from its request to its reply; owned by the server. */
 struct grpc_call;
 
 struct grpc_server {
-    struct tcp_server tcp; /* tcp.port is the bound port */
+    struct wire_hub tcp; /* tcp.port is the bound port */
 
     /* Called for each complete request. `method` is the path ("/kv.KvService/Set"); both texts are valid during the
      * callback. The owner must call grpc_call_reply or grpc_call_fail exactly once, now or later, even if the client
@@ -27,7 +20,7 @@ struct grpc_server {
     size_t request_bytes; /* private: the memory of all requests that have not reached on_call yet */
 };
 
-/* Listens as listener_open does, with the same errors. Set on_call first. */
+/* Listens as wire_hub_listen does, with the same errors. Set on_call first. */
 int grpc_server_open(struct grpc_server *server, uv_loop_t *loop, struct log *log, const char *host,
                      uint16_t port, struct error *error);
 

@@ -3,7 +3,7 @@
 #include "common/container_of.h"
 #include "common/memory.h"
 
-#include <stdlib.h>
+#include <sys/param.h>
 
 /* ---- nghttp2 callbacks ---- */
 
@@ -79,9 +79,19 @@ void http2_open(struct http2 *http2, const struct http2_role *role)
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
     nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_closed);
-    role->configure(callbacks, option);
-    or_exit(role->is_server ? nghttp2_session_server_new2(&http2->session, callbacks, http2, option)
-                            : nghttp2_session_client_new2(&http2->session, callbacks, http2, option));
+    nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, role->on_begin_headers);
+    nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(callbacks, role->on_bad_frame);
+    nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, role->on_frame_sent);
+    if (http2->wire.accepted) {
+        nghttp2_option_set_no_closed_streams(option, 1); /* only priorities would need them */
+        /* A small compression table suffices for replies, and saves memory for each connection. The table for requests
+     * keeps its default size, because some clients ignore a smaller one. */
+        nghttp2_option_set_max_deflate_dynamic_table_size(option, 512);
+        or_exit(nghttp2_session_server_new2(&http2->session, callbacks, http2, option));
+    } else {
+        nghttp2_option_set_max_reserved_remote_streams(option, 0);
+        or_exit(nghttp2_session_client_new2(&http2->session, callbacks, http2, option));
+    }
     nghttp2_session_callbacks_del(callbacks);
     nghttp2_option_del(option);
 
@@ -103,7 +113,7 @@ const char *http2_read(struct wire *wire, const char *bytes, size_t length)
     return used < 0 ? nghttp2_strerror((int)used) : NULL;
 }
 
-const char *http2_collect(struct wire *wire, struct buffer *output)
+void http2_collect(struct wire *wire, struct buffer *output)
 {
     const uint8_t *bytes;
     ssize_t length;
@@ -111,11 +121,11 @@ const char *http2_collect(struct wire *wire, struct buffer *output)
     do {
         length = nghttp2_session_mem_send(session_of(wire), &bytes);
         if (length < 0) {
-            return nghttp2_strerror((int)length);
+            wire_lose(wire, nghttp2_strerror((int)length));
+            return;
         }
         buffer_add(output, (const char *)bytes, (size_t)length);
     } while (length > 0 && !wire->closing && output->length < WIRE_OUTPUT_SIZE);
-    return NULL;
 }
 
 bool http2_is_done(struct wire *wire)
@@ -126,12 +136,11 @@ bool http2_is_done(struct wire *wire)
 void http2_free(struct wire *wire)
 {
     nghttp2_session_del(session_of(wire));
-    free(wire);
 }
 
 size_t http2_take(struct text *unsent, uint8_t *room, size_t length)
 {
-    size_t taken = unsent->length < length ? unsent->length : length;
+    size_t taken = MIN(unsent->length, length);
 
     memcpy(room, unsent->bytes, taken);
     *unsent = (struct text){unsent->bytes + taken, unsent->length - taken};

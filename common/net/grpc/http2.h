@@ -3,11 +3,8 @@
 #define ORDEM_HTTP2_H
 
 #include "common/net/wire.h"
-#include "common/text.h"
 
 #include <nghttp2/nghttp2.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 /* The first field of an allocated connection. nghttp2 passes that connection to its callbacks as their context. */
 struct http2 {
@@ -19,16 +16,19 @@ struct http2 {
 /* The differences between the server and the client. `call` is the user data of a stream. No callback runs once the
  * wire is closing. A callback that returns an nghttp2 error ends the connection. */
 struct http2_role {
-    bool is_server;
     nghttp2_settings_entry settings[4];
     int32_t window; /* bytes of flow control, for all streams together */
 
-    void (*configure)(nghttp2_session_callbacks *, nghttp2_option *);
     int (*on_header)(void *call, struct text name, struct text value);
     void (*on_data)(void *call, const uint8_t *bytes, size_t length);
-    /* For the last two, `call` may be NULL. */
+    /* In on_frame and on_stream_closed, `call` may be NULL. */
     int (*on_frame)(void *connection, void *call, const nghttp2_frame *);
     void (*on_stream_closed)(void *connection, void *call, uint32_t code);
+
+    /* Only the server has these. */
+    nghttp2_on_begin_headers_callback on_begin_headers;
+    nghttp2_on_invalid_frame_recv_callback on_bad_frame;
+    nghttp2_on_frame_send_callback on_frame_sent;
 };
 
 /* Creates the session and sends the settings. */
@@ -36,7 +36,7 @@ void http2_open(struct http2 *http2, const struct http2_role *role);
 
 /* Callbacks for a wire_protocol. */
 const char *http2_read(struct wire *wire, const char *bytes, size_t length);
-const char *http2_collect(struct wire *wire, struct buffer *output);
+void http2_collect(struct wire *wire, struct buffer *output);
 bool http2_is_done(struct wire *wire);
 void http2_free(struct wire *wire);
 

@@ -1,31 +1,29 @@
 #include "common/net/http/http_client.h"
 
 #include "common/container_of.h"
-#include "common/memory.h"
 #include "common/net/http/http_header.h"
 
 #include <netdb.h>
-#include <stdlib.h>
+#include <sys/param.h>
 #include <utlist.h>
 
 #define CONNECTIONS_MAX 16                 /* the default limit */
 #define BODY_MAX        (64 * 1024 * 1024) /* bytes of a reply's body */
 #define HEADERS_MAX     (64 * 1024)        /* bytes of a reply's headers */
 #define HEAD_SIZE       256                /* estimated bytes of a request's head */
-#define CONNECT_MS      5000               /* for each address */
+#define CONNECT_MS      5000               /* time-out for each address */
 #define IDLE_MS         30000
-#define HOUSEKEEPING_MS 1000
 
 struct http_client_connection {
     struct wire wire;
     llhttp_t parser;
     struct http_client *client;
     struct http_call *call; /* NULL while idle */
-    bool used;              /* it has carried a call before this one */
+    bool used;              /* the connection has carried an earlier call */
     bool reply_began;       /* a part of the reply has arrived */
-    bool done;              /* it carries no more calls */
-    uint64_t since_ms;      /* uv_now when it began to connect, or became idle */
-    struct buffer headers;  /* of the current reply */
+    bool done;              /* the connection carries no more calls */
+    uint64_t since_ms;      /* uv_now when the connection began to connect, or became idle */
+    struct buffer headers;  /* the headers of the current reply */
     size_t header_bytes;
 };
 
@@ -38,7 +36,7 @@ static void assign_calls(struct http_client *client);
 
 /* ---- ending a call ---- */
 
-/* Ends a call, and closes its connection if the reply is incomplete. The callback may free it or close the client. */
+/* Ends a call, and closes its connection if the reply is incomplete. The callback may free the call or close the client. */
 static void finish(struct http_call *call, const struct http_response *response)
 {
     struct http_client *client = call->client;
@@ -90,7 +88,7 @@ static int on_message_begin(llhttp_t *parser)
     return parser_connection(parser)->call != NULL ? 0 : HPE_USER; /* a reply without a request is an error */
 }
 
-/* Gets the pieces of names and of values. */
+/* llhttp passes the names and values of headers in pieces. */
 static int on_header(llhttp_t *parser, const char *bytes, size_t length)
 {
     struct http_client_connection *connection = parser_connection(parser);
@@ -160,22 +158,20 @@ static const char *read_bytes(struct wire *wire, const char *bytes, size_t lengt
     if (code != HPE_OK) {
         return "its reply is not HTTP, or longer than allowed";
     }
-    assign_calls(connection->client); /* it may be idle now */
+    assign_calls(connection->client); /* this connection may be idle now */
     return NULL;
 }
 
-static const char *collect(struct wire *wire, struct buffer *output)
+static void collect(struct wire *wire, struct buffer *output)
 {
     struct http_call *call = connection_of(wire)->call;
 
     if (call != NULL) {
-        size_t left = call->request.length - call->taken;
-        size_t now = left < WIRE_OUTPUT_SIZE ? left : WIRE_OUTPUT_SIZE;
+        size_t length = MIN(call->request.length - call->taken, WIRE_OUTPUT_SIZE);
 
-        buffer_add(output, call->request.bytes + call->taken, now);
-        call->taken += now;
+        buffer_add(output, call->request.bytes + call->taken, length);
+        call->taken += length;
     }
-    return NULL;
 }
 
 /* Starts a waiting call on an idle connection. */
@@ -194,8 +190,7 @@ static void start_call(struct http_client_connection *connection, struct http_ca
 
 /* ---- connecting ---- */
 
-/* Fails the waiting calls. */
-static void give_up(struct http_client *client, const char *why)
+static void fail_waiting(struct http_client *client, const char *why)
 {
     size_t count = client->waiting_count; /* excludes calls that the callbacks add */
     struct http_call *call;
@@ -215,7 +210,7 @@ static void on_resolved(void *owner, struct addrinfo *addresses, const char *fai
 
     client->lookup = NULL;
     if (failure != NULL) {
-        give_up(client, failure);
+        fail_waiting(client, failure);
     } else {
         client->addresses = client->address = addresses;
         assign_calls(client);
@@ -232,7 +227,7 @@ static void on_refused(struct http_client *client, const char *why)
         client->address = client->address->ai_next;
         assign_calls(client);
     } else if (client->connecting_count == 0) {
-        give_up(client, why);
+        fail_waiting(client, why);
     }
 }
 
@@ -272,7 +267,6 @@ static void on_lost(struct wire *wire, const char *why)
 static void on_closed(struct wire *wire)
 {
     buffer_free(&connection_of(wire)->headers);
-    free(wire);
 }
 
 static void on_open(struct wire *wire)
@@ -286,7 +280,8 @@ static void on_open(struct wire *wire)
 
 static void open_connection(struct http_client *client)
 {
-    struct http_client_connection *connection = memory_new_zeroed(1, sizeof *connection);
+    struct http_client_connection *connection =
+        connection_of(wire_connect(&client->hub, client->address->ai_addr));
 
     connection->client = client;
     connection->since_ms = uv_now(client->loop);
@@ -294,7 +289,6 @@ static void open_connection(struct http_client *client)
     connection->parser.data = &connection->headers;
     client->connection_count++;
     client->connecting_count++;
-    wire_connect(&connection->wire, &client->hub, client->address->ai_addr);
 }
 
 /* Assigns waiting calls to idle connections, and opens more connections if needed. */
@@ -316,23 +310,28 @@ static void assign_calls(struct http_client *client)
     }
 }
 
-/* Closes connections that take too long to connect, or have been idle for long. */
-static void on_housekeeping(uv_timer_t *timer)
+static void check_timeouts(struct wire *wire, uint64_t now_ms)
 {
-    const struct wire_hub *hub = container_of(timer, struct wire_hub, timer);
+    const struct http_client_connection *connection = connection_of(wire);
 
-    for (struct wire *wire = hub->wires; wire != NULL; wire = wire->next) {
-        const struct http_client_connection *connection = connection_of(wire);
-        uint64_t age_ms = uv_now(hub->loop) - connection->since_ms;
-        if (wire->connecting && age_ms >= CONNECT_MS) {
-            wire_lose(wire, "it does not answer");
-        } else if (connection->call == NULL && age_ms >= IDLE_MS) {
-            wire_close(wire);
-        }
+    if (wire->connecting && now_ms - connection->since_ms >= CONNECT_MS) {
+        wire_lose(wire, "it does not answer");
+    } else if (connection->call == NULL && now_ms - connection->since_ms >= IDLE_MS) {
+        wire_close(wire);
     }
 }
 
 /* ---- the client ---- */
+
+static void on_hub_closed(struct wire_hub *hub)
+{
+    struct http_client *client = container_of(hub, struct http_client, hub);
+
+    uv_freeaddrinfo(client->addresses);
+    if (client->on_closed != NULL) {
+        client->on_closed(client);
+    }
+}
 
 int http_client_init(struct http_client *client, uv_loop_t *loop, const char *target, size_t connections_max,
                      struct error *error)
@@ -341,8 +340,12 @@ int http_client_init(struct http_client *client, uv_loop_t *loop, const char *ta
                                                   .read = read_bytes,
                                                   .collect = collect,
                                                   .on_lost = on_lost,
+                                                  .drain = wire_close,
+                                                  .check_timeouts = check_timeouts,
+                                                  .on_due = on_due,
                                                   .on_closed = on_closed,
-                                                  .on_due = on_due};
+                                                  .on_hub_closed = on_hub_closed,
+                                                  .connection_size = sizeof(struct http_client_connection)};
     struct text authority = text_of(target);
 
     *client = (struct http_client){.loop = loop, .on_closed = client->on_closed};
@@ -351,8 +354,6 @@ int http_client_init(struct http_client *client, uv_loop_t *loop, const char *ta
     int code = target_read(&client->target, authority.bytes, error);
     if (code == 0) {
         wire_hub_open(&client->hub, loop, &protocol);
-        uv_timer_start(&client->hub.timer, on_housekeeping, HOUSEKEEPING_MS, HOUSEKEEPING_MS);
-        uv_unref((uv_handle_t *)&client->hub.timer); /* it does not keep the loop running */
     }
     return code;
 }
@@ -397,17 +398,6 @@ void http_call_free(struct http_call *call)
     buffer_free(&call->body);
 }
 
-static void on_hub_closed(struct closing *handles)
-{
-    struct http_client *client = container_of(handles, struct http_client, hub.handles);
-
-    wire_hub_free(&client->hub);
-    uv_freeaddrinfo(client->addresses);
-    if (client->on_closed != NULL) {
-        client->on_closed(client);
-    }
-}
-
 void http_client_close(struct http_client *client)
 {
     if (client->closing) {
@@ -417,9 +407,6 @@ void http_client_close(struct http_client *client)
     while (client->waiting != NULL) {
         fail(client->waiting, HTTP_CANCELLED, "the client is closing");
     }
-    for (struct wire *wire = client->hub.wires; wire != NULL; wire = wire->next) {
-        wire_close(wire);
-    }
     target_lookup_cancel(client->lookup);
-    wire_hub_close(&client->hub, on_hub_closed);
+    wire_hub_close(&client->hub, 0);
 }

@@ -9,16 +9,8 @@
 #ifndef ORDEM_HTTP_CLIENT_H
 #define ORDEM_HTTP_CLIENT_H
 
-#include "common/buffer.h"
-#include "common/error.h"
 #include "common/net/target.h"
 #include "common/net/wire.h"
-#include "common/text.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <uv.h>
 
 /* Failures, reported in place of an HTTP status. */
 enum http_failure {
@@ -31,7 +23,7 @@ enum http_failure {
 /* Valid during on_done. */
 struct http_response {
     int status;           /* 200, …, or one of enum http_failure */
-    struct text body;     /* after a failure: a sentence */
+    struct text body;     /* after a failure, a sentence with the reason */
     struct text location; /* the Location header of a redirect */
 };
 
@@ -43,7 +35,7 @@ struct http_client {
 
     /* Private. */
 
-    struct wire_hub hub; /* its timer closes idle and stuck connections */
+    struct wire_hub hub;
     size_t connections_max, connection_count, connecting_count;
     struct http_call *waiting; /* a list of the calls that are on no connection */
     size_t waiting_count;
@@ -65,8 +57,8 @@ struct http_call {
     uint64_t timeout_ms;
     struct buffer request;
     size_t taken;       /* bytes of the request that the wire has collected */
-    struct buffer body; /* of the reply */
-    bool repeated;
+    struct buffer body; /* the body of the reply */
+    bool repeated;      /* the call was retried on a new connection */
 };
 
 /* `target` is "host:port" or "http://host:port", with an IPv6 address in brackets. A `connections_max` of 0 means

@@ -5,14 +5,14 @@
 #include "common/net/http/http_status.h"
 
 #include <stdio.h>
-#include <string.h>
+#include <sys/param.h>
 
-#define CONNECTIONS   64 /* to one proposer */
+#define CONNECTIONS   64 /* most connections to one proposer */
 #define TRY_MS        2000
-#define PAUSE_MIN_MS  20 /* after a failed attempt; doubles up to the maximum */
+#define PAUSE_MIN_MS  20 /* the pause after a failed attempt; it doubles */
 #define PAUSE_MAX_MS  500
 #define LAST_MS       500 /* no attempt starts this close to the deadline (or in its last fifth) */
-#define REDIRECTS_MAX 4   /* in a row, without a pause */
+#define REDIRECTS_MAX 4   /* most redirects that are followed without a pause */
 
 /* ---- choosing a proposer ---- */
 
@@ -84,8 +84,8 @@ static void give_up(struct cluster_ask *ask)
     } else {
         error_set(&error, ERROR_NETWORK, "no proposer took it within %g s: it was not done", seconds);
     }
-    if (ask->trouble.code != ERROR_NONE) {
-        error_because_of(&error, &ask->trouble);
+    if (ask->last_failure.code != ERROR_NONE) {
+        error_because_of(&error, &ask->last_failure);
     }
     finish(ask, (struct cluster_answer){.status = ask->maybe_done ? HTTP_GATEWAY_TIMEOUT : HTTP_UNAVAILABLE,
                                         .error = &error});
@@ -94,8 +94,7 @@ static void give_up(struct cluster_ask *ask)
 /* An attempt that starts too late for an answer would only turn "not done" into "possibly done". */
 static uint64_t last_try_ms(const struct cluster_ask *ask)
 {
-    uint64_t needed_ms = ask->timeout_ms / 5 < LAST_MS ? ask->timeout_ms / 5 : LAST_MS;
-    return ask->deadline_ms - needed_ms;
+    return ask->deadline_ms - MIN(ask->timeout_ms / 5, LAST_MS);
 }
 
 /* Schedules the next attempt, if there is time. Ignores Retry-After: it counts whole seconds, and most elections are
@@ -109,10 +108,8 @@ static void pause_ask(struct cluster_ask *ask)
         give_up(ask);
         return;
     }
-    uint64_t left_ms = last_try_ms(ask) - now_ms;
-    uint64_t pause_ms = ask->pause_ms < left_ms ? ask->pause_ms : left_ms;
-    alarm_add(&cluster->pauses, &ask->pause, now_ms + pause_ms);
-    ask->pause_ms = ask->pause_ms * 2 < cluster->pause_max_ms ? ask->pause_ms * 2 : cluster->pause_max_ms;
+    alarm_add(&cluster->pauses, &ask->pause, MIN(now_ms + ask->pause_ms, last_try_ms(ask)));
+    ask->pause_ms = MIN(ask->pause_ms * 2, cluster->pause_max_ms);
     ask->redirects = 0;
 }
 
@@ -129,13 +126,13 @@ static void record_failure(struct cluster_ask *ask, const struct http_response *
     json_object_free(&body);
     sentence[strcspn(sentence, "\n")] = '\0';
     if (response->status > 0) {
-        error_set(&ask->trouble, ERROR_NETWORK, "%s answered %d",
+        error_set(&ask->last_failure, ERROR_NETWORK, "%s answered %d",
                   ask->cluster->targets[ask->target].target.authority, response->status);
         if (response->body.length > 0) {
-            error_because(&ask->trouble, sentence);
+            error_because(&ask->last_failure, sentence);
         }
     } else {
-        error_set(&ask->trouble, ERROR_NETWORK, "%s", sentence);
+        error_set(&ask->last_failure, ERROR_NETWORK, "%s", sentence);
     }
 }
 
@@ -147,7 +144,7 @@ static void follow_redirect(struct cluster_ask *ask, const struct http_response 
 
     if (leader == SIZE_MAX || ++ask->redirects > REDIRECTS_MAX ||
         uv_now(ask->cluster->loop) >= last_try_ms(ask)) {
-        if (ask->trouble.code == ERROR_NONE) { /* a leader's own reason is more useful */
+        if (ask->last_failure.code == ERROR_NONE) { /* a leader's own reason is more useful */
             record_failure(ask, response);
         }
         skip_target(ask->cluster, ask->target);
@@ -190,7 +187,7 @@ static void send_ask(struct cluster_ask *ask, size_t target)
     ask->tries++;
     ask->call.on_done = on_call_done;
     http_client_call(&cluster->targets[target], &ask->call, "POST", ask->path, buffer_text(&ask->body),
-                     left_ms < cluster->try_ms ? left_ms : cluster->try_ms);
+                     MIN(left_ms, cluster->try_ms));
 }
 
 void http_cluster_ask(struct http_cluster *cluster, struct cluster_ask *ask, const char *path,
@@ -200,7 +197,7 @@ void http_cluster_ask(struct http_cluster *cluster, struct cluster_ask *ask, con
     ask->path = path;
     ask->tries = ask->redirects = 0;
     ask->maybe_done = false;
-    ask->trouble = (struct error){0};
+    ask->last_failure = (struct error){0};
     ask->started_ns = uv_hrtime();
     ask->timeout_ms = timeout_ms;
     ask->deadline_ms = uv_now(cluster->loop) + timeout_ms;
@@ -248,6 +245,7 @@ static int add_targets(struct http_cluster *cluster, const char *targets, const 
             error_because_of(error, &cause);
             return ERROR_CONFIG;
         }
+        cluster->given++;
         at += length;
         if (*at == '\0') {
             return 0;
@@ -260,9 +258,7 @@ int http_cluster_open(struct http_cluster *cluster, uv_loop_t *loop, const char 
 {
     *cluster = (struct http_cluster){.loop = loop, .try_ms = TRY_MS, .pause_max_ms = PAUSE_MAX_MS};
     alarm_open(&cluster->pauses, loop, on_pause_over);
-    int code = add_targets(cluster, targets, variable, error);
-    cluster->given = cluster->count;
-    return code;
+    return add_targets(cluster, targets, variable, error);
 }
 
 void http_cluster_close(struct http_cluster *cluster)

@@ -4,15 +4,7 @@
 #ifndef ORDEM_HTTP_CLUSTER_H
 #define ORDEM_HTTP_CLUSTER_H
 
-#include "common/buffer.h"
-#include "common/error.h"
-#include "common/net/alarm.h"
 #include "common/net/http/http_client.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <uv.h>
 
 #define CLUSTER_GIVEN_MAX   31                      /* configured targets */
 #define CLUSTER_TARGETS_MAX (2 * CLUSTER_GIVEN_MAX) /* including those learned from redirects */
@@ -20,12 +12,12 @@
 struct http_cluster {
     uv_loop_t *loop;
     struct http_client targets[CLUSTER_TARGETS_MAX];
-    size_t given, count;   /* configured targets come first, then learned ones */
+    size_t given, count;   /* the numbers of configured and of all targets; configured ones come first */
     size_t turn;           /* the next configured target to try */
     size_t leader;         /* the target to try first */
-    uint64_t try_ms;       /* the time-out of one attempt; the owner may change it after http_cluster_open */
-    uint64_t pause_max_ms; /* the longest pause between attempts; likewise */
-    struct alarm pauses;   /* of commands that wait for a retry */
+    uint64_t try_ms;       /* the time-out of one attempt */
+    uint64_t pause_max_ms; /* the longest pause between attempts */
+    struct alarm pauses;   /* wakes the commands that wait for a retry */
     bool closing;
 };
 
@@ -34,7 +26,7 @@ struct cluster_answer {
     int status;                /* a proposer's HTTP status; 503 or 504 if none answered in time */
     struct text body;          /* the proposer's JSON; absent if `error` is set */
     const struct error *error; /* NULL if a proposer answered */
-    const char *proposer;      /* that proposer's address, or NULL */
+    const char *proposer;      /* the address of the proposer that answered, or NULL */
     unsigned tries;
     uint64_t latency_us;
 };
@@ -53,15 +45,15 @@ struct cluster_ask {
     struct deadline pause;
     struct buffer body;
     const char *path;
-    size_t target; /* of the current attempt */
+    size_t target; /* the proposer of the current attempt */
     unsigned tries, redirects;
-    bool maybe_done; /* a proposer may have executed it */
+    bool maybe_done; /* a proposer may have executed the command */
     uint64_t started_ns, timeout_ms, deadline_ms, pause_ms;
-    struct error trouble; /* why the last attempt failed */
+    struct error last_failure; /* why the last attempt failed */
 };
 
 /* `targets` is "host:port,host:port…". ERROR_CONFIG names the setting `variable`; the cluster need not be closed
- * then. */
+ * then. Afterwards the owner may change try_ms and pause_max_ms. */
 int http_cluster_open(struct http_cluster *cluster, uv_loop_t *loop, const char *targets,
                       const char *variable, struct error *error);
 

@@ -5,7 +5,6 @@
 #include "common/text.h"
 
 #include <llhttp.h>
-#include <stdbool.h>
 
 /* Callbacks for the end of a name and the end of a value. `parser->data` is the struct buffer that collects the headers. */
 int http_header_end_name(llhttp_t *parser);

@@ -7,15 +7,16 @@
 #include "common/net/http/http_header.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 #include <utlist.h>
 
 #define TARGET_MAX   4096                /* bytes of a path with its query */
 #define HEADERS_MAX  (16 * 1024)         /* bytes of a request's headers */
-#define PIPELINE_MAX 256                 /* unanswered requests of one connection; then it is not read */
+#define PIPELINE_MAX 256                 /* unanswered requests at which reading a connection pauses */
 #define REQUESTS_MAX (64 * 1024 * 1024)  /* bytes of all unanswered requests */
 #define REPLIES_MAX  (256 * 1024 * 1024) /* bytes of all unsent replies; beyond it the answer is 503 */
-#define SMALL_REPLY  4096                /* bytes; replies up to this size are exempt from that limit */
+#define SMALL_REPLY  4096                /* bytes; replies up to this size are exempt from REPLIES_MAX */
 #define HEAD_SIZE    256                 /* estimated bytes of the head of a request or a reply */
 #define REQUEST_MS   10000               /* time-out for an incomplete request */
 #define STALL_MS     60000               /* time-out for a client that does not read its replies */
@@ -28,9 +29,9 @@ struct http_connection {
     struct http_exchange *exchanges; /* a list, in the order of their requests */
     size_t exchange_count;
     struct http_exchange *parsing; /* the incomplete request, which is not in the list yet; or NULL */
-    uint64_t since_ms;             /* uv_now when that request began, or the last one ended */
-    bool used;                     /* a request has begun on it */
-    bool last;                     /* no more requests are read: the last answer closes it */
+    uint64_t since_ms;             /* uv_now when `parsing` began, or the last request ended */
+    bool used;                     /* at least one request has begun */
+    bool last;                     /* no more requests are read; the connection closes after its replies */
 };
 
 struct http_exchange {
@@ -41,15 +42,15 @@ struct http_exchange {
     /* The request. */
     struct buffer target, headers, body;
     size_t header_bytes;
-    size_t counted;   /* its share of request_bytes */
+    size_t counted;   /* the bytes that this request adds to request_bytes */
     bool expects;     /* the client waits for 100 Continue */
-    bool is_head;     /* its method is HEAD, so the answer has no body */
+    bool is_head;     /* the answer to HEAD has no body */
     bool keeps_alive; /* the client wants a persistent connection */
 
     /* The answer. */
     struct buffer added; /* the owner's headers */
     struct buffer reply; /* head and body; empty until the request is answered */
-    size_t taken;        /* bytes of it that the wire has collected */
+    size_t taken;        /* bytes of `reply` that the wire has collected */
 };
 
 static struct http_connection *connection_of(struct wire *wire)
@@ -120,7 +121,7 @@ void http_add_header(struct http_exchange *exchange, const char *name, struct te
 {
     for (size_t i = 0; i < value.length; i++) {
         if ((unsigned char)value.bytes[i] < ' ' || value.bytes[i] == 0x7F) {
-            return; /* it could end the header and begin another one */
+            return; /* a control character could inject another header */
         }
     }
     buffer_add_string(&exchange->added, name);
@@ -159,7 +160,7 @@ static void write_head(struct http_exchange *exchange, enum http_status status, 
 {
     struct http_server *server = exchange->connection->server;
     struct buffer *out = &exchange->reply;
-    bool closes = !exchange->keeps_alive || (server->tcp.hub.closing && exchange->next == NULL);
+    bool closes = !exchange->keeps_alive || (server->tcp.closing && exchange->next == NULL);
 
     buffer_reserve(out, HEAD_SIZE + exchange->added.length + length); /* one allocation */
     buffer_add_string(out, "HTTP/1.1 ");
@@ -236,7 +237,7 @@ static int refuse(struct http_connection *connection, enum http_status status, c
     }
     struct http_exchange *exchange = connection->parsing;
 
-    tcp_server_report(&connection->wire, sentence);
+    wire_report(&connection->wire, sentence);
     connection->last = true;
     enqueue_request(connection);
     http_fail(exchange, status, sentence);
@@ -251,7 +252,7 @@ static int on_message_begin(llhttp_t *parser)
     connection->since_ms = uv_now(connection->wire.hub->loop);
     connection->used = true;
     parser->data = &connection->parsing->headers;
-    buffer_reserve(parser->data, HEAD_SIZE); /* mostly one allocation */
+    buffer_reserve(parser->data, HEAD_SIZE); /* usually the only allocation */
     return 0;
 }
 
@@ -279,7 +280,7 @@ static int on_url(llhttp_t *parser, const char *bytes, size_t length)
     return keep(connection, &connection->parsing->target, bytes, length);
 }
 
-/* Gets the pieces of names and of values. */
+/* llhttp passes the names and values of headers in pieces. */
 static int on_header(llhttp_t *parser, const char *bytes, size_t length)
 {
     struct http_connection *connection = parser_connection(parser);
@@ -388,18 +389,17 @@ static void remove_first(struct http_connection *connection)
     detach(first);
 }
 
-static const char *collect(struct wire *wire, struct buffer *output)
+static void collect(struct wire *wire, struct buffer *output)
 {
     struct http_connection *connection = connection_of(wire);
     struct http_exchange *exchange = connection->exchanges;
 
     while (exchange != NULL && exchange->reply.length > 0 && output->length < WIRE_OUTPUT_SIZE) {
-        size_t left = exchange->reply.length - exchange->taken;
-        size_t now = left < WIRE_OUTPUT_SIZE ? left : WIRE_OUTPUT_SIZE;
+        size_t length = MIN(exchange->reply.length - exchange->taken, WIRE_OUTPUT_SIZE);
 
-        buffer_add(output, exchange->reply.bytes + exchange->taken, now);
-        exchange->taken += now;
-        if (now == left) {
+        buffer_add(output, exchange->reply.bytes + exchange->taken, length);
+        exchange->taken += length;
+        if (exchange->taken == exchange->reply.length) {
             remove_first(connection);
         }
         exchange = connection->exchanges;
@@ -408,7 +408,6 @@ static const char *collect(struct wire *wire, struct buffer *output)
         connection->parsing->expects = false;
         buffer_add_string(output, "HTTP/1.1 100 Continue\r\n\r\n");
     }
-    return NULL;
 }
 
 static bool is_done(struct wire *wire)
@@ -440,17 +439,11 @@ static void on_lost(struct wire *wire, const char *why)
     }
 }
 
-static void on_closed(struct wire *wire)
-{
-    tcp_server_release(wire);
-    free(connection_of(wire));
-}
-
 static void on_open(struct wire *wire)
 {
     struct http_connection *connection = connection_of(wire);
 
-    connection->server = container_of(wire->hub, struct http_server, tcp.hub);
+    connection->server = container_of(wire->hub, struct http_server, tcp);
     connection->since_ms = uv_now(wire->hub->loop);
     llhttp_init(&connection->parser, HTTP_REQUEST, &parser_callbacks);
 }
@@ -482,9 +475,9 @@ static void drain(struct wire *wire)
 
 /* ---- the server ---- */
 
-static void on_server_closed(struct tcp_server *tcp)
+static void on_hub_closed(struct wire_hub *hub)
 {
-    struct http_server *server = container_of(tcp, struct http_server, tcp);
+    struct http_server *server = container_of(hub, struct http_server, tcp);
 
     if (server->on_closed != NULL) {
         server->on_closed(server);
@@ -494,28 +487,26 @@ static void on_server_closed(struct tcp_server *tcp)
 int http_server_open(struct http_server *server, uv_loop_t *loop, struct log *log, const char *host,
                      uint16_t port, struct error *error)
 {
-    static const struct tcp_service service = {.protocol = {.on_open = on_open,
-                                                            .read = read_bytes,
-                                                            .collect = collect,
-                                                            .on_lost = on_lost,
-                                                            .on_closed = on_closed,
-                                                            .after_flush = pause_if_full,
-                                                            .is_done = is_done,
-                                                            .on_end = on_end},
-                                               .connection_size = sizeof(struct http_connection),
-                                               .connections_max = HTTP_CONNECTIONS_MAX,
-                                               .check_timeouts = check_timeouts,
-                                               .drain = drain,
-                                               .on_closed = on_server_closed};
+    static const struct wire_protocol protocol = {.on_open = on_open,
+                                                  .read = read_bytes,
+                                                  .collect = collect,
+                                                  .on_lost = on_lost,
+                                                  .drain = drain,
+                                                  .after_flush = pause_if_full,
+                                                  .is_done = is_done,
+                                                  .on_end = on_end,
+                                                  .check_timeouts = check_timeouts,
+                                                  .on_hub_closed = on_hub_closed,
+                                                  .connection_size = sizeof(struct http_connection),
+                                                  .connections_max = HTTP_CONNECTIONS_MAX};
 
-    *server =
-        (struct http_server){.on_request = server->on_request, .on_closed = server->on_closed, .date_s = -1};
-    return tcp_server_open(&server->tcp, &service, loop, log, host, port, error);
+    *server = (struct http_server){.on_request = server->on_request, .on_closed = server->on_closed};
+    return wire_hub_listen(&server->tcp, loop, &protocol, log, host, port, error);
 }
 
 void http_server_close(struct http_server *server, uint64_t grace_ms)
 {
-    tcp_server_close(&server->tcp, grace_ms);
+    wire_hub_close(&server->tcp, grace_ms);
 }
 
 /* ---- percent-encoding (RFC 3986, section 2.1) ---- */

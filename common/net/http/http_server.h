@@ -4,16 +4,8 @@
 #ifndef ORDEM_HTTP_SERVER_H
 #define ORDEM_HTTP_SERVER_H
 
-#include "common/error.h"
-#include "common/log.h"
 #include "common/net/http/http_status.h"
-#include "common/net/tcp_server.h"
-#include "common/text.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <uv.h>
+#include "common/net/wire.h"
 
 #define HTTP_BODY_MAX        (1024 * 1024) /* bytes of a request's body */
 #define HTTP_CONNECTIONS_MAX 4096
@@ -31,7 +23,7 @@ struct http_request {
 };
 
 struct http_server {
-    struct tcp_server tcp; /* tcp.port is the bound port */
+    struct wire_hub tcp; /* tcp.port is the bound port */
 
     /* Called for each complete request. The owner must call http_reply or http_fail exactly once, now or later, even
      * if the client has disconnected. */
@@ -40,13 +32,13 @@ struct http_server {
 
     /* Private. */
 
-    size_t request_bytes; /* of unanswered requests */
-    size_t reply_bytes;   /* of unsent replies */
+    size_t request_bytes; /* held by unanswered requests */
+    size_t reply_bytes;   /* held by unsent replies */
     int64_t date_s;       /* the second that `date` shows */
     char date[32];
 };
 
-/* Listens as listener_open does, with the same errors. Set on_request first. */
+/* Listens as wire_hub_listen does, with the same errors. Set on_request first. */
 int http_server_open(struct http_server *server, uv_loop_t *loop, struct log *log, const char *host,
                      uint16_t port, struct error *error);
 
@@ -67,7 +59,7 @@ bool http_query_get(struct text query, const char *name, struct buffer *out);
 bool http_decode(struct text encoded, bool plus, struct buffer *out);
 
 /* Stops accepting. Connections close after their replies, at the latest after `grace_ms`. Later replies are
- * discarded. */
+ * discarded. The server may be freed when its loop has ended. */
 void http_server_close(struct http_server *server, uint64_t grace_ms);
 
 #endif
