@@ -1,6 +1,5 @@
 #include "common/net/faults/fault_watch.h"
 
-#include "common/buffer.h"
 #include "common/clock.h"
 #include "common/config.h"
 #include "common/container_of.h"
@@ -8,12 +7,11 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 #include <utlist.h>
 
 #define FILE_MAX     65536 /* bytes of NET_FAULTS_FILE */
-#define LOOK_MS      100   /* between two checks of the file */
-#define HOLD_LOOK_MS 25    /* during a hold, when a person waits for the effect */
+#define POLL_MS      100   /* the interval between two checks of the file */
+#define HOLD_POLL_MS 25    /* the interval during a hold, when a person waits for the effect */
 
 /* ---- the clock of the rules ---- */
 
@@ -132,14 +130,14 @@ static void release_unheld(struct fault_watch *watch)
 
 /* ---- settings ---- */
 
-static void on_look(uv_timer_t *timer);
+static void on_poll(uv_timer_t *timer);
 
 void fault_watch_set(struct fault_watch *watch, const struct fault_settings *settings)
 {
-    uint64_t look_ms = settings->hold[0] != '\0' ? HOLD_LOOK_MS : LOOK_MS;
+    uint64_t poll_ms = settings->hold[0] != '\0' ? HOLD_POLL_MS : POLL_MS;
 
     if (watch->file != NULL || settings->hold[0] != '\0') {
-        uv_timer_start(&watch->look, on_look, look_ms, look_ms);
+        uv_timer_start(&watch->poll, on_poll, poll_ms, poll_ms);
     }
     /* A change of NET_NEXT alone is not logged, and does not restart the seeded decisions. */
     memcpy(watch->settings.next, settings->next, sizeof settings->next);
@@ -206,9 +204,9 @@ static bool has_changed(struct fault_watch *watch)
            now->st_mtim.tv_sec != known.st_mtim.tv_sec || now->st_mtim.tv_nsec != known.st_mtim.tv_nsec;
 }
 
-static void on_look(uv_timer_t *timer)
+static void on_poll(uv_timer_t *timer)
 {
-    struct fault_watch *watch = container_of(timer, struct fault_watch, look);
+    struct fault_watch *watch = container_of(timer, struct fault_watch, poll);
 
     if (watch->file != NULL && has_changed(watch)) {
         reload(watch);
@@ -228,7 +226,7 @@ int fault_watch_open(struct fault_watch *watch, uv_loop_t *loop, struct log *log
         return code;
     }
     *watch = (struct fault_watch){.on_change = watch->on_change, .from_environment = settings, .log = log};
-    uv_timer_init(loop, &watch->look);
+    uv_timer_init(loop, &watch->poll);
     watch->file = config_text("NET_FAULTS_FILE", NULL);
     fault_watch_set(watch, &settings);
     if (watch->file != NULL) {
@@ -241,6 +239,6 @@ int fault_watch_open(struct fault_watch *watch, uv_loop_t *loop, struct log *log
 void fault_watch_close(struct fault_watch *watch)
 {
     if (watch->log != NULL) {
-        uv_close((uv_handle_t *)&watch->look, NULL);
+        uv_close((uv_handle_t *)&watch->poll, NULL);
     }
 }

@@ -8,11 +8,9 @@
 #ifndef ORDEM_FAULT_WATCH_H
 #define ORDEM_FAULT_WATCH_H
 
-#include "common/error.h"
 #include "common/faults.h"
 #include "common/log.h"
 
-#include <stdbool.h>
 #include <sys/stat.h>
 #include <uv.h>
 
@@ -24,7 +22,7 @@ struct fault_watch;
 /* A held message; embedded in the transport's own structure, which sets the first three fields. */
 struct held_message {
     const char *kind;                                      /* static; one of FAULTS_KINDS_… */
-    void (*describe)(struct held_message *, struct log *); /* adds its fields to a log event */
+    void (*describe)(struct held_message *, struct log *); /* adds the message's fields to a log event */
     /* Hands the message back to its transport. */
     void (*on_order)(struct fault_watch *, struct held_message *, enum fault_order);
 
@@ -33,7 +31,7 @@ struct held_message {
 };
 
 struct fault_watch {
-    struct fault_settings settings; /* the current ones */
+    struct fault_settings settings; /* the settings in force */
     bool active;                    /* at least one fault is set */
 
     void (*on_change)(struct fault_watch *); /* also called by fault_watch_open */
@@ -43,15 +41,15 @@ struct fault_watch {
     struct fault_settings from_environment;
     struct log *log;
     const char *file;  /* NET_FAULTS_FILE, or NULL; not owned */
-    struct stat known; /* of the file when it was last read; zeroed if there was none */
-    uv_timer_t look;
+    struct stat known; /* the file's status at the last read; zeroed if it did not exist */
+    uv_timer_t poll;
 
     struct held_message *held; /* a list, oldest first */
     size_t held_count;
     int64_t last_number, last_timeout;
     uint64_t timeout_until_ms; /* 0 unless a time-out runs the clock */
     uint64_t stopped_at_ms;    /* 0 while the clock runs */
-    uint64_t behind_ms;        /* the length of all earlier stops */
+    uint64_t behind_ms;        /* the total time for which the clock was stopped before */
 };
 
 /* Reads the variables and starts watching the file. The caller has set on_change. ERROR_CONFIG. */
@@ -80,7 +78,8 @@ static inline bool fault_watch_clock_is_stopped(const struct fault_watch *watch)
 /* Returns true once for each time-out of NET_NEXT, and stops the clock again. The caller then fires its rule's time-out. */
 bool fault_watch_take_timeout(struct fault_watch *watch);
 
-/* The caller has taken all held messages. The watch may be freed once the loop has run its close callback. */
+/* Call it after fault_watch_take has removed all messages. The watch may be freed once the loop has run its close
+ * callback. */
 void fault_watch_close(struct fault_watch *watch);
 
 #endif

@@ -4,6 +4,7 @@
 #include "common/memory.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 #include <utlist.h>
 
 struct stalled_stream {
@@ -45,7 +46,7 @@ struct stalled *stalls_last(const struct stalls *stalls, struct text sender)
 
 /* ---- delivering ---- */
 
-/* The due time of a stream's first message; never during a partition. */
+/* The due time of a stream's first message. During a partition it is never due. */
 static uint64_t due_of(const struct stalls *stalls, const struct stalled_stream *stream)
 {
     return faults_cut(stalls->faults, stream->sender) ? UINT64_MAX : stream->waiting->due_ms;
@@ -86,10 +87,10 @@ static void set_timer(struct stalls *stalls)
 
     for (const struct stalled_stream *stream = stalls->streams; stream != NULL; stream = stream->next) {
         uint64_t due_ms = due_of(stalls, stream);
-        next_ms = due_ms < next_ms ? due_ms : next_ms;
+        next_ms = MIN(next_ms, due_ms);
         for (const struct stalled *late = stalls->on_late != NULL ? stream->waiting : NULL; late != NULL;
              late = late->next) {
-            next_ms = late->patience_ms < next_ms ? late->patience_ms : next_ms;
+            next_ms = MIN(next_ms, late->patience_ms);
         }
     }
     if (next_ms == UINT64_MAX) {

@@ -7,8 +7,6 @@
 
 #include "common/faults.h"
 
-#include <stdbool.h>
-#include <stdint.h>
 #include <uv.h>
 
 #define STALLS_RETRANSMIT_MS 200 /* TCP's shortest retransmission time-out (Linux; RFC 6298 asks for 1 s) */
@@ -16,20 +14,20 @@
 /* A stalled message; embedded in the transport's own structure. */
 struct stalled {
     struct stalled *prev, *next;
-    uint64_t due_ms;      /* uv_now; earlier messages of its stream go first */
+    uint64_t due_ms;      /* uv_now of the delivery, unless earlier messages are still stalled */
     uint64_t patience_ms; /* uv_now at which on_late is called */
 };
 
 struct stalled_stream;
 
-/* The streams that one `struct faults` decides about. */
+/* All incoming streams of one receiver. */
 struct stalls {
     struct faults *faults;
-    struct stalled_stream *streams; /* those with stalled messages: a list, owned */
+    struct stalled_stream *streams; /* a list of the streams with stalled messages; owned */
     uv_timer_t timer;
 
     void (*on_due)(struct stalls *, struct stalled *);  /* hands a message back for delivery */
-    void (*on_late)(struct stalls *, struct stalled *); /* hands back one that timed out; may be NULL */
+    void (*on_late)(struct stalls *, struct stalled *); /* hands back a timed-out message; may be NULL */
 };
 
 /* The fate of the next message of a stream. */
@@ -37,10 +35,10 @@ struct stall {
     const char *fault; /* for the log: "delay", "loss", "partition", or NULL */
     int64_t delay_ms;  /* -1 during a partition */
     uint64_t due_ms;   /* for stalls_add */
-    bool overtaken;    /* its sender's next message must arrive first */
+    bool overtaken;    /* the sender's next message must arrive first */
 };
 
-/* The callbacks are set already; `faults` may change at any time. */
+/* The owner sets the callbacks before this call. It may change `faults` at any time. */
 void stalls_open(struct stalls *stalls, uv_loop_t *loop, struct faults *faults);
 
 /* Decides the fate of the next message from `sender`. True if it is delayed, or its stream is stalled. */
@@ -57,7 +55,7 @@ void stalls_release(struct stalls *stalls);
 /* Removes any stalled message. NULL if there is none. */
 struct stalled *stalls_take(struct stalls *stalls);
 
-/* The caller has taken all stalled messages. */
+/* Call it after stalls_take has removed all messages. */
 void stalls_close(struct stalls *stalls);
 
 #endif
