@@ -3,7 +3,6 @@
 #include "common/container_of.h"
 #include "common/words.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -81,11 +80,8 @@ static void take_lines(struct command_prompt *commands)
 {
     while (!commands->busy && !commands->closed && !line_queue_is_empty(&commands->lines)) {
         struct text line;
-        if (line_queue_take(&commands->lines, &line)) {
-            run_line(commands, line);
-        } else {
-            refuse(commands, _("the line is too long"));
-        }
+        line_queue_take(&commands->lines, &line);
+        run_line(commands, line);
     }
     if (commands->ended && !command_prompt_waits(commands)) {
         leave(commands);
@@ -108,13 +104,11 @@ static void on_line(struct prompt *prompt, struct text line)
     take_lines(commands);
 }
 
+/* The refusal needs no place in the queue: a script is not read while a command is running. */
 static void on_too_long(struct prompt *prompt, const struct error *error)
 {
-    struct command_prompt *commands = container_of(prompt, struct command_prompt, prompt);
-
     (void)error;
-    line_queue_add_refusal(&commands->lines);
-    take_lines(commands);
+    refuse(container_of(prompt, struct command_prompt, prompt), _("the line is too long"));
 }
 
 static void on_end(struct prompt *prompt)
@@ -155,10 +149,9 @@ void command_prompt_free(struct command_prompt *commands)
 bool command_timeout_read(const char *text, uint64_t *timeout_ms)
 {
     char *end;
-
-    errno = 0;
     double seconds = strtod(text, &end);
-    if (errno != 0 || end == text || *end != '\0' || !(seconds >= 0.001 && seconds <= 86400)) {
+
+    if (*end != '\0' || !(seconds >= 0.001 && seconds <= 86400)) {
         return false;
     }
     *timeout_ms = (uint64_t)(seconds * 1000);

@@ -15,11 +15,11 @@ struct command_prompt {
     const char *help;      /* in the user's language */
     const char *waits_for; /* shown at a terminal once a command has taken a second; may be NULL */
 
-    void (*on_command)(struct command_prompt *, const struct command *); /* `busy` is set before */
+    void (*on_command)(struct command_prompt *, const struct command *); /* `busy` is already set */
     void (*on_refused)(struct command_prompt *, const char *sentence);   /* an invalid line */
     void (*on_leave)(struct command_prompt *); /* EXIT, end of input, or closed output */
 
-    bool busy;   /* until command_prompt_go_on */
+    bool busy;   /* a command is running; command_prompt_go_on ends that */
     bool failed; /* a command failed, or the output is closed */
     bool ended;  /* no more lines will come */
 
@@ -30,7 +30,7 @@ struct command_prompt {
     bool closed;
 };
 
-/* As prompt_open. */
+/* Starts reading commands; see prompt_open. */
 int command_prompt_open(struct command_prompt *commands, uv_loop_t *loop, struct log *log, const char *name,
                         struct error *error);
 
@@ -43,7 +43,7 @@ void command_prompt_go_on(struct command_prompt *commands);
 /* True if a line is still unanswered. */
 bool command_prompt_waits(const struct command_prompt *commands);
 
-/* As prompt_close and prompt_free. */
+/* See prompt_close and prompt_free. */
 void command_prompt_close(struct command_prompt *commands);
 void command_prompt_free(struct command_prompt *commands);
 

@@ -8,11 +8,8 @@
 #include <langinfo.h>
 #include <locale.h>
 #include <poll.h>
-#include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -20,7 +17,7 @@
 
 #define LINE_BYTES_MAX (1024 * 1024) /* a longer line is refused and skipped */
 #define SECRET_MAX     4095          /* bytes; the rest of a secret is ignored */
-#define LINES_A_TURN   32            /* of a pipe or a file, so that a script cannot starve the network */
+#define LINES_A_TURN   32            /* a script then yields, so that it cannot starve the network */
 #define KEY_PAUSE_MS   50            /* longest pause between the bytes of one key */
 #define HISTORY_LINES  1000
 #define CTRL_D         '\x04' /* on an empty line, libedit returns it as the line */
@@ -31,9 +28,9 @@
 /* A process has only one standard input, so the state of reading it is static. */
 
 static struct prompt *owner;
+static uv_poll_t readable; /* watches a terminal or a pipe; a file is always readable */
 
 static struct {
-    uv_poll_t readable;
     uv_signal_t redraw[2]; /* SIGWINCH, SIGCONT */
     EditLine *editor;
     History *history;
@@ -46,7 +43,6 @@ static struct {
 
 /* A pipe or a file. */
 static struct {
-    uv_pipe_t pipe;
     uv_idle_t turn;     /* active while input is left */
     bool drained;       /* the end was read */
     bool ended;         /* all lines were handled */
@@ -188,7 +184,7 @@ static void finish_secret(void)
     forget_secret();
 }
 
-/* A character may have several bytes. */
+/* Removes the last UTF-8 character of the secret, which may have several bytes. */
 static void erase_character(void)
 {
     while (terminal.secret_length > 0 &&
@@ -248,9 +244,9 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 static void hold_terminal(bool held)
 {
     if (held) {
-        uv_poll_stop(&terminal.readable);
-    } else if (!uv_is_active((uv_handle_t *)&terminal.readable)) {
-        uv_poll_start(&terminal.readable, UV_READABLE, on_readable);
+        uv_poll_stop(&readable);
+    } else if (!uv_is_active((uv_handle_t *)&readable)) {
+        uv_poll_start(&readable, UV_READABLE, on_readable);
     }
 }
 
@@ -274,13 +270,8 @@ static void use_utf8(void)
 static int open_terminal(uv_loop_t *loop, const char *name, struct error *error)
 {
     HistEvent event;
-    int status = uv_poll_init(loop, &terminal.readable, STDIN_FILENO);
 
-    if (status != 0) {
-        return error_set_because(error, ERROR_PROCESS, uv_strerror(status), "the terminal cannot be read");
-    }
-    /* uv_poll_init set O_NONBLOCK, which the log's output and the shell share. It would cut off bursts of log
-     * lines. */
+    /* uv_poll_init has set O_NONBLOCK. The log's output shares that flag, and would lose lines in a burst. */
     (void)fcntl(STDIN_FILENO, F_SETFL, fcntl(STDIN_FILENO, F_GETFL) & ~O_NONBLOCK);
     use_utf8();
     snprintf(terminal.prompt, sizeof terminal.prompt, "%s> ", name);
@@ -296,7 +287,7 @@ static int open_terminal(uv_loop_t *loop, const char *name, struct error *error)
     el_set(terminal.editor, EL_HIST, history, terminal.history);
     el_set(terminal.editor, EL_GETCFN, read_character);
     el_set(terminal.editor, EL_UNBUFFERED, 1);
-    uv_poll_start(&terminal.readable, UV_READABLE, on_readable);
+    uv_poll_start(&readable, UV_READABLE, on_readable);
     for (int i = 0; i < 2; i++) {
         uv_signal_init(loop, &terminal.redraw[i]);
         uv_signal_start(&terminal.redraw[i], on_redraw, i == 0 ? SIGWINCH : SIGCONT);
@@ -308,12 +299,13 @@ static int open_terminal(uv_loop_t *loop, const char *name, struct error *error)
 
 static void close_terminal(void)
 {
+    log_flush(owner->log);
+    owner->log->hide_prompt = owner->log->show_prompt = NULL;
     hide_prompt();
     forget_secret();
     el_set(terminal.editor, EL_UNBUFFERED, 0);
     el_end(terminal.editor);
     history_end(terminal.history);
-    uv_close((uv_handle_t *)&terminal.readable, NULL);
     uv_close((uv_handle_t *)&terminal.redraw[0], NULL);
     uv_close((uv_handle_t *)&terminal.redraw[1], NULL);
 }
@@ -353,14 +345,20 @@ static void take_end(void)
     end_input();
 }
 
+static void read_block(void)
+{
+    ssize_t length = read(STDIN_FILENO, script.block, sizeof script.block);
+
+    script.drained = length == 0 || (length < 0 && errno != EINTR && errno != EAGAIN);
+    script.rest = (struct text){script.block, length > 0 ? (size_t)length : 0};
+}
+
 static void read_on(void);
 
 static void on_turn(uv_idle_t *handle)
 {
     if (script.rest.length == 0) { /* only for a file */
-        ssize_t length = read(STDIN_FILENO, script.block, sizeof script.block);
-        script.drained = length <= 0;
-        script.rest = (struct text){script.block, length > 0 ? (size_t)length : 0};
+        read_block();
     }
     for (int i = 0; i < LINES_A_TURN && script.rest.length > 0 && !owner->held && !owner->closed; i++) {
         take_piece();
@@ -371,18 +369,12 @@ static void on_turn(uv_idle_t *handle)
     }
 }
 
-static void on_pipe_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
+static void on_pipe_readable(uv_poll_t *handle, int status, int events)
 {
-    (void)handle;
-    (void)suggested;
-    *room = uv_buf_init(script.block, sizeof script.block);
-}
-
-static void on_pipe_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
-{
-    uv_read_stop(stream);
-    script.drained = length < 0;
-    script.rest = (struct text){bytes->base, length > 0 ? (size_t)length : 0};
+    (void)status; /* the read reports an error, too */
+    (void)events;
+    uv_poll_stop(handle);
+    read_block();
     read_on();
 }
 
@@ -396,21 +388,9 @@ static void read_on(void)
         take_end();
     } else if (script.rest.length > 0 || owner->source == PROMPT_FILE) {
         uv_idle_start(&script.turn, on_turn);
-    } else {
-        (void)uv_read_start((uv_stream_t *)&script.pipe, on_pipe_alloc, on_pipe_read);
+    } else if (!uv_is_active((uv_handle_t *)&readable)) {
+        uv_poll_start(&readable, UV_READABLE, on_pipe_readable);
     }
-}
-
-static int open_pipe(uv_loop_t *loop, struct error *error)
-{
-    int status = uv_pipe_init(loop, &script.pipe, 0);
-    if (status == 0) {
-        status = uv_pipe_open(&script.pipe, STDIN_FILENO);
-    }
-    if (status != 0) {
-        return error_set_because(error, ERROR_PROCESS, uv_strerror(status), "standard input cannot be read");
-    }
-    return 0;
 }
 
 /* ---- the prompt ---- */
@@ -438,18 +418,19 @@ int prompt_open(struct prompt *prompt, uv_loop_t *loop, struct log *log, const c
     prompt->closed = prompt->held = false;
     owner = prompt;
     prompt->source = find_source();
-    if (prompt->source == PROMPT_NONE) {
-        return 0;
+    bool polls = prompt->source == PROMPT_TERMINAL || prompt->source == PROMPT_PIPE;
+    int status = polls ? uv_poll_init(loop, &readable, STDIN_FILENO) : 0;
+    if (status != 0) {
+        return error_set_because(error, ERROR_PROCESS, uv_strerror(status), "standard input cannot be read");
     }
     if (prompt->source == PROMPT_TERMINAL) {
         return open_terminal(loop, name, error);
     }
-    int code = prompt->source == PROMPT_PIPE ? open_pipe(loop, error) : 0;
-    if (code == 0) {
+    if (prompt->source != PROMPT_NONE) {
         uv_idle_init(loop, &script.turn);
         read_on();
     }
-    return code;
+    return 0;
 }
 
 static bool is_on_terminal(const struct prompt *prompt)
@@ -507,21 +488,19 @@ void prompt_hold(struct prompt *prompt, bool held)
 
 void prompt_close(struct prompt *prompt)
 {
-    if (prompt->closed) {
-        return;
-    }
+    bool is_open = !prompt->closed && prompt->source != PROMPT_NONE;
+
     prompt->closed = true;
-    if (prompt->source == PROMPT_TERMINAL) {
-        log_flush(prompt->log);
-        prompt->log->hide_prompt = prompt->log->show_prompt = NULL;
-        close_terminal();
+    if (!is_open) {
         return;
     }
-    if (prompt->source == PROMPT_PIPE) {
-        uv_close((uv_handle_t *)&script.pipe, NULL);
-    }
-    if (prompt->source != PROMPT_NONE) {
+    if (prompt->source == PROMPT_TERMINAL) {
+        close_terminal();
+    } else {
         uv_close((uv_handle_t *)&script.turn, NULL);
+    }
+    if (prompt->source != PROMPT_FILE) {
+        uv_close((uv_handle_t *)&readable, NULL);
     }
 }
 

@@ -5,19 +5,15 @@
 #ifndef ORDEM_PROMPT_H
 #define ORDEM_PROMPT_H
 
-#include "common/buffer.h"
-#include "common/error.h"
 #include "common/log.h"
-#include "common/text.h"
 
-#include <stdbool.h>
 #include <uv.h>
 
 enum prompt_source { PROMPT_NONE, PROMPT_TERMINAL, PROMPT_PIPE, PROMPT_FILE };
 
 struct prompt {
     enum prompt_source source;
-    bool held; /* by prompt_hold */
+    bool held; /* prompt_hold has paused the input */
 
     /* Receives a line without its line break. The text is valid during the callback. */
     void (*on_line)(struct prompt *, struct text line);
