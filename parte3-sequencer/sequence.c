@@ -64,5 +64,4 @@ void sequence_free(struct sequence *sequence)
     for (size_t i = 0; i < SEQUENCER_HISTORY_MAX; i++) {
         message_unref(sequence->last[i]);
     }
-    *sequence = (struct sequence){0};
 }

@@ -2,11 +2,7 @@
 #ifndef ORDEM_SEQUENCE_H
 #define ORDEM_SEQUENCE_H
 
-#include "common/message.h"
 #include "sequencer.h"
-
-#include <stdbool.h>
-#include <stdint.h>
 
 #define SEQUENCER_HISTORY_MAX 4096 /* length of the broker's history queue */
 
@@ -14,7 +10,7 @@
 struct sequence {
     int64_t last_seq;                            /* the highest number that the broker has */
     struct message *last[SEQUENCER_HISTORY_MAX]; /* a ring indexed by seq; holds references */
-    bool safe[SEQUENCER_HISTORY_MAX]; /* confirmed, so it reached all queues and not only the history */
+    bool safe[SEQUENCER_HISTORY_MAX];            /* the broker confirmed the command, so all queues have it */
 };
 
 /* Records a numbered command and takes a reference. `safe`: the broker confirmed it. */
@@ -27,8 +23,8 @@ struct message *sequence_find(const struct sequence *sequence, int64_t seq);
 struct message *sequence_find_unsafe(const struct sequence *sequence, const struct sequencer *sequencer,
                                      struct text message_uuid);
 
-/* True if the history gives the number of the unconfirmed `own` to another command, or another number to its
- * command. `sequencer` must have seen the whole history. */
+/* `own` is an unconfirmed command of this sequencer. True if the history has another command under its number, or has
+ * the same command under another number. `sequencer` must have seen the whole history. */
 bool sequence_contradicts(const struct sequence *sequence, const struct sequencer *sequencer,
                           const struct message *own);
 

@@ -4,19 +4,18 @@
 #include "common/clock.h"
 #include "common/config.h"
 #include "common/container_of.h"
+#include "common/file.h"
 #include "node.h"
 
 #include <signal.h>
-#include <stdio.h>
-#include <string.h>
 
 #define LISTEN_MS   300   /* how long a starting leader waits for answers */
-#define GIVE_UP_MS  10000 /* how long it waits for a state that it knows of; longer than a reconnect */
+#define GIVE_UP_MS  10000 /* the longest wait for a peer's newer state; a reconnect takes less time */
 #define ANNOUNCE_MS 1000
 
 /* ---- actions that wait for the disk ---- */
 
-/* The disk has the updates up to `recorded_seq`. */
+/* Sends and delivers the updates up to `recorded_seq`, which are on disk now. */
 static void perform_waiting(struct node *node, int64_t recorded_seq)
 {
     while (node->waiting_from < node->waiting.count) {
@@ -50,14 +49,12 @@ static void drop_waiting(struct node *node)
 
 /* ---- commands that arrive before the epoch begins ---- */
 
-bool leader_keep(struct node *node, struct message *command)
+bool leader_defer(struct node *node, struct message *command)
 {
-    bool will_lead = node->starts_leading && node->replica.not_ready_yet;
-
-    if (will_lead) {
+    if (node->replica.not_ready_yet) {
         actions_add(&node->early, ACTION_REFUSE, command);
     }
-    return will_lead;
+    return node->replica.not_ready_yet;
 }
 
 /* If the log already has this command from before a restart, answers the client and returns true. */
@@ -74,7 +71,7 @@ static bool was_recorded(struct node *node, const struct message *command)
     return true;
 }
 
-/* Submits them in order of arrival, including those whose calls have timed out. */
+/* Submits the deferred commands in order of arrival, including those whose calls have timed out. */
 static void submit_early(struct node *node)
 {
     for (size_t i = 0; i < node->early.count; i++) {
@@ -101,7 +98,7 @@ static void begin_epoch(struct node *node, int64_t epoch)
     update_log_begin_epoch(&node->log, epoch);
 }
 
-/* After news from another node, this one waits for answers again. */
+/* Another node has reported a newer state or epoch, so this node waits for answers again. */
 static void postpone_epoch(struct node *node)
 {
     node->wanted_epoch = MESSAGE_NO_EPOCH;
@@ -113,14 +110,14 @@ static void lead(struct node *node)
 {
     order_lead(&node->order, node->wanted_epoch);
     node->wanted_epoch = MESSAGE_NO_EPOCH;
-    snprintf(node->leader_name, sizeof node->leader_name, "%s", node->replica.id);
+    text_copy(node->leader_name, sizeof node->leader_name, text_of(node->replica.id));
     if (log_begin(&node->replica.log, LOG_INFO, "elect")) {
         log_int(&node->replica.log, "epoch", node->order.epoch);
         log_int(&node->replica.log, "next_seq", node->order.next_seq);
         log_end(&node->replica.log);
     }
     announce(node);
-    reads_begin(node);
+    reads_release(node);
     replica_make_ready(&node->replica);
     submit_early(node);
 }
@@ -151,7 +148,7 @@ static void on_failed(struct journal *journal, const struct error *error, bool f
 }
 
 /* Breaks a tie between two leaders of one epoch: both begin a new one, and the greater name takes the higher. */
-void leader_hear(struct node *node, const struct recovery_note *note)
+void leader_break_tie(struct node *node, const struct recovery_note *note)
 {
     if (node->order.leading && note->epoch == node->order.epoch && node->wanted_epoch == MESSAGE_NO_EPOCH) {
         bool later = text_compare(text_of(node->replica.id), note->node) > 0;
@@ -161,7 +158,7 @@ void leader_hear(struct node *node, const struct recovery_note *note)
 
 /* Exits if a peer has more updates of this epoch than this leader has numbered. An earlier leader then used the
  * same epoch and numbers for other updates. */
-void leader_expect_no_more(struct node *node, int64_t epoch, int64_t seq)
+void leader_check_peer(struct node *node, int64_t epoch, int64_t seq)
 {
     struct error error;
 
@@ -193,7 +190,7 @@ void leader_step_down(struct node *node)
 
 /* ---- events ---- */
 
-void leader_listen(struct node *node)
+void leader_await_answers(struct node *node)
 {
     if (node->starts_leading && !node->has_led) {
         node->lead_at_ms = clock_monotonic_ms() + LISTEN_MS;
@@ -206,10 +203,10 @@ static bool waits_for_state(struct node *node, uint64_t now_ms)
     const struct order *order = &node->order;
     bool complete = order->epoch == order->known_epoch && order->known_seq < order->next_seq;
 
-    if (complete || recovery_is_under_way(&node->replica.recovery) || node->lacks_since_ms == 0) {
-        node->lacks_since_ms = now_ms;
+    if (complete || recovery_is_under_way(&node->replica.recovery) || node->complete_at_ms == 0) {
+        node->complete_at_ms = now_ms;
     }
-    return !complete && now_ms < node->lacks_since_ms + GIVE_UP_MS;
+    return !complete && now_ms < node->complete_at_ms + GIVE_UP_MS;
 }
 
 void leader_tick(struct node *node, uint64_t now_ms)
@@ -218,7 +215,7 @@ void leader_tick(struct node *node, uint64_t now_ms)
     bool listened = node->lead_at_ms != 0 && now_ms >= node->lead_at_ms;
 
     if (listened && !waits && !node->has_led && node->replica.consumer.connected) {
-        if (node->lacks_since_ms < now_ms) {
+        if (node->complete_at_ms < now_ms) {
             log_say(&node->replica.log, LOG_ERROR, "recover",
                     "no node sent the state of epoch %lld: leading without it",
                     (long long)node->order.known_epoch);
@@ -232,7 +229,7 @@ void leader_tick(struct node *node, uint64_t now_ms)
 }
 
 /* Replaces the log by the installed state, which may lack updates that the log had. */
-void leader_keep_state(struct node *node)
+void leader_record_state(struct node *node)
 {
     struct error error;
 
@@ -243,7 +240,7 @@ void leader_keep_state(struct node *node)
     if (node->wanted_epoch != MESSAGE_NO_EPOCH) {
         postpone_epoch(node);
     }
-    leader_listen(node); /* another peer may be further ahead */
+    leader_await_answers(node); /* another peer may be further ahead */
     if (update_log_replace(&node->log, node->order.epoch, node->applied_seq, &node->replica.store, &error) !=
         0) {
         replica_die(&node->replica, &error);
@@ -259,18 +256,16 @@ static void on_closed(struct replica *replica)
 
 int leader_open(struct node *node, struct error *error)
 {
-    char standard[128];
-
     if (!node->starts_leading) {
         return 0;
     }
-    snprintf(standard, sizeof standard, "data/%s", node->replica.id);
+    const char *folder = config_text("DATA_DIR", PATH_OF("data/%s", node->replica.id));
     node->log.journal.on_written = on_written;
     node->log.journal.on_failed = on_failed;
     node->replica.on_closed = on_closed;
     signal(SIGXFSZ, SIG_IGN); /* treat a file size limit like a full disk */
-    int code = update_log_open(&node->log, &node->replica.runtime.loop, config_text("DATA_DIR", standard),
-                               &node->replica.store, &node->replica.applied, error);
+    int code = update_log_open(&node->log, &node->replica.runtime.loop, folder, &node->replica.store,
+                               &node->replica.applied, error);
     if (code == 0) {
         order_install(&node->order, node->log.epoch, node->log.seq, &node->actions);
         node->applied_seq = node->log.seq;

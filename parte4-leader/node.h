@@ -6,9 +6,6 @@
 #include "order.h"
 #include "update_log.h"
 
-#include <stdbool.h>
-#include <stdint.h>
-
 struct node {
     struct replica replica;
     struct order order;
@@ -23,28 +20,27 @@ struct node {
     struct update_log log;
     struct actions early;    /* commands that wait for the epoch to begin */
     struct actions waiting;  /* actions that wait for the disk */
-    size_t waiting_from;     /* index of the first one not yet performed */
-    bool has_led;            /* it has begun an epoch, or is about to */
+    size_t waiting_from;     /* the index of the first waiting action that is not performed yet */
+    bool has_led;            /* this node has begun an epoch, or is writing one to the log */
     uint64_t lead_at_ms;     /* when the wait for answers ends; 0 before it begins */
-    uint64_t lacks_since_ms; /* when the store was last known to be complete */
+    uint64_t complete_at_ms; /* when the store was last known to be complete */
     uint64_t announce_at_ms;
-    int64_t wanted_epoch; /* being written to the log, or MESSAGE_NO_EPOCH */
+    int64_t wanted_epoch; /* the epoch that is being written to the log, or MESSAGE_NO_EPOCH */
 };
 
 /* main.c */
 void perform_actions(struct node *node);
 void deliver(struct node *node, struct message *message);
+void reads_release(struct node *node); /* answers the reads that waited for recovery */
 
-void reads_begin(struct node *node); /* answers the reads that waited for recovery */
-
-/* leader.c. A follower's calls do nothing. */
+/* leader.c. In a follower, these functions do nothing. */
 int leader_open(struct node *node, struct error *error);
-void leader_listen(struct node *node); /* this node's request has reached all connected peers */
+void leader_await_answers(struct node *node); /* this node's request has reached all connected peers */
 void leader_tick(struct node *node, uint64_t now_ms);
-void leader_hear(struct node *node, const struct recovery_note *note);
-void leader_expect_no_more(struct node *node, int64_t epoch, int64_t seq);
-void leader_keep_state(struct node *node);
-bool leader_keep(struct node *node, struct message *command); /* true if queued until the epoch begins */
+void leader_break_tie(struct node *node, const struct recovery_note *note);
+void leader_check_peer(struct node *node, int64_t epoch, int64_t seq);
+void leader_record_state(struct node *node);
+bool leader_defer(struct node *node, struct message *command); /* true if queued until the epoch begins */
 void leader_step_down(struct node *node);
 void leader_close(struct node *node);
 

@@ -85,19 +85,17 @@ static int read_all(struct update_log *log, struct kv_store *store, struct recen
 {
     struct database *database = &log->journal.database;
     struct update_replay replay = {log, store, applied};
-    int code = database_each(database,
-                             "SELECT (SELECT value FROM counters WHERE name = 'epoch'),"
-                             " (SELECT value FROM counters WHERE name = 'folded_seq')",
-                             take_counters, &replay, error);
-    if (code == 0) {
-        code = database_each(database, "SELECT key, value FROM state", take_state, &replay, error);
-    }
-    if (code == 0) {
-        code = database_each(database, "SELECT seq, message_uuid, key, value FROM updates ORDER BY seq",
-                             take_update, &replay, error);
+    const char *counters = "SELECT (SELECT value FROM counters WHERE name = 'epoch'),"
+                           " (SELECT value FROM counters WHERE name = 'folded_seq')";
+
+    if (database_each(database, counters, take_counters, &replay, error) != 0 ||
+        database_each(database, "SELECT key, value FROM state", take_state, &replay, error) != 0 ||
+        database_each(database, "SELECT seq, message_uuid, key, value FROM updates ORDER BY seq", take_update,
+                      &replay, error) != 0) {
+        return error->code;
     }
     store->ordem_local = 0; /* replayed updates do not count as deliveries */
-    return code;
+    return 0;
 }
 
 int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder, struct kv_store *store,
@@ -132,7 +130,7 @@ static int write_update(struct update_log *log, const struct message *update, st
 }
 
 /* Applies the updates to the `state` table and deletes the oldest. */
-static int fold(struct update_log *log, int64_t seq, struct error *error)
+static void fold(struct update_log *log, struct error *error)
 {
     char sql[512];
 
@@ -140,12 +138,10 @@ static int fold(struct update_log *log, int64_t seq, struct error *error)
              "INSERT OR REPLACE INTO state SELECT key, value FROM updates WHERE seq > %lld ORDER BY seq;"
              "UPDATE counters SET value = %lld WHERE name = 'folded_seq';"
              "DELETE FROM updates WHERE seq <= %lld;",
-             (long long)log->folded_seq, (long long)seq, (long long)seq - UPDATE_LOG_KEPT);
-    int code = database_run(&log->journal.database, sql, N_("folding updates into the state"), error);
-    if (code == 0) {
-        log->folded_seq = seq;
+             (long long)log->folded_seq, (long long)log->seq, (long long)log->seq - UPDATE_LOG_KEPT);
+    if (database_run(&log->journal.database, sql, N_("folding updates into the state"), error) == 0) {
+        log->folded_seq = log->seq;
     }
-    return code;
 }
 
 void update_log_append(struct update_log *log, const struct message *update)
@@ -154,7 +150,7 @@ void update_log_append(struct update_log *log, const struct message *update)
 
     log->seq = update->seq;
     if (error != NULL && write_update(log, update, error) == 0 && log->seq - log->folded_seq >= FOLD_EVERY) {
-        (void)fold(log, log->seq, error);
+        fold(log, error);
     }
 }
 
@@ -196,23 +192,19 @@ int update_log_replace(struct update_log *log, int64_t epoch, int64_t seq, const
     char sql[256];
 
     journal_drop(&log->journal);
-    int code =
-        database_run(database, "BEGIN; DELETE FROM updates; DELETE FROM state;", N_("making room"), error);
     snprintf(sql, sizeof sql,
              "UPDATE counters SET value = %lld WHERE name = 'epoch';"
              "UPDATE counters SET value = %lld WHERE name = 'folded_seq'; COMMIT;",
              (long long)epoch, (long long)seq);
-    if (code == 0) {
-        code = write_state(log, store, error);
+    if (database_run(database, "BEGIN; DELETE FROM updates; DELETE FROM state;", N_("making room"), error) !=
+            0 ||
+        write_state(log, store, error) != 0 ||
+        database_run(database, sql, N_("replacing the state"), error) != 0) {
+        return error->code;
     }
-    if (code == 0) {
-        code = database_run(database, sql, N_("replacing the state"), error);
-    }
-    if (code == 0) {
-        log->epoch = epoch;
-        log->seq = log->folded_seq = seq;
-    }
-    return code;
+    log->epoch = epoch;
+    log->seq = log->folded_seq = seq;
+    return 0;
 }
 
 void update_log_close(struct update_log *log)

@@ -6,18 +6,15 @@
 #define ORDEM_UPDATE_LOG_H
 
 #include "common/kv_store.h"
-#include "common/message.h"
 #include "common/net/journal.h"
 #include "common/recent.h"
-
-#include <stdint.h>
 
 #define UPDATE_LOG_KEPT 10000 /* updates that stay in the log after they were folded into the state */
 
 struct update_log {
     struct journal journal; /* reports commits and failures */
     struct sqlite3_stmt *insert;
-    int64_t seq, epoch; /* the last that were appended */
+    int64_t seq, epoch; /* the last number and epoch that were appended */
     int64_t folded_seq; /* the last update in the state table */
 };
 
@@ -26,7 +23,7 @@ struct update_log {
 int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder, struct kv_store *store,
                     struct recent *applied, struct error *error);
 
-/* Both are durable when the journal calls on_written, at the end of this loop iteration. */
+/* These two writes are durable when the journal calls on_written, at the end of this loop iteration. */
 void update_log_append(struct update_log *log, const struct message *update);
 void update_log_begin_epoch(struct update_log *log, int64_t epoch);
 

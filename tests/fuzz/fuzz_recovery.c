@@ -55,7 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct recovery recovery = {.on_ask = check_note,
                                        .on_state = on_state,
-                                       .on_told = check_note,
+                                       .on_report = check_note,
                                        .on_leader = check_note};
     struct amqp_delivery delivery = {.body = {(const char *)data, size},
                                      .reply_to = text_of("node2_control")};

@@ -2,7 +2,6 @@
 
 #include "common/config.h"
 #include "common/container_of.h"
-#include "common/log.h"
 #include "common/memory.h"
 #include "common/message.h"
 #include "common/net/grpc/grpc_client.h"
@@ -12,16 +11,18 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 /* ---- requests and replies as JSON ---- */
 
 const char *kv_client_method(enum command_verb verb)
 {
-    return verb == VERB_SET   ? "/kv.KvService/Set"
-           : verb == VERB_GET ? "/kv.KvService/Get"
-                              : "/kv.KvService/Print";
+    static const char *const paths[] = {[VERB_SET] = "/kv.KvService/Set",
+                                        [VERB_GET] = "/kv.KvService/Get",
+                                        [VERB_PRINT] = "/kv.KvService/Print"};
+
+    return paths[verb];
 }
 
 void kv_client_request(struct buffer *out, const struct command *command, const struct uuid *uuid, bool wait)
@@ -35,7 +36,7 @@ void kv_client_request(struct buffer *out, const struct command *command, const 
         json_add_string(out, "\"value\":", command->value);
         buffer_add_char(out, ',');
     }
-    buffer_add_format(out, "\"message_uuid\":\"%s\"", uuid->text);
+    json_add_string(out, "\"message_uuid\":", text_of(uuid->text));
     buffer_add_string(out, wait ? ",\"wait\":true}" : "}");
 }
 
@@ -43,10 +44,7 @@ static void write_object(struct buffer *out, const struct json_object *object)
 {
     buffer_add_char(out, '{');
     for (size_t i = 0; i < object->count; i++) {
-        if (i > 0) {
-            buffer_add_char(out, ',');
-        }
-        json_write_string(out, object->members[i].name);
+        json_add_string(out, i > 0 ? "," : "", object->members[i].name);
         buffer_add_char(out, ':');
         json_write_member(out, &object->members[i]);
     }
@@ -88,9 +86,9 @@ bool kv_client_reply(struct buffer *out, struct text reply, struct json_object *
 #define EXIT_ARGUMENTS 2
 
 struct kv_client {
-    const char *program; /* its name in messages */
+    const char *program; /* the program's name in messages */
     const char *target;  /* --target or TARGET; not owned */
-    uint64_t timeout_ms; /* --timeout: for one command, including retries */
+    uint64_t timeout_ms; /* --timeout: the limit for one command, including retries */
     bool wait;           /* --wait */
     bool json;           /* --json, or standard output is no terminal */
     char waits_for[400];
@@ -107,9 +105,9 @@ struct kv_client {
     const char *method;
     char key[MESSAGE_KEY_MAX + 1];
     struct buffer request;
-    uint64_t deadline_ms; /* uv_now */
-    bool maybe_done;      /* the server may have received it */
-    struct error trouble; /* why the last attempt failed */
+    uint64_t deadline_ms;      /* uv_now */
+    bool maybe_done;           /* the server may have received the command */
+    struct error last_failure; /* why the last attempt failed */
     uv_timer_t retry;
     uint64_t retry_ms;
     bool leaving;
@@ -159,10 +157,9 @@ static bool add_line(struct kv_client *client, const char *label, const char *na
 static void make_readable(struct kv_client *client, bool ok)
 {
     char label[sizeof client->key + 32];
-    struct error error;
     int64_t seq;
 
-    if (json_object_read(&client->object, buffer_text(&client->output), &error) != 0) {
+    if (json_object_read(&client->object, buffer_text(&client->output), NULL) != 0) {
         return;
     }
     buffer_clear(&client->output);
@@ -200,8 +197,6 @@ static void show_error(struct kv_client *client, const char *message)
 
 /* ---- one command ---- */
 
-static void send_request(struct kv_client *client);
-
 static void give_up(struct kv_client *client)
 {
     struct error error;
@@ -213,8 +208,16 @@ static void give_up(struct kv_client *client)
         error_set(&error, ERROR_NETWORK, "no answer from %s within %g s: it was not done", client->target,
                   (double)client->timeout_ms / 1000);
     }
-    error_because_of(&error, &client->trouble);
+    error_because_of(&error, &client->last_failure);
     show_error(client, error.words);
+}
+
+static void send_request(struct kv_client *client)
+{
+    uint64_t now_ms = uv_now(&client->runtime.loop);
+    uint64_t left_ms = client->deadline_ms > now_ms ? client->deadline_ms - now_ms : 1;
+
+    grpc_client_call(&client->rpc, &client->call, client->method, buffer_text(&client->request), left_ms);
 }
 
 static void on_retry(uv_timer_t *timer)
@@ -227,12 +230,12 @@ static void record_failure(struct kv_client *client, int status, struct text rep
 {
     char sentence[201];
 
-    error_set(&client->trouble, ERROR_NETWORK, "%s", grpc_status_name(status));
+    error_set(&client->last_failure, ERROR_NETWORK, "%s", grpc_status_name(status));
     if (client->call.error != NULL) {
-        error_because_of(&client->trouble, client->call.error);
+        error_because_of(&client->last_failure, client->call.error);
     } else {
         text_copy(sentence, sizeof sentence, reply);
-        error_because(&client->trouble, sentence);
+        error_because(&client->last_failure, sentence);
     }
 }
 
@@ -249,29 +252,20 @@ static void on_done(struct grpc_request *request, int status, struct text reply,
         show(client, kv_client_reply(&client->output, reply, &client->object));
     } else {
         /* The server's deadline may be shorter than the client's. */
-        bool is_open = status == GRPC_UNAVAILABLE || status == GRPC_DEADLINE_EXCEEDED;
+        bool may_retry = status == GRPC_UNAVAILABLE || status == GRPC_DEADLINE_EXCEEDED;
         record_failure(client, status, reply);
-        if (is_open && now_ms + client->retry_ms < client->deadline_ms) {
+        if (may_retry && now_ms + client->retry_ms < client->deadline_ms) {
             uv_timer_start(&client->retry, on_retry, client->retry_ms, 0);
-            client->retry_ms = client->retry_ms * 2 < RETRY_MAX_MS ? client->retry_ms * 2 : RETRY_MAX_MS;
+            client->retry_ms = MIN(client->retry_ms * 2, RETRY_MAX_MS);
             return;
         }
-        if (is_open) {
+        if (may_retry) {
             give_up(client);
         } else {
-            show_error(client, client->trouble.words);
+            show_error(client, client->last_failure.words);
         }
     }
     command_prompt_go_on(&client->prompt);
-}
-
-static void send_request(struct kv_client *client)
-{
-    uint64_t now_ms = uv_now(&client->runtime.loop);
-    uint64_t left_ms = client->deadline_ms > now_ms ? client->deadline_ms - now_ms : 1;
-
-    client->call.on_done = on_done;
-    grpc_client_call(&client->rpc, &client->call, client->method, buffer_text(&client->request), left_ms);
 }
 
 static void on_command(struct command_prompt *prompt, const struct command *command)
@@ -280,12 +274,10 @@ static void on_command(struct command_prompt *prompt, const struct command *comm
     struct uuid uuid = uuid_new();
 
     client->method = kv_client_method(command->verb);
-    snprintf(client->key, sizeof client->key, "%.*s", (int)command->key.length,
-             command->key.length > 0 ? command->key.bytes : "");
+    text_copy(client->key, sizeof client->key, command->key);
     buffer_clear(&client->request);
     kv_client_request(&client->request, command, &uuid, client->wait);
     client->maybe_done = false;
-    client->trouble = (struct error){0};
     client->retry_ms = RETRY_MIN_MS;
     client->deadline_ms = uv_now(&client->runtime.loop) + client->timeout_ms;
     send_request(client);
@@ -358,8 +350,10 @@ static int read_arguments(struct kv_client *client, int argc, char **argv)
 static int open_all(struct kv_client *client, struct error *error)
 {
     const struct log_options log_options = {.node = "client", .level = LOG_ERROR, .screen = -1};
+    uv_loop_t *loop = &client->runtime.loop;
 
     client->runtime.on_signal = on_signal;
+    client->call.on_done = on_done;
     client->prompt.help = command_help();
     snprintf(client->waits_for, sizeof client->waits_for,
              client->wait ? _("%s to apply the command")
@@ -371,14 +365,11 @@ static int open_all(struct kv_client *client, struct error *error)
     client->prompt.on_leave = on_leave;
     if (log_open(&client->log, &log_options, error) != 0 ||
         runtime_open(&client->runtime, &client->log, error) != 0 ||
-        grpc_client_init(&client->rpc, &client->runtime.loop, client->target, error) != 0) {
+        grpc_client_init(&client->rpc, loop, client->target, error) != 0 ||
+        command_prompt_open(&client->prompt, loop, &client->log, client->target, error) != 0) {
         return error->code;
     }
-    uv_timer_init(&client->runtime.loop, &client->retry);
-    if (command_prompt_open(&client->prompt, &client->runtime.loop, &client->log, client->target, error) !=
-        0) {
-        return error->code;
-    }
+    uv_timer_init(loop, &client->retry);
     return client->prompt.prompt.source != PROMPT_NONE
                ? 0
                : error_set(error, ERROR_COMMAND,

@@ -24,7 +24,7 @@ static int read_key(struct kv_request *request, const struct json_object *object
     return code == 0 ? message_check_key(member->text, error) : code;
 }
 
-/* Here null is a value like any other. */
+/* Unlike in the other members, null counts as a value here. */
 static int read_value(struct kv_request *request, const struct json_object *object, struct error *error)
 {
     const struct json_member *member = json_object_get(object, "value");
@@ -97,6 +97,16 @@ void kv_request_free(struct kv_request *request)
 
 /* ---- replies ---- */
 
+struct kv_reply kv_ok(const char *message, const char *warning)
+{
+    return (struct kv_reply){.ok = true, .message = message, .seq = MESSAGE_NO_SEQ, .warning = warning};
+}
+
+struct kv_reply kv_error(const char *message)
+{
+    return (struct kv_reply){.message = message, .seq = MESSAGE_NO_SEQ};
+}
+
 void kv_reply_write(struct buffer *out, struct text node, const struct kv_reply *reply)
 {
     json_add_string(out, reply->ok ? "{\"status\":\"ok\",\"message\":" : "{\"status\":\"error\",\"message\":",
@@ -154,22 +164,17 @@ static struct message *make_message(struct kv_service *service, enum command_typ
                           .sender_id = service->node,
                           .message_uuid = {uuid.text, UUID_LENGTH},
                           .timestamp = text_of(timestamp),
-                          .seq = MESSAGE_NO_SEQ,
-                          .epoch = MESSAGE_NO_EPOCH});
+                          .seq = MESSAGE_NO_SEQ});
 }
 
 static bool find_method(struct text method, enum command_type *type)
 {
-    static const struct {
-        const char *path;
-        enum command_type type;
-    } methods[] = {{"/kv.KvService/Set", COMMAND_SET},
-                   {"/kv.KvService/Get", COMMAND_GET},
-                   {"/kv.KvService/Print", COMMAND_PRINT}};
+    static const char *const paths[] = {[COMMAND_SET] = "/kv.KvService/Set",
+                                        [COMMAND_GET] = "/kv.KvService/Get",
+                                        [COMMAND_PRINT] = "/kv.KvService/Print"};
 
-    for (size_t i = 0; i < COUNT_OF(methods); i++) {
-        if (text_is(method, methods[i].path)) {
-            *type = methods[i].type;
+    for (*type = COMMAND_SET; *type <= COMMAND_PRINT; (*type)++) {
+        if (text_is(method, paths[*type])) {
             return true;
         }
     }
@@ -185,7 +190,7 @@ static void on_call(struct grpc_server *server, struct grpc_call *call, struct t
     if (!find_method(method, &type)) {
         error_set(&error, ERROR_COMMAND,
                   "there is no method %.*s: use /kv.KvService/Set, /kv.KvService/Get or /kv.KvService/Print",
-                  (int)(method.length < 80 ? method.length : 80), method.bytes);
+                  text_precision(method, 80), method.bytes);
         grpc_call_fail(call, GRPC_UNIMPLEMENTED, error.text);
         return;
     }

@@ -2,29 +2,22 @@
  *
  *     Set   {"key": "x", "value": 1}   → {"status": "ok", "message": "…", "node": "node1"}        parte4 adds "seq"
  *     Get   {"key": "x"}               → … "local_value": "1"      the value as JSON text, inside a JSON string
- *     Print {}                         → … "snapshot": "{\"x\":1}"  the dictionary likewise, keys sorted
+ *     Print {}                         → … "snapshot": "{\"x\":1}"  the store in the same form, with sorted keys
  *
  * A request may add "wait": true to get its reply after the node has applied the command, and a "message_uuid" so
  * that the node recognises a retry. */
 #ifndef ORDEM_KV_SERVICE_H
 #define ORDEM_KV_SERVICE_H
 
-#include "common/buffer.h"
-#include "common/error.h"
 #include "common/json.h"
 #include "common/message.h"
 #include "common/net/grpc/grpc_server.h"
-#include "common/text.h"
-#include "common/uuid.h"
-
-#include <stdbool.h>
-#include <stdint.h>
 
 /* ---- requests and replies as JSON ---- */
 
 /* A valid request. `key` points into the json_object that it was parsed with. */
 struct kv_request {
-    struct text key;     /* without bytes for Print */
+    struct text key;     /* absent for Print */
     struct buffer value; /* canonical JSON; only for Set; owned */
     struct uuid uuid;    /* message_uuid in lower case; "" where the client gave none */
     bool wait;
@@ -39,13 +32,17 @@ void kv_request_free(struct kv_request *request);
 
 struct kv_reply {
     bool ok;                           /* status "ok", else "error" */
-    const char *message;               /* for people */
+    const char *message;               /* a sentence for the user */
     struct text local_value, snapshot; /* JSON text; optional */
-    int64_t seq;                       /* or MESSAGE_NO_SEQ */
-    int64_t epoch;                     /* or MESSAGE_NO_EPOCH */
-    const char *leader;                /* or NULL */
+    int64_t seq;                       /* left out if it is MESSAGE_NO_SEQ */
+    int64_t epoch;                     /* left out if it is MESSAGE_NO_EPOCH */
+    const char *leader;                /* may be NULL */
     const char *warning;               /* limits what an "ok" means; usually NULL */
 };
+
+/* Replies without a sequence number. `warning` may be NULL. */
+struct kv_reply kv_ok(const char *message, const char *warning);
+struct kv_reply kv_error(const char *message);
 
 /* Appends the reply as a JSON object. */
 void kv_reply_write(struct buffer *out, struct text node, const struct kv_reply *reply);
@@ -53,7 +50,7 @@ void kv_reply_write(struct buffer *out, struct text node, const struct kv_reply 
 /* ---- the service ---- */
 
 #define KV_SERVICE_GRACE_MS 3000 /* time for open calls when the service closes */
-#define KV_SERVICE_UUIDS    64   /* drawn from the kernel at once */
+#define KV_SERVICE_UUIDS    64   /* UUIDs that one system call draws */
 
 struct kv_service {
     struct grpc_server server;

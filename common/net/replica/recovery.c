@@ -5,22 +5,20 @@
 #include "common/container_of.h"
 #include "common/memory.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <utlist.h>
 
-#define COUNT_MAX  999999999999999999 /* leaves room to count on without overflow */
+#define COUNT_MAX  999999999999999999 /* the largest number in a note; adding to it cannot overflow */
 #define SURE_BYTES (16 * 1024 * 1024) /* every RabbitMQ accepts this size by default */
 
 /* A state being sent to one node. */
 struct transfer {
-    struct amqp_publish publish; /* of the last piece */
+    struct amqp_publish publish; /* tracks the latest piece */
     struct recovery *recovery;
     char *queue;
     int64_t epoch, seq;
     struct buffer snapshot;
-    bool in_pieces; /* each is sent once the one before it is confirmed */
+    bool in_pieces; /* each piece waits for the confirm of the previous one */
     size_t sent;    /* bytes */
     struct transfer *next;
 };
@@ -49,30 +47,36 @@ static void ignore_result(struct amqp_publish *publish, int code)
 static struct amqp_publish untracked = {.expendable = true, .on_done = ignore_result};
 
 /* Writes the members that all notes share. publish_note closes the object. */
-static void begin_note(struct recovery *recovery, const char *type, int64_t epoch, const char *seq_name,
-                       int64_t seq)
+static void begin_note(struct recovery *recovery, const char *type, int64_t epoch, int64_t seq)
 {
     buffer_clear(&recovery->out);
-    buffer_add_format(&recovery->out, "{\"type\":\"%s\",\"node\":", type);
-    json_write_string(&recovery->out, recovery->node);
-    buffer_add_format(&recovery->out, ",\"epoch\":%" PRId64 ",\"%s\":%" PRId64, epoch, seq_name, seq);
+    json_add_string(&recovery->out, "{\"type\":", text_of(type));
+    json_add_string(&recovery->out, ",\"node\":", recovery->node);
+    json_add_int(&recovery->out, ",\"epoch\":", epoch);
+    json_add_int(&recovery->out, strcmp(type, "ask") == 0 ? ",\"from_seq\":" : ",\"seq\":", seq);
 }
 
 void recovery_ask(struct recovery *recovery, int64_t epoch, int64_t from_seq)
 {
-    begin_note(recovery, "ask", epoch, "from_seq", from_seq);
+    begin_note(recovery, "ask", epoch, from_seq);
     buffer_add_string(&recovery->out, ",\"pieces\":true");
     (void)publish_note(recovery, &untracked, recovery->exchange, "");
 }
 
-void recovery_tell(struct recovery *recovery, const struct recovery_note *note, int64_t epoch, int64_t seq)
+void recovery_report(struct recovery *recovery, const struct recovery_note *note, int64_t epoch, int64_t seq)
 {
     char *queue = memory_copy_text(note->reply_to.bytes, note->reply_to.length);
 
-    begin_note(recovery, "has", epoch, "seq", seq);
+    begin_note(recovery, "has", epoch, seq);
     (void)publish_note(recovery, &untracked, "", queue);
     amqp_link_hurry(recovery->link); /* the caller may go on to build a large snapshot */
     free(queue);
+}
+
+void recovery_announce(struct recovery *recovery, int64_t epoch, int64_t seq)
+{
+    begin_note(recovery, "leader", epoch, seq);
+    (void)publish_note(recovery, &untracked, recovery->exchange, "");
 }
 
 /* ---- sending a state ---- */
@@ -95,33 +99,21 @@ static bool has_transfer(const struct recovery *recovery, struct text reply_to)
     return false;
 }
 
-static void write_piece(struct transfer *transfer)
-{
-    struct buffer *out = &transfer->recovery->out;
-    struct text piece = piece_cut(buffer_text(&transfer->snapshot), transfer->sent);
-
-    begin_note(transfer->recovery, "piece", transfer->epoch, "seq", transfer->seq);
-    buffer_add_format(out, ",\"at\":%zu,\"size\":%zu,\"text\":", transfer->sent, transfer->snapshot.length);
-    json_write_string(out, piece);
-    transfer->sent += piece.length;
-}
-
-static void write_state(struct transfer *transfer)
-{
-    begin_note(transfer->recovery, "state", transfer->epoch, "seq", transfer->seq);
-    buffer_add_string(&transfer->recovery->out, ",\"snapshot\":");
-    buffer_add_text(&transfer->recovery->out, buffer_text(&transfer->snapshot));
-    transfer->sent = transfer->snapshot.length;
-}
-
 static void send_next(struct transfer *transfer)
 {
+    struct recovery *recovery = transfer->recovery;
+    struct text text = buffer_text(&transfer->snapshot);
+
+    begin_note(recovery, transfer->in_pieces ? "piece" : "state", transfer->epoch, transfer->seq);
     if (transfer->in_pieces) {
-        write_piece(transfer);
+        buffer_add_format(&recovery->out, ",\"at\":%zu,\"size\":%zu", transfer->sent, text.length);
+        text = piece_cut(text, transfer->sent);
+        json_add_string(&recovery->out, ",\"text\":", text);
     } else {
-        write_state(transfer);
+        json_add_value(&recovery->out, ",\"snapshot\":", text);
     }
-    if (!publish_note(transfer->recovery, &transfer->publish, "", transfer->queue)) {
+    transfer->sent += text.length;
+    if (!publish_note(recovery, &transfer->publish, "", transfer->queue)) {
         end_transfer(transfer);
     }
 }
@@ -169,16 +161,10 @@ void recovery_answer(struct recovery *recovery, const struct recovery_note *ask,
     send_next(transfer);
 }
 
-void recovery_announce(struct recovery *recovery, int64_t epoch, int64_t seq)
-{
-    begin_note(recovery, "leader", epoch, "seq", seq);
-    (void)publish_note(recovery, &untracked, recovery->exchange, "");
-}
-
 /* ---- receiving ---- */
 
-static const struct json_member *need(const struct json_object *note, const char *name, enum json_kind kind,
-                                      struct error *error)
+static const struct json_member *require(const struct json_object *note, const char *name,
+                                         enum json_kind kind, struct error *error)
 {
     const struct json_member *member = json_object_get(note, name);
 
@@ -192,9 +178,9 @@ static const struct json_member *need(const struct json_object *note, const char
     return member;
 }
 
-static int need_count(const struct json_object *note, const char *name, int64_t *count, struct error *error)
+static int read_count(const struct json_object *note, const char *name, int64_t *count, struct error *error)
 {
-    const struct json_member *member = need(note, name, JSON_NUMBER, error);
+    const struct json_member *member = require(note, name, JSON_NUMBER, error);
 
     if (member == NULL) {
         return error->code;
@@ -204,9 +190,9 @@ static int need_count(const struct json_object *note, const char *name, int64_t 
                : error_set(error, ERROR_FIELD_VALUE, "%s of a note between nodes is not a count", name);
 }
 
-static int need_node(const struct json_object *object, struct recovery_note *note, struct error *error)
+static int read_node(const struct json_object *object, struct recovery_note *note, struct error *error)
 {
-    const struct json_member *node = need(object, "node", JSON_STRING, error);
+    const struct json_member *node = require(object, "node", JSON_STRING, error);
 
     if (node == NULL) {
         return error->code;
@@ -225,12 +211,12 @@ static int read_note(const struct recovery *recovery, struct text type, struct r
     const struct json_member *pieces = json_object_get(object, "pieces");
 
     note->takes_pieces = pieces != NULL && text_is(pieces->text, "true");
-    if (need_node(object, note, error) != 0 || need_count(object, "epoch", &note->epoch, error) != 0 ||
-        need_count(object, is_ask ? "from_seq" : "seq", &note->seq, error) != 0) {
+    if (read_node(object, note, error) != 0 || read_count(object, "epoch", &note->epoch, error) != 0 ||
+        read_count(object, is_ask ? "from_seq" : "seq", &note->seq, error) != 0) {
         return error->code;
     }
     if (text_is(type, "state")) {
-        const struct json_member *snapshot = need(object, "snapshot", JSON_OBJECT, error);
+        const struct json_member *snapshot = require(object, "snapshot", JSON_OBJECT, error);
         if (snapshot == NULL) {
             return error->code;
         }
@@ -243,11 +229,11 @@ static int read_note(const struct recovery *recovery, struct text type, struct r
 static int take_piece(struct recovery *recovery, struct recovery_note *note, struct error *error)
 {
     struct piece piece = {.node = note->node, .epoch = note->epoch, .seq = note->seq};
-    const struct json_member *text = need(&recovery->note, "text", JSON_STRING, error);
+    const struct json_member *text = require(&recovery->note, "text", JSON_STRING, error);
     int code = 0;
 
-    if (text == NULL || need_count(&recovery->note, "at", &piece.at, error) != 0 ||
-        need_count(&recovery->note, "size", &piece.size, error) != 0) {
+    if (text == NULL || read_count(&recovery->note, "at", &piece.at, error) != 0 ||
+        read_count(&recovery->note, "size", &piece.size, error) != 0) {
         return error->code;
     }
     piece.text = text->text;
@@ -276,7 +262,7 @@ int recovery_receive(struct recovery *recovery, const struct amqp_delivery *deli
     if (json_object_read(&recovery->note, delivery->body, error) != 0) {
         return error->code;
     }
-    const struct json_member *type = need(&recovery->note, "type", JSON_STRING, error);
+    const struct json_member *type = require(&recovery->note, "type", JSON_STRING, error);
     if (type == NULL || read_note(recovery, type->text, &note, error) != 0) {
         return error->code;
     }
@@ -291,8 +277,8 @@ int recovery_receive(struct recovery *recovery, const struct amqp_delivery *deli
         recovery->on_state(recovery, &note);
     } else if (text_is(type->text, "piece") && recovery->on_state != NULL) {
         return take_piece(recovery, &note, error);
-    } else if (text_is(type->text, "has") && recovery->on_told != NULL) {
-        recovery->on_told(recovery, &note);
+    } else if (text_is(type->text, "has") && recovery->on_report != NULL) {
+        recovery->on_report(recovery, &note);
     } else if (text_is(type->text, "leader") && recovery->on_leader != NULL) {
         recovery->on_leader(recovery, &note);
     }

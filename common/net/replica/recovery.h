@@ -8,14 +8,8 @@
 #ifndef ORDEM_RECOVERY_H
 #define ORDEM_RECOVERY_H
 
-#include "common/buffer.h"
-#include "common/error.h"
 #include "common/json.h"
 #include "common/net/amqp/amqp_link.h"
-#include "common/text.h"
-
-#include <stdbool.h>
-#include <stdint.h>
 
 /* ---- large states ---- */
 
@@ -35,7 +29,7 @@ struct piece {
 
 /* A state being received. Starts zeroed. */
 struct assembly {
-    char node[65]; /* its sender */
+    char node[65]; /* the sender */
     int64_t epoch, seq, size;
     struct buffer text; /* the pieces so far */
     uint64_t heard_ms;  /* when the last piece arrived; 0 if idle */
@@ -56,9 +50,9 @@ struct text piece_cut(struct text snapshot, size_t at);
 struct recovery_note {
     struct text node;
     int64_t epoch;
-    int64_t seq;          /* "from_seq" of an ask */
-    struct text snapshot; /* of a state: the store as JSON text */
-    struct text reply_to; /* of an ask */
+    int64_t seq;          /* in an ask, this is "from_seq" */
+    struct text snapshot; /* only in a state: the store as JSON text */
+    struct text reply_to; /* the sender's queue for notes */
     bool takes_pieces;
 };
 
@@ -70,19 +64,19 @@ struct recovery {
     struct buffer out;
     struct transfer *transfers; /* states being sent: a list, owned */
     struct assembly assembly;
-    size_t refused_bytes; /* the broker refused a message of that size; 0: none yet */
+    size_t refused_bytes; /* the size of a state that the broker has refused, or 0 */
 
     /* All but on_ask may be NULL. */
     void (*on_ask)(struct recovery *, const struct recovery_note *);
     void (*on_state)(struct recovery *, const struct recovery_note *);
-    void (*on_told)(struct recovery *, const struct recovery_note *);
+    void (*on_report)(struct recovery *, const struct recovery_note *);
     void (*on_leader)(struct recovery *, const struct recovery_note *);
     void (*on_echo)(struct recovery *); /* this node's own ask came back */
 };
 
 /* These send "ask", "has", "state" and "leader". A note may be lost; the node that needs it asks again. */
 void recovery_ask(struct recovery *recovery, int64_t epoch, int64_t from_seq);
-void recovery_tell(struct recovery *recovery, const struct recovery_note *note, int64_t epoch, int64_t seq);
+void recovery_report(struct recovery *recovery, const struct recovery_note *note, int64_t epoch, int64_t seq);
 void recovery_answer(struct recovery *recovery, const struct recovery_note *ask, int64_t epoch, int64_t seq,
                      struct text snapshot);
 void recovery_announce(struct recovery *recovery, int64_t epoch, int64_t seq);

@@ -2,7 +2,6 @@
 
 #include "common/clock.h"
 #include "common/command.h"
-#include "common/config.h"
 #include "common/container_of.h"
 #include "common/memory.h"
 #include "common/net/replica/kv_client.h"
@@ -11,9 +10,13 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 #include <utlist.h>
+
+#define REQUESTS_MAX       10000              /* below AMQP_PENDING_MAX, so that the link accepts all */
+#define REQUESTS_BYTES_MAX (32 * 1024 * 1024) /* the total size of the requests' values */
+#define REQUESTS_ANSWER_MS 30000              /* an older call fails with DEADLINE_EXCEEDED */
+#define LEAVE_MS           2000               /* how long a stopping node waits for pending requests */
 
 /* ---- requests ---- */
 
@@ -33,7 +36,7 @@ struct request *replica_add_request(struct replica *replica, struct grpc_call *c
     if (replica->request_count >= REQUESTS_MAX || replica->request_bytes >= REQUESTS_BYTES_MAX) {
         error_set(&error, ERROR_FULL, "%zu commands wait for the broker already: try again later",
                   replica->request_count);
-        kv_call_reply(call, &(struct kv_reply){.message = error.text, .seq = MESSAGE_NO_SEQ});
+        replica_reply(replica, call, message, kv_error(error.text));
         return NULL;
     }
     struct request *request = memory_new_zeroed(1, sizeof *request);
@@ -68,7 +71,7 @@ static void request_take_over(struct request *request, struct grpc_call *call, b
     }
     request->call = call;
     request->read_by_ms = wait ? 0 : request->read_by_ms;
-    request->wait |= wait; /* the confirm may be past; then only the delivery can answer */
+    request->wait |= wait; /* once the confirm has arrived, only the delivery can answer */
     request->answer_by_ms = clock_monotonic_ms() + REQUESTS_ANSWER_MS;
     DL_DELETE(request->replica->requests, request);
     DL_APPEND(request->replica->requests, request);
@@ -135,34 +138,28 @@ void request_confirm(struct request *request, int code, const char *message, con
     } else if (request->wait) {
         request_settle(request);
     } else {
-        request_reply(request, (struct kv_reply){.ok = true,
-                                                 .message = message,
-                                                 .warning = warning,
-                                                 .seq = MESSAGE_NO_SEQ});
+        request_reply(request, kv_ok(message, warning));
     }
 }
 
-/* Fails calls that are past their deadline. Their commands stay pending. */
-static void requests_expire(struct replica *replica, uint64_t now_ms)
+void replica_answer_reads(struct replica *replica, uint64_t now_ms, struct kv_reply reply)
 {
-    struct request *next;
-
-    for (struct request *request = replica->requests; request != NULL && request->answer_by_ms <= now_ms;
-         request = next) {
-        next = request->next;
-        fail_call(request, GRPC_DEADLINE_EXCEEDED, "not done in time: it may or may not be done later");
-        request_settle(request);
+    for (struct request *request = replica->requests, *next; request != NULL; request = next) {
+        next = request->next; /* an answer may end the request */
+        if (request->read_by_ms != 0 && now_ms >= request->read_by_ms) {
+            request_reply(request, reply);
+        }
     }
 }
 
-/* Fails all calls at shutdown. Requests that a link still holds stay allocated. */
-static void requests_abandon(struct replica *replica)
+/* Fails the calls whose deadline has passed at `now_ms`. Their commands stay pending until the broker confirms them. */
+static void fail_calls(struct replica *replica, uint64_t now_ms, enum grpc_status status,
+                       const char *sentence)
 {
-    struct request *next;
-
-    for (struct request *request = replica->requests; request != NULL; request = next) {
+    for (struct request *request = replica->requests, *next;
+         request != NULL && request->answer_by_ms <= now_ms; request = next) {
         next = request->next;
-        fail_call(request, GRPC_UNAVAILABLE, "the node is shutting down: the command may or may not be done");
+        fail_call(request, status, sentence);
         request_settle(request);
     }
 }
@@ -174,6 +171,31 @@ struct text replica_snapshot(struct replica *replica)
     buffer_clear(&replica->snapshot);
     kv_store_snapshot(&replica->store, &replica->snapshot);
     return buffer_text(&replica->snapshot);
+}
+
+void replica_log_state(struct replica *replica, int64_t seq, int64_t epoch, struct text from)
+{
+    if (log_begin(&replica->log, LOG_INFO, "recover")) {
+        log_int(&replica->log, "installed_seq", seq);
+        if (epoch >= 0) {
+            log_int(&replica->log, "epoch", epoch);
+        }
+        log_text(&replica->log, "from", from);
+        log_int(&replica->log, "keys", (int64_t)kv_store_count(&replica->store));
+        log_int(&replica->log, "ordem_local", (int64_t)replica->store.ordem_local);
+        log_end(&replica->log);
+    }
+    event_state(&replica->log, &replica->store);
+}
+
+void replica_install(struct replica *replica, const struct recovery_note *note)
+{
+    struct error error;
+
+    if (kv_store_restore(&replica->store, note->snapshot, &error) != 0) {
+        replica_die(replica, &error); /* the rule has already advanced past this state */
+    }
+    replica_log_state(replica, note->seq, note->epoch != MESSAGE_NO_EPOCH ? note->epoch : -1, note->node);
 }
 
 void replica_deliver(struct replica *replica, const struct message *message)
@@ -208,7 +230,7 @@ static void answer_installed(struct replica *replica, struct request *request)
     }
 }
 
-void replica_note_seq(struct replica *replica, const struct message *message, int64_t installed_seq)
+void replica_record_seq(struct replica *replica, const struct message *message, int64_t installed_seq)
 {
     struct request *request = replica_find_request(replica, message);
 
@@ -222,9 +244,7 @@ void replica_note_seq(struct replica *replica, const struct message *message, in
 
 void replica_answer_installed(struct replica *replica, int64_t seq)
 {
-    struct request *next;
-
-    for (struct request *request = replica->requests; request != NULL; request = next) {
+    for (struct request *request = replica->requests, *next; request != NULL; request = next) {
         next = request->next; /* an answer may end the request */
         if (request->seq != MESSAGE_NO_SEQ && request->seq <= seq) {
             answer_installed(replica, request);
@@ -232,10 +252,11 @@ void replica_answer_installed(struct replica *replica, int64_t seq)
     }
 }
 
-bool replica_knows(struct replica *replica, struct grpc_call *call, const struct message *message, bool wait)
+bool replica_handle_retry(struct replica *replica, struct grpc_call *call, const struct message *message,
+                          bool wait)
 {
     struct request *request = replica_find_request(replica, message);
-    struct kv_reply reply = {.ok = true, .seq = MESSAGE_NO_SEQ};
+    struct kv_reply reply = kv_ok(NULL, NULL);
     bool applied = recent_find(&replica->applied, message->message_uuid, &reply.seq);
     bool is_read = message->command_type != COMMAND_SET;
 
@@ -289,7 +310,8 @@ static void close_links(struct replica *replica)
         return;
     }
     replica->closing = true;
-    requests_abandon(replica);
+    fail_calls(replica, UINT64_MAX, GRPC_UNAVAILABLE,
+               "the node is shutting down: the command may or may not be done");
     amqp_link_close(&replica->consumer);
     if (replica->links > 1) {
         amqp_link_close(&replica->publisher);
@@ -362,45 +384,53 @@ int replica_open_links(struct replica *replica, const struct amqp_step *publishe
 
 /* ---- receiving from the group ---- */
 
-struct message *replica_decode_ordered(struct text body, struct error *error)
+static struct message *decode_command(struct text body, bool ordered, struct error *error)
 {
     struct message *message = message_decode(body, MESSAGE_STREAM_MAX, error);
 
-    if (message != NULL && message->seq < 1) {
+    if (ordered && message != NULL && message->seq < 1) {
         error_set(error, message->seq == MESSAGE_NO_SEQ ? ERROR_FIELD_MISSING : ERROR_FIELD_VALUE,
                   "seq is missing or 0: an ordered command counts from 1");
         message_unref(message);
-        message = NULL;
+        return NULL;
     }
     return message;
+}
+
+struct message *replica_decode(struct replica *replica, const struct amqp_delivery *delivery, bool ordered,
+                               struct text from)
+{
+    bool is_note = text_is(delivery->queue, replica->control_queue);
+    char queue[REPLICA_NAME_MAX];
+    struct error error;
+    struct message *message = is_note ? NULL : decode_command(delivery->body, ordered, &error);
+
+    if (message != NULL) {
+        return message;
+    }
+    if (!is_note || recovery_receive(&replica->recovery, delivery, &error) != 0) {
+        text_copy(queue, sizeof queue, from);
+        event_discard(&replica->log, &replica->discards, &error, queue, clock_monotonic_ms());
+    }
+    if (!delivery->looked_at) {
+        amqp_link_ack(&replica->consumer, delivery->connection, delivery->tag);
+    }
+    return NULL;
 }
 
 static void on_delivery(struct amqp_link *link, const struct amqp_delivery *delivery)
 {
     struct replica *replica = container_of(link, struct replica, consumer);
-    struct receipt receipt = {delivery->connection, delivery->tag};
-    struct message *message = NULL;
-    struct error error;
-    int code = 0;
+    const struct replica_group *group = &replica->group;
+    struct message *message =
+        replica_decode(replica, delivery, group->control != NULL, text_of(replica->queue));
 
-    if (text_is(delivery->queue, replica->control_queue)) {
-        code = recovery_receive(&replica->recovery, delivery, &error);
-    } else {
-        message = replica->group.control != NULL ? replica_decode_ordered(delivery->body, &error)
-                                                 : message_decode(delivery->body, MESSAGE_STREAM_MAX, &error);
-        code = message == NULL ? (int)error.code : 0;
+    if (message != NULL) {
+        fault_link_receive(&replica->faults,
+                           group->sender != NULL ? text_of(group->sender) : message->sender_id, message,
+                           (struct receipt){delivery->connection, delivery->tag});
+        message_unref(message);
     }
-    if (code != 0) {
-        replica_discard(replica, &error, replica->queue);
-    }
-    if (message == NULL) {
-        amqp_link_ack(link, receipt.connection, receipt.tag);
-        return;
-    }
-    const char *sender = replica->group.sender;
-    fault_link_receive(&replica->faults, sender != NULL ? text_of(sender) : message->sender_id, message,
-                       receipt);
-    message_unref(message);
 }
 
 static void on_message(struct fault_link *faults, struct message *message, struct receipt receipt)
@@ -467,7 +497,7 @@ int replica_join(struct replica *replica, const struct amqp_step *target, bool l
 
 /* ---- sending to the group ---- */
 
-/* A rule that needs certainty sends its own acknowledgements. */
+/* An untracked message may be lost. A rule that cannot tolerate that sends its own acknowledgements. */
 static void ignore_result(struct amqp_publish *publish, int code)
 {
     (void)publish;
@@ -490,7 +520,7 @@ void replica_send(struct replica *replica, struct message *message, const char *
     }
     buffer_clear(&replica->encoded);
     message_encode(message, &replica->encoded);
-    event_send(&replica->log, message); /* first, so that no delivery is logged before its send */
+    event_send(&replica->log, message); /* before the publish, so that no delivery is logged earlier */
     if (tracked) {
         request->published = true;
         request->seq = message->seq;
@@ -517,7 +547,7 @@ static void on_signal(struct runtime *runtime, const char *name)
     }
     log_say(&replica->log, LOG_INFO, "disconnect", "%s: leaving", name);
     replica->leaving = true;
-    replica->leave_by_ms = clock_monotonic_ms() + REPLICA_LEAVE_MS;
+    replica->leave_by_ms = clock_monotonic_ms() + LEAVE_MS;
     if (replica->port != 0) {
         kv_service_close(&replica->service);
     }
@@ -528,7 +558,7 @@ static void on_tick(struct runtime *runtime, uint64_t now_ms)
     struct replica *replica = container_of(runtime, struct replica, runtime);
 
     event_discard_summary(&replica->log, &replica->discards, now_ms, false);
-    requests_expire(replica, now_ms);
+    fail_calls(replica, now_ms, GRPC_DEADLINE_EXCEEDED, "not done in time: it may or may not be done later");
     replica->on_tick(replica, now_ms);
     if (replica->leaving && (replica->requests == NULL || now_ms >= replica->leave_by_ms)) {
         close_links(replica);
@@ -616,7 +646,6 @@ static int open_all(struct replica *replica, struct error *error)
     if (config_text("AMQP_URL", NULL) == NULL) {
         log_say(&replica->log, LOG_INFO, "connect", "AMQP_URL is not set: using " DEFAULT_BROKER " as guest");
     }
-    kv_store_init(&replica->store);
     replica->runtime.on_signal = on_signal;
     replica->runtime.on_tick = on_tick;
     replica->recovery.link = &replica->consumer;
@@ -630,38 +659,6 @@ static int open_all(struct replica *replica, struct error *error)
         return error->code;
     }
     return read_names(replica, error);
-}
-
-/* ---- input from peers ---- */
-
-void replica_log_state(struct replica *replica, int64_t seq, int64_t epoch, struct text from)
-{
-    if (log_begin(&replica->log, LOG_INFO, "recover")) {
-        log_int(&replica->log, "installed_seq", seq);
-        if (epoch >= 0) {
-            log_int(&replica->log, "epoch", epoch);
-        }
-        log_text(&replica->log, "from", from);
-        log_int(&replica->log, "keys", (int64_t)kv_store_count(&replica->store));
-        log_int(&replica->log, "ordem_local", (int64_t)replica->store.ordem_local);
-        log_end(&replica->log);
-    }
-    event_state(&replica->log, &replica->store);
-}
-
-void replica_install(struct replica *replica, const struct recovery_note *note)
-{
-    struct error error;
-
-    if (kv_store_restore(&replica->store, note->snapshot, &error) != 0) {
-        replica_die(replica, &error); /* the rule has already advanced past this state */
-    }
-    replica_log_state(replica, note->seq, note->epoch != MESSAGE_NO_EPOCH ? note->epoch : -1, note->node);
-}
-
-void replica_discard(struct replica *replica, const struct error *error, const char *from)
-{
-    event_discard(&replica->log, &replica->discards, error, from, clock_monotonic_ms());
 }
 
 /* ---- running ---- */
@@ -679,7 +676,7 @@ static bool wants_usage(int argc)
     return argc == 1 && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
-/* With status 0 (--help), the settings follow the usage. Returns `status`. */
+/* Prints the usage, and with status 0 (--help) also the settings. Returns `status`. */
 static int print_usage(const struct replica *replica, int status)
 {
     if (status != 0) {
@@ -732,7 +729,7 @@ static bool has_role(const struct replica *replica, const char *role)
            (replica->other_role != NULL && strcmp(role, replica->other_role) == 0);
 }
 
-/* In a part without a role "node", that argument leaves the choice to ROLE. */
+/* If the part has no role "node", the argument "node" means the role in ROLE. */
 const char *replica_role(const struct replica *replica, int argc, char **argv)
 {
     bool is_named = argc > 1 && (strcmp(argv[1], "node") != 0 || has_role(replica, "node"));

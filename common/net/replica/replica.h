@@ -4,11 +4,7 @@
 #define ORDEM_REPLICA_H
 
 #include "common/config.h"
-#include "common/error.h"
 #include "common/event.h"
-#include "common/kv_store.h"
-#include "common/log.h"
-#include "common/message.h"
 #include "common/net/amqp/amqp_link.h"
 #include "common/net/faults/fault_link.h"
 #include "common/net/replica/kv_service.h"
@@ -16,9 +12,6 @@
 #include "common/net/runtime.h"
 #include "common/recent.h"
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <uthash.h>
 
 /* ---- requests ---- */
@@ -26,17 +19,14 @@
 /* A request tracks a client's command until the broker has confirmed it and the client has its reply. A retry
  * finds it by its UUID. */
 
-#define REQUESTS_MAX       10000              /* below AMQP_PENDING_MAX, so that the link accepts all */
-#define REQUESTS_BYTES_MAX (32 * 1024 * 1024) /* total size of their values */
-#define REQUESTS_ANSWER_MS 30000              /* then the call fails with DEADLINE_EXCEEDED */
-#define REQUESTS_READ_MS   1500               /* how long a read waits for an empty replica to catch up */
+#define REQUESTS_READ_MS 1500 /* how long a read waits for an empty replica to catch up */
 
 struct request {
     struct amqp_publish publish;
     struct replica *replica;
     struct message *message; /* holds a reference */
-    struct grpc_call *call;  /* NULL once it is answered */
-    int64_t seq, epoch;      /* once the command is numbered */
+    struct grpc_call *call;  /* NULL once the client has its answer */
+    int64_t seq, epoch;      /* set once the command is numbered */
     bool wait;               /* reply after the delivery */
     bool published;          /* `publish` has been used */
     bool confirmed;          /* no confirm from the broker is outstanding */
@@ -50,7 +40,8 @@ struct request {
 struct request *replica_find_request(const struct replica *replica, const struct message *message);
 
 /* Handles a retry. Returns true, and takes over the call, if the command is already applied or pending. */
-bool replica_knows(struct replica *replica, struct grpc_call *call, const struct message *message, bool wait);
+bool replica_handle_retry(struct replica *replica, struct grpc_call *call, const struct message *message,
+                          bool wait);
 
 /* Creates the request for a new command. If too many are pending, answers with an error and returns NULL. */
 struct request *replica_add_request(struct replica *replica, struct grpc_call *call, struct message *message,
@@ -60,24 +51,26 @@ struct request *replica_add_request(struct replica *replica, struct grpc_call *c
 void replica_reply(struct replica *replica, struct grpc_call *call, const struct message *message,
                    struct kv_reply reply);
 
-/* The same for a request, if its call is still open. Frees the request if it is confirmed. */
+/* Answers the request's call, if that is still open, as replica_reply does. Frees the request if it is confirmed. */
 void request_reply(struct request *request, struct kv_reply reply);
 
 /* Handles the broker's confirm where the client does not need a number: answers "ok" unless it waits for the delivery.
  * `warning` may be NULL. */
 void request_confirm(struct request *request, int code, const char *message, const char *warning);
 
-/* Fails the call with UNAVAILABLE and frees the request. The link must not hold it. */
+/* Answers the reads whose `read_by_ms` has passed at `now_ms`. */
+void replica_answer_reads(struct replica *replica, uint64_t now_ms, struct kv_reply reply);
+
+/* Fails the call with UNAVAILABLE and frees the request. The link must not be publishing its command. */
 void request_fail(struct request *request, const char *sentence);
 
 /* ---- the replica ---- */
 
-#define REPLICA_LEAVE_MS 2000 /* how long a stopping node waits for pending requests */
-#define REPLICA_NAME_MAX 256  /* bytes of the name of a queue or an exchange */
+#define REPLICA_NAME_MAX 256 /* bytes of the name of a queue or an exchange */
 
 /* The default names of a part's exchanges and queues. */
 struct replica_group {
-    const char *exchange; /* for commands */
+    const char *exchange; /* the exchange for commands */
     const char *variable; /* the variable that overrides `exchange` */
     const char *queue;    /* appended to a node's name to name its queue */
     const char *control;  /* the exchange for recovery, or NULL */
@@ -100,7 +93,7 @@ struct replica {
     struct replica_group group;
 
     char id[65];
-    struct text members[CONFIG_MEMBERS_MAX]; /* from MEMBERS */
+    struct text members[CONFIG_MEMBERS_MAX]; /* the names in MEMBERS */
     size_t member_count;
     char exchange[REPLICA_NAME_MAX], queue[REPLICA_NAME_MAX], lock[REPLICA_NAME_MAX];
     char control_exchange[REPLICA_NAME_MAX], control_queue[REPLICA_NAME_MAX]; /* "" without recovery */
@@ -111,18 +104,18 @@ struct replica {
     struct log log;
     struct kv_store store;
     struct kv_service service;
-    struct amqp_link publisher, consumer; /* separate: a broker that blocks publishers still delivers */
+    struct amqp_link publisher, consumer; /* two links, so that a blocked publisher still receives */
     struct fault_link faults;             /* between the broker and the rule; off by default */
     struct recovery recovery;
     struct request *requests;         /* a list, oldest first */
-    struct request *requests_by_uuid; /* uthash */
+    struct request *requests_by_uuid; /* a uthash table */
     size_t request_count, request_bytes;
     struct recent applied; /* commands in the store, with their seq */
     struct discards discards;
     struct buffer encoded; /* the message being published */
     struct buffer snapshot;
 
-    unsigned links;
+    unsigned links;     /* the number of open links: the consumer, and perhaps the publisher */
     bool not_ready_yet; /* delays the `ready` event until replica_make_ready */
     bool ready, leaving, closing;
     uint64_t leave_by_ms; /* clock_monotonic_ms */
@@ -153,7 +146,7 @@ int replica_name(char out[REPLICA_NAME_MAX], const char *variable, const char *s
 /* Builds the name of a node's queue: `node_id`, `ending`, then QUEUE_SUFFIX. ERROR_CONFIG. */
 int replica_queue(char out[REPLICA_NAME_MAX], const char *node_id, const char *ending, struct error *error);
 
-/* Opens a node's links. It publishes to `target`, which may be NULL. If it `listens`, the group's commands arrive
+/* Opens a node's links. The node publishes to `target`, which may be NULL. With `listens`, the group's commands arrive
  * at on_message. */
 int replica_join(struct replica *replica, const struct amqp_step *target, bool listens, struct error *error);
 
@@ -164,8 +157,8 @@ int replica_open_links(struct replica *replica, const struct amqp_step *publishe
 /* Ends the delay of `not_ready_yet`. */
 void replica_make_ready(struct replica *replica);
 
-/* Publishes a message, and fails its request if the link refuses it. In a part with recovery it must be a client's
- * command. */
+/* Publishes a message, and fails its request if the link refuses it. In a part with recovery, the message must be a
+ * client's command. */
 void replica_send(struct replica *replica, struct message *message, const char *exchange,
                   const char *routing_key);
 
@@ -174,7 +167,7 @@ void replica_deliver(struct replica *replica, const struct message *message);
 
 /* Records the number of a held or discarded command. Answers its client if the store, complete up to
  * `installed_seq`, already contains it. */
-void replica_note_seq(struct replica *replica, const struct message *message, int64_t installed_seq);
+void replica_record_seq(struct replica *replica, const struct message *message, int64_t installed_seq);
 
 /* Answers the clients whose commands are part of a state installed up to `seq`. */
 void replica_answer_installed(struct replica *replica, int64_t seq);
@@ -188,11 +181,10 @@ void replica_install(struct replica *replica, const struct recovery_note *note);
 /* Logs that the store now has the state after command `seq`. A negative `epoch` is left out. */
 void replica_log_state(struct replica *replica, int64_t seq, int64_t epoch, struct text from);
 
-/* Decodes a message that must have a sequence number. Returns NULL on error. */
-struct message *replica_decode_ordered(struct text body, struct error *error);
-
-/* Logs a rate-limited warning about invalid input. */
-void replica_discard(struct replica *replica, const struct error *error, const char *from);
+/* Returns the command in a delivery, or NULL. With `ordered`, the command must have a sequence number. This function
+ * handles and acknowledges notes and invalid input itself; `from` names the queue in the log. */
+struct message *replica_decode(struct replica *replica, const struct amqp_delivery *delivery, bool ordered,
+                               struct text from);
 
 /* Logs a fatal error and exits with status 1. */
 void replica_die(struct replica *replica, const struct error *error) __attribute__((noreturn));
