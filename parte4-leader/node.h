@@ -35,12 +35,13 @@ void reads_release(struct node *node); /* answers the reads that waited for reco
 
 /* leader.c. In a follower, these functions do nothing. */
 int leader_open(struct node *node, struct error *error);
-void leader_await_answers(struct node *node); /* this node's request has reached all connected peers */
+void leader_await_answers(struct node *node); /* starts the wait for the peers' states */
 void leader_tick(struct node *node, uint64_t now_ms);
 void leader_break_tie(struct node *node, const struct recovery_note *note);
 void leader_check_peer(struct node *node, int64_t epoch, int64_t seq);
 void leader_record_state(struct node *node);
-bool leader_defer(struct node *node, struct message *command); /* true if queued until the epoch begins */
+bool leader_defer(struct node *node,
+                  struct message *command); /* true if the command now waits for the epoch */
 void leader_step_down(struct node *node);
 void leader_close(struct node *node);
 

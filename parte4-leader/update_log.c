@@ -5,7 +5,7 @@
 #include <sqlite3.h>
 #include <stdio.h>
 
-#define FOLD_EVERY 10000 /* updates; limits the replay at a start */
+#define FOLD_EVERY 10000 /* updates between two folds; a start replays at most this many */
 
 static const char schema[] =
     "BEGIN IMMEDIATE;"

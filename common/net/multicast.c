@@ -105,7 +105,7 @@ uint32_t multicast_take_drops(struct multicast *multicast)
     socklen_t length = sizeof memory_info;
 
     if (getsockopt(multicast->receiver, SOL_SOCKET, SO_MEMINFO, memory_info, &length) != 0) {
-        return 0; /* unsupported before Linux 4.12 */
+        return 0; /* SO_MEMINFO needs Linux 4.12 */
     }
     uint32_t drops = memory_info[SK_MEMINFO_DROPS] - multicast->known_drops;
     multicast->known_drops = memory_info[SK_MEMINFO_DROPS];
@@ -147,7 +147,8 @@ static int ask_for_buffer(int receiver, int wanted)
     socklen_t length = sizeof granted;
 
     if (set_option(receiver, SOL_SOCKET, SO_RCVBUFFORCE, wanted) != 0) {
-        (void)set_option(receiver, SOL_SOCKET, SO_RCVBUF, wanted); /* up to net.core.rmem_max */
+        (void)set_option(receiver, SOL_SOCKET, SO_RCVBUF,
+                         wanted); /* the kernel limits this to net.core.rmem_max */
     }
     (void)getsockopt(receiver, SOL_SOCKET, SO_RCVBUF, &granted, &length);
     return granted / 2; /* the kernel doubles it for its own bookkeeping */
@@ -197,13 +198,12 @@ static int set_up_sender(struct multicast *multicast, const struct multicast_opt
 static int start_reading(struct multicast *multicast, uv_loop_t *loop, struct error *error)
 {
     int status = uv_poll_init_socket(loop, &multicast->readable, multicast->receiver);
-    if (status == 0) {
-        status = uv_poll_start(&multicast->readable, UV_READABLE, on_readable);
-    }
+
     if (status != 0) {
         return error_set_because(error, ERROR_NETWORK, uv_strerror(status),
                                  "the event loop refuses the socket");
     }
+    uv_poll_start(&multicast->readable, UV_READABLE, on_readable);
     for (int i = 0; i < BATCH_SIZE; i++) {
         batch.pieces[i] = (struct iovec){batch.bytes[i], DATAGRAM_MAX};
         batch.headers[i].msg_hdr =

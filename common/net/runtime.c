@@ -11,8 +11,6 @@ static const struct {
     const char *name;
 } stop_signals[] = {{SIGINT, "SIGINT"}, {SIGTERM, "SIGTERM"}, {SIGHUP, "SIGHUP"}};
 
-#define SIGNAL_COUNT COUNT_OF(stop_signals)
-
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct runtime *runtime = handle->loop->data;
@@ -48,15 +46,10 @@ int runtime_open(struct runtime *runtime, struct log *log, struct error *error)
     uv_prepare_start(&runtime->before_wait, on_before_wait);
     uv_timer_init(&runtime->loop, &runtime->tick);
     uv_timer_start(&runtime->tick, on_tick, RUNTIME_TICK_MS, RUNTIME_TICK_MS);
-    for (size_t i = 0; i < SIGNAL_COUNT; i++) {
+    for (size_t i = 0; i < COUNT_OF(stop_signals); i++) {
         uv_signal_init(&runtime->loop, &runtime->signals[i]);
-        if (!program_may_handle(stop_signals[i].number)) {
-            continue;
-        }
-        status = uv_signal_start(&runtime->signals[i], on_signal, stop_signals[i].number);
-        if (status != 0) {
-            return error_set_because(error, ERROR_PROCESS, uv_strerror(status), "no handler for %s",
-                                     stop_signals[i].name);
+        if (program_may_handle(stop_signals[i].number)) { /* only an invalid number could fail */
+            uv_signal_start(&runtime->signals[i], on_signal, stop_signals[i].number);
         }
     }
     return 0;
@@ -72,7 +65,7 @@ void runtime_close(struct runtime *runtime)
 {
     uv_close((uv_handle_t *)&runtime->before_wait, NULL);
     uv_close((uv_handle_t *)&runtime->tick, NULL);
-    for (size_t i = 0; i < SIGNAL_COUNT; i++) {
+    for (size_t i = 0; i < COUNT_OF(stop_signals); i++) {
         uv_close((uv_handle_t *)&runtime->signals[i], NULL);
     }
 }

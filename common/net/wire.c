@@ -139,7 +139,7 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
     }
     const char *why = protocol->read(wire, bytes->base, (size_t)length);
     if (wire->closing) {
-        return; /* a callback closed it */
+        return; /* a callback has closed the wire */
     }
     if (why != NULL) {
         wire_report(wire, why);
@@ -328,9 +328,6 @@ static void flush(struct wire *wire)
     }
     if (wire->connecting || wire->writing || wire->lingering) {
         return;
-    }
-    if (protocol->before_flush != NULL) {
-        protocol->before_flush(wire);
     }
     for (int writes = 1; !wire->closing && write_once(wire); writes++) {
         if (writes == WRITES_A_TURN) {

@@ -33,7 +33,7 @@ struct wire_protocol {
 
     /* The following callbacks may be NULL. */
 
-    void (*before_flush)(struct wire *);
+    /* The hub has written as much output as it can in this turn. */
     void (*after_flush)(struct wire *);
     /* True if both sides have finished. Without this callback, the owner closes the wire. */
     bool (*is_done)(struct wire *);
@@ -48,7 +48,7 @@ struct wire_protocol {
     /* The hub and all its wires are closed. */
     void (*on_hub_closed)(struct wire_hub *);
 
-    size_t connection_size; /* of the owner's struct, whose first member is the wire */
+    size_t connection_size; /* the size of the owner's struct, whose first member is the wire */
     size_t connections_max; /* a server refuses further connections */
 };
 
@@ -58,8 +58,8 @@ struct wire_hub {
     uv_loop_t *loop;
     uint16_t port;      /* the port that a server listens on */
     struct wire *wires; /* a list; a wire stays in it until it is freed */
-    size_t peer_count;  /* the length of that list */
-    struct alarm alarm; /* for the deadlines of the owner's calls */
+    size_t peer_count;  /* the number of wires */
+    struct alarm alarm; /* holds the deadlines of the owner's calls */
     uv_timer_t timer;   /* calls check_timeouts; a protocol without that callback may use it */
     bool closing;
 

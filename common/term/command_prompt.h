@@ -16,8 +16,8 @@ struct command_prompt {
     const char *waits_for; /* shown at a terminal once a command has taken a second; may be NULL */
 
     void (*on_command)(struct command_prompt *, const struct command *); /* `busy` is already set */
-    void (*on_refused)(struct command_prompt *, const char *sentence);   /* an invalid line */
-    void (*on_leave)(struct command_prompt *); /* EXIT, end of input, or closed output */
+    void (*on_refused)(struct command_prompt *, const char *sentence);   /* a line is invalid */
+    void (*on_leave)(struct command_prompt *); /* the user typed EXIT, or the input or output has ended */
 
     bool busy;   /* a command is running; command_prompt_go_on ends that */
     bool failed; /* a command failed, or the output is closed */

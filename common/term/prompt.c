@@ -46,7 +46,7 @@ static struct {
     uv_idle_t turn;     /* active while input is left */
     bool drained;       /* the end was read */
     bool ended;         /* all lines were handled */
-    bool skipping;      /* inside a line that is too long */
+    bool skipping;      /* the current line is too long */
     struct buffer line; /* the incomplete line */
     char block[65536];
     struct text rest; /* the unhandled part of the block */
@@ -357,7 +357,7 @@ static void read_on(void);
 
 static void on_turn(uv_idle_t *handle)
 {
-    if (script.rest.length == 0) { /* only for a file */
+    if (script.rest.length == 0) { /* a file is read here, a pipe in on_pipe_readable */
         read_block();
     }
     for (int i = 0; i < LINES_A_TURN && script.rest.length > 0 && !owner->held && !owner->closed; i++) {

@@ -30,7 +30,7 @@ static void a_message_is_read_from_any_pieces(void **state)
         assert_int_equal(feed(&reader, bytes, piece, &error), GRPC_OK);
         assert_text_equal(buffer_text(&reader.message), TEXT("hello world"));
     }
-    grpc_reader_free(&reader);
+    buffer_free(&reader.message);
 }
 
 static void an_empty_message_is_a_message(void **state)
@@ -41,7 +41,7 @@ static void an_empty_message_is_a_message(void **state)
     grpc_reader_start(&reader, 0);
     assert_int_equal(feed(&reader, TEXT("\0\0\0\0\0"), 2, &error), GRPC_OK);
     assert_int_equal(reader.message.length, 0);
-    grpc_reader_free(&reader);
+    buffer_free(&reader.message);
 }
 
 static void what_is_not_one_message_is_refused(void **state)
@@ -68,7 +68,7 @@ static void what_is_not_one_message_is_refused(void **state)
             grpc_reader_start(&reader, 6);
             assert_int_equal(feed(&reader, cases[i].bytes, piece, &error), cases[i].status);
             assert_true(strlen(error.text) > 0);
-            grpc_reader_free(&reader);
+            buffer_free(&reader.message);
         }
     }
 }
@@ -85,15 +85,18 @@ static void memory_grows_with_what_came_and_not_with_what_was_announced(void **s
                                       8, &error),
                      GRPC_OK);
     assert_true(reader.message.capacity < 1024);
-    grpc_reader_free(&reader);
+    buffer_free(&reader.message);
 }
 
 static void a_prefix_is_what_a_reader_reads(void **state)
 {
     (void)state;
-    uint8_t prefix[GRPC_PREFIX_LENGTH];
-    grpc_prefix_write(prefix, 0x01020304);
-    assert_memory_equal(prefix, "\0\1\2\3\4", sizeof prefix);
+    static char message[0x01020304];
+    struct buffer out = {0};
+    grpc_message_write(&out, (struct text){message, sizeof message});
+    assert_memory_equal(out.bytes, "\0\1\2\3\4", GRPC_PREFIX_LENGTH);
+    assert_int_equal(out.length, GRPC_PREFIX_LENGTH + sizeof message);
+    buffer_free(&out);
 }
 
 static void timeouts_have_a_number_and_a_unit(void **state)

@@ -25,7 +25,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     struct fixture *fixture = *state;
-    kv_request_free(&fixture->request);
+    buffer_free(&fixture->request.value);
     json_object_free(&fixture->object);
     buffer_free(&fixture->out);
     free(fixture);

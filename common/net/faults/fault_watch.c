@@ -231,7 +231,7 @@ int fault_watch_open(struct fault_watch *watch, uv_loop_t *loop, struct log *log
     fault_watch_set(watch, &settings);
     if (watch->file != NULL) {
         (void)has_changed(watch);
-        reload(watch); /* also if stat failed, to log the reason */
+        reload(watch); /* if stat has failed, this logs the reason */
     }
     return 0;
 }

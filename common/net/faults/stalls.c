@@ -8,7 +8,7 @@
 #include <utlist.h>
 
 struct stalled_stream {
-    struct text sender;      /* stored behind this structure */
+    struct text sender;      /* the bytes follow this struct */
     struct stalled *waiting; /* a list; never empty */
     struct stalled_stream *prev, *next;
 };

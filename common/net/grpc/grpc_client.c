@@ -7,7 +7,7 @@
 #include <sys/param.h>
 #include <utlist.h>
 
-#define REPLY_MAX      (64 * 1024 * 1024) /* bytes */
+#define REPLY_MAX      (64 * 1024 * 1024) /* bytes of a reply */
 #define HEADERS_MAX    (64 * 1024)        /* bytes of a reply's headers */
 #define WINDOW_SIZE    (4 * 1024 * 1024)  /* bytes of the flow-control window */
 #define STREAMS_MAX    10000              /* most open streams, even if the server allows more */
@@ -20,7 +20,7 @@ struct grpc_client_connection {
     struct grpc_client *client;
     bool ready; /* the server's SETTINGS frame has arrived */
     size_t open_streams;
-    struct grpc_request *requests; /* a list */
+    struct grpc_request *requests; /* a list of the calls on this connection */
 };
 
 static struct grpc_client_connection *connection_of(struct wire *wire)
@@ -63,14 +63,15 @@ static void unlink_request(struct grpc_request *request)
 /* Ends a call. The callback may free the request or close the client. */
 static void finish(struct grpc_request *request, int status, struct text reply, bool sent)
 {
-    struct grpc_reader reader = request->reader; /* `reply` may point into these two */
+    /* `reply` may point into these buffers. */
+    struct buffer message = request->reader.message;
     struct buffer sentence = request->sentence;
 
     alarm_remove(&request->client->hub.alarm, &request->deadline);
     unlink_request(request);
     buffer_free(&request->frame);
     request->on_done(request, status, reply, sent);
-    grpc_reader_free(&reader);
+    buffer_free(&message);
     buffer_free(&sentence);
 }
 
@@ -364,7 +365,7 @@ static ssize_t on_frame_wanted(nghttp2_session *session, int32_t stream_id, uint
     struct grpc_request *request = nghttp2_session_get_stream_user_data(session, stream_id);
 
     (void)source;
-    if (request == NULL) { /* cancelled */
+    if (request == NULL) { /* the call was cancelled */
         return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
     }
     size_t taken = http2_take(&request->unsent, room, length);
@@ -412,25 +413,22 @@ static bool submit(struct grpc_client_connection *connection, struct grpc_reques
     return true;
 }
 
-/* Submits as many waiting calls as the server allows at once. */
-static void before_flush(struct wire *wire)
+/* Submits as many waiting calls as the server allows at once, and collects the frames. */
+static void collect(struct wire *wire, struct buffer *output)
 {
     struct grpc_client_connection *connection = connection_of(wire);
     struct grpc_client *client = connection->client;
     nghttp2_session *session = connection->http2.session;
-
-    if (!connection->ready || is_retired(connection)) {
-        return;
-    }
     size_t allowed = nghttp2_session_get_remote_settings(session, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS);
-    while (client->waiting != NULL && connection->open_streams < allowed &&
-           connection->open_streams < STREAMS_MAX) {
+
+    while (client->waiting != NULL && connection->ready && !is_retired(connection) &&
+           connection->open_streams < MIN(allowed, STREAMS_MAX)) {
         if (!submit(connection, client->waiting)) {
             (void)nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE, 0, NGHTTP2_NO_ERROR, NULL, 0);
             retire(connection, NULL);
-            return;
         }
     }
+    http2_collect(wire, output);
 }
 
 /* ---- one connection ---- */
@@ -523,10 +521,9 @@ int grpc_client_init(struct grpc_client *client, uv_loop_t *loop, const char *ta
 {
     static const struct wire_protocol protocol = {.on_open = on_open,
                                                   .read = http2_read,
-                                                  .collect = http2_collect,
+                                                  .collect = collect,
                                                   .on_lost = on_lost,
                                                   .drain = wire_close,
-                                                  .before_flush = before_flush,
                                                   .is_done = http2_is_done,
                                                   .on_due = on_due,
                                                   .on_closed = http2_free,

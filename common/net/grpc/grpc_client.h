@@ -8,13 +8,13 @@
 #include "common/net/wire.h"
 
 struct grpc_client {
-    void (*on_closed)(struct grpc_client *); /* after grpc_client_close; may be NULL */
+    void (*on_closed)(struct grpc_client *); /* called after grpc_client_close; may be NULL */
 
     /* Private. */
 
     struct target target;
     struct wire_hub hub;                       /* its timer ends an attempt to connect, or a pause */
-    struct grpc_client_connection *connection; /* for new calls; NULL while there is none */
+    struct grpc_client_connection *connection; /* the connection that gets new calls, or NULL */
     struct grpc_request *waiting;              /* a list of the calls that are on no connection */
     struct target_lookup *lookup;
     struct addrinfo *addresses, *next_address; /* NULL unless the client is connecting */
@@ -32,14 +32,14 @@ struct grpc_request {
     /* Private. */
 
     struct grpc_client *client;
-    struct grpc_client_connection *connection; /* NULL while it waits */
+    struct grpc_client_connection *connection; /* NULL while the call waits */
     struct grpc_request *prev, *next;          /* in the client's list, or the connection's */
     struct deadline deadline;
     uint64_t timeout_ms, deadline_ms;
     struct buffer frame; /* the length-prefixed message, followed by the method */
-    size_t frame_length; /* without the method */
+    size_t frame_length; /* bytes of `frame` before the method */
     struct text unsent;  /* the part of the frame that nghttp2 has not read yet */
-    uint64_t last_write; /* the wire's write that carries the last byte; 0 before that */
+    uint64_t last_write; /* the value of wire.writes once the last byte is written; 0 until known */
     int32_t stream_id;
     bool repeated; /* the call was retried after a refused stream */
     bool sent;     /* the call was sent on a connection that grpc_client_close has closed */
@@ -49,7 +49,7 @@ struct grpc_request {
     bool is_grpc;                 /* the content type is that of gRPC */
     size_t header_bytes;
     struct grpc_reader reader;
-    struct buffer sentence; /* grpc-message */
+    struct buffer sentence; /* the decoded header grpc-message */
 };
 
 /* `target` is "host:port", with an IPv6 address in brackets. Set on_closed first. After ERROR_CONFIG the client need not

@@ -1,6 +1,5 @@
 #include "common/net/grpc/grpc_frame.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <strings.h>
 #include <sys/param.h>
@@ -73,23 +72,13 @@ enum grpc_status grpc_reader_end(const struct grpc_reader *reader, struct error 
     return GRPC_OK;
 }
 
-void grpc_reader_free(struct grpc_reader *reader)
-{
-    buffer_free(&reader->message);
-}
-
-void grpc_prefix_write(uint8_t out[GRPC_PREFIX_LENGTH], size_t message_length)
-{
-    uint32_t length = htonl((uint32_t)message_length);
-
-    out[0] = 0;
-    memcpy(out + 1, &length, sizeof length);
-}
-
 void grpc_message_write(struct buffer *out, struct text message)
 {
-    grpc_prefix_write((uint8_t *)buffer_reserve(out, GRPC_PREFIX_LENGTH + message.length), message.length);
-    out->length += GRPC_PREFIX_LENGTH;
+    size_t length = message.length;
+    const uint8_t prefix[GRPC_PREFIX_LENGTH] = {0, length >> 24, length >> 16, length >> 8, length};
+
+    buffer_reserve(out, sizeof prefix + length); /* one allocation */
+    buffer_add(out, (const char *)prefix, sizeof prefix);
     buffer_add_text(out, message);
 }
 

@@ -20,7 +20,7 @@ struct grpc_reader {
     uint8_t prefix[GRPC_PREFIX_LENGTH];
     size_t prefix_length;  /* bytes of the prefix that have arrived */
     size_t message_length; /* as announced by the complete prefix */
-    struct buffer message;
+    struct buffer message; /* the owner frees it */
 };
 
 /* Starts a message of up to `limit` bytes. The reader is zeroed, or reuses the memory of its previous message. */
@@ -34,12 +34,7 @@ enum grpc_status grpc_reader_feed(struct grpc_reader *reader, const uint8_t *byt
 /* Ends the input. Returns GRPC_OK after exactly one message; else UNIMPLEMENTED (none) or INTERNAL (cut short). */
 enum grpc_status grpc_reader_end(const struct grpc_reader *reader, struct error *error);
 
-void grpc_reader_free(struct grpc_reader *reader);
-
-/* Writes the prefix of an uncompressed message. */
-void grpc_prefix_write(uint8_t out[GRPC_PREFIX_LENGTH], size_t message_length);
-
-/* Appends a message with its prefix. */
+/* Appends an uncompressed message with its prefix. */
 void grpc_message_write(struct buffer *out, struct text message);
 
 /* Parses a timeout into milliseconds, rounded up. Returns false if it is invalid. */

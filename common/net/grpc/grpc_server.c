@@ -18,7 +18,7 @@
 #define HEADER_OVERHEAD 32                 /* bytes that HTTP/2 counts for each header besides its text */
 #define MESSAGE_MAX     (1024 * 1024)      /* bytes of a request */
 #define REQUESTS_MAX    (64 * 1024 * 1024) /* bytes of all incomplete requests */
-#define REPLIES_MAX     (1024 * 1024)      /* bytes of a client's unread replies; then its calls wait */
+#define REPLIES_MAX     (1024 * 1024)      /* bytes of unread replies at which a client's calls wait */
 #define PREFACE_MS      10000              /* time-out for the connection preface */
 #define STALL_MS        60000              /* time-out for a client that does not read its replies */
 
@@ -31,7 +31,7 @@ struct grpc_connection {
     uint64_t read_ms;           /* uv_now when flow control last let reply bytes pass */
     uint64_t opened_ms;
     bool has_preface;
-    bool warned; /* the first GOAWAY of a drain was sent */
+    bool notice_sent; /* the first GOAWAY of a drain was sent */
 };
 
 enum grpc_call_state { CALL_RECEIVING, CALL_DEFERRED, CALL_DISPATCHED, CALL_ANSWERED };
@@ -45,7 +45,7 @@ struct grpc_call {
     int32_t stream_id;
 
     /* The request. */
-    bool is_post, is_grpc, has_te, bad_timeout; /* from the headers */
+    bool is_post, is_grpc, has_te, bad_timeout; /* set by on_header */
     bool ended;                                 /* the client will send no more */
     size_t header_bytes;
     size_t method_length; /* may exceed METHOD_MAX */
@@ -112,7 +112,7 @@ static bool take_back(struct grpc_call *call)
         free(call);
         return false;
     }
-    return call->state == CALL_DISPATCHED; /* otherwise it has timed out */
+    return call->state == CALL_DISPATCHED; /* otherwise the call has timed out */
 }
 
 struct grpc_server *grpc_call_server(const struct grpc_call *call)
@@ -289,7 +289,7 @@ static void on_data(void *context, const uint8_t *bytes, size_t length)
     struct error error;
 
     if (call->state != CALL_RECEIVING) {
-        return; /* refused already */
+        return; /* the call was refused already */
     }
     enum grpc_status status = grpc_reader_feed(&call->reader, bytes, length, &error);
     server->request_bytes += call->reader.message.capacity - capacity;
@@ -383,7 +383,8 @@ static int on_frame(void *context, void *call, const nghttp2_frame *frame)
         }
     } else if (head->type == NGHTTP2_SETTINGS) {
         connection->has_preface = true;
-    } else if (head->type == NGHTTP2_PING && (head->flags & NGHTTP2_FLAG_ACK) != 0 && connection->warned) {
+    } else if (head->type == NGHTTP2_PING && (head->flags & NGHTTP2_FLAG_ACK) != 0 &&
+               connection->notice_sent) {
         return nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE,
                                      nghttp2_session_get_last_proc_stream_id(session), NGHTTP2_NO_ERROR, NULL,
                                      0);
@@ -407,8 +408,8 @@ static int on_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, v
     struct grpc_connection *connection = context;
     const nghttp2_frame_hd *head = &frame->hd;
 
-    if (head->type == NGHTTP2_GOAWAY && connection->http2.wire.hub->closing && !connection->warned) {
-        connection->warned = true;
+    if (head->type == NGHTTP2_GOAWAY && connection->http2.wire.hub->closing && !connection->notice_sent) {
+        connection->notice_sent = true;
         return nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, NULL);
     }
     if (head->type == NGHTTP2_HEADERS && (head->flags & NGHTTP2_FLAG_END_STREAM) != 0) {

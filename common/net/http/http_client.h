@@ -31,7 +31,7 @@ struct http_client {
     uv_loop_t *loop;
     struct target target;
     bool closing;
-    void (*on_closed)(struct http_client *); /* after http_client_close; may be NULL */
+    void (*on_closed)(struct http_client *); /* called after http_client_close; may be NULL */
 
     /* Private. */
 
@@ -51,7 +51,7 @@ struct http_call {
     /* Private. */
 
     struct http_client *client;
-    struct http_client_connection *connection; /* NULL while it waits */
+    struct http_client_connection *connection; /* NULL while the call waits */
     struct http_call *prev, *next;
     struct deadline deadline;
     uint64_t timeout_ms;

@@ -28,7 +28,7 @@ struct http_connection {
     struct http_server *server;
     struct http_exchange *exchanges; /* a list, in the order of their requests */
     size_t exchange_count;
-    struct http_exchange *parsing; /* the incomplete request, which is not in the list yet; or NULL */
+    struct http_exchange *parsing; /* the incomplete request, or NULL; it is not in the list yet */
     uint64_t since_ms;             /* uv_now when `parsing` began, or the last request ended */
     bool used;                     /* at least one request has begun */
     bool last;                     /* no more requests are read; the connection closes after its replies */
@@ -429,7 +429,7 @@ static void on_lost(struct wire *wire, const char *why)
 {
     struct http_connection *connection = connection_of(wire);
 
-    (void)why; /* not worth a log line */
+    (void)why; /* clients disconnect often, so this is not logged */
     if (connection->parsing != NULL) {
         detach(connection->parsing);
         connection->parsing = NULL;

@@ -28,7 +28,7 @@ struct http_server {
     /* Called for each complete request. The owner must call http_reply or http_fail exactly once, now or later, even
      * if the client has disconnected. */
     void (*on_request)(struct http_server *, struct http_exchange *, const struct http_request *);
-    void (*on_closed)(struct http_server *); /* after http_server_close; may be NULL */
+    void (*on_closed)(struct http_server *); /* called after http_server_close; may be NULL */
 
     /* Private. */
 

@@ -105,7 +105,7 @@ struct kv_client {
     const char *method;
     char key[MESSAGE_KEY_MAX + 1];
     struct buffer request;
-    uint64_t deadline_ms;      /* uv_now */
+    uint64_t deadline_ms;      /* on the clock of uv_now */
     bool maybe_done;           /* the server may have received the command */
     struct error last_failure; /* why the last attempt failed */
     uv_timer_t retry;

@@ -90,11 +90,6 @@ int kv_request_read(struct kv_request *request, enum command_type type, struct j
     return 0;
 }
 
-void kv_request_free(struct kv_request *request)
-{
-    buffer_free(&request->value);
-}
-
 /* ---- replies ---- */
 
 struct kv_reply kv_ok(const char *message, const char *warning)
@@ -217,7 +212,7 @@ void kv_call_reply(struct grpc_call *call, const struct kv_reply *reply)
     buffer_clear(&service->reply);
     kv_reply_write(&service->reply, service->node, reply);
     grpc_call_reply(call, buffer_text(&service->reply));
-    if (service->reply.capacity > REPLY_SPARE) { /* a large snapshot */
+    if (service->reply.capacity > REPLY_SPARE) { /* the reply had a large snapshot */
         buffer_free(&service->reply);
     }
 }
@@ -253,6 +248,6 @@ void kv_service_close(struct kv_service *service)
 void kv_service_free(struct kv_service *service)
 {
     json_object_free(&service->object);
-    kv_request_free(&service->request);
+    buffer_free(&service->request.value);
     buffer_free(&service->reply);
 }

@@ -18,7 +18,7 @@
 /* A valid request. `key` points into the json_object that it was parsed with. */
 struct kv_request {
     struct text key;     /* absent for Print */
-    struct buffer value; /* canonical JSON; only for Set; owned */
+    struct buffer value; /* canonical JSON, only for Set; the owner frees it */
     struct uuid uuid;    /* message_uuid in lower case; "" where the client gave none */
     bool wait;
 };
@@ -28,8 +28,6 @@ struct kv_request {
 int kv_request_read(struct kv_request *request, enum command_type type, struct json_object *object,
                     struct text text, struct error *error);
 
-void kv_request_free(struct kv_request *request);
-
 struct kv_reply {
     bool ok;                           /* status "ok", else "error" */
     const char *message;               /* a sentence for the user */
@@ -37,7 +35,7 @@ struct kv_reply {
     int64_t seq;                       /* left out if it is MESSAGE_NO_SEQ */
     int64_t epoch;                     /* left out if it is MESSAGE_NO_EPOCH */
     const char *leader;                /* may be NULL */
-    const char *warning;               /* limits what an "ok" means; usually NULL */
+    const char *warning;               /* a caveat that comes with an "ok"; usually NULL */
 };
 
 /* Replies without a sequence number. `warning` may be NULL. */

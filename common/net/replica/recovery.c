@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#define COUNT_MAX  999999999999999999 /* the largest number in a note; adding to it cannot overflow */
-#define SURE_BYTES (16 * 1024 * 1024) /* every RabbitMQ accepts this size by default */
+#define COUNT_MAX      999999999999999999 /* the largest number in a note; adding to it cannot overflow */
+#define ACCEPTED_BYTES (16 * 1024 * 1024) /* every RabbitMQ accepts this size by default */
 
 /* A state being sent to one node. */
 struct transfer {
@@ -19,7 +19,7 @@ struct transfer {
     int64_t epoch, seq;
     struct buffer snapshot;
     bool in_pieces; /* each piece waits for the confirm of the previous one */
-    size_t sent;    /* bytes */
+    size_t sent_bytes;
     struct transfer *next;
 };
 
@@ -106,13 +106,13 @@ static void send_next(struct transfer *transfer)
 
     begin_note(recovery, transfer->in_pieces ? "piece" : "state", transfer->epoch, transfer->seq);
     if (transfer->in_pieces) {
-        buffer_add_format(&recovery->out, ",\"at\":%zu,\"size\":%zu", transfer->sent, text.length);
-        text = piece_cut(text, transfer->sent);
+        buffer_add_format(&recovery->out, ",\"at\":%zu,\"size\":%zu", transfer->sent_bytes, text.length);
+        text = piece_cut(text, transfer->sent_bytes);
         json_add_string(&recovery->out, ",\"text\":", text);
     } else {
         json_add_value(&recovery->out, ",\"snapshot\":", text);
     }
-    transfer->sent += text.length;
+    transfer->sent_bytes += text.length;
     if (!publish_note(recovery, &transfer->publish, "", transfer->queue)) {
         end_transfer(transfer);
     }
@@ -126,14 +126,14 @@ static void on_sent(struct amqp_publish *publish, int code)
     struct recovery *recovery = transfer->recovery;
     size_t size = transfer->snapshot.length;
 
-    if (code != 0 && !transfer->in_pieces && size > SURE_BYTES && recovery->link->connected) {
+    if (code != 0 && !transfer->in_pieces && size > ACCEPTED_BYTES && recovery->link->connected) {
         recovery->refused_bytes = size;
         log_say(recovery->link->log, LOG_WARNING, "recover",
                 "the broker refuses a message of %zu bytes, and %s cannot receive the store in pieces: "
                 "upgrade that node",
                 size, transfer->queue);
     }
-    if (code == 0 && transfer->sent < size) {
+    if (code == 0 && transfer->sent_bytes < size) {
         send_next(transfer);
     } else {
         end_transfer(transfer);

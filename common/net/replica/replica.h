@@ -28,9 +28,9 @@ struct request {
     struct grpc_call *call;  /* NULL once the client has its answer */
     int64_t seq, epoch;      /* set once the command is numbered */
     bool wait;               /* reply after the delivery */
-    bool published;          /* `publish` has been used */
+    bool published;          /* the command was passed to the link */
     bool confirmed;          /* no confirm from the broker is outstanding */
-    uint64_t answer_by_ms;   /* clock_monotonic_ms */
+    uint64_t answer_by_ms;   /* the call's deadline, on the monotonic clock */
     uint64_t read_by_ms;     /* deadline of a read at an empty replica, else 0 */
     struct request *prev, *next;
     UT_hash_handle hh;
@@ -54,8 +54,8 @@ void replica_reply(struct replica *replica, struct grpc_call *call, const struct
 /* Answers the request's call, if that is still open, as replica_reply does. Frees the request if it is confirmed. */
 void request_reply(struct request *request, struct kv_reply reply);
 
-/* Handles the broker's confirm where the client does not need a number: answers "ok" unless it waits for the delivery.
- * `warning` may be NULL. */
+/* Handles the broker's confirm in parts 2 and 3: answers "ok", unless the client waits for the delivery. `warning` may
+ * be NULL. */
 void request_confirm(struct request *request, int code, const char *message, const char *warning);
 
 /* Answers the reads whose `read_by_ms` has passed at `now_ms`. */
@@ -118,7 +118,7 @@ struct replica {
     unsigned links;     /* the number of open links: the consumer, and perhaps the publisher */
     bool not_ready_yet; /* delays the `ready` event until replica_make_ready */
     bool ready, leaving, closing;
-    uint64_t leave_by_ms; /* clock_monotonic_ms */
+    uint64_t leave_by_ms; /* when the links close, even if requests are pending */
 
     /* Initialises the rule and opens the links, once the settings are read. */
     int (*on_start)(struct replica *, struct error *);
@@ -134,7 +134,7 @@ struct replica {
     void (*on_closed)(struct replica *); /* closes the part's own handles */
 };
 
-/* Returns the role that the arguments or ROLE ask for, which may be none of the part's. */
+/* Returns the role that the arguments or ROLE name. The part need not have that role. */
 const char *replica_role(const struct replica *replica, int argc, char **argv);
 
 /* Runs the process in that role until it is stopped, or runs the client, or prints the usage. Returns the exit status. */
@@ -154,7 +154,7 @@ int replica_join(struct replica *replica, const struct amqp_step *target, bool l
 int replica_open_links(struct replica *replica, const struct amqp_step *publisher, size_t publisher_count,
                        const struct amqp_step *consumer, size_t consumer_count, struct error *error);
 
-/* Ends the delay of `not_ready_yet`. */
+/* Clears `not_ready_yet`, and logs `ready` once the links are connected. */
 void replica_make_ready(struct replica *replica);
 
 /* Publishes a message, and fails its request if the link refuses it. In a part with recovery, the message must be a
@@ -165,8 +165,8 @@ void replica_send(struct replica *replica, struct message *message, const char *
 /* Applies a command to the store, logs it, and answers the client that waits for it. */
 void replica_deliver(struct replica *replica, const struct message *message);
 
-/* Records the number of a held or discarded command. Answers its client if the store, complete up to
- * `installed_seq`, already contains it. */
+/* Records the number of a held or discarded command. The store contains all commands up to `installed_seq`; if this one
+ * is among them, its client gets an answer. */
 void replica_record_seq(struct replica *replica, const struct message *message, int64_t installed_seq);
 
 /* Answers the clients whose commands are part of a state installed up to `seq`. */
