@@ -92,11 +92,9 @@ static void a_prefix_is_what_a_reader_reads(void **state)
 {
     (void)state;
     static char message[0x01020304];
-    struct buffer out = {0};
-    grpc_message_write(&out, (struct text){message, sizeof message});
-    assert_memory_equal(out.bytes, "\0\1\2\3\4", GRPC_PREFIX_LENGTH);
-    assert_int_equal(out.length, GRPC_PREFIX_LENGTH + sizeof message);
-    buffer_free(&out);
+    char *frame = grpc_frame_new((struct text){message, sizeof message}, 0);
+    assert_memory_equal(frame, "\0\1\2\3\4", GRPC_PREFIX_LENGTH);
+    free(frame);
 }
 
 static void timeouts_have_a_number_and_a_unit(void **state)

@@ -4,6 +4,7 @@
 #include "common/net/grpc/http2.h"
 
 #include <netdb.h>
+#include <stdlib.h>
 #include <sys/param.h>
 #include <utlist.h>
 
@@ -40,7 +41,7 @@ static bool is_retired(const struct grpc_client_connection *connection)
 static void enqueue(struct grpc_request *request)
 {
     request->connection = NULL;
-    request->unsent = (struct text){request->frame.bytes, request->frame_length};
+    request->unsent = (struct text){request->frame, request->frame_length};
     request->last_write = 0;
     request->http_status = 0;
     request->grpc_status = -1;
@@ -69,7 +70,7 @@ static void finish(struct grpc_request *request, int status, struct text reply, 
 
     alarm_remove(&request->client->hub.alarm, &request->deadline);
     unlink_request(request);
-    buffer_free(&request->frame);
+    free(request->frame);
     request->on_done(request, status, reply, sent);
     buffer_free(&message);
     buffer_free(&sentence);
@@ -389,8 +390,8 @@ static bool submit(struct grpc_client_connection *connection, struct grpc_reques
     const nghttp2_nv headers[] = {
         HTTP2_STATIC(":method", "POST"),
         HTTP2_STATIC(":scheme", "http"),
-        HTTP2_HEADER(":path", request->frame.bytes + request->frame_length,
-                     request->frame.length - request->frame_length, NGHTTP2_NV_FLAG_NONE),
+        HTTP2_HEADER(":path", request->frame + request->frame_length, request->method_length,
+                     NGHTTP2_NV_FLAG_NONE),
         HTTP2_HEADER(":authority", client->target.authority, strlen(client->target.authority),
                      NGHTTP2_NV_FLAG_NO_COPY_VALUE),
         HTTP2_STATIC("content-type", "application/grpc"),
@@ -545,9 +546,10 @@ void grpc_client_call(struct grpc_client *client, struct grpc_request *request, 
 
     *request = (struct grpc_request){.client = client, .on_done = request->on_done, .timeout_ms = timeout_ms};
     request->deadline_ms = timeout_ms < UINT64_MAX - now_ms ? now_ms + timeout_ms : UINT64_MAX;
-    grpc_message_write(&request->frame, message);
-    request->frame_length = request->frame.length;
-    buffer_add_string(&request->frame, method);
+    request->method_length = strlen(method);
+    request->frame_length = GRPC_PREFIX_LENGTH + message.length;
+    request->frame = grpc_frame_new(message, request->method_length);
+    memcpy(request->frame + request->frame_length, method, request->method_length);
     enqueue(request);
     alarm_add(&client->hub.alarm, &request->deadline, request->deadline_ms);
     wake(client);

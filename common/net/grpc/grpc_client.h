@@ -36,8 +36,8 @@ struct grpc_request {
     struct grpc_request *prev, *next;          /* in the client's list, or the connection's */
     struct deadline deadline;
     uint64_t timeout_ms, deadline_ms;
-    struct buffer frame; /* the length-prefixed message, followed by the method */
-    size_t frame_length; /* bytes of `frame` before the method */
+    char *frame; /* the length-prefixed message, followed by the method; owned */
+    size_t frame_length, method_length;
     struct text unsent;  /* the part of the frame that nghttp2 has not read yet */
     uint64_t last_write; /* the value of wire.writes once the last byte is written; 0 until known */
     int32_t stream_id;

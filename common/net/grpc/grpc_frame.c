@@ -1,5 +1,7 @@
 #include "common/net/grpc/grpc_frame.h"
 
+#include "common/memory.h"
+
 #include <stdio.h>
 #include <strings.h>
 #include <sys/param.h>
@@ -72,14 +74,17 @@ enum grpc_status grpc_reader_end(const struct grpc_reader *reader, struct error 
     return GRPC_OK;
 }
 
-void grpc_message_write(struct buffer *out, struct text message)
+char *grpc_frame_new(struct text message, size_t spare)
 {
     size_t length = message.length;
     const uint8_t prefix[GRPC_PREFIX_LENGTH] = {0, length >> 24, length >> 16, length >> 8, length};
+    char *frame = memory_new(sizeof prefix + length + spare);
 
-    buffer_reserve(out, sizeof prefix + length); /* one allocation */
-    buffer_add(out, (const char *)prefix, sizeof prefix);
-    buffer_add_text(out, message);
+    memcpy(frame, prefix, sizeof prefix);
+    if (length > 0) {
+        memcpy(frame + sizeof prefix, message.bytes, length);
+    }
+    return frame;
 }
 
 /* ---- timeouts ---- */

@@ -34,8 +34,8 @@ enum grpc_status grpc_reader_feed(struct grpc_reader *reader, const uint8_t *byt
 /* Ends the input. Returns GRPC_OK after exactly one message; else UNIMPLEMENTED (none) or INTERNAL (cut short). */
 enum grpc_status grpc_reader_end(const struct grpc_reader *reader, struct error *error);
 
-/* Appends an uncompressed message with its prefix. */
-void grpc_message_write(struct buffer *out, struct text message);
+/* Returns a copy of `message` after its prefix, with `spare` more bytes at the end. The caller frees it. */
+char *grpc_frame_new(struct text message, size_t spare);
 
 /* Parses a timeout into milliseconds, rounded up. Returns false if it is invalid. */
 bool grpc_timeout_read(struct text text, uint64_t *timeout_ms);

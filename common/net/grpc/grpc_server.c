@@ -55,8 +55,8 @@ struct grpc_call {
     uint64_t deadline_ms; /* UINT64_MAX: none */
 
     /* The reply. */
-    struct buffer reply; /* the length-prefixed message */
-    struct text unsent;  /* the part that nghttp2 has not read yet */
+    char *reply;        /* the length-prefixed message; owned */
+    struct text unsent; /* the part that nghttp2 has not read yet */
 };
 
 static struct grpc_connection *connection_of(struct wire *wire)
@@ -96,7 +96,7 @@ static void detach(struct grpc_connection *connection, struct grpc_call *call)
 {
     mark_answered(call);
     connection->reply_bytes -= call->unsent.length;
-    buffer_free(&call->reply);
+    free(call->reply);
     DL_DELETE(connection->calls, call);
     call->connection = NULL;
     if (!call->with_owner) {
@@ -186,8 +186,8 @@ void grpc_call_reply(struct grpc_call *call, struct text message)
         refuse(call, GRPC_RESOURCE_EXHAUSTED, "the reply is longer than a message can be");
         return;
     }
-    grpc_message_write(&call->reply, message);
-    call->unsent = buffer_text(&call->reply);
+    call->reply = grpc_frame_new(message, 0);
+    call->unsent = (struct text){call->reply, GRPC_PREFIX_LENGTH + message.length};
     if (connection->reply_bytes == 0) {
         connection->read_ms = loop_time(connection); /* the time-out for reading starts now */
     }
