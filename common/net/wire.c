@@ -390,9 +390,9 @@ static void log_suppressed(struct wire_hub *hub, bool at_once)
 static void on_housekeeping(uv_timer_t *timer)
 {
     struct wire_hub *hub = container_of(timer, struct wire_hub, timer);
-    uint64_t now_ms = uv_now(hub->loop);
 
     for (struct wire *wire = hub->wires; wire != NULL; wire = wire->next) {
+        uint64_t now_ms = uv_now(hub->loop); /* a callback may have updated the time and added a wire */
         if (wire->lingering && now_ms - wire->progress_ms >= LINGER_MS) {
             wire_close(wire);
         } else if (!wire->lingering && !wire->closing) {
