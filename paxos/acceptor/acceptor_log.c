@@ -1,5 +1,6 @@
 #include "paxos/acceptor/acceptor_log.h"
 
+#include "common/file.h"
 #include "common/json_scan.h"
 #include "common/words.h"
 #include "paxos/wire/message_json.h"
@@ -59,24 +60,19 @@ static int check_owner(struct acceptor_log *log, const char *folder, uint32_t id
 {
     struct database *database = &log->journal.database;
     char sql[128];
-    char path[4096 + 16];
-    int code = 0;
 
-    if (id != ACCEPTOR_ANY) {
-        snprintf(sql, sizeof sql,
-                 "INSERT INTO acceptor SELECT %" PRIu32 ", 0, 0, 0 WHERE NOT EXISTS (SELECT * FROM acceptor)",
-                 id);
-        code = database_run(database, sql, N_("making its row"), error);
+    snprintf(sql, sizeof sql,
+             "INSERT INTO acceptor SELECT %" PRIu32 ", 0, 0, 0 WHERE NOT EXISTS (SELECT * FROM acceptor)",
+             id);
+    if ((id != ACCEPTOR_ANY && database_run(database, sql, N_("making its row"), error) != 0) ||
+        database_each(database, "SELECT id FROM acceptor", take_owner, log, error) != 0) {
+        return error->code;
     }
-    if (code == 0) {
-        code = database_each(database, "SELECT id FROM acceptor", take_owner, log, error);
+    if (id != ACCEPTOR_ANY && log->owner != id) {
+        return error_set(error, ERROR_FILE, "%s belongs to acceptor %" PRId64 ", and NODE_ID is %" PRIu32,
+                         PATH_OF("%s/acceptor.db", folder), (int64_t)log->owner, id);
     }
-    if (code == 0 && id != ACCEPTOR_ANY && log->owner != id) {
-        snprintf(path, sizeof path, "%s/acceptor.db", folder);
-        code = error_set(error, ERROR_FILE, "%s belongs to acceptor %" PRId64 ", and NODE_ID is %" PRIu32,
-                         path, (int64_t)log->owner, id);
-    }
-    return code;
+    return 0;
 }
 
 int acceptor_log_open(struct acceptor_log *log, const char *folder, uint32_t id, struct error *error)
@@ -91,24 +87,20 @@ int acceptor_log_open(struct acceptor_log *log, const char *folder, uint32_t id,
     for (size_t i = 0; code == 0 && i < ACCEPTOR_STATEMENTS; i++) {
         code = database_prepare(database, statements[i].sql, &log->statements[i], error);
     }
-    if (code != 0) {
-        acceptor_log_close(log);
-    }
     return code;
 }
 
 void acceptor_log_make_room(struct acceptor_log *log)
 {
-    struct error slower; /* a failure only makes commits slower */
+    struct error ignored; /* a failure only makes commits slower */
 
-    (void)database_run(&log->journal.database, make_room, N_("making room"), &slower);
+    (void)database_run(&log->journal.database, make_room, N_("making room"), &ignored);
 }
 
 void acceptor_log_close(struct acceptor_log *log)
 {
     for (size_t i = 0; i < ACCEPTOR_STATEMENTS; i++) {
         sqlite3_finalize(log->statements[i]);
-        log->statements[i] = NULL;
     }
     database_close(&log->journal.database);
     buffer_free(&log->value);
@@ -210,7 +202,8 @@ static const char make_membership[] =
     " EXISTS (SELECT * FROM acceptor WHERE round > 0) OR EXISTS (SELECT * FROM accepted), NULL, NULL"
     " WHERE NOT EXISTS (SELECT * FROM membership)";
 
-static struct membership *read_members(uint32_t generation, struct text text)
+/* Returns an empty list if the text is not a valid one. */
+static struct membership read_members(uint32_t generation, struct text text)
 {
     struct json_scan scan = json_scan_of(text);
     uint32_t identities[PAXOS_MEMBERS_MAX];
@@ -221,70 +214,61 @@ static struct membership *read_members(uint32_t generation, struct text text)
     while (json_scan_item(&scan) && json_scan_number(&scan, &identity) && count < PAXOS_MEMBERS_MAX) {
         identities[count++] = (uint32_t)identity;
     }
-    return json_scan_end(&scan) && count > 0 ? membership_create(generation, identities, count) : NULL;
+    return json_scan_end(&scan) && count > 0 ? membership_of(generation, identities, count)
+                                             : (struct membership){0};
 }
 
 static int take_membership(void *owner, sqlite3_stmt *row, struct error *error)
 {
     struct acceptor *acceptor = owner;
-    enum standing standing = (enum standing)sqlite3_column_int(row, 1);
-    struct membership *members = read_members((uint32_t)sqlite3_column_int64(row, 2), database_text(row, 3));
 
     acceptor_init(acceptor, acceptor->id, acceptor->learners, (uint32_t)sqlite3_column_int64(row, 0),
-                  standing);
-    if ((standing >= STANDING_NAMED) != (members != NULL)) {
-        membership_release(members);
+                  (enum standing)sqlite3_column_int(row, 1));
+    acceptor->members = read_members((uint32_t)sqlite3_column_int64(row, 2), database_text(row, 3));
+    if ((acceptor->standing >= STANDING_NAMED) != (acceptor->members.count > 0) ||
+        acceptor->standing >= STANDINGS) {
         return error_set(error, ERROR_FILE,
                          "the acceptor's file is damaged: its list of members cannot be read");
     }
-    if (members != NULL) {
-        acceptor_restore(acceptor, &(struct paxos_record){.type = RECORD_MEMBERS, .members = members});
-        membership_release(members);
-    }
-    if (standing == STANDING_BEGUN) {
-        acceptor_restore(acceptor, &(struct paxos_record){.type = RECORD_BEGUN});
-    }
     return 0;
 }
 
-/* Reads the first three columns: an instance and a ballot. */
-static struct paxos_record read_record(enum paxos_record_type type, sqlite3_stmt *row)
+/* Reads the columns `round` and `proposer`, which follow an instance. */
+static struct ballot read_ballot(sqlite3_stmt *row)
 {
-    struct ballot ballot = {(uint64_t)sqlite3_column_int64(row, 1), (uint32_t)sqlite3_column_int64(row, 2)};
-
-    return (struct paxos_record){type, ballot, (uint64_t)sqlite3_column_int64(row, 0)};
+    return (struct ballot){(uint64_t)sqlite3_column_int64(row, 1), (uint32_t)sqlite3_column_int64(row, 2)};
 }
 
-static int take_promise(void *acceptor, sqlite3_stmt *row, struct error *error)
+static int take_promise(void *owner, sqlite3_stmt *row, struct error *error)
 {
-    struct paxos_record record = read_record(RECORD_FORGET, row);
+    struct acceptor *acceptor = owner;
 
     (void)error;
-    acceptor_restore(acceptor, &record);
-    record.type = RECORD_PROMISE;
-    acceptor_restore(acceptor, &record);
+    kept_forget(&acceptor->accepted, (uint64_t)sqlite3_column_int64(row, 0));
+    acceptor->promised = read_ballot(row);
     return 0;
 }
 
-/* The rows are not in the order of their ballots, and the promise is the highest of them all. */
+/* An accepted proposal implies a promise of its ballot. */
 static int take_accepted(void *owner, sqlite3_stmt *row, struct error *error)
 {
     struct acceptor *acceptor = owner;
-    struct paxos_record promise = {RECORD_PROMISE, acceptor->promised};
-    struct paxos_record record = read_record(RECORD_ACCEPTED, row);
+    int64_t instance = sqlite3_column_int64(row, 0);
+    struct ballot ballot = read_ballot(row);
     struct text text = {sqlite3_column_blob(row, 3), (size_t)sqlite3_column_bytes(row, 3)};
     bool is_noop = sqlite3_column_type(row, 3) == SQLITE_NULL;
+    struct value *value = NULL;
 
-    if (!ballot_is_valid(record.ballot) ||
-        (!is_noop && message_json_read_value(text, "value", &record.value, error) != 0)) {
+    if (!ballot_is_valid(ballot) ||
+        (!is_noop && message_json_read_value(text, "value", &value, error) != 0)) {
         return error_set(error, ERROR_FILE,
                          "the acceptor's file is damaged: the row of instance %" PRId64 " is invalid",
-                         (int64_t)record.instance);
+                         instance);
     }
-    acceptor_restore(acceptor, &record);
-    value_release(record.value);
-    if (ballot_compare(promise.ballot, record.ballot) > 0) {
-        acceptor_restore(acceptor, &promise);
+    kept_put(&acceptor->accepted, (uint64_t)instance, ballot, value);
+    value_release(value);
+    if (ballot_compare(ballot, acceptor->promised) > 0) {
+        acceptor->promised = ballot;
     }
     return 0;
 }

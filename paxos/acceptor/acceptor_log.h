@@ -21,7 +21,7 @@ enum acceptor_statement {
 struct acceptor_log {
     struct journal journal; /* opened by the caller */
     uint32_t owner;         /* the acceptor's number */
-    uint64_t records;       /* appended so far */
+    uint64_t records;       /* the number of records appended so far */
 
     /* Private. */
 
@@ -30,7 +30,8 @@ struct acceptor_log {
     struct buffer value;
 };
 
-/* Opens or creates the file in `folder`. ERROR_FILE, also if it is in use or belongs to another acceptor. */
+/* Opens or creates the file in `folder`. Fails with ERROR_FILE, also if the file is in use or belongs to another
+ * acceptor. acceptor_log_close may be called after a failure. */
 int acceptor_log_open(struct acceptor_log *log, const char *folder, uint32_t id, struct error *error);
 
 /* Grows the file to its working size, which makes commits faster. Call it after reading. */

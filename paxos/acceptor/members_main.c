@@ -1,6 +1,7 @@
 /* paxos members: replaces the acceptors of a stopped cluster. This file reads and writes their disks; the rule is in
  * paxos/rules/succession.c. */
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/words.h"
 #include "paxos/acceptor/acceptor_log.h"
 #include "paxos/process/process.h"
@@ -11,34 +12,29 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#define DISKS_MAX  (2 * PAXOS_MEMBERS_MAX) /* old and new members */
+#define DISKS_MAX  (2 * PAXOS_MEMBERS_MAX) /* the old and the new members */
 #define FOLDER_MAX 4000
 
-struct member_disk {
+static struct member_disk {
     char folder[FOLDER_MAX];
     struct stat status; /* detects two names of one folder */
     struct acceptor_log log;
-};
+} disks[DISKS_MAX];
 
-struct members_change {
-    struct member_disk disks[DISKS_MAX];
-    struct heir heirs[DISKS_MAX]; /* parallel to `disks` */
-    size_t count;
-};
+static struct heir heirs[DISKS_MAX]; /* heirs[i] is the content of disks[i] */
+static size_t disk_count;
 
 /* ---- disks ---- */
 
 /* `number` is the number of a new member, or 0 for an old one. */
-static int add_disk(struct members_change *change, struct text folder, uint32_t number, struct error *error)
+static int add_disk(struct text folder, uint32_t number, struct error *error)
 {
-    struct member_disk *disk = &change->disks[change->count];
-    struct heir *heir = &change->heirs[change->count];
-    char path[FOLDER_MAX + 16];
-    struct stat status;
+    struct member_disk *disk = &disks[disk_count];
+    struct heir *heir = &heirs[disk_count];
 
     text_copy(disk->folder, sizeof disk->folder, folder);
-    snprintf(path, sizeof path, "%s/acceptor.db", disk->folder);
-    if (number == 0 && stat(path, &status) != 0) {
+    const char *path = PATH_OF("%s/acceptor.db", disk->folder);
+    if (number == 0 && stat(path, &disk->status) != 0) {
         return error_set(error, ERROR_FILE, "there is no %.200s: --from names the folders of old members",
                          path);
     }
@@ -46,20 +42,20 @@ static int add_disk(struct members_change *change, struct text folder, uint32_t 
     if (code != 0 || stat(disk->folder, &disk->status) != 0) {
         return code != 0 ? code : error_set(error, ERROR_FILE, "%.200s cannot be read", disk->folder);
     }
-    for (size_t i = 0; i < change->count; i++) {
-        const struct stat *known = &change->disks[i].status;
+    for (size_t i = 0; i < disk_count; i++) {
+        const struct stat *known = &disks[i].status;
         if (known->st_dev != disk->status.st_dev || known->st_ino != disk->status.st_ino) {
             continue;
         }
-        if (number > 0 || change->heirs[i].was_member) {
+        if (number > 0 || heirs[i].was_member) {
             return error_set(error, ERROR_CONFIG, "%.200s is named twice", disk->folder);
         }
-        change->heirs[i].was_member = true;
+        heirs[i].was_member = true;
         return 0;
     }
     heir->stays = number > 0;
     heir->was_member = number == 0;
-    change->count++;
+    disk_count++;
     code = acceptor_log_open(&disk->log, disk->folder, number, error);
     if (number > 0 && disk->log.owner > 0 && disk->log.owner != number) {
         return error_set(error, ERROR_CONFIG,
@@ -70,7 +66,7 @@ static int add_disk(struct members_change *change, struct text folder, uint32_t 
     return code == 0 ? acceptor_log_read(&disk->log, 0, &heir->acceptor, error) : code;
 }
 
-static int add_disks(struct members_change *change, const char *list, bool stay, struct error *error)
+static int add_disks(const char *list, bool stay, struct error *error)
 {
     uint32_t number = 0;
     int code = 0;
@@ -81,7 +77,7 @@ static int add_disks(struct members_change *change, const char *list, bool stay,
             return error_set(error, ERROR_CONFIG, "%s takes 1 to %d folders with commas between them",
                              stay ? "--to" : "--from", PAXOS_MEMBERS_MAX);
         }
-        code = add_disk(change, (struct text){list, length}, stay ? number : 0, error);
+        code = add_disk((struct text){list, length}, stay ? number : 0, error);
         list = list[length] == ',' ? list + length + 1 : NULL;
     }
     return code;
@@ -90,7 +86,7 @@ static int add_disks(struct members_change *change, const char *list, bool stay,
 /* ---- the change ---- */
 
 /* Frees `all`. */
-static int write_disks(struct members_change *change, struct acceptor *all, struct error *error)
+static int write_disks(struct acceptor *all, struct error *error)
 {
     struct paxos_actions actions = {0};
     int code = 0;
@@ -98,9 +94,9 @@ static int write_disks(struct members_change *change, struct acceptor *all, stru
     succession_record(all, &actions);
     acceptor_free(all);
     for (unsigned turn = 0; turn <= SUCCESSION_TURNS; turn++) {
-        for (size_t i = 0; code == 0 && i < change->count; i++) {
-            if (succession_turn(&change->heirs[i]) == turn) {
-                code = acceptor_log_replace(&change->disks[i].log, &actions, error);
+        for (size_t i = 0; code == 0 && i < disk_count; i++) {
+            if (succession_turn(&heirs[i]) == turn) {
+                code = acceptor_log_replace(&disks[i].log, &actions, error);
             }
         }
     }
@@ -108,14 +104,14 @@ static int write_disks(struct members_change *change, struct acceptor *all, stru
     return code;
 }
 
-static int change_members(struct members_change *change, struct error *error)
+static int change_members(struct error *error)
 {
     struct acceptor all;
     size_t culprit = 0;
 
-    switch (succession_judge(change->heirs, change->count, &all, &culprit)) {
+    switch (succession_judge(heirs, disk_count, &all, &culprit)) {
     case SUCCESSION_READY:
-        return write_disks(change, &all, error);
+        return write_disks(&all, error);
     case SUCCESSION_DONE:
         return 0;
     case SUCCESSION_FOREIGN:
@@ -123,7 +119,7 @@ static int change_members(struct members_change *change, struct error *error)
             error, ERROR_CONFIG,
             "%.200s has a history of its own: name it in --from if it is an old member, or begin "
             "with an empty folder",
-            change->disks[culprit].folder);
+            disks[culprit].folder);
     case SUCCESSION_FEW:
         return error_set(error, ERROR_CONFIG,
                          "--from and --to must name a majority of the old members: without it what they "
@@ -134,14 +130,14 @@ static int change_members(struct members_change *change, struct error *error)
     }
 }
 
-static void print_members(const struct members_change *change)
+static void print_members(void)
 {
     uint32_t number = 0;
 
     puts(_("These are the acceptors now. Name them in ACCEPTORS, in this order, wherever it is set:"));
-    for (size_t i = 0; i < change->count; i++) {
-        if (change->heirs[i].stays) {
-            printf("  NODE_ID=%" PRIu32 " DATA_DIR=%s\n", ++number, change->disks[i].folder);
+    for (size_t i = 0; i < disk_count; i++) {
+        if (heirs[i].stays) {
+            printf("  NODE_ID=%" PRIu32 " DATA_DIR=%s\n", ++number, disks[i].folder);
         }
     }
 }
@@ -163,7 +159,6 @@ static int usage(FILE *out, int status)
 
 int members_main(int argc, char **argv)
 {
-    static struct members_change change;
     const char *from = NULL;
     const char *to = NULL;
     struct error error;
@@ -183,15 +178,15 @@ int members_main(int argc, char **argv)
     if (from == NULL || to == NULL) {
         return usage(stderr, EXIT_ARGUMENTS);
     }
-    bool done = add_disks(&change, to, true, &error) == 0 && add_disks(&change, from, false, &error) == 0 &&
-                change_members(&change, &error) == 0;
+    bool done = add_disks(to, true, &error) == 0 && add_disks(from, false, &error) == 0 &&
+                change_members(&error) == 0;
     if (done) {
-        print_members(&change);
+        print_members();
     } else {
         fprintf(stderr, "paxos members: %s\n", error.words);
     }
-    for (size_t i = 0; i < change.count; i++) {
-        acceptor_log_close(&change.disks[i].log);
+    for (size_t i = 0; i < disk_count; i++) {
+        acceptor_log_close(&disks[i].log);
     }
     return done ? EXIT_SUCCESS : EXIT_FAILURE;
 }

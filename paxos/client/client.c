@@ -3,25 +3,28 @@
 #include "common/clock.h"
 #include "common/container_of.h"
 #include "common/memory.h"
-#include "common/net/http/http_status.h"
 #include "common/words.h"
+#include "paxos/process/process.h"
 #include "paxos/wire/command_json.h"
 
 #include <stdlib.h>
+
+struct paxos_client client;
+
+static struct json_object object; /* the answer being read */
 
 /* ---- the log ---- */
 
 static void log_outcome(struct log *log, const struct cluster_answer *answer)
 {
-    struct json_object body = {0};
     struct buffer value = {0};
-    bool ok = answer->status == HTTP_OK && json_object_read(&body, answer->body, NULL) == 0;
+    bool ok = answer->status == HTTP_OK && json_object_read(&object, answer->body, NULL) == 0;
     bool refused = answer->status >= HTTP_BAD_REQUEST && answer->status != HTTP_GATEWAY_TIMEOUT;
     const char *failure = refused ? "error" : "unknown";
 
     log_string(log, "status", ok ? "ok" : failure);
-    if (ok && json_object_get(&body, "value") != NULL) {
-        json_write_member(&value, json_object_get(&body, "value"));
+    if (ok && json_object_get(&object, "value") != NULL) {
+        json_write_member(&value, json_object_get(&object, "value"));
         log_json(log, "value", buffer_text(&value));
     }
     log_int(log, "latency_us", (int64_t)answer->latency_us);
@@ -29,17 +32,16 @@ static void log_outcome(struct log *log, const struct cluster_answer *answer)
         log_string(log, "reason", answer->error->text);
     }
     buffer_free(&value);
-    json_object_free(&body);
 }
 
 /* The line's node is the clientId: the judge finds a sender's log by that name. */
 static void log_event(struct log *log, const struct message *message, const struct cluster_answer *answer)
 {
-    const char *process = log->options.node;
-    char client[OPERATION_CLIENT_MAX + 1];
+    const char *node = log->options.node;
+    char sender[OPERATION_CLIENT_MAX + 1];
 
-    text_copy(client, sizeof client, message->sender_id);
-    log->options.node = client;
+    text_copy(sender, sizeof sender, message->sender_id);
+    log->options.node = sender;
     if (log_begin(log, LOG_INFO, answer == NULL ? "invoke" : "complete")) {
         log_id(log, "message_uuid", message->message_uuid);
         log_text(log, "sender_id", message->sender_id);
@@ -52,27 +54,20 @@ static void log_event(struct log *log, const struct message *message, const stru
         }
         log_end(log);
     }
-    log->options.node = process;
+    log->options.node = node;
 }
 
 /* Logs the start of a SET or GET (`answer` is NULL), or its end. Parses the request as a proposer does, so that the
  * command has the same message_uuid in all logs. */
-static void log_operation(struct log *log, struct text command, const struct cluster_answer *answer)
+static void log_operation(struct text command, const struct cluster_answer *answer)
 {
-    struct json_object request = {0};
-    struct buffer canonical = {0};
-    struct paxos_operation operation;
-    struct client_command parsed;
-    struct uuid uuid;
+    static struct command_reader reader;
 
-    if (log_wants(log, LOG_INFO) && json_object_read(&request, command, NULL) == 0 &&
-        command_json_read(&request, &canonical, &operation, &parsed, NULL) == 0 &&
-        operation.type != COMMAND_PRINT) {
-        const struct message message = command_json_message(&operation, &parsed, &uuid);
-        log_event(log, &message, answer);
+    if (log_wants(&process.log, LOG_INFO) && command_json_read(&reader, command, NULL) == 0 &&
+        reader.operation.type != COMMAND_PRINT) {
+        const struct message message = command_json_message(&reader);
+        log_event(&process.log, &message, answer);
     }
-    buffer_free(&canonical);
-    json_object_free(&request);
 }
 
 /* ---- sending ---- */
@@ -80,23 +75,17 @@ static void log_operation(struct log *log, struct text command, const struct clu
 static void on_answer(struct cluster_ask *ask, const struct cluster_answer *answer)
 {
     struct client_call *call = container_of(ask, struct client_call, ask);
-    struct client_result result = {answer->status,   answer->body,  NULL,
-                                   answer->proposer, answer->tries, answer->latency_us};
 
-    if (answer->error != NULL) {
-        result.error = answer->error->text;
-        call->failure = answer->error->words;
-    }
     if (!call->operation.stale) {
-        log_operation(call->client->log, buffer_text(&ask->body), answer);
+        log_operation(buffer_text(&ask->body), answer);
     }
     client_lane_release(call->identity, call->operation.lane);
-    call->on_done(call, &result);
+    call->on_done(call, answer);
     cluster_ask_free(ask);
     free(call);
 }
 
-/* Copies a text to `*room`, and advances that. A missing text stays missing. */
+/* Copies a text to `*room`, and advances `*room` past it. A missing text stays missing. */
 static void keep_text(struct text *text, char **room)
 {
     if (text->bytes != NULL) {
@@ -107,7 +96,7 @@ static void keep_text(struct text *text, char **room)
 
 void client_send(const struct client_call *given)
 {
-    struct paxos_client *client = given->client;
+    static struct buffer request;
     size_t length =
         given->operation.operation.length + given->operation.resource.length + given->operation.data.length;
     struct client_call *call = memory_new(sizeof *call + length);
@@ -120,13 +109,13 @@ void client_send(const struct client_call *given)
     keep_text(&operation->resource, &room);
     keep_text(&operation->data, &room);
     operation->lane = client_lane_take(call->identity);
-    buffer_clear(&client->request);
-    client_operation_write(&client->request, call->identity, operation, clock_wall_us());
-    if (!operation->stale) { /* a stale read promises nothing */
-        log_operation(client->log, buffer_text(&client->request), NULL);
+    buffer_clear(&request);
+    client_operation_write(&request, call->identity, operation, clock_wall_us());
+    if (!operation->stale) { /* the judge must not check a stale read */
+        log_operation(buffer_text(&request), NULL);
     }
-    http_cluster_ask(&client->cluster, &call->ask, client_operation_path(operation),
-                     buffer_text(&client->request), client->timeout_ms);
+    http_cluster_ask(&client.cluster, &call->ask, client_operation_path(operation), buffer_text(&request),
+                     client.timeout_ms);
 }
 
 /* ---- the prompt ---- */
@@ -140,44 +129,47 @@ static const char *const help =
        "A key is one word. The value is the rest of the line and needs no quotes:\n"
        "quotes that you type are stored too. A value cannot be empty.\n");
 
-static void show_output(struct paxos_client *client)
+static struct buffer output;
+static struct buffer key; /* the key of the command under way */
+
+static void show_output(void)
 {
-    buffer_add_char(&client->output, '\n');
-    command_prompt_show(&client->commands, &client->output);
+    buffer_add_char(&output, '\n');
+    command_prompt_show(&client.commands, &output);
 }
 
 static void on_refused(struct command_prompt *commands, const char *sentence)
 {
-    struct paxos_client *client = container_of(commands, struct paxos_client, commands);
-
-    if (client->json) {
-        json_add_string(&client->output, "{\"error\":", text_of(sentence));
-        buffer_add_char(&client->output, '}');
+    (void)commands;
+    if (client.json) {
+        json_add_string(&output, "{\"error\":", text_of(sentence));
+        buffer_add_char(&output, '}');
     } else {
-        buffer_add_format(&client->output, _("error: %s"), sentence);
+        buffer_add_format(&output, _("error: %s"), sentence);
     }
-    show_output(client);
+    show_output();
 }
 
 /* Writes `ok`, `x = "1"`, all values, or the error. Returns whether the command was carried out. */
-static bool write_readable(struct paxos_client *client, const struct client_result *result)
+static bool write_readable(const struct cluster_answer *answer)
 {
-    struct buffer *out = &client->output;
+    struct buffer *out = &output;
 
-    if (result->error != NULL || json_object_read(&client->object, result->body, NULL) != 0) {
+    if (answer->error != NULL || json_object_read(&object, answer->body, NULL) != 0) {
         buffer_add_format(out, _("error: %s"),
-                          result->error != NULL ? result->error
+                          answer->error != NULL ? answer->error->words
+
                                                 : _("the proposer's answer is not understood"));
         return false;
     }
-    const struct json_member *error = json_object_get(&client->object, "error");
-    const struct json_member *value = json_object_get(&client->object, "value");
-    const struct json_member *snapshot = json_object_get(&client->object, "snapshot");
-    if (result->status >= 300) {
-        buffer_add_format(out, _("error %d: "), result->status);
-        json_write_string(out, error != NULL ? error->text : result->body);
+    const struct json_member *error = json_object_get(&object, "error");
+    const struct json_member *value = json_object_get(&object, "value");
+    const struct json_member *snapshot = json_object_get(&object, "snapshot");
+    if (answer->status >= 300) {
+        buffer_add_format(out, _("error %d: "), answer->status);
+        json_write_string(out, error != NULL ? error->text : answer->body);
     } else if (value != NULL) {
-        buffer_add_text(out, buffer_text(&client->key));
+        buffer_add_text(out, buffer_text(&key));
         buffer_add_string(out, " = ");
         json_write_member(out, value);
     } else if (snapshot != NULL) {
@@ -185,35 +177,32 @@ static bool write_readable(struct paxos_client *client, const struct client_resu
     } else {
         buffer_add_string(out, "ok");
     }
-    return result->status < 300;
+    return answer->status < 300;
 }
 
-static void on_command_done(const struct client_call *call, const struct client_result *result)
+static void on_command_done(const struct client_call *call, const struct cluster_answer *answer)
 {
-    struct paxos_client *client = call->client;
-    struct client_result shown = *result;
+    bool done = client.json ? client_answer_write(&output, answer, ANSWER_TRANSLATED, &object)
+                            : write_readable(answer);
 
-    shown.error = call->failure;
-    bool done = client->json ? client_result_write(&client->output, &shown, false, &client->object)
-                             : write_readable(client, &shown);
-    client->commands.failed |= !done;
-    show_output(client);
-    if (client->on_answer != NULL) {
-        client->on_answer(client, &call->operation, result);
+    client.commands.failed |= !done;
+    show_output();
+    if (client.on_answer != NULL) {
+        client.on_answer(&call->operation, answer);
     }
-    command_prompt_go_on(&client->commands);
+    command_prompt_go_on(&client.commands);
 }
 
 static void on_command(struct command_prompt *commands, const struct command *command)
 {
     static const char *const verbs[] = {[VERB_SET] = "SET", [VERB_GET] = "GET", [VERB_PRINT] = "PRINT"};
-    struct paxos_client *client = container_of(commands, struct paxos_client, commands);
     struct buffer resource = {0};
     struct buffer data = {0};
 
-    buffer_clear(&client->key);
+    (void)commands;
+    buffer_clear(&key);
     if (command->verb != VERB_PRINT) {
-        buffer_add_text(&client->key, command->key);
+        buffer_add_text(&key, command->key);
         json_write_string(&resource, command->key);
     }
     if (command->verb == VERB_SET) { /* a value that was typed is text */
@@ -221,24 +210,17 @@ static void on_command(struct command_prompt *commands, const struct command *co
     }
     struct client_operation operation = {text_of(verbs[command->verb]), buffer_text(&resource),
                                          buffer_text(&data)};
-    client_send(&(struct client_call){client, &client->identity, operation, on_command_done});
+    client_send(&(struct client_call){&client.identity, operation, on_command_done});
     buffer_free(&resource);
     buffer_free(&data);
 }
 
-static void on_leave(struct command_prompt *commands)
+int client_prompt_open(const char *name, struct error *error)
 {
-    struct paxos_client *client = container_of(commands, struct paxos_client, commands);
-    client->on_end(client);
-}
-
-int client_prompt_open(struct paxos_client *client, uv_loop_t *loop, const char *name, struct error *error)
-{
-    client->commands.waits_for =
-        client->json ? NULL : _("the leader, a majority of the acceptors or a learner");
-    client->commands.help = _(help);
-    client->commands.on_command = on_command;
-    client->commands.on_refused = on_refused;
-    client->commands.on_leave = on_leave;
-    return command_prompt_open(&client->commands, loop, client->log, name, error);
+    client.commands.waits_for =
+        client.json ? NULL : _("the leader, a majority of the acceptors or a learner");
+    client.commands.help = _(help);
+    client.commands.on_command = on_command;
+    client.commands.on_refused = on_refused;
+    return command_prompt_open(&client.commands, &process.runtime.loop, &process.log, name, error);
 }

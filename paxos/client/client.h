@@ -7,44 +7,32 @@
 #include "common/term/command_prompt.h"
 #include "paxos/wire/client_request.h"
 
-struct paxos_client {
-    struct http_cluster cluster; /* opened and closed by the owner */
+/* The client uses process.runtime and process.log, even if it has only a prompt. */
+extern struct paxos_client {
+    struct http_cluster cluster; /* opened and closed by client_main.c */
     struct client_identity identity;
-    struct log *log;
-    uint64_t timeout_ms; /* of one operation, including retries */
+    uint64_t timeout_ms; /* the time limit of one operation, including retries */
 
     /* The prompt. */
-    struct command_prompt commands;        /* closed by the owner */
-    bool json;                             /* answers are JSON, not text for people */
-    void (*on_end)(struct paxos_client *); /* after EXIT, or the answer to the last line */
-    void (*on_answer)(struct paxos_client *, const struct client_operation *,
-                      const struct client_result *); /* may be NULL */
-
-    /* Private. */
-
-    struct buffer key; /* of the command under way */
-    struct buffer request, output;
-    struct json_object object;
-};
+    struct command_prompt commands; /* client_main.c sets on_leave, and closes it */
+    bool json;                      /* answers are JSON, not text for people */
+    void (*on_answer)(const struct client_operation *, const struct cluster_answer *); /* may be NULL */
+} client;
 
 /* An operation under way. The bytes of its texts follow this struct. */
 struct client_call {
-    struct paxos_client *client;
     struct client_identity *identity;
     struct client_operation operation;
-    void (*on_done)(const struct client_call *, const struct client_result *);
-    void *context; /* for on_done */
-
-    /* Set by client_send. */
-    struct cluster_ask ask;
-    const char *failure; /* the result's `error` in the user's language */
+    void (*on_done)(const struct client_call *, const struct cluster_answer *);
+    void *context;          /* for on_done */
+    struct cluster_ask ask; /* set by client_send */
 };
 
 /* Sends the operation of a call. The call and its texts are copied, and on_done receives the copy. */
 void client_send(const struct client_call *call);
 
-/* Starts reading standard input; set the public fields first. `name` is shown before "> ". Without standard input
- * the source is PROMPT_NONE. ERROR_PROCESS. */
-int client_prompt_open(struct paxos_client *client, uv_loop_t *loop, const char *name, struct error *error);
+/* Starts reading standard input. `name` is shown before "> ". Without standard input the prompt's source is
+ * PROMPT_NONE. ERROR_PROCESS. */
+int client_prompt_open(const char *name, struct error *error);
 
 #endif

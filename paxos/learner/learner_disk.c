@@ -3,15 +3,16 @@
 #include "common/container_of.h"
 #include "common/memory.h"
 #include "common/words.h"
+#include "paxos/process/process.h"
 
 #include <endian.h>
 #include <inttypes.h>
 #include <sqlite3.h>
-#include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
-#define SESSIONS_PER_ROW 1024                                   /* numbers 1 to 1024, 1025 to 2048, … */
-#define SESSION_ROWS     (SESSIONS_KEPT / SESSIONS_PER_ROW + 1) /* used as a ring */
+#define SESSIONS_PER_ROW 1024 /* the rows hold sessions 1 to 1024, 1025 to 2048, … */
+#define SESSION_ROWS     (SESSIONS_KEPT / SESSIONS_PER_ROW + 1) /* the rows are a ring */
 
 /* The `entries` of a row are an array of struct session, in little-endian byte order. */
 _Static_assert(sizeof(struct session) == 16, "the format of the file");
@@ -30,12 +31,11 @@ static const char schema[] =
 
 /* ---- opening ---- */
 
-int learner_disk_open(struct learner_disk *disk, uv_loop_t *loop, const char *folder,
-                      struct snapshot *snapshot, struct error *error)
+int learner_disk_open(struct learner_disk *disk, const char *folder, struct snapshot *snapshot,
+                      struct error *error)
 {
     struct database *database = &disk->database;
 
-    disk->loop = loop;
     error_set(&database->subject, ERROR_FILE, "the learner's checkpoint");
     if (database_open(database, folder, "learner.db", schema, 0, error) != 0 ||
         learner_disk_read(disk, snapshot, error) != 0 ||
@@ -43,7 +43,6 @@ int learner_disk_open(struct learner_disk *disk, uv_loop_t *loop, const char *fo
                          &disk->put_resource, error) != 0 ||
         database_prepare(database, "INSERT OR REPLACE INTO sessions VALUES (?, ?, ?)", &disk->put_sessions,
                          error) != 0) {
-        learner_disk_close(disk);
         return error->code;
     }
     return 0;
@@ -77,10 +76,7 @@ static int write_sessions(struct learner_disk *disk, struct error *error)
 
     for (size_t done = 0; code == 0 && done < next->session_count;) {
         uint64_t before = next->noted - next->session_count + done; /* the number of the previous session */
-        size_t count = SESSIONS_PER_ROW - (size_t)(before % SESSIONS_PER_ROW);
-        if (count > next->session_count - done) {
-            count = next->session_count - done;
-        }
+        size_t count = MIN(SESSIONS_PER_ROW - before % SESSIONS_PER_ROW, next->session_count - done);
         sqlite3_bind_int64(disk->put_sessions, 1, (sqlite3_int64)(before / SESSIONS_PER_ROW % SESSION_ROWS));
         sqlite3_bind_int64(disk->put_sessions, 2, (sqlite3_int64)before + 1);
         sqlite3_bind_blob64(disk->put_sessions, 3, next->sessions + done, count * sizeof *next->sessions,
@@ -119,11 +115,11 @@ static void on_written(uv_work_t *work, int status)
     (void)status; /* never cancelled */
     disk->writing = false;
     if (disk->error.code != ERROR_NONE) {
-        struct error error = disk->error;
-        disk->error = (struct error){0};
-        disk->on_failed(disk, &error);
+        disk->on_failed(&disk->error);
+        disk->failing = true;
         return;
     }
+    disk->failing = false;
     disk->instance = disk->next.instance;
     disk->writes = disk->next.writes;
     disk->noted = disk->next.noted;
@@ -133,12 +129,14 @@ static void on_written(uv_work_t *work, int status)
         free(disk->next.sessions);
         disk->next = (struct checkpoint){0};
     }
-    disk->on_saved(disk);
+    if (disk->on_saved != NULL) {
+        disk->on_saved();
+    }
 }
 
 static void gather_resources(struct checkpoint *next, const struct resources *resources, uint64_t version)
 {
-    const struct resource *resource = resources_after(resources, version, (struct text){"", 0});
+    const struct resource *resource = resources_after(resources, version, text_of(""));
 
     next->row_count = 0;
     buffer_clear(&next->bytes);
@@ -154,12 +152,9 @@ static void gather_resources(struct checkpoint *next, const struct resources *re
 /* Starts at a row boundary, because rows are replaced as a whole. */
 static void gather_sessions(struct checkpoint *next, const struct sessions *sessions, uint64_t noted)
 {
-    uint64_t first = noted - noted % SESSIONS_PER_ROW + 1;
+    uint64_t first = MAX(noted - noted % SESSIONS_PER_ROW, sessions->forgotten) + 1;
 
     next->session_count = 0;
-    if (first <= sessions->forgotten) {
-        first = sessions->forgotten + 1;
-    }
     for (uint64_t i = first; noted < sessions->noted && i <= sessions->noted; i++) {
         struct session session = sessions_get(sessions, i);
         *memory_add(next->sessions, next->session_count, next->session_capacity) =
@@ -175,6 +170,7 @@ bool learner_disk_save(struct learner_disk *disk, uint64_t instance, const struc
     if (disk->writing) {
         return false;
     }
+    disk->error.code = ERROR_NONE;
     next->whole = whole;
     next->instance = instance;
     next->commands = state->commands;
@@ -183,7 +179,7 @@ bool learner_disk_save(struct learner_disk *disk, uint64_t instance, const struc
     next->forgotten = sessions->forgotten;
     gather_resources(next, &state->resources, whole ? 0 : disk->writes);
     gather_sessions(next, sessions, whole ? 0 : disk->noted);
-    disk->writing = uv_queue_work(disk->loop, &disk->work, write_checkpoint, on_written) == 0;
+    disk->writing = uv_queue_work(&process.runtime.loop, &disk->work, write_checkpoint, on_written) == 0;
     return disk->writing;
 }
 

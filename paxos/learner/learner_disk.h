@@ -20,30 +20,30 @@ struct checkpoint {
     bool whole; /* replaces the content of the file */
     uint64_t instance, commands, writes, noted, forgotten;
     struct buffer bytes;
-    struct checkpoint_row *rows; /* owned, as are the sessions */
+    struct checkpoint_row *rows; /* owned */
     size_t row_count, row_capacity;
-    struct session *sessions; /* the last one has the number `noted` */
+    struct session *sessions; /* owned; the last one has the number `noted` */
     size_t session_count, session_capacity;
 };
 
 struct learner_disk {
     struct database database;
     struct sqlite3_stmt *put_resource, *put_sessions;
-    uv_loop_t *loop;
     uv_work_t work;
     bool writing; /* the thread owns `next` and the database */
     struct checkpoint next;
-    struct error error;               /* of the last write */
-    uint64_t instance, writes, noted; /* of the checkpoint on disk */
+    struct error error;               /* the outcome of the thread's work */
+    bool failing;                     /* the previous attempt failed */
+    uint64_t instance, writes, noted; /* the counters of the checkpoint on disk */
 
-    void (*on_saved)(struct learner_disk *);                        /* `instance` is updated */
-    void (*on_failed)(struct learner_disk *, const struct error *); /* the file is unchanged */
+    void (*on_saved)(void);                  /* `instance` is updated; may be NULL */
+    void (*on_failed)(const struct error *); /* the file is unchanged */
 };
 
 /* Opens or creates the file in `folder`, and loads it into the empty `snapshot`. Set the callbacks
  * first. ERROR_FILE, also if the file is in use or damaged. */
-int learner_disk_open(struct learner_disk *disk, uv_loop_t *loop, const char *folder,
-                      struct snapshot *snapshot, struct error *error);
+int learner_disk_open(struct learner_disk *disk, const char *folder, struct snapshot *snapshot,
+                      struct error *error);
 
 /* Loads the file again. No checkpoint may be under way. ERROR_FILE. */
 int learner_disk_read(struct learner_disk *disk, struct snapshot *snapshot, struct error *error);
@@ -53,7 +53,7 @@ int learner_disk_read(struct learner_disk *disk, struct snapshot *snapshot, stru
 bool learner_disk_save(struct learner_disk *disk, uint64_t instance, const struct learner_state *state,
                        const struct sessions *sessions, bool whole);
 
-/* No checkpoint may be under way. */
+/* Call it when no checkpoint is under way. */
 void learner_disk_close(struct learner_disk *disk);
 
 /* Reads the columns name, data, version and timestamp. The texts are valid until the next row. */

@@ -1,16 +1,24 @@
 #include "paxos/process/peers.h"
 
 #include "common/config.h"
+#include "common/container_of.h"
 #include "common/memory.h"
+#include "common/net/faults/stalls.h"
 #include "paxos/wire/message_json.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <utlist.h>
 
-#define HELD_BODY_MAX 4096 /* a longer body is not logged */
+#define PEER_FAILURES     3   /* failed calls in a row that open the circuit */
+#define PEER_PAUSE_MIN_MS 100 /* the pause before the first trial; it doubles after each failed trial */
+#define PEER_PAUSE_MAX_MS 1000
+#define PEER_TIMEOUTS     4                  /* peers_post waits this many times TIMEOUT_MS */
+#define PEER_CALLS_MAX    4096               /* calls under way to one peer */
+#define PEER_BYTES_MAX    (64 * 1024 * 1024) /* the total size of their bodies */
+#define PEER_CONNECTIONS  8
+#define HELD_BODY_MAX     4096 /* a longer body is not logged */
 
 /* A call, from peers_call to on_reply. */
 struct peer_call {
@@ -18,16 +26,23 @@ struct peer_call {
     struct peer *peer;
     const char *path;
     uint64_t tag;
-    size_t length;        /* of the body; 0 for GET */
-    uint64_t deadline_ms; /* uv_now */
+    size_t length; /* the size of the request's body; 0 for GET */
+    uint64_t deadline_ms;
 
-    /* while it is held or stalled */
+    /* Used while the bad network holds or stalls the call. */
     struct held_message held;
     uint64_t held_at_ms;
     struct stalled stalled;
     struct buffer body; /* the request, later the answer */
-    int status;         /* of the answer; 0 until there is one */
+    int status;         /* the answer's HTTP status; 0 until there is an answer */
 };
+
+struct peer_group peers[ROLES];
+struct peer *peer_list;
+const char *const peer_role_names[ROLES] = {"proposer", "acceptor", "learner", "store", "client"};
+
+static struct stalls going, coming; /* the stalled requests, and the stalled answers */
+static bool closed;
 
 /* ---- the circuit breaker ---- */
 
@@ -36,7 +51,7 @@ static const char *const circuit_names[] = {"closed", "open", "half-open"};
 /* True if a call may be sent now. The first call after a pause is the trial. */
 static bool peer_circuit_admit(struct peer *peer)
 {
-    if (peer->circuit == CIRCUIT_OPEN && uv_now(peer->client.loop) >= peer->open_until_ms) {
+    if (peer->circuit == CIRCUIT_OPEN && process_now() >= peer->open_until_ms) {
         peer->circuit = CIRCUIT_HALF_OPEN;
         return true;
     }
@@ -45,16 +60,14 @@ static bool peer_circuit_admit(struct peer *peer)
 
 static void log_circuit(const struct peer *peer, enum log_level level, const char *event)
 {
-    struct log *log = &peer->peers->process->log;
-
-    if (log_begin(log, level, event)) {
-        log_string(log, "peer", peer->name);
-        log_string(log, "address", peer->client.target.authority);
-        log_string(log, "circuit", circuit_names[peer->circuit]);
+    if (log_begin(&process.log, level, event)) {
+        log_string(&process.log, "peer", peer->name);
+        log_string(&process.log, "address", peer->client.target.authority);
+        log_string(&process.log, "circuit", circuit_names[peer->circuit]);
         if (peer->circuit != CIRCUIT_CLOSED) {
-            log_string(log, "message", peer->last_error);
+            log_string(&process.log, "message", peer->last_error);
         }
-        log_end(log);
+        log_end(&process.log);
     }
 }
 
@@ -79,7 +92,7 @@ static void peer_circuit_note(struct peer *peer, int status, struct text why)
     /* Failures of calls sent before the circuit opened do not lengthen the pause. */
     if (peer->circuit == CIRCUIT_HALF_OPEN || (was_closed && peer->failures >= PEER_FAILURES)) {
         peer->pause_ms = was_closed ? PEER_PAUSE_MIN_MS : MIN(2 * peer->pause_ms, PEER_PAUSE_MAX_MS);
-        peer->open_until_ms = uv_now(peer->client.loop) + peer->pause_ms;
+        peer->open_until_ms = process_now() + peer->pause_ms;
         peer->circuit = CIRCUIT_OPEN;
         if (was_closed) {
             log_circuit(peer, LOG_WARNING, "disconnect");
@@ -94,16 +107,16 @@ static void peer_call_pass(struct peer_call *call, struct text body);
 static void peer_call_end(struct peer_call *call, int status, struct text body)
 {
     struct peer *peer = call->peer;
-    struct peer_reply reply = {call->path, call->tag, status, body};
+    struct peer_reply reply = {peer, call->path, call->tag, status, body};
 
     peer->call_count--;
     peer->call_bytes -= call->length;
     peer->answered += status >= 0;
     peer->failed += status < 0;
-    peer->peers->process->messages += status >= 0;
+    process.messages += status >= 0;
     peer_circuit_note(peer, status, body);
-    if (peer->peers->on_reply != NULL) {
-        peer->peers->on_reply(peer, &reply);
+    if (peers[peer->role].on_reply != NULL) {
+        peers[peer->role].on_reply(&reply);
     }
     http_call_free(&call->call);
     buffer_free(&call->body);
@@ -112,17 +125,15 @@ static void peer_call_end(struct peer_call *call, int status, struct text body)
 
 static void log_fault(const struct peer_call *call, const char *fault, int64_t delay_ms)
 {
-    struct log *log = &call->peer->peers->process->log;
-
-    if (log_begin(log, LOG_INFO, "fault")) {
-        log_string(log, "fault", fault);
-        log_string(log, "peer", call->peer->name);
-        log_string(log, "direction", call->status == 0 ? "going" : "coming");
-        log_string(log, "path", call->path);
+    if (log_begin(&process.log, LOG_INFO, "fault")) {
+        log_string(&process.log, "fault", fault);
+        log_string(&process.log, "peer", call->peer->name);
+        log_string(&process.log, "direction", call->status == 0 ? "going" : "coming");
+        log_string(&process.log, "path", call->path);
         if (delay_ms >= 0) {
-            log_int(log, "delay_ms", delay_ms);
+            log_int(&process.log, "delay_ms", delay_ms);
         }
-        log_end(log);
+        log_end(&process.log);
     }
 }
 
@@ -143,7 +154,7 @@ static void on_late(struct stalls *stalls, struct stalled *stalled)
 
 static bool must_wait(struct peer_call *call)
 {
-    struct stalls *stalls = call->status == 0 ? &call->peer->peers->going : &call->peer->peers->coming;
+    struct stalls *stalls = call->status == 0 ? &going : &coming;
     struct text peer = text_of(call->peer->name);
     struct stall stall;
     bool waits = stalls_meet(stalls, peer, &stall);
@@ -158,12 +169,12 @@ static bool must_wait(struct peer_call *call)
     return waits;
 }
 
-/* The kind for NET_HOLD of the request, or of the answer once there is one. NULL for messages that are never held. */
+/* Returns the name that NET_HOLD uses for the call's current message, or NULL if it cannot be held. */
 static const char *kind_of(const struct peer_call *call)
 {
     bool prepares = strcmp(call->path, "/prepare") == 0;
 
-    if (call->peer->peers->role != ROLE_ACCEPTOR || (!prepares && strcmp(call->path, "/accept") != 0)) {
+    if (call->peer->role != ROLE_ACCEPTOR || (!prepares && strcmp(call->path, "/accept") != 0)) {
         return call->status == 0 && strcmp(call->path, "/learn") == 0 ? "learn" : NULL;
     }
     if (call->status == 0) {
@@ -191,7 +202,7 @@ static void on_order(struct fault_watch *watch, struct held_message *held, enum 
     struct peer_call *call = container_of(held, struct peer_call, held);
 
     (void)watch;
-    call->deadline_ms += uv_now(call->peer->client.loop) - call->held_at_ms;
+    call->deadline_ms += process_now() - call->held_at_ms;
     if (order == FAULT_DROP) {
         peer_call_end(call, HTTP_TIMED_OUT, text_of("dropped by NET_NEXT"));
     } else if (!must_wait(call)) {
@@ -202,9 +213,8 @@ static void on_order(struct fault_watch *watch, struct held_message *held, enum 
 /* Passes on the request, or the answer once there is one, unless the bad network holds or stalls it. */
 static void peer_call_travel(struct peer_call *call, struct text body)
 {
-    struct fault_watch *watch = &call->peer->peers->process->faults;
-    const char *kind = watch->active ? kind_of(call) : NULL;
-    bool holds = kind != NULL && fault_watch_holds(watch, kind);
+    const char *kind = process.faults.active ? kind_of(call) : NULL;
+    bool holds = kind != NULL && fault_watch_holds(&process.faults, kind);
 
     if (!holds && !must_wait(call)) {
         peer_call_pass(call, body);
@@ -214,17 +224,32 @@ static void peer_call_travel(struct peer_call *call, struct text body)
     buffer_add_text(&call->body, body);
     if (holds) {
         call->held = (struct held_message){kind, describe_held, on_order};
-        call->held_at_ms = uv_now(call->peer->client.loop);
-        fault_watch_hold(watch, &call->held);
+        call->held_at_ms = process_now();
+        fault_watch_hold(&process.faults, &call->held);
     }
 }
 
-void peers_release(struct paxos_process *process)
+/* The two directions get different seeds, so that their faults are independent. */
+static void on_faults(struct fault_watch *watch)
 {
-    for (struct peers *peers = process->peers; peers != NULL; peers = peers->next) {
-        stalls_release(&peers->going);
-        stalls_release(&peers->coming);
-    }
+    struct fault_settings reseeded = watch->settings;
+
+    reseeded.seed = ~reseeded.seed;
+    faults_init(going.faults, &reseeded, text_of(process.name));
+    faults_init(coming.faults, &watch->settings, text_of(process.name));
+    stalls_release(&going);
+    stalls_release(&coming);
+}
+
+int peers_open_network(struct error *error)
+{
+    static struct faults request_faults, answer_faults;
+
+    going = coming = (struct stalls){.on_due = on_due, .on_late = on_late};
+    stalls_open(&going, &process.runtime.loop, &request_faults);
+    stalls_open(&coming, &process.runtime.loop, &answer_faults);
+    process.faults.on_change = on_faults;
+    return fault_watch_open(&process.faults, &process.runtime.loop, &process.log, error);
 }
 
 /* ---- calls ---- */
@@ -244,8 +269,7 @@ static void on_done(struct http_call *http_call, const struct http_response *res
 /* Sends the request to the peer, or delivers the answer to the role. */
 static void peer_call_pass(struct peer_call *call, struct text body)
 {
-    uint64_t now_ms = uv_now(call->peer->client.loop);
-    uint64_t left_ms = call->deadline_ms > now_ms ? call->deadline_ms - now_ms : 1;
+    uint64_t left_ms = call->deadline_ms > process_now() ? call->deadline_ms - process_now() : 1;
 
     if (call->status == 0) {
         http_client_call(&call->peer->client, &call->call, call->length > 0 ? "POST" : "GET", call->path,
@@ -265,51 +289,48 @@ static bool call_one(struct peer *peer, const char *path, struct text body, uint
         return false;
     }
     struct peer_call *call = memory_new(sizeof *call);
-    *call = (struct peer_call){
-        {.on_done = on_done}, peer, path, tag, body.length, uv_now(peer->client.loop) + timeout_ms};
+    *call =
+        (struct peer_call){{.on_done = on_done}, peer, path, tag, body.length, process_now() + timeout_ms};
     peer->sent++;
-    peer->peers->process->messages++;
+    process.messages++;
     peer->call_count++;
     peer->call_bytes += body.length;
     peer_call_travel(call, body);
     return true;
 }
 
-uint32_t peers_call(struct peers *peers, uint32_t set, const char *path, const struct buffer *body,
+uint32_t peers_call(enum peer_role role, uint32_t set, const char *path, const struct buffer *body,
                     uint64_t tag, uint64_t timeout_ms)
 {
     struct text text = body != NULL ? buffer_text(body) : (struct text){0};
     uint32_t called = 0;
 
-    for (uint32_t i = 1; i <= peers->count && !peers->process->closed; i++) {
-        if (members_contain(set, i) && call_one(&peers->items[i - 1], path, text, tag, timeout_ms)) {
+    for (uint32_t i = 1; i <= peers[role].count && !closed; i++) {
+        if (members_contain(set, i) && call_one(&peers[role].items[i], path, text, tag, timeout_ms)) {
             called |= members_bit(i);
         }
     }
     return called;
 }
 
-uint32_t peers_post(struct peers *peers, uint32_t set, const char *path, const struct buffer *body,
+uint32_t peers_post(enum peer_role role, uint32_t set, const char *path, const struct buffer *body,
                     uint64_t tag)
 {
-    return peers_call(peers, set, path, body, tag, (uint64_t)PEER_TIMEOUTS * peers->process->timeout_ms);
+    return peers_call(role, set, path, body, tag, (uint64_t)PEER_TIMEOUTS * process.timeout_ms);
 }
 
-void peers_send(struct paxos_process *process, const struct paxos_action *action)
+void peers_send(const struct paxos_action *action)
 {
     static const char *const paths[] = {[PAXOS_PREPARE] = "/prepare", [PAXOS_ACCEPT] = "/accept",
                                         [PAXOS_CONFIRM] = "/confirm", [PAXOS_HEARTBEAT] = "/leader-heartbeat",
                                         [PAXOS_FETCH] = "/fetch",     [PAXOS_CHECKPOINT] = "/checkpoint",
                                         [PAXOS_MEET] = "/members"};
-    struct buffer *body = process_body(process);
+    enum peer_role role = (enum peer_role)action->to;
+    uint32_t set = action->number == 0 ? peers[role].others : members_bit(action->number);
+    struct buffer *body = process_body();
 
     message_json_write(body, action->message);
-    for (struct peers *peers = process->peers; peers != NULL; peers = peers->next) {
-        if (peers->role == (enum peer_role)action->to) {
-            uint32_t set = action->number == 0 ? peers->others : members_bit(action->number);
-            peers_post(peers, set, paths[action->message->type], body, 0);
-        }
-    }
+    peers_post(role, set, paths[action->message->type], body, 0);
 }
 
 /* ---- status ---- */
@@ -330,66 +351,58 @@ static void add_peer(cJSON *list, const struct peer *peer)
     document_add_unsigned(item, "dropped", peer->dropped);
 }
 
-void peers_write_status(const struct paxos_process *process, cJSON *list)
+void peers_write_status(cJSON *list)
 {
-    for (const struct peers *peers = process->peers; peers != NULL; peers = peers->next) {
-        for (uint32_t i = 1; i <= peers->count; i++) {
-            if (members_contain(peers->others, i)) {
-                add_peer(list, &peers->items[i - 1]);
-            }
+    for (const struct peer *peer = peer_list; peer != NULL; peer = peer->next) {
+        if (members_contain(peers[peer->role].others, peer->number)) {
+            add_peer(list, peer);
         }
     }
 }
 
 /* ---- opening and closing ---- */
 
-static int open_peer(struct peers *peers, const char *variable, struct text item, struct error *error)
+static void open_peer(enum peer_role role, const char *variable, struct text item)
 {
+    struct peer_group *group = &peers[role];
     char address[TARGET_HOST_MAX + 16];
-    struct error cause;
+    struct error error, cause;
 
-    if (peers->count == PAXOS_MEMBERS_MAX) {
-        return error_set(error, ERROR_CONFIG, "%s holds more than %d addresses", variable, PAXOS_MEMBERS_MAX);
+    if (group->count == PAXOS_MEMBERS_MAX) {
+        error_set(&error, ERROR_CONFIG, "%s holds more than %d addresses", variable, PAXOS_MEMBERS_MAX);
+        process_refuse_start(&error);
     }
-    struct peer *peer = &peers->items[peers->count];
+    struct peer *peer = &group->items[++group->count];
     text_copy(address, sizeof address, item);
-    if (http_client_init(&peer->client, &peers->process->runtime.loop, address, PEER_CONNECTIONS, &cause) !=
-        0) {
-        error_set(error, ERROR_CONFIG, "%s does not hold addresses as host:port,host:port", variable);
-        error_because_of(error, &cause);
-        return ERROR_CONFIG;
+    if (http_client_init(&peer->client, &process.runtime.loop, address, PEER_CONNECTIONS, &cause) != 0) {
+        error_set(&error, ERROR_CONFIG, "%s does not hold addresses as host:port,host:port", variable);
+        error_because_of(&error, &cause);
+        process_refuse_start(&error);
     }
-    peer->peers = peers;
-    peer->number = ++peers->count;
-    snprintf(peer->name, sizeof peer->name, "%s-%" PRIu32, peers->role_name, peer->number);
-    peers->others |= strcmp(peer->name, peers->process->name) != 0 ? members_bit(peer->number) : 0;
-    return 0;
+    peer->role = role;
+    peer->number = group->count;
+    snprintf(peer->name, sizeof peer->name, "%s-%" PRIu32, peer_role_names[role], peer->number);
+    group->others |= strcmp(peer->name, process.name) != 0 ? members_bit(peer->number) : 0;
+    LL_APPEND(peer_list, peer);
 }
 
-int peers_open(struct peers *peers, struct paxos_process *process, enum peer_role role, bool required,
-               struct error *error)
+void peers_open(enum peer_role role, bool required, peer_callback *on_reply)
 {
-    static const char *const names[ROLES] = {"proposer", "acceptor", "learner", "store", "client"};
     static const char *const variables[ROLES] = {"PROPOSERS", "ACCEPTORS", "LEARNERS", "STORES", "CLIENTS"};
     const char *list = config_text(variables[role], NULL);
-    int code = 0;
+    struct error error;
 
     if (list == NULL && required) {
-        return error_set(error, ERROR_CONFIG, "%s is not set: host:port,host:port,… of all of them is needed",
-                         variables[role]);
+        error_set(&error, ERROR_CONFIG, "%s is not set: host:port,host:port,… of all of them is needed",
+                  variables[role]);
+        process_refuse_start(&error);
     }
-    *peers = (struct peers){process, role, names[role], .on_reply = peers->on_reply};
-    peers->items = memory_new_zeroed(PAXOS_MEMBERS_MAX, sizeof *peers->items);
-    peers->going = peers->coming = (struct stalls){.on_due = on_due, .on_late = on_late};
-    stalls_open(&peers->going, &process->runtime.loop, &process->request_faults);
-    stalls_open(&peers->coming, &process->runtime.loop, &process->answer_faults);
-    LL_APPEND(process->peers, peers);
-    while (code == 0 && list != NULL) {
+    peers[role].on_reply = on_reply;
+    while (list != NULL) {
         size_t length = strcspn(list, ",");
-        code = open_peer(peers, variables[role], text_trim((struct text){list, length}), error);
+        open_peer(role, variables[role], text_trim((struct text){list, length}));
         list = list[length] == ',' ? list + length + 1 : NULL;
     }
-    return code;
 }
 
 static void cancel(struct peer_call *call)
@@ -407,19 +420,17 @@ static void close_stalls(struct stalls *stalls)
     stalls_close(stalls);
 }
 
-void peers_close(struct paxos_process *process)
+void peers_close(void)
 {
     struct held_message *held;
 
-    process->closed = true;
-    while ((held = fault_watch_take(&process->faults)) != NULL) {
+    closed = true;
+    while ((held = fault_watch_take(&process.faults)) != NULL) {
         cancel(container_of(held, struct peer_call, held));
     }
-    for (struct peers *peers = process->peers; peers != NULL; peers = peers->next) {
-        close_stalls(&peers->going);
-        close_stalls(&peers->coming);
-        for (uint32_t i = 0; i < peers->count; i++) {
-            http_client_close(&peers->items[i].client);
-        }
+    close_stalls(&going);
+    close_stalls(&coming);
+    for (struct peer *peer = peer_list; peer != NULL; peer = peer->next) {
+        http_client_close(&peer->client);
     }
 }

@@ -3,16 +3,33 @@
 #include "common/directory.h"
 #include "common/file.h"
 #include "common/words.h"
+#include "paxos/process/process.h"
 #include "paxos/wire/fields.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define CHECKPOINTS_KEPT 5    /* older ones are deleted */
 #define FILE_MAX         4096 /* bytes; a valid file has about 100 */
+
+/* The content of a file. */
+struct proposer_state {
+    uint64_t round; /* the highest round that may have been used, or 0 */
+    uint64_t first; /* all instances before this one are decided; only checkpoints have it */
+};
+
+static struct proposer_state saved = {.first = 1};
+
+static struct {
+    uint64_t number; /* the number of the latest checkpoint */
+    bool writing;    /* the thread owns this struct */
+    uv_work_t work;
+    struct proposer_state state;
+    struct error error;
+} checkpoint;
 
 /* ---- whole files ---- */
 
@@ -23,14 +40,14 @@ static int fail(struct error *error, const char *path, const char *what, int num
     return ERROR_FILE;
 }
 
-/* Replaces a file atomically. `first` is 0 except in checkpoints. */
-static int write_state(const char *path, uint32_t id, uint64_t round, uint64_t first, struct error *error)
+/* Replaces a file atomically. */
+static int write_state(const char *path, struct proposer_state state, struct error *error)
 {
     struct buffer text = {0};
 
-    buffer_add_format(&text, "{\"nodeId\":%" PRIu32 ",\"proposalNumber\":%" PRIu64, id, round);
-    if (first > 0) {
-        buffer_add_format(&text, ",\"firstUndecided\":%" PRIu64, first);
+    buffer_add_format(&text, "{\"nodeId\":%" PRIu32 ",\"proposalNumber\":%" PRIu64, process.id, state.round);
+    if (state.first > 0) {
+        buffer_add_format(&text, ",\"firstUndecided\":%" PRIu64, state.first);
     }
     buffer_add_string(&text, "}\n");
     int number = file_replace(path, buffer_text(&text), 0644);
@@ -38,8 +55,7 @@ static int write_state(const char *path, uint32_t id, uint64_t round, uint64_t f
     return number == 0 ? 0 : fail(error, path, N_("cannot be replaced"), number);
 }
 
-/* `first` is NULL except for checkpoints. */
-static int read_state(const char *path, uint32_t id, uint64_t *round, uint64_t *first, struct error *error)
+static int read_state(const char *path, bool is_checkpoint, struct proposer_state *state, struct error *error)
 {
     struct buffer text = {0};
     struct json_object object = {0};
@@ -53,10 +69,10 @@ static int read_state(const char *path, uint32_t id, uint64_t *round, uint64_t *
     } else if (text.length == 0) {
         code = error_set(error, ERROR_FILE, "%s is not a proposer's state: it is empty", path);
     } else if (json_object_read(&object, buffer_text(&text), &cause) != 0 ||
-               field_number(&object, "nodeId", id, id, &owner, &cause) != 0 ||
-               field_number(&object, "proposalNumber", 0, BALLOT_ROUND_MAX, round, &cause) != 0 ||
-               (first != NULL &&
-                field_number(&object, "firstUndecided", 1, PAXOS_INSTANCE_MAX, first, &cause) != 0)) {
+               field_number(&object, "nodeId", process.id, process.id, &owner, &cause) != 0 ||
+               field_number(&object, "proposalNumber", 0, BALLOT_ROUND_MAX, &state->round, &cause) != 0 ||
+               (is_checkpoint &&
+                field_number(&object, "firstUndecided", 1, PAXOS_INSTANCE_MAX, &state->first, &cause) != 0)) {
         code = error_set(error, ERROR_FILE, "%s is damaged, and was left unchanged", path);
         error_because_of(error, &cause);
     }
@@ -67,49 +83,43 @@ static int read_state(const char *path, uint32_t id, uint64_t *round, uint64_t *
 
 /* ---- checkpoints ---- */
 
-static void name_checkpoint(const struct proposer_state *state, uint64_t number, char path[STATE_PATH_MAX])
+static char *checkpoint_path(char path[PATH_MAX], uint64_t number)
 {
-    snprintf(path, STATE_PATH_MAX, "%s/checkpoints/proposer_%" PRIu32 "_%010" PRIu64 ".json",
-             state->process->folder, state->process->id, number);
+    return path_format(path, "%s/checkpoints/proposer_%" PRIu32 "_%010" PRIu64 ".json", process.folder,
+                       process.id, number);
 }
 
 /* Ignores other files, and a damaged checkpoint: safety does not depend on it. */
-static void read_checkpoint(struct proposer_state *state, const char *name)
+static void read_checkpoint(const char *name)
 {
-    char path[STATE_PATH_MAX];
+    char path[PATH_MAX];
+    struct proposer_state state = {0};
     uint64_t number = 0;
-    uint64_t round = 0;
-    uint64_t first = 0;
     struct error ignored;
 
-    if (sscanf(name, "proposer_%*u_%" SCNu64, &number) != 1 || number == 0) {
+    if (sscanf(name, "proposer_%*u_%" SCNu64, &number) != 1 || number == 0 ||
+        strcmp(basename(checkpoint_path(path, number)), name) != 0) {
         return;
     }
-    name_checkpoint(state, number, path);
-    if (strcmp(strrchr(path, '/') + 1, name) != 0) {
-        return;
-    }
-    state->checkpoint_number = number > state->checkpoint_number ? number : state->checkpoint_number;
-    if (read_state(path, state->process->id, &round, &first, &ignored) == 0 && first > state->first) {
-        state->first = first;
+    checkpoint.number = MAX(checkpoint.number, number);
+    if (read_state(path, true, &state, &ignored) == 0) {
+        saved.first = MAX(saved.first, state.first);
     }
 }
 
-static int read_checkpoints(struct proposer_state *state, struct error *error)
+static int read_checkpoints(struct error *error)
 {
-    char path[STATE_PATH_MAX];
+    const char *path = PATH_OF("%s/checkpoints", process.folder);
 
-    snprintf(path, STATE_PATH_MAX, "%s/checkpoints", state->process->folder);
-    int code = directory_make(path, "DATA_DIR", error);
-    if (code != 0) {
-        return code;
+    if (directory_make(path, "DATA_DIR", error) != 0) {
+        return error->code;
     }
     DIR *folder = opendir(path);
     if (folder == NULL) {
         return fail(error, path, N_("cannot be read"), errno);
     }
     for (const struct dirent *entry = readdir(folder); entry != NULL; entry = readdir(folder)) {
-        read_checkpoint(state, entry->d_name);
+        read_checkpoint(entry->d_name);
     }
     closedir(folder);
     return 0;
@@ -117,70 +127,72 @@ static int read_checkpoints(struct proposer_state *state, struct error *error)
 
 static void on_work(uv_work_t *work)
 {
-    struct proposer_state *state = container_of(work, struct proposer_state, work);
-    char path[STATE_PATH_MAX];
+    char path[PATH_MAX];
 
-    name_checkpoint(state, state->checkpoint_number, path);
-    if (write_state(path, state->process->id, state->next_round, state->next_first, &state->error) == 0 &&
-        state->checkpoint_number > CHECKPOINTS_KEPT) {
-        name_checkpoint(state, state->checkpoint_number - CHECKPOINTS_KEPT, path);
-        unlink(path); /* it may be missing already */
+    (void)work;
+    if (write_state(checkpoint_path(path, checkpoint.number), checkpoint.state, &checkpoint.error) == 0 &&
+        checkpoint.number > CHECKPOINTS_KEPT) {
+        unlink(checkpoint_path(path, checkpoint.number - CHECKPOINTS_KEPT)); /* it may be missing already */
     }
 }
 
 static void on_written(uv_work_t *work, int status)
 {
-    struct proposer_state *state = container_of(work, struct proposer_state, work);
-
+    (void)work;
     (void)status; /* never cancelled */
-    state->writing = false;
-    if (state->error.code == ERROR_NONE) {
-        state->first = state->next_first;
+    checkpoint.writing = false;
+    if (checkpoint.error.code == ERROR_NONE) {
+        saved.first = checkpoint.state.first;
     } else {
-        log_say(&state->process->log, LOG_WARNING, "discard", "no checkpoint: %s", state->error.text);
+        log_say(&process.log, LOG_WARNING, "discard", "no checkpoint: %s", checkpoint.error.text);
     }
 }
 
-void proposer_state_checkpoint(struct proposer_state *state, uint64_t first)
+void proposer_state_checkpoint(uint64_t first)
 {
-    if (!state->writing && first > state->first) {
-        state->checkpoint_number++;
-        state->next_round = state->round;
-        state->next_first = first;
-        state->error.code = ERROR_NONE;
-        state->writing = uv_queue_work(&state->process->runtime.loop, &state->work, on_work, on_written) == 0;
+    if (!checkpoint.writing && first > saved.first) {
+        checkpoint.number++;
+        checkpoint.state = (struct proposer_state){saved.round, first};
+        checkpoint.error.code = ERROR_NONE;
+        checkpoint.writing = uv_queue_work(&process.runtime.loop, &checkpoint.work, on_work, on_written) == 0;
     }
 }
 
 /* ---- the state ---- */
 
-int proposer_state_open(struct proposer_state *state, struct paxos_process *process, struct error *error)
+static char state_path[PATH_MAX];
+
+static int read_round(struct error *error)
 {
-    *state = (struct proposer_state){.process = process, .first = 1};
-    snprintf(state->path, sizeof state->path, "%s/proposer_%" PRIu32 "_state.json", process->folder,
-             process->id);
-    if (read_checkpoints(state, error) != 0) {
-        return error->code;
+    path_format(state_path, "%s/proposer_%" PRIu32 "_state.json", process.folder, process.id);
+    if (access(state_path, F_OK) == 0 || errno != ENOENT) {
+        return read_state(state_path, false, &saved, error);
     }
-    if (access(state->path, F_OK) == 0 || errno != ENOENT) {
-        return read_state(state->path, process->id, &state->round, NULL, error);
+    if (checkpoint.number > 0) {
+        return error_set(error, ERROR_FILE,
+                         "%s is gone, and checkpoints say that there was one: a proposer that does not know "
+                         "which rounds it used must not use any",
+                         state_path);
     }
-    if (state->checkpoint_number > 0) {
-        return error_set(
-            error, ERROR_FILE,
-            "%s is gone, and checkpoints say that there was one: a proposer that does not know which "
-            "rounds it used must not use any",
-            state->path);
-    }
-    return proposer_state_save(state, 0, error); /* so that its loss can be detected */
+    return proposer_state_save(0, error); /* so that a loss of the file can be detected */
 }
 
-int proposer_state_save(struct proposer_state *state, uint64_t round, struct error *error)
+int proposer_state_restore(struct proposer *proposer, struct error *error)
 {
-    int code = write_state(state->path, state->process->id, round, 0, error);
+    if (read_checkpoints(error) != 0 || read_round(error) != 0) {
+        return error->code;
+    }
+    proposer_restore(proposer, &(struct paxos_record){RECORD_ROUND, {saved.round, process.id}});
+    proposer_resume(proposer, saved.first);
+    return 0;
+}
+
+int proposer_state_save(uint64_t round, struct error *error)
+{
+    int code = write_state(state_path, (struct proposer_state){.round = round}, error);
 
     if (code == 0) {
-        state->round = round;
+        saved.round = round;
     }
     return code;
 }

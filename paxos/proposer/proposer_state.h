@@ -9,32 +9,16 @@
 #ifndef ORDEM_PAXOS_PROPOSER_STATE_H
 #define ORDEM_PAXOS_PROPOSER_STATE_H
 
-#include "paxos/process/process.h"
+#include "common/error.h"
+#include "paxos/rules/proposer.h"
 
-#define STATE_PATH_MAX (PROCESS_PATH_MAX + 64)
-
-struct proposer_state {
-    struct paxos_process *process;
-    uint64_t round; /* the highest that may have been used; 0: none */
-    uint64_t first; /* all before this instance is decided; 1 if that is not known */
-
-    /* Private. */
-
-    char path[STATE_PATH_MAX];  /* of the state */
-    uint64_t checkpoint_number; /* of the last one */
-    bool writing;               /* the thread owns the following fields */
-    uv_work_t work;
-    uint64_t next_round, next_first;
-    struct error error;
-};
-
-/* Reads the files. ERROR_FILE. */
-int proposer_state_open(struct proposer_state *state, struct paxos_process *process, struct error *error);
+/* Reads the files, and restores a newly initialised proposer from them. ERROR_FILE. */
+int proposer_state_restore(struct proposer *proposer, struct error *error);
 
 /* Returns 0 once the round is on disk. After ERROR_FILE the old state remains. */
-int proposer_state_save(struct proposer_state *state, uint64_t round, struct error *error);
+int proposer_state_save(uint64_t round, struct error *error);
 
 /* Writes a checkpoint, unless one is being written or nothing has changed since the last one. */
-void proposer_state_checkpoint(struct proposer_state *state, uint64_t first);
+void proposer_state_checkpoint(uint64_t first);
 
 #endif

@@ -33,8 +33,7 @@ void acceptor_restore(struct acceptor *acceptor, const struct paxos_record *reco
     } else if (record->type == RECORD_FORGET) {
         kept_forget(&acceptor->accepted, record->instance);
     } else if (record->type == RECORD_MEMBERS) {
-        membership_release(acceptor->members);
-        acceptor->members = membership_keep(record->members);
+        acceptor->members = *record->members;
         acceptor->standing = STANDING_NAMED;
     } else if (record->type == RECORD_BEGUN) {
         acceptor->standing = STANDING_BEGUN;
@@ -44,7 +43,6 @@ void acceptor_restore(struct acceptor *acceptor, const struct paxos_record *reco
 void acceptor_free(struct acceptor *acceptor)
 {
     kept_free(&acceptor->accepted);
-    membership_release(acceptor->members);
 }
 
 /* ---- the member list ---- */
@@ -61,7 +59,7 @@ static void send_members(const struct acceptor *acceptor, enum paxos_type type,
         answer->number =
             acceptor->checkpoints[i] > answer->number ? acceptor->checkpoints[i] : answer->number;
     }
-    answer->members = membership_keep(acceptor->members);
+    answer->members = acceptor->members;
     paxos_send(out, TO_PROPOSERS, message->from, answer);
 }
 
@@ -69,15 +67,15 @@ static void send_members(const struct acceptor *acceptor, enum paxos_type type,
 static void receive_meet(struct acceptor *acceptor, const struct paxos_message *message,
                          struct paxos_actions *out)
 {
-    if (acceptor->members == NULL && membership_has(message->members, acceptor->id, acceptor->identity)) {
-        acceptor->members = membership_keep(message->members);
+    if (acceptor->members.count == 0 && membership_has(&message->members, acceptor->id, acceptor->identity)) {
+        acceptor->members = message->members;
         acceptor->standing = STANDING_NAMED;
-        paxos_record_members(out, acceptor->members);
+        paxos_record_members(out, &acceptor->members);
     }
     send_members(acceptor, PAXOS_MET, message, out);
 }
 
-/* A proposer names a list in its ballots only when all members keep it. */
+/* A proposer names a list in its ballots only after all members have stored that list. */
 static void begin_membership(struct acceptor *acceptor, struct paxos_actions *out)
 {
     if (acceptor->standing == STANDING_NAMED) {
@@ -86,17 +84,19 @@ static void begin_membership(struct acceptor *acceptor, struct paxos_actions *ou
     }
 }
 
-/* The number of members, with which learners check their own majority. */
+/* Returns the number of members, or 0 if it is unknown. Learners compare it with their own setting. */
 static uint64_t members_known(const struct acceptor *acceptor)
 {
-    return acceptor->standing == STANDING_BEGUN ? acceptor->members->count : 0;
+    return acceptor->standing == STANDING_BEGUN ? acceptor->members.count : 0;
 }
 
-/* An acceptor that the last change of members left out has the new list, is not in it, and must not vote. */
-static bool is_meant(const struct acceptor *acceptor, const struct paxos_message *message)
+/* True if the message names no list, or names this acceptor's list. An acceptor that a change of members has removed
+ * stores the new list, but is not in it, and must not vote. */
+static bool is_addressed(const struct acceptor *acceptor, const struct paxos_message *message)
 {
-    return message->membership == 0 || (membership_has(acceptor->members, acceptor->id, acceptor->identity) &&
-                                        acceptor->members->name == message->membership);
+    return message->membership == 0 ||
+           (membership_has(&acceptor->members, acceptor->id, acceptor->identity) &&
+            acceptor->members.name == message->membership);
 }
 
 /* ---- phase 1 and 2 ---- */
@@ -132,8 +132,8 @@ static void add_accepted(const struct acceptor *acceptor, uint64_t from, size_t 
 
 /* Phase 1b: "If an acceptor receives a prepare request with number n greater than that of any prepare request to which it
  * has already responded, then it responds to the request with a promise not to accept any more proposals numbered less
- * than n and with the highest-numbered proposal (if any) that it has accepted." Here for all instances from the first
- * one asked for. An equal n is allowed only in a request without a member list, such as one typed with curl. So if
+ * than n and with the highest-numbered proposal (if any) that it has accepted." Here the promise covers all instances from
+ * the requested one on. An equal n is allowed only in a request without a member list, such as one typed with curl. So if
  * two proposers share a number, or one has lost its disk, a ballot still gets only one majority. */
 static void receive_prepare(struct acceptor *acceptor, const struct paxos_message *message,
                             struct paxos_actions *out)
@@ -261,7 +261,7 @@ void acceptor_receive(struct acceptor *acceptor, const struct paxos_message *mes
         receive_meet(acceptor, message, out);
         return;
     }
-    if (!is_meant(acceptor, message)) {
+    if (!is_addressed(acceptor, message)) {
         send_members(acceptor, PAXOS_STRANGER, message, out);
         return;
     }

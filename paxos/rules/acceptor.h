@@ -7,13 +7,13 @@
 
 struct acceptor {
     uint32_t id;
-    uint32_t identity;          /* of its disk; not 0 */
-    enum standing standing;     /* the state of `members` */
-    struct membership *members; /* a counted reference, or NULL */
+    uint32_t identity;      /* a random number that identifies its disk; never 0 */
+    enum standing standing; /* the state of `members` */
+    struct membership members;
     unsigned learners;
-    uint64_t patience;      /* a learner more instances behind is not awaited */
-    size_t patience_bytes;  /* above this size, only the most advanced learner is awaited */
-    struct ballot promised; /* in all instances at once */
+    uint64_t patience; /* it forgets instances that a learner lacks once that learner is this far behind */
+    size_t patience_bytes;  /* above this size of `accepted`, it waits only for the most advanced learner */
+    struct ballot promised; /* one promise covers all instances */
     struct kept accepted;   /* per instance, the highest ballot that was accepted and its value */
     uint64_t checkpoints[PAXOS_MEMBERS_MAX + 1]; /* the last instance on each learner's disk */
 };
@@ -22,11 +22,11 @@ struct acceptor {
 #define ACCEPTOR_PATIENCE       65536
 #define ACCEPTOR_PATIENCE_BYTES (PAXOS_KEPT_BYTES / 2)
 
-/* `learners` is how many there are, at most PAXOS_MEMBERS_MAX. `standing` is STANDING_NEW, or STANDING_OLD. */
+/* `learners` is the number of learners, at most PAXOS_MEMBERS_MAX. */
 void acceptor_init(struct acceptor *acceptor, uint32_t id, unsigned learners, uint32_t identity,
                    enum standing standing);
 
-/* Replays a record. Call it for each, in order, after acceptor_init. */
+/* Replays a record. After acceptor_init, call it for each record, in order. */
 void acceptor_restore(struct acceptor *acceptor, const struct paxos_record *record);
 
 /* Handles a message. Ignores invalid ones, and types that acceptors do not use. */

@@ -1,6 +1,6 @@
 /* When is a write done?
  *
- * Rule: when every store that is not left out has committed it, after every one of them was ready (Gray 1978; Bernstein,
+ * Rule: when every live store has first prepared it, and then committed it (Gray 1978; Bernstein,
  * Hadzilacos and Goodman 1987, chapter 8, write-all-available). A store that does not answer in time is left out, and takes
  * part again when it has copied the writes that it missed.
  *
@@ -75,7 +75,7 @@ bool coordinator_answer(struct coordinator *coordinator, uint32_t store, uint64_
     return end_phase(coordinator, now_ms);
 }
 
-/* Leaves out the stores that missed the deadline, unless all did: the last copy is never given up. */
+/* Leaves out the stores that missed the deadline, unless all did: at least one store stays live. */
 bool coordinator_tick(struct coordinator *coordinator, uint64_t now_ms)
 {
     if (coordinator->phase == COORDINATOR_IDLE || now_ms < coordinator->deadline_ms ||

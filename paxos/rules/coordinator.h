@@ -19,8 +19,8 @@ struct coordinator {
     uint32_t answered; /* the set of stores that answered in this phase */
     uint64_t deadline_ms;
 
-    /* no batch starts before this time, so that a store can catch up */
-    uint64_t held_until_ms, held_at;
+    uint64_t held_until_ms; /* no batch starts before this time, so that a store can catch up */
+    uint64_t held_at;       /* `finished` at the start of that wait */
 };
 
 /* `finished` is the last write that the learner has applied. No store is live until it rejoins. Times are monotonic. */
@@ -28,7 +28,7 @@ void coordinator_init(struct coordinator *coordinator, unsigned stores, uint64_t
                       uint64_t timeout_ms);
 
 /* Starts a batch up to write `number`; the caller then sends prepare. Returns false if a batch is under way, there
- * is no new write, or a store is awaited. */
+ * is no new write, or coordinator_hold delays the batch. */
 bool coordinator_begin(struct coordinator *coordinator, uint64_t number, uint64_t now_ms);
 
 /* Returns the set of stores that must be sent the current phase's request, or be sent it again. */
@@ -43,7 +43,7 @@ bool coordinator_tick(struct coordinator *coordinator, uint64_t now_ms);
 /* Answers a store in doubt. If the write is not committed, its prepare and commit will be sent again. */
 bool coordinator_is_committed(const struct coordinator *coordinator, uint64_t number);
 
-/* Makes a store live that has all writes up to `synchronized`. Returns false if it lacks a write that is finished or
+/* Marks a store as live. It has all writes up to `synchronized`. Returns false if it lacks a write that is finished or
  * being committed. */
 bool coordinator_rejoin(struct coordinator *coordinator, uint32_t store, uint64_t synchronized);
 

@@ -4,55 +4,59 @@
 
 #include <stdlib.h>
 
-/* Returns the slot of instance forgotten + 1 + i. */
-static struct proposal *place_of(const struct kept *kept, size_t i)
+static struct proposal *slot_of(const struct kept *kept, uint64_t instance)
 {
-    return &kept->items[(kept->first + i) % kept->capacity];
+    return &kept->items[instance & (kept->capacity - 1)];
 }
 
 static size_t cost_of(const struct proposal *proposal)
 {
-    return proposal->ballot.round > 0 ? KEPT_OVERHEAD + value_bytes(proposal->value) +
-                                            (proposal->value != NULL ? proposal->value->count : 0)
-                                      : 0;
+    size_t commas = proposal->value != NULL ? proposal->value->count : 0;
+
+    return proposal->ballot.round > 0 ? KEPT_OVERHEAD + value_bytes(proposal->value) + commas : 0;
 }
 
 struct proposal *kept_find(const struct kept *kept, uint64_t instance)
 {
-    if (instance <= kept->forgotten || instance - kept->forgotten > kept->count) {
+    if (instance <= kept->forgotten || instance > kept_last(kept)) {
         return NULL;
     }
-    struct proposal *proposal = place_of(kept, (size_t)(instance - kept->forgotten - 1));
+    struct proposal *proposal = slot_of(kept, instance);
     return proposal->ballot.round > 0 ? proposal : NULL;
 }
 
 static void grow(struct kept *kept, size_t count)
 {
-    size_t capacity = 0;
-    struct proposal *items = memory_grow(NULL, &capacity, count, sizeof *items);
+    const struct kept old = *kept;
 
-    for (size_t i = 0; i < kept->count; i++) {
-        items[i] = *place_of(kept, i);
+    kept->items = memory_grow(NULL, &kept->capacity, count, sizeof *kept->items);
+    for (uint64_t i = old.forgotten + 1; i <= kept_last(&old); i++) {
+        *slot_of(kept, i) = *slot_of(&old, i);
     }
-    free(kept->items);
-    kept->items = items;
-    kept->first = 0;
-    kept->capacity = capacity;
+    free(old.items);
+}
+
+struct proposal *kept_reserve(struct kept *kept, uint64_t instance)
+{
+    if (instance <= kept->forgotten || instance - kept->forgotten > PAXOS_KEPT_MAX) {
+        return NULL;
+    }
+    if (instance - kept->forgotten > kept->capacity) {
+        grow(kept, (size_t)(instance - kept->forgotten));
+    }
+    for (; kept_last(kept) < instance; kept->count++) {
+        *slot_of(kept, kept_last(kept) + 1) = (struct proposal){0};
+    }
+    return slot_of(kept, instance);
 }
 
 bool kept_put(struct kept *kept, uint64_t instance, struct ballot ballot, struct value *value)
 {
-    if (instance <= kept->forgotten || instance - kept->forgotten > PAXOS_KEPT_MAX) {
+    struct proposal *proposal = kept_reserve(kept, instance);
+
+    if (proposal == NULL) {
         return false;
     }
-    size_t place = (size_t)(instance - kept->forgotten - 1);
-    if (place >= kept->capacity) {
-        grow(kept, place + 1);
-    }
-    for (; kept->count <= place; kept->count++) {
-        *place_of(kept, kept->count) = (struct proposal){0};
-    }
-    struct proposal *proposal = place_of(kept, place);
     struct proposal old = *proposal;
     *proposal = (struct proposal){instance, ballot, value_keep(value)};
     kept->bytes += cost_of(proposal) - cost_of(&old);
@@ -62,19 +66,12 @@ bool kept_put(struct kept *kept, uint64_t instance, struct ballot ballot, struct
 
 void kept_forget(struct kept *kept, uint64_t instance)
 {
-    if (instance <= kept->forgotten) {
-        return;
-    }
-    uint64_t gone = instance - kept->forgotten;
-    size_t drop = gone < kept->count ? (size_t)gone : kept->count;
-    for (size_t i = 0; i < drop; i++) {
-        const struct proposal *proposal = place_of(kept, i);
+    for (; kept->count > 0 && kept->forgotten < instance; kept->count--) {
+        const struct proposal *proposal = slot_of(kept, ++kept->forgotten);
         kept->bytes -= cost_of(proposal);
         value_release(proposal->value);
     }
-    kept->count -= drop;
-    kept->first = kept->count > 0 ? (kept->first + drop) % kept->capacity : 0;
-    kept->forgotten = instance;
+    kept->forgotten = instance > kept->forgotten ? instance : kept->forgotten;
 }
 
 uint64_t kept_last(const struct kept *kept)
@@ -84,9 +81,7 @@ uint64_t kept_last(const struct kept *kept)
 
 void kept_free(struct kept *kept)
 {
-    for (size_t i = 0; i < kept->count; i++) {
-        value_release(place_of(kept, i)->value);
-    }
+    kept_forget(kept, kept_last(kept));
     free(kept->items);
     *kept = (struct kept){0};
 }

@@ -10,109 +10,43 @@
  * To break it: in count_accepted, keep the first value, and count acceptors whatever `order` is. */
 #include "paxos/rules/learner.h"
 
-#include "common/memory.h"
-
-#include <stdlib.h>
-
-#define PATIENCE       8  /* ticks of asking acceptors, before the leader is asked */
-#define BACKUP_TICKS   4  /* ticks of asking other learners for a snapshot, before stores are asked */
-#define STRANDED_TICKS 10 /* ticks of asking both in vain, before the learner reports it */
-#define TALLIES_MIN    64
+#define PATIENCE     8 /* ticks of asking acceptors, before the leader is asked */
+#define BACKUP_TICKS 4 /* ticks of asking other learners for a snapshot, before stores are asked */
+#define STRANDED_TICKS                                                                                       \
+    10 /* ticks of asking for a snapshot in vain, before the learner reports that it is stranded */
 
 void learner_init(struct learner *learner, uint32_t id, unsigned acceptors)
 {
     *learner = (struct learner){.id = id, .acceptors = acceptors};
 }
 
-/* ---- the ring of tallies ---- */
-
-static struct tally *tally_at(const struct learner *learner, uint64_t instance)
-{
-    return &learner->tallies[instance & (learner->capacity - 1)];
-}
-
-/* Advances `applied` by `count` instances, and drops their tallies. */
-static void drop_tallies(struct learner *learner, uint64_t count)
-{
-    for (uint64_t i = 1; i <= count && i <= learner->count; i++) {
-        struct tally *tally = tally_at(learner, learner->applied + i);
-        learner->held -= value_bytes(tally->value);
-        value_release(tally->value);
-        *tally = (struct tally){0};
-    }
-    learner->count -= count < learner->count ? (size_t)count : learner->count;
-    learner->applied += count;
-}
-
-static void grow_tallies(struct learner *learner, size_t count)
-{
-    struct learner old = *learner;
-
-    while (learner->capacity < count) {
-        learner->capacity = learner->capacity == 0 ? TALLIES_MIN : 2 * learner->capacity;
-    }
-    if (learner->capacity > old.capacity) {
-        learner->tallies = memory_new_zeroed(learner->capacity, sizeof *learner->tallies);
-        for (uint64_t i = 1; i <= old.count; i++) {
-            *tally_at(learner, old.applied + i) = *tally_at(&old, old.applied + i);
-        }
-        free(old.tallies);
-    }
-}
-
 void learner_free(struct learner *learner)
 {
-    drop_tallies(learner, learner->count);
-    free(learner->tallies);
+    kept_free(&learner->tallies);
     sessions_free(&learner->sessions);
 }
 
 /* ---- deciding ---- */
 
-/* Returns NULL if the instance is applied or too far ahead. */
-static struct tally *find_tally(struct learner *learner, uint64_t instance)
-{
-    if (instance <= learner->applied || instance - learner->applied > PAXOS_KEPT_MAX) {
-        return NULL;
-    }
-    size_t ahead = (size_t)(instance - learner->applied);
-    grow_tallies(learner, ahead);
-    learner->count = ahead > learner->count ? ahead : learner->count;
-    return tally_at(learner, instance);
-}
-
-const struct tally *learner_tally(const struct learner *learner, uint64_t instance)
-{
-    if (instance <= learner->applied || instance - learner->applied > learner->count) {
-        return NULL;
-    }
-    const struct tally *tally = tally_at(learner, instance);
-    return tally->accepted != 0 ? tally : NULL;
-}
-
 /* Bounds memory. A dropped value stays at the acceptors, and is fetched later. */
 static bool has_room(const struct learner *learner, const struct proposal *proposal)
 {
     return proposal->instance <= learner->applied + PAXOS_FETCH_MAX ||
-           learner->held + value_bytes(proposal->value) <= PAXOS_KEPT_BYTES;
+           learner->tallies.bytes + value_bytes(proposal->value) <= PAXOS_KEPT_BYTES;
 }
 
 /* Section 2.1: a majority within one ballot. Votes of lower ballots are dropped: if they chose a value, the higher
  * ballot has the same value (P2b). */
 static void count_accepted(struct learner *learner, uint32_t acceptor, const struct proposal *proposal)
 {
-    struct tally *tally = find_tally(learner, proposal->instance);
+    struct proposal *tally = kept_reserve(&learner->tallies, proposal->instance);
 
     if (tally == NULL || !ballot_is_valid(proposal->ballot) || !has_room(learner, proposal)) {
         return;
     }
     int order = ballot_compare(proposal->ballot, tally->ballot);
     if (order > 0 && members_count(tally->accepted) < members_majority(learner->acceptors)) {
-        struct value *old = tally->value;
-        learner->held += value_bytes(proposal->value);
-        learner->held -= value_bytes(old);
-        *tally = (struct tally){.ballot = proposal->ballot, .value = value_keep(proposal->value)};
-        value_release(old);
+        kept_put(&learner->tallies, proposal->instance, proposal->ballot, proposal->value);
         order = 0;
     }
     if (order == 0) {
@@ -135,16 +69,15 @@ static void apply_value(struct learner *learner, uint64_t instance, struct value
     }
 }
 
-/* Without gaps: an instance that is decided waits for those before it. */
+/* Leaves no gaps: a decided instance waits until all earlier ones are applied. */
 static void apply_decided(struct learner *learner, struct paxos_actions *out)
 {
-    while (learner->count > 0) {
-        const struct tally *tally = tally_at(learner, learner->applied + 1);
-        if (members_count(tally->accepted) < members_majority(learner->acceptors)) {
-            return;
-        }
-        apply_value(learner, learner->applied + 1, tally->value, out);
-        drop_tallies(learner, 1);
+    const struct proposal *tally;
+
+    while ((tally = kept_find(&learner->tallies, learner->applied + 1)) != NULL &&
+           members_count(tally->accepted) >= members_majority(learner->acceptors)) {
+        apply_value(learner, tally->instance, tally->value, out);
+        kept_forget(&learner->tallies, ++learner->applied);
     }
 }
 
@@ -187,7 +120,7 @@ static void fetch(const struct learner *learner, enum paxos_to to, struct paxos_
 }
 
 /* Allows the acceptors to forget. They keep the instances after the stores' backup, so that backup and acceptors together
- * can replace the disks of all learners. Stores that stay away are not awaited: the acceptors would fill up. */
+ * can replace the disks of all learners. The wait for a backup is limited, or the acceptors would fill up. */
 static void announce_checkpoint(const struct learner *learner, struct paxos_actions *out)
 {
     bool waits = learner->backup < learner->checkpoint && learner->backup_ticks < learner->backup_patience;
@@ -201,7 +134,7 @@ static void announce_checkpoint(const struct learner *learner, struct paxos_acti
 
 void learner_tick(struct learner *learner, struct paxos_actions *out)
 {
-    bool behind = learner->count > 0 || learner->decided_below > learner->applied + 1;
+    bool behind = learner->tallies.count > 0 || learner->decided_below > learner->applied + 1;
     bool moved = learner->applied != learner->applied_at_tick;
 
     learner->applied_at_tick = learner->applied;
@@ -251,7 +184,8 @@ bool learner_install(struct learner *learner, uint64_t instance, const struct se
     if (instance <= learner->applied || instance > PAXOS_INSTANCE_MAX) {
         return false;
     }
-    drop_tallies(learner, instance - learner->applied);
+    kept_forget(&learner->tallies, instance);
+    learner->applied = instance;
     learner->checkpoint = instance;
     sessions_copy(&learner->sessions, sessions);
     return true;

@@ -5,14 +5,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define PAXOS_MEMBERS_MAX  31    /* of one role: a set of them is the bits of a uint32_t */
+#define PAXOS_MEMBERS_MAX  31    /* members of one role, so that a set of them fits into a uint32_t */
 #define PAXOS_BATCH        256   /* commands in one instance */
 #define PAXOS_QUEUE_MAX    65536 /* commands that wait at a leader */
 #define PAXOS_QUEUE_BYTES  (64 * 1024 * 1024)
-#define PAXOS_COMMAND_MAX  (256 * 1024)       /* bytes of a command */
-#define PAXOS_BATCH_BYTES  (256 * 1024)       /* of a batch, and of an Accept beyond its first instance */
-#define PAXOS_KEPT_MAX     1048576            /* instances that an acceptor or a learner holds at a time */
-#define PAXOS_KEPT_BYTES   (48 * 1024 * 1024) /* their total size: all must fit into one Promise */
+#define PAXOS_COMMAND_MAX  (256 * 1024) /* bytes of a command */
+#define PAXOS_BATCH_BYTES  (256 * 1024) /* bytes of a batch; an Accept of this size gets no more instances */
+#define PAXOS_KEPT_MAX     1048576      /* instances that an acceptor or a learner holds at a time */
+#define PAXOS_KEPT_BYTES   (48 * 1024 * 1024) /* bytes of those instances: all must fit into one Promise */
 #define PAXOS_FETCH_MAX    256                /* instances in one answer to a fetch */
 #define PAXOS_INSTANCE_MAX (UINT64_C(1) << 53)
 

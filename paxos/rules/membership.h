@@ -9,12 +9,11 @@
 
 #include "paxos/rules/limits.h"
 
-/* Immutable and reference-counted. */
+/* A zeroed list is empty, and stands for "no list". */
 struct membership {
-    unsigned references;
     uint64_t name;       /* a hash of the other fields, sent in place of the list */
-    uint32_t generation; /* 1 for the first list of a cluster; one more each time that its members change */
-    uint32_t count;      /* from 1 to PAXOS_MEMBERS_MAX */
+    uint32_t generation; /* 1 for the first list of a cluster; each change of members adds 1 */
+    uint32_t count;      /* at most PAXOS_MEMBERS_MAX */
     uint32_t identities[PAXOS_MEMBERS_MAX]; /* acceptor i is at i - 1; never 0 */
 };
 
@@ -27,12 +26,8 @@ enum standing {
     STANDINGS,
 };
 
-/* The caller holds the one reference. */
-struct membership *membership_create(uint32_t generation, const uint32_t *identities, uint32_t count);
+struct membership membership_of(uint32_t generation, const uint32_t *identities, uint32_t count);
 
-/* These accept NULL. */
-struct membership *membership_keep(struct membership *members);
-void membership_release(struct membership *members);
 bool membership_equal(const struct membership *a, const struct membership *b);
 
 /* True if the list has this identity as acceptor `number`. */

@@ -109,7 +109,6 @@ void paxos_message_release(struct paxos_message *message)
     for (size_t i = 0; i < message->count; i++) {
         value_release(message->proposals[i].value);
     }
-    membership_release(message->members);
     free(message->proposals);
     free(message);
 }

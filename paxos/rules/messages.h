@@ -8,12 +8,12 @@
  *   NACK       acceptor → proposer    the ballot that it has promised, which is higher
  *   CONFIRM    proposer → acceptors   ballot, number of the round: checks that the ballot is still the highest
  *   CONFIRMED  acceptor → proposer    the same ballot and number
- *   HEARTBEAT  leader → proposers and learners     ballot, first instance that it does not know to be decided
+ *   HEARTBEAT  leader → proposers and learners     ballot, first instance that is not known to be decided
  *   FETCH      learner → acceptors, proposers      first instance that it misses
- *   CHECKPOINT learner → acceptors    all up to this instance is on its disk, applied
+ *   CHECKPOINT learner → acceptors    last instance whose result is on its disk
  *   MEET       proposer → acceptors   asks for the identity, or proposes a member list
  *   MET        acceptor → proposer    its identity, its members, the last instance that it knows of
- *   STRANGER   acceptor → proposer    the same, as refusal: the request was meant for other members
+ *   STRANGER   acceptor → proposer    as MET, but refuses a request that names another member list
  *
  * A proposer's messages name their member list, and messages to learners carry its size. Any acceptor handles a
  * message without a name (from curl, or from a version without lists).
@@ -39,7 +39,7 @@
  * section 2.2: proposers choose their numbers from disjoint sets). A proposer records its round before it uses it,
  * and so never owns the same ballot twice. */
 struct ballot {
-    uint64_t round;    /* from 1; 0 is below all: no ballot */
+    uint64_t round;    /* from 1; round 0 means "no ballot", and is lower than all ballots */
     uint32_t proposer; /* from 1 */
 };
 
@@ -71,7 +71,7 @@ struct value {
 /* Copies `count` commands, at least one. The caller holds one reference. */
 struct value *value_create(const struct client_command *commands, size_t count);
 
-/* These accept NULL. */
+/* Both accept NULL. */
 struct value *value_keep(struct value *value);
 void value_release(struct value *value);
 
@@ -101,6 +101,7 @@ struct proposal {
     uint64_t instance; /* from 1 */
     struct ballot ballot;
     struct value *value; /* a counted reference; NULL is a no-op */
+    uint32_t accepted;   /* at a leader or a learner: the set of acceptors that have accepted it */
 };
 
 struct paxos_message {
@@ -108,13 +109,13 @@ struct paxos_message {
     enum paxos_type type;
     uint32_t from; /* the sender's number in its role, from 1 */
     struct ballot ballot;
-    uint64_t instance; /* the first one meant, or the last one forgotten */
+    uint64_t instance; /* its meaning depends on the type: see the table above */
     /* CONFIRM: its round. PROMISE: the first instance. ACCEPTED: the number of members, or 0. MET: the highest checkpoint. */
     uint64_t number;
-    uint64_t membership;        /* the name of the member list, or 0 */
-    struct membership *members; /* MEET, MET, STRANGER: a counted reference, or NULL */
-    uint32_t identity;          /* MET, STRANGER: the sender's; 0 from a version without lists */
-    enum standing standing;     /* likewise */
+    uint64_t membership;       /* the name of the member list, or 0 */
+    struct membership members; /* MEET, MET, STRANGER: the list itself; it may be empty */
+    uint32_t identity;         /* MET, STRANGER: the sender's identity; 0 from a version without lists */
+    enum standing standing;    /* MET, STRANGER: the state of the sender's list */
     struct proposal *proposals;
     size_t count, capacity;
 };

@@ -17,17 +17,18 @@ void paxos_record(struct paxos_actions *actions, enum paxos_record_type type, st
                                             .record = {type, ballot, instance, value_keep(value), NULL}});
 }
 
-void paxos_record_members(struct paxos_actions *actions, struct membership *members)
+void paxos_record_members(struct paxos_actions *actions, const struct membership *members)
 {
-    paxos_actions_add(actions, (struct paxos_action){.type = PAXOS_RECORD,
-                                                     .record = {.type = RECORD_MEMBERS,
-                                                                .members = membership_keep(members)}});
+    struct paxos_record record = {RECORD_MEMBERS, .members = memory_new(sizeof *members)};
+
+    *record.members = *members;
+    paxos_actions_add(actions, (struct paxos_action){.type = PAXOS_RECORD, .record = record});
 }
 
 void paxos_record_release(const struct paxos_record *record)
 {
     value_release(record->value);
-    membership_release(record->members);
+    free(record->members);
 }
 
 void paxos_send(struct paxos_actions *actions, enum paxos_to to, uint32_t number,

@@ -9,17 +9,17 @@
 #include "paxos/rules/messages.h"
 
 enum paxos_action_type {
-    PAXOS_RECORD,      /* `record` */
-    PAXOS_SEND,        /* `message` to `to`, all of them or the one `number` */
+    PAXOS_RECORD,      /* write `record` to disk */
+    PAXOS_SEND,        /* send `message` to member `number` of role `to`, or to all its members */
     PAXOS_APPLY,       /* apply `command` of `value`, decided in `instance` */
-    PAXOS_REPEATED,    /* the same, but it was applied before: only answer the client again */
+    PAXOS_REPEATED,    /* `command` of `value` was applied before: only answer the client again */
     PAXOS_READ,        /* a learner that has applied `instance` may answer read `token` */
     PAXOS_DECIDED,     /* `value` is decided in `instance`: answer its clients */
     PAXOS_UNKNOWN,     /* `value` may or may not be decided; the next leader finds out */
     PAXOS_REFUSE,      /* command (client, token) was not proposed; `number` is the leader, or 0 */
-    PAXOS_REFUSE_READ, /* the same for read `token` */
+    PAXOS_REFUSE_READ, /* read `token` is refused; `number` is the leader, or 0 */
     PAXOS_LEAD,        /* this proposer now leads in `ballot` */
-    PAXOS_STEP_DOWN,   /* it no longer leads */
+    PAXOS_STEP_DOWN,   /* this proposer no longer leads */
     PAXOS_SNAPSHOT,    /* offer learner `number` a snapshot */
 };
 
@@ -40,13 +40,13 @@ struct paxos_record {
     struct ballot ballot;
     uint64_t instance;
     struct value *value;        /* a counted reference, or NULL */
-    struct membership *members; /* likewise */
+    struct membership *members; /* owned, or NULL */
 };
 
 struct paxos_action {
     enum paxos_action_type type;
     enum paxos_to to;
-    uint32_t number; /* of a member; 0 is all or none */
+    uint32_t number; /* a member's number, or 0 */
     uint64_t instance, client, token;
     struct ballot ballot;
     size_t command;
@@ -55,7 +55,7 @@ struct paxos_action {
     struct value *value;
 };
 
-/* Zeroed to start with; reused from event to event, so that it stops allocating. */
+/* Initialise with zeros. Reuse the list for each event, so that it stops allocating. */
 struct paxos_actions {
     struct paxos_action *items;
     size_t count, capacity;
@@ -64,12 +64,12 @@ struct paxos_actions {
 /* Takes over the references in the action. */
 void paxos_actions_add(struct paxos_actions *actions, struct paxos_action action);
 
-/* These add their own references; the caller keeps its own. */
+/* Both append a PAXOS_RECORD. The caller keeps its value or its list. */
 void paxos_record(struct paxos_actions *actions, enum paxos_record_type type, struct ballot ballot,
                   uint64_t instance, struct value *value);
-void paxos_record_members(struct paxos_actions *actions, struct membership *members);
+void paxos_record_members(struct paxos_actions *actions, const struct membership *members);
 
-/* Gives up a record's references. */
+/* Releases a record's value, and frees its list. */
 void paxos_record_release(const struct paxos_record *record);
 
 /* Takes over the caller's reference to the message. `number` 0 sends to all. */

@@ -1,6 +1,6 @@
 /* Which proposer leads?
  *
- * Rule: the one that a majority of acceptors has promised to accept nothing below its ballot. The promise holds
+ * Rule: a proposer leads once a majority of acceptors has promised to accept nothing below its ballot. The promise holds
  * for every instance that follows, so phase 1 is done once for all of them (Lamport 2001, section 3: the leader "executes
  * phase 1 for infinitely many instances"; van Renesse and Altinbuken 2015, section 3: scouts).
  *
@@ -15,7 +15,7 @@
 #include <stdlib.h>
 
 #define DUELS_MAX       4 /* lost duels lengthen the wait up to eight times */
-#define REPAIR_TIMEOUTS 8 /* between two elections caused by a learner's fetch */
+#define REPAIR_TIMEOUTS 8 /* time-outs between two elections that a learner's fetch causes */
 
 void proposer_init(struct proposer *proposer, const struct proposer_options *options)
 {
@@ -38,18 +38,10 @@ void proposer_resume(struct proposer *proposer, uint64_t first)
 
 void proposer_free(struct proposer *proposer)
 {
-    for (uint64_t i = proposer->first; i < proposer->next; i++) {
-        value_release(proposer_slot(proposer, i)->value);
-    }
-    for (size_t i = proposer->queue_first; i < proposer->queue_count; i++) {
-        free((char *)proposer->queue[i].bytes);
-    }
-    free(proposer->slots);
-    free(proposer->queue);
+    leader_free(proposer);
     free(proposer->reads);
     kept_free(&proposer->found);
     meet_free(proposer);
-    membership_release(proposer->members);
 }
 
 /* Waits one to two time-outs, so that followers do not all start an election at once. Two proposers that reach the
@@ -95,7 +87,7 @@ static uint64_t highest_round(const struct proposer *proposer)
 }
 
 /* Phase 1a: "A proposer selects a proposal number n and sends a prepare request with number n to a majority of acceptors."
- * To all of them: the first majority to answer will do. */
+ * This proposer sends it to all acceptors, and uses the first majority that answers. */
 void proposer_prepare(struct proposer *proposer, uint64_t draw, struct paxos_actions *out)
 {
     uint64_t seen = highest_round(proposer);
@@ -119,8 +111,8 @@ void proposer_prepare(struct proposer *proposer, uint64_t draw, struct paxos_act
 }
 
 /* P2c: if the value is to be v, then either no acceptor of some majority has accepted below n, "or v is the value of the
- * highest-numbered proposal among all proposals numbered less than n accepted by the acceptors" of that majority. Kept
- * here per instance. Forgotten instances are decided, and are not proposed again. */
+ * highest-numbered proposal among all proposals numbered less than n accepted by the acceptors" of that majority. `found`
+ * holds that proposal for each instance. Forgotten instances are decided, and are not proposed again. */
 static void note_promise(struct proposer *proposer, const struct paxos_message *message)
 {
     kept_forget(&proposer->found, message->instance);
@@ -155,7 +147,7 @@ static void receive_promise(struct proposer *proposer, const struct paxos_messag
     }
 }
 
-/* The leader is alive, and all instances before the one that it names are decided. */
+/* A heartbeat shows that the leader is alive, and that all instances before its `instance` are decided. */
 static void receive_heartbeat(struct proposer *proposer, const struct paxos_message *message, uint64_t draw)
 {
     if (proposer->phase == PROPOSER_FOLLOWS && ballot_compare(message->ballot, proposer->highest) == 0) {

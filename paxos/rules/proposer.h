@@ -11,73 +11,73 @@ enum proposer_phase { PROPOSER_FOLLOWS, PROPOSER_PREPARES, PROPOSER_LEADS };
 /* The reason why the acceptors cannot decide together (proposer_meet.c). */
 enum obstacle {
     OBSTACLE_NONE,
-    OBSTACLE_SILENT, /* no majority answers; in a new cluster, not all do */
+    OBSTACLE_SILENT, /* no majority answers, or an acceptor of a new cluster is silent */
     OBSTACLE_OTHERS, /* an acceptor has a different member list */
-    OBSTACLE_EMPTY,  /* some have a history, and others new disks */
+    OBSTACLE_EMPTY,  /* some acceptors have a history, and others have new disks */
     OBSTACLE_LOST,   /* all disks are empty, but decisions are known */
 };
 
 struct proposer_options {
     uint32_t id;
     unsigned acceptors;
-    unsigned window, batch; /* `batch` at most PAXOS_BATCH */
-    unsigned heartbeat_ms;  /* the interval of heartbeats and retransmissions */
-    unsigned timeout_ms;    /* a proposer tries to lead after one to two of these without a leader */
+    unsigned window,
+        batch; /* the limits: instances under way, and commands in one instance (at most PAXOS_BATCH) */
+    unsigned heartbeat_ms; /* the interval of heartbeats and retransmissions */
+    unsigned timeout_ms;   /* after one to two times this long without a leader, a proposer tries to lead */
 };
 
-/* An instance under way. */
-struct slot {
-    struct value *value; /* NULL also once it is decided */
-    uint32_t accepted;   /* the set of acceptors that accepted it in the leader's ballot */
-    bool decided;
+/* A command that waits for an instance. */
+struct queued_command {
+    struct client_command command;
+    struct queued_command *prev, *next;
+    char bytes[];
 };
 
 struct pending_read {
-    uint64_t token, instance; /* it must see all up to this instance */
-    uint64_t round;           /* the CONFIRM round that releases it; 0: the next one */
+    uint64_t token;
+    uint64_t instance; /* the read must see all instances up to this one */
 };
 
 struct proposer {
     struct proposer_options options;
     enum proposer_phase phase;
-    uint64_t round;        /* the highest that it has used: on its disk before it is used */
-    struct ballot ballot;  /* its own, when it prepares or leads */
-    struct ballot highest; /* the highest seen; its owner is the presumed leader */
-    bool leader_in_sight;
+    uint64_t round;        /* the highest round that it has used; a round is on disk before it is used */
+    struct ballot ballot;  /* its own ballot, while it prepares or leads */
+    struct ballot highest; /* the highest ballot seen; its owner is the presumed leader */
+    bool leader_in_sight;  /* the owner of `highest` is known to lead */
+    unsigned duels;        /* ballots lost in a row without a heartbeat of a leader */
 
     /* phase 0: checking the member list */
-    bool meets;                                           /* waits for MET, and then starts phase 1 */
-    bool named;                                           /* the last MEET proposed a list */
-    struct paxos_message *answers[PAXOS_MEMBERS_MAX + 1]; /* the last of each acceptor; counted references */
-    enum obstacle obstacle;                               /* why phase 1 cannot start */
-    struct membership *members; /* of this ballot, a counted reference; NULL: any acceptor counts */
-
-    unsigned duels; /* ballots lost in a row without hearing a leader */
+    bool meets;         /* waits for MET, and then starts phase 1 */
+    bool proposed_list; /* the last MEET proposed a list */
+    struct paxos_message
+        *answers[PAXOS_MEMBERS_MAX + 1]; /* each acceptor's last MET, as a counted reference */
+    enum obstacle obstacle;              /* why phase 1 cannot start */
+    struct membership members; /* the list that this ballot names; if it is empty, any acceptor counts */
 
     /* phase 1 */
-    uint32_t promises;
-    struct kept found;   /* from promises: per instance, the highest ballot and its value */
-    bool first_is_known; /* an acceptor has heard of the instance before `first` */
+    uint32_t promises;   /* the set of acceptors that have promised */
+    struct kept found;   /* for each instance, the highest ballot that a promise reported, and its value */
+    bool first_is_known; /* an acceptor knows the instance before `first` */
 
     /* phase 2 */
-    uint64_t first, next; /* all before `first` is decided; `next` is free */
-    uint64_t resumed;     /* `first` as read from disk */
-    struct slot *slots;   /* instance `first` is at index slots_gone */
-    size_t slots_gone, slots_capacity;
-    uint64_t sent_before;  /* instances below it were sent before the last heartbeat */
-    uint64_t repair_at_ms; /* a learner's fetch is ignored before this time */
-    /* Commands that wait for an instance, from queue_first on. Their bytes are owned. */
-    struct client_command *queue;
-    size_t queue_first, queue_count, queue_capacity;
-    size_t queue_bytes;
+    uint64_t first;               /* all instances before this one are decided */
+    uint64_t next;                /* the first unused instance */
+    uint64_t resumed;             /* `first` as read from disk */
+    struct kept slots;            /* the leader's proposals from `first` on, with their votes */
+    uint64_t sent_before;         /* instances below it were sent before the last heartbeat */
+    uint64_t repair_at_ms;        /* a learner's fetch is ignored before this time */
+    struct queued_command *queue; /* a utlist, oldest first; owned */
+    size_t queue_count, queue_bytes;
 
     /* reads */
-    struct pending_read *reads;
+    struct pending_read *reads; /* oldest first */
     size_t reads_count, reads_capacity;
-    uint64_t confirm_round; /* 0: none is under way */
-    uint64_t confirmed_ms;  /* when a majority last said that this one leads */
-    uint64_t confirm_last;
-    uint32_t confirms;
+    bool confirming;        /* a CONFIRM round is under way */
+    uint64_t confirm_round; /* the number of the latest round */
+    size_t confirm_reads;   /* that round releases this many of the oldest reads */
+    uint32_t confirms;      /* the set of acceptors that have confirmed it */
+    uint64_t confirmed_ms;  /* when a majority last confirmed that this proposer leads */
 
     /* The clock may jump, so now_ms advances by at most one time-out for each tick. */
     uint64_t clock_ms, now_ms, deadline_ms, heartbeat_at_ms;
@@ -88,7 +88,7 @@ void proposer_init(struct proposer *proposer, const struct proposer_options *opt
 void proposer_restore(struct proposer *proposer, const struct paxos_record *record);
 void proposer_free(struct proposer *proposer);
 
-/* After proposer_init: all instances before `first` are known to be decided. */
+/* Call it after proposer_init if all instances before `first` are known to be decided. */
 void proposer_resume(struct proposer *proposer, uint64_t first);
 
 /* Copies a command into the queue for proposer_propose. Refuses it if this proposer does not lead or the queue is
@@ -115,11 +115,5 @@ void proposer_expire(struct proposer *proposer);
 
 /* Returns the answer of an acceptor with a different member list, or NULL. */
 const struct paxos_message *proposer_find_other(const struct proposer *proposer);
-
-/* The slot of an instance that is under way. */
-static inline struct slot *proposer_slot(const struct proposer *proposer, uint64_t instance)
-{
-    return &proposer->slots[proposer->slots_gone + (size_t)(instance - proposer->first)];
-}
 
 #endif

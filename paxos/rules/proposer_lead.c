@@ -5,7 +5,7 @@
  *
  * Guarantees: once a majority has accepted a value in one ballot, every later leader proposes that value. Many instances
  * may be under way, and one holds many commands. Does not guarantee: that a command is decided only once (a client may ask
- * two leaders; the learner counts it once), nor that its proposals are decided at all.
+ * two leaders; learners apply it once), nor that its proposals are decided at all.
  *
  * To break it: give add_slot NULL instead of the value that leader_begin found. */
 #include "paxos/rules/proposer_parts.h"
@@ -14,6 +14,14 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
+
+/* A value is chosen when a majority of acceptors has accepted it in the same ballot (section 2.1). The votes are a set,
+ * because an answer may come twice. */
+static bool is_decided(const struct proposer *proposer, const struct proposal *slot)
+{
+    return members_count(slot->accepted) >= members_majority(proposer->options.acceptors);
+}
 
 /* ---- sending ---- */
 
@@ -33,13 +41,13 @@ static void send_slots(const struct proposer *proposer, uint64_t from, uint64_t 
     size_t bytes = 0;
 
     for (uint64_t i = from; i < to; i++) {
-        const struct slot *slot = proposer_slot(proposer, i);
+        const struct proposal *slot = kept_find(&proposer->slots, i);
         if (accept->count == PAXOS_FETCH_MAX || bytes > PAXOS_BATCH_BYTES) {
             send_accept(accept, out);
             accept = meet_create(proposer, PAXOS_ACCEPT, 0);
             bytes = 0;
         }
-        if (!slot->decided) {
+        if (!is_decided(proposer, slot)) {
             paxos_message_add(accept, i, proposer->ballot, slot->value);
             bytes += value_bytes(slot->value);
         }
@@ -50,12 +58,8 @@ static void send_slots(const struct proposer *proposer, uint64_t from, uint64_t 
 /* Takes over the reference to the value. */
 static void add_slot(struct proposer *proposer, struct value *value)
 {
-    size_t place = proposer->slots_gone + (size_t)(proposer->next - proposer->first);
-
-    proposer->slots =
-        memory_grow(proposer->slots, &proposer->slots_capacity, place + 1, sizeof *proposer->slots);
-    proposer->slots[place] = (struct slot){.value = value};
-    proposer->next++;
+    kept_put(&proposer->slots, proposer->next++, proposer->ballot, value);
+    value_release(value);
 }
 
 /* Sends a heartbeat, retransmits instances that were already open at the last one, and asks the acceptors to confirm
@@ -73,8 +77,8 @@ void leader_beat(struct proposer *proposer, struct paxos_actions *out)
     }
     proposer->sent_before = proposer->next;
     reads_ask(proposer, out);
-    if (proposer->members == NULL) {
-        meet_ask(proposer, NULL, out);
+    if (proposer->members.count == 0) {
+        meet_ask(proposer, &proposer->members, out);
     }
 }
 
@@ -87,6 +91,7 @@ void leader_begin(struct proposer *proposer, struct paxos_actions *out)
     proposer->phase = PROPOSER_LEADS;
     proposer->leader_in_sight = true;
     proposer->confirmed_ms = proposer->now_ms;
+    proposer->slots.forgotten = proposer->found.forgotten;
     proposer->first = proposer->found.forgotten + 1;
     proposer->next = proposer->first;
     for (uint64_t i = proposer->first; i <= kept_last(&proposer->found); i++) {
@@ -99,35 +104,47 @@ void leader_begin(struct proposer *proposer, struct paxos_actions *out)
     leader_beat(proposer, out);
 }
 
-/* Proposals under way may or may not be decided: the next leader finds out. */
-static void give_up_slots(struct proposer *proposer, struct paxos_actions *out)
+static void drop_first_command(struct proposer *proposer)
 {
-    for (uint64_t i = proposer->first; i < proposer->next; i++) {
-        const struct slot *slot = proposer_slot(proposer, i);
-        if (!slot->decided) {
-            paxos_actions_add(out, (struct paxos_action){.type = PAXOS_UNKNOWN,
-                                                         .instance = i,
-                                                         .value = slot->value});
-        }
-    }
-    proposer->next = proposer->first;
-    proposer->slots_gone = 0;
+    struct queued_command *first = proposer->queue;
+
+    DL_DELETE(proposer->queue, first);
+    proposer->queue_count--;
+    proposer->queue_bytes -= first->command.length;
+    free(first);
 }
 
-/* Queued commands were never proposed, and are refused. */
+void leader_free(struct proposer *proposer)
+{
+    kept_free(&proposer->slots);
+    while (proposer->queue != NULL) {
+        drop_first_command(proposer);
+    }
+}
+
+static void refuse(const struct client_command *command, uint32_t leader, struct paxos_actions *out)
+{
+    paxos_actions_add(out, (struct paxos_action){PAXOS_REFUSE, .number = leader, .client = command->client,
+                                                 .token = command->timestamp});
+}
+
+/* Proposals under way may or may not be decided: the next leader finds out. Queued commands were never proposed, and
+ * are refused. */
 void leader_end(struct proposer *proposer, struct paxos_actions *out)
 {
-    give_up_slots(proposer, out);
-    for (size_t i = proposer->queue_first; i < proposer->queue_count; i++) {
-        paxos_actions_add(out, (struct paxos_action){.type = PAXOS_REFUSE,
-                                                     .client = proposer->queue[i].client,
-                                                     .token = proposer->queue[i].timestamp});
-        free((char *)proposer->queue[i].bytes);
+    for (uint64_t i = proposer->first; i < proposer->next; i++) {
+        const struct proposal *slot = kept_find(&proposer->slots, i);
+        if (!is_decided(proposer, slot)) {
+            paxos_actions_add(out, (struct paxos_action){PAXOS_UNKNOWN, .instance = i,
+                                                         .value = value_keep(slot->value)});
+        }
     }
-    proposer->queue_first = 0;
-    proposer->queue_count = 0;
-    proposer->queue_bytes = 0;
+    for (const struct queued_command *queued = proposer->queue; queued != NULL; queued = queued->next) {
+        refuse(&queued->command, 0, out);
+    }
     reads_refuse(proposer, out);
+    leader_free(proposer);
+    proposer->next = proposer->first;
 }
 
 /* ---- clients' commands ---- */
@@ -135,21 +152,21 @@ void leader_end(struct proposer *proposer, struct paxos_actions *out)
 /* Takes as many queued commands as fit into one instance, and at least one. */
 static struct value *take_batch(struct proposer *proposer)
 {
-    struct client_command *commands = &proposer->queue[proposer->queue_first];
-    size_t waiting = proposer->queue_count - proposer->queue_first;
-    size_t count = 1;
-    size_t bytes = commands[0].length;
+    struct client_command commands[PAXOS_BATCH];
+    const struct queued_command *queued = proposer->queue;
+    size_t count = 0;
+    size_t bytes = 0;
 
-    while (count < waiting && count < proposer->options.batch &&
-           bytes + commands[count].length <= PAXOS_BATCH_BYTES) {
-        bytes += commands[count++].length;
-    }
+    do {
+        commands[count++] = queued->command;
+        bytes += queued->command.length;
+        queued = queued->next;
+    } while (queued != NULL && count < proposer->options.batch &&
+             bytes + queued->command.length <= PAXOS_BATCH_BYTES);
     struct value *value = value_create(commands, count);
-    for (size_t i = 0; i < count; i++) {
-        free((char *)commands[i].bytes);
+    while (count-- > 0) {
+        drop_first_command(proposer);
     }
-    proposer->queue_first += count;
-    proposer->queue_bytes -= bytes;
     return value;
 }
 
@@ -157,11 +174,11 @@ static struct value *take_batch(struct proposer *proposer)
  * RFC 896). A fast network then carries few large instances, and on a slow one the window fills. */
 static bool may_propose(const struct proposer *proposer)
 {
-    size_t waiting = proposer->queue_count - proposer->queue_first;
     uint64_t under_way = proposer->next - proposer->first;
-    bool fills = waiting >= proposer->options.batch || proposer->queue_bytes >= PAXOS_BATCH_BYTES;
+    bool fills =
+        proposer->queue_count >= proposer->options.batch || proposer->queue_bytes >= PAXOS_BATCH_BYTES;
 
-    return waiting > 0 && under_way < proposer->options.window && (under_way == 0 || fills);
+    return proposer->queue != NULL && under_way < proposer->options.window && (under_way == 0 || fills);
 }
 
 /* No acceptor of the majority has accepted anything in these instances, so the leader may propose "any value". */
@@ -172,78 +189,44 @@ void proposer_propose(struct proposer *proposer, struct paxos_actions *out)
     while (may_propose(proposer)) {
         add_slot(proposer, take_batch(proposer));
     }
-    if (proposer->queue_first == proposer->queue_count) {
-        proposer->queue_first = 0;
-        proposer->queue_count = 0;
-    }
     if (from < proposer->next) {
         send_slots(proposer, from, proposer->next, out);
     }
     reads_flush(proposer, out);
 }
 
-static void enqueue(struct proposer *proposer, const struct client_command *command)
-{
-    if (proposer->queue_first > PAXOS_QUEUE_MAX) {
-        proposer->queue_count -= proposer->queue_first;
-        memmove(proposer->queue, proposer->queue + proposer->queue_first,
-                proposer->queue_count * sizeof *proposer->queue);
-        proposer->queue_first = 0;
-    }
-    struct client_command *copy =
-        memory_add(proposer->queue, proposer->queue_count, proposer->queue_capacity);
-    *copy = *command;
-    copy->bytes = memory_copy_text(command->length > 0 ? command->bytes : "", command->length);
-    proposer->queue_bytes += command->length;
-}
-
 void proposer_submit(struct proposer *proposer, const struct client_command *command,
                      struct paxos_actions *out)
 {
-    bool full = proposer->queue_count - proposer->queue_first >= PAXOS_QUEUE_MAX ||
+    bool full = proposer->queue_count >= PAXOS_QUEUE_MAX ||
                 command->length > PAXOS_QUEUE_BYTES - proposer->queue_bytes;
 
     if (proposer->phase != PROPOSER_LEADS || full) {
-        uint32_t leader = proposer->leader_in_sight && !full ? proposer->highest.proposer : 0;
-        paxos_actions_add(out, (struct paxos_action){.type = PAXOS_REFUSE,
-                                                     .client = command->client,
-                                                     .token = command->timestamp,
-                                                     .number = leader});
+        refuse(command, proposer->leader_in_sight && !full ? proposer->highest.proposer : 0, out);
         return;
     }
-    enqueue(proposer, command);
+    struct queued_command *queued = memory_new(sizeof *queued + command->length);
+    queued->command = *command;
+    queued->command.bytes = memcpy(queued->bytes, command->length > 0 ? command->bytes : "", command->length);
+    DL_APPEND(proposer->queue, queued);
+    proposer->queue_count++;
+    proposer->queue_bytes += command->length;
 }
 
 /* ---- answers of acceptors ---- */
 
-/* A value is chosen when a majority of acceptors has accepted it in the same ballot (section 2.1): sets, not numbers, are
- * counted, as an answer may come twice. */
 static void count_accepted(struct proposer *proposer, uint64_t instance, uint32_t acceptor,
                            struct paxos_actions *out)
 {
-    struct slot *slot = proposer_slot(proposer, instance);
+    struct proposal *slot = kept_find(&proposer->slots, instance);
 
+    if (slot == NULL || is_decided(proposer, slot)) {
+        return;
+    }
     slot->accepted |= members_bit(acceptor);
-    if (!slot->decided && members_count(slot->accepted) >= members_majority(proposer->options.acceptors)) {
-        paxos_actions_add(out, (struct paxos_action){.type = PAXOS_DECIDED,
-                                                     .instance = instance,
-                                                     .value = slot->value});
-        slot->decided = true;
-        slot->value = NULL;
-    }
-}
-
-/* Drops the decided slots at the front. The array is compacted only when more than half of it is unused. */
-static void pass_decided(struct proposer *proposer)
-{
-    while (proposer->first < proposer->next && proposer_slot(proposer, proposer->first)->decided) {
-        proposer->first++;
-        proposer->slots_gone++;
-    }
-    size_t count = (size_t)(proposer->next - proposer->first);
-    if (proposer->slots_gone > count) {
-        memmove(proposer->slots, proposer->slots + proposer->slots_gone, count * sizeof *proposer->slots);
-        proposer->slots_gone = 0;
+    if (is_decided(proposer, slot)) {
+        paxos_actions_add(out, (struct paxos_action){PAXOS_DECIDED, .instance = instance,
+                                                     .value = value_keep(slot->value)});
     }
 }
 
@@ -260,10 +243,12 @@ void leader_accepted(struct proposer *proposer, const struct paxos_message *mess
     }
     for (size_t i = 0; i < message->count; i++) {
         const struct proposal *proposal = &message->proposals[i];
-        if (proposal->instance >= proposer->first && proposal->instance < proposer->next &&
-            ballot_compare(proposal->ballot, proposer->ballot) == 0) {
+        if (ballot_compare(proposal->ballot, proposer->ballot) == 0) {
             count_accepted(proposer, proposal->instance, message->from, out);
         }
     }
-    pass_decided(proposer);
+    while (proposer->first < proposer->next &&
+           is_decided(proposer, kept_find(&proposer->slots, proposer->first))) {
+        kept_forget(&proposer->slots, proposer->first++);
+    }
 }

@@ -17,41 +17,57 @@
 enum verdict {
     VERDICT_AGREED,  /* these members decide */
     VERDICT_PROPOSE, /* the acceptors must store the member list first */
-    VERDICT_ANYBODY, /* any acceptor counts: one is of a version without lists */
-    VERDICT_NO,      /* see the obstacle */
+    VERDICT_ANYBODY, /* any acceptor counts, because one runs a version without lists */
+    VERDICT_NO,      /* phase 1 cannot start; `obstacle` gives the reason */
 };
 
-static unsigned count_answers(const struct proposer *proposer)
+/* The numbers of acceptors that have answered. */
+struct answer_counts {
+    unsigned all;
+    unsigned without_lists;   /* they run a version without member lists */
+    unsigned old;             /* their disks come from such a version */
+    unsigned with_history;    /* they have accepted a value */
+    unsigned with_checkpoint; /* a learner has sent them a checkpoint */
+};
+
+static struct answer_counts count_answers(const struct proposer *proposer)
 {
-    unsigned count = 0;
+    struct answer_counts counts = {0};
 
     for (uint32_t i = 1; i <= proposer->options.acceptors; i++) {
-        count += proposer->answers[i] != NULL;
+        const struct paxos_message *answer = proposer->answers[i];
+        if (answer != NULL) {
+            counts.all++;
+            counts.without_lists += answer->identity == 0;
+            counts.old += answer->standing == STANDING_OLD;
+            counts.with_history += answer->instance > 0;
+            counts.with_checkpoint += answer->number > 0;
+        }
     }
-    return count;
+    return counts;
 }
 
-/* Counts the members of a list that report it. */
+/* Counts the members of a list that have answered with that list. */
 static unsigned count_reporters(const struct proposer *proposer, const struct membership *members)
 {
     unsigned count = 0;
 
     for (uint32_t i = 1; i <= proposer->options.acceptors; i++) {
         const struct paxos_message *answer = proposer->answers[i];
-        count += answer != NULL && membership_equal(answer->members, members) &&
+        count += answer != NULL && membership_equal(&answer->members, members) &&
                  membership_has(members, i, answer->identity);
     }
     return count;
 }
 
-static struct membership *find_begun(const struct proposer *proposer)
+static const struct membership *find_begun(const struct proposer *proposer)
 {
     for (uint32_t i = 1; i <= proposer->options.acceptors; i++) {
         const struct paxos_message *answer = proposer->answers[i];
-        if (answer != NULL && answer->standing == STANDING_BEGUN && answer->members != NULL &&
-            answer->members->count == proposer->options.acceptors &&
-            count_reporters(proposer, answer->members) >= members_majority(answer->members->count)) {
-            return answer->members;
+        if (answer != NULL && answer->standing == STANDING_BEGUN &&
+            answer->members.count == proposer->options.acceptors &&
+            count_reporters(proposer, &answer->members) >= members_majority(answer->members.count)) {
+            return &answer->members;
         }
     }
     return NULL;
@@ -72,7 +88,7 @@ const struct paxos_message *proposer_find_other(const struct proposer *proposer)
 {
     for (uint32_t i = 1; i <= proposer->options.acceptors; i++) {
         const struct paxos_message *answer = proposer->answers[i];
-        if (answer != NULL && answer->members != NULL && !is_ours(proposer, answer->members)) {
+        if (answer != NULL && answer->members.count > 0 && !is_ours(proposer, &answer->members)) {
             return answer;
         }
     }
@@ -82,98 +98,70 @@ const struct paxos_message *proposer_find_other(const struct proposer *proposer)
 /* Some disks have a history and others are empty. The empty ones may have missed all proposals, or may have been
  * added to a smaller cluster. That is safe only if majorities of both sizes intersect. Disks from before member
  * lists do not record the size, so no new disk may join them. */
-static enum obstacle find_gap(const struct proposer *proposer)
+static enum obstacle find_gap(const struct proposer *proposer, struct answer_counts answers)
 {
-    unsigned count = proposer->options.acceptors;
-    unsigned with_history = 0;
-    unsigned old = 0;
-    bool was_more = proposer->resumed > 1;
-
-    for (uint32_t i = 1; i <= count; i++) {
-        with_history += proposer->answers[i]->instance > 0;
-        old += proposer->answers[i]->standing == STANDING_OLD;
-        was_more = was_more || proposer->answers[i]->number > 0;
+    if (answers.with_history == 0) {
+        bool knows_decisions = proposer->resumed > 1 || answers.with_checkpoint > 0;
+        return knows_decisions ? OBSTACLE_LOST : OBSTACLE_NONE;
     }
-    if (with_history == 0) {
-        return was_more ? OBSTACLE_LOST : OBSTACLE_NONE;
+    if (answers.old > 0) {
+        return answers.old == answers.all ? OBSTACLE_NONE : OBSTACLE_EMPTY;
     }
-    if (old > 0) {
-        return old == count ? OBSTACLE_NONE : OBSTACLE_EMPTY;
-    }
-    return members_majority(count) + members_majority(with_history) > count ? OBSTACLE_NONE : OBSTACLE_EMPTY;
+    bool intersect = members_majority(answers.all) + members_majority(answers.with_history) > answers.all;
+    return intersect ? OBSTACLE_NONE : OBSTACLE_EMPTY;
 }
 
-/* A cluster from before member lists runs without one until all its acceptors are up. */
-static bool may_do_without(const struct proposer *proposer)
+/* Sets `members` for VERDICT_AGREED and VERDICT_PROPOSE. */
+static enum verdict judge(struct proposer *proposer, struct membership *members)
 {
-    for (uint32_t i = 1; i <= proposer->options.acceptors; i++) {
-        if (proposer->answers[i] != NULL && proposer->answers[i]->standing != STANDING_OLD) {
-            return false;
-        }
-    }
-    return count_answers(proposer) >= members_majority(proposer->options.acceptors);
-}
-
-static bool knows_no_lists(const struct proposer *proposer)
-{
-    for (uint32_t i = 1; i <= proposer->options.acceptors; i++) {
-        if (proposer->answers[i] != NULL && proposer->answers[i]->identity == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The caller releases `members`. */
-static enum verdict judge(struct proposer *proposer, struct membership **members)
-{
+    const struct membership *begun = find_begun(proposer);
+    struct answer_counts answers = count_answers(proposer);
     uint32_t identities[PAXOS_MEMBERS_MAX];
     unsigned count = proposer->options.acceptors;
 
-    *members = membership_keep(find_begun(proposer));
     proposer->obstacle = OBSTACLE_NONE;
-    if (*members != NULL) {
+    if (begun != NULL) {
+        *members = *begun;
         return VERDICT_AGREED;
     }
-    if (knows_no_lists(proposer) && count_answers(proposer) >= members_majority(count)) {
+    if (answers.without_lists > 0 && answers.all >= members_majority(count)) {
         return VERDICT_ANYBODY;
     }
     if (proposer_find_other(proposer) != NULL) {
         proposer->obstacle = OBSTACLE_OTHERS;
         return VERDICT_NO;
     }
-    if (count_answers(proposer) < count) {
+    if (answers.all < count) {
         proposer->obstacle = OBSTACLE_SILENT;
         return VERDICT_NO;
     }
     for (uint32_t i = 1; i <= count; i++) {
         identities[i - 1] = proposer->answers[i]->identity;
     }
-    *members = membership_create(1, identities, count);
-    if (count_reporters(proposer, *members) == count) {
+    *members = membership_of(1, identities, count);
+    if (count_reporters(proposer, members) == count) {
         return VERDICT_AGREED;
     }
-    proposer->obstacle = find_gap(proposer);
+    proposer->obstacle = find_gap(proposer, answers);
     return proposer->obstacle == OBSTACLE_NONE ? VERDICT_PROPOSE : VERDICT_NO;
 }
 
 /* ---- asking ---- */
 
-void meet_ask(struct proposer *proposer, struct membership *members, struct paxos_actions *out)
+void meet_ask(struct proposer *proposer, const struct membership *members, struct paxos_actions *out)
 {
     struct paxos_message *meet =
         paxos_message_create(PAXOS_MEET, proposer->options.id, (struct ballot){0}, 0);
 
-    meet->members = membership_keep(members);
-    proposer->named = members != NULL;
+    meet->members = *members;
+    proposer->proposed_list = members->count > 0;
     paxos_send(out, TO_ACCEPTORS, 0, meet);
 }
 
-static void begin(struct proposer *proposer, struct membership *members, uint64_t draw,
+static void begin(struct proposer *proposer, const struct membership *members, uint64_t draw,
                   struct paxos_actions *out)
 {
-    membership_release(proposer->members);
-    proposer->members = membership_keep(members);
+    proposer->members = *members;
     proposer->meets = false;
     proposer_prepare(proposer, draw, out);
 }
@@ -181,12 +169,14 @@ static void begin(struct proposer *proposer, struct membership *members, uint64_
 /* Starts a new attempt after a time-out, and discards the answers to the last one. */
 void meet_acceptors(struct proposer *proposer, uint64_t draw, struct paxos_actions *out)
 {
-    bool goes_on = proposer->meets && may_do_without(proposer);
-    bool was_silent = proposer->meets && count_answers(proposer) == 0;
+    struct answer_counts answers = count_answers(proposer);
+    bool was_silent = proposer->meets && answers.all == 0;
 
     meet_free(proposer);
-    if (goes_on) {
-        begin(proposer, NULL, draw, out);
+    /* A cluster from before member lists runs without one until all its acceptors are up. */
+    if (proposer->meets && answers.old == answers.all &&
+        answers.all >= members_majority(proposer->options.acceptors)) {
+        begin(proposer, &(struct membership){0}, draw, out);
         return;
     }
     proposer->phase = PROPOSER_FOLLOWS;
@@ -194,27 +184,26 @@ void meet_acceptors(struct proposer *proposer, uint64_t draw, struct paxos_actio
     proposer->meets = true;
     proposer->obstacle = was_silent ? OBSTACLE_SILENT : OBSTACLE_NONE;
     proposer_wait(proposer, draw);
-    meet_ask(proposer, NULL, out);
+    meet_ask(proposer, &(struct membership){0}, out);
 }
 
 /* A leader without a list also handles the answers, so that the next ballot has one. */
 void meet_answered(struct proposer *proposer, struct paxos_message *message, uint64_t draw,
                    struct paxos_actions *out)
 {
-    struct membership *members = NULL;
+    struct membership members = {0};
 
     paxos_message_release(proposer->answers[message->from]);
     proposer->answers[message->from] = paxos_message_keep(message);
-    if (!proposer->meets && (proposer->phase != PROPOSER_LEADS || proposer->members != NULL)) {
+    if (!proposer->meets && (proposer->phase != PROPOSER_LEADS || proposer->members.count > 0)) {
         return;
     }
     enum verdict verdict = judge(proposer, &members);
-    if (verdict == VERDICT_PROPOSE && !proposer->named) {
-        meet_ask(proposer, members, out);
+    if (verdict == VERDICT_PROPOSE && !proposer->proposed_list) {
+        meet_ask(proposer, &members, out);
     } else if ((verdict == VERDICT_AGREED || verdict == VERDICT_ANYBODY) && proposer->meets) {
-        begin(proposer, verdict == VERDICT_AGREED ? members : NULL, draw, out);
+        begin(proposer, &members, draw, out);
     }
-    membership_release(members);
 }
 
 void meet_free(struct proposer *proposer)
@@ -230,6 +219,6 @@ struct paxos_message *meet_create(const struct proposer *proposer, enum paxos_ty
     struct paxos_message *message =
         paxos_message_create(type, proposer->options.id, proposer->ballot, instance);
 
-    message->membership = proposer->members != NULL ? proposer->members->name : 0;
+    message->membership = proposer->members.name;
     return message;
 }

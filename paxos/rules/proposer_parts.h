@@ -10,7 +10,7 @@ void proposer_prepare(struct proposer *proposer, uint64_t draw, struct paxos_act
 
 /* proposer_meet.c */
 void meet_acceptors(struct proposer *proposer, uint64_t draw, struct paxos_actions *out);
-void meet_ask(struct proposer *proposer, struct membership *members, struct paxos_actions *out);
+void meet_ask(struct proposer *proposer, const struct membership *members, struct paxos_actions *out);
 void meet_answered(struct proposer *proposer, struct paxos_message *message, uint64_t draw,
                    struct paxos_actions *out);
 void meet_free(struct proposer *proposer);
@@ -24,6 +24,7 @@ void leader_accepted(struct proposer *proposer, const struct paxos_message *mess
                      struct paxos_actions *out);
 void leader_beat(struct proposer *proposer, struct paxos_actions *out);
 void leader_end(struct proposer *proposer, struct paxos_actions *out);
+void leader_free(struct proposer *proposer);
 
 /* proposer_read.c */
 void reads_flush(struct proposer *proposer, struct paxos_actions *out);

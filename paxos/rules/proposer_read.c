@@ -5,12 +5,14 @@
  * "Consensus: Bridging Theory and Practice", section 6.4; it is Lamport's phase 1 without its record).
  *
  * Guarantees: a read sees every write that was answered before it began, whatever clocks do. Does not guarantee: an
- * answer, where the noted instance is never decided; the client asks again.
+ * answer if the noted instance is never decided. The client then asks again.
  *
  * To break it: answer in proposer_read at once, and let another proposer lead that this one has not heard of. */
 #include "paxos/rules/proposer_parts.h"
 
 #include "common/memory.h"
+
+#include <string.h>
 
 void proposer_read(struct proposer *proposer, uint64_t token, struct paxos_actions *out)
 {
@@ -30,7 +32,7 @@ void proposer_read(struct proposer *proposer, uint64_t token, struct paxos_actio
 /* One round at a time: reads that arrive meanwhile share the next one. */
 void reads_flush(struct proposer *proposer, struct paxos_actions *out)
 {
-    if (proposer->reads_count > 0 && proposer->confirm_round == 0) {
+    if (proposer->reads_count > 0 && !proposer->confirming) {
         reads_ask(proposer, out);
     }
 }
@@ -41,12 +43,11 @@ void reads_ask(struct proposer *proposer, struct paxos_actions *out)
 {
     struct paxos_message *confirm = meet_create(proposer, PAXOS_CONFIRM, 0);
 
-    if (proposer->confirm_round == 0) {
-        proposer->confirm_round = ++proposer->confirm_last;
+    if (!proposer->confirming) {
+        proposer->confirming = true;
+        proposer->confirm_round++;
+        proposer->confirm_reads = proposer->reads_count;
         proposer->confirms = 0;
-        for (size_t i = 0; i < proposer->reads_count; i++) {
-            proposer->reads[i].round = proposer->confirm_round;
-        }
     }
     confirm->number = proposer->confirm_round;
     paxos_send(out, TO_ACCEPTORS, 0, confirm);
@@ -54,27 +55,24 @@ void reads_ask(struct proposer *proposer, struct paxos_actions *out)
 
 static void release_reads(struct proposer *proposer, struct paxos_actions *out)
 {
-    size_t kept = 0;
+    struct pending_read *reads = proposer->reads;
 
-    for (size_t i = 0; i < proposer->reads_count; i++) {
-        const struct pending_read *read = &proposer->reads[i];
-        if (read->round == proposer->confirm_round) {
-            paxos_actions_add(out, (struct paxos_action){.type = PAXOS_READ,
-                                                         .token = read->token,
-                                                         .instance = read->instance});
-        } else {
-            proposer->reads[kept++] = *read;
-        }
+    for (size_t i = 0; i < proposer->confirm_reads; i++) {
+        paxos_actions_add(out, (struct paxos_action){PAXOS_READ, .instance = reads[i].instance,
+                                                     .token = reads[i].token});
     }
-    proposer->reads_count = kept;
-    proposer->confirm_round = 0;
+    proposer->reads_count -= proposer->confirm_reads;
+    if (proposer->reads_count > 0) {
+        memmove(reads, reads + proposer->confirm_reads, proposer->reads_count * sizeof *reads);
+    }
+    proposer->confirming = false;
 }
 
 /* An answer to an earlier round says nothing about reads that came after it. */
 void reads_confirmed(struct proposer *proposer, const struct paxos_message *message,
                      struct paxos_actions *out)
 {
-    if (proposer->phase != PROPOSER_LEADS || proposer->confirm_round == 0 ||
+    if (proposer->phase != PROPOSER_LEADS || !proposer->confirming ||
         message->number != proposer->confirm_round ||
         ballot_compare(message->ballot, proposer->ballot) != 0) {
         return;
@@ -93,5 +91,5 @@ void reads_refuse(struct proposer *proposer, struct paxos_actions *out)
                                                      .token = proposer->reads[i].token});
     }
     proposer->reads_count = 0;
-    proposer->confirm_round = 0;
+    proposer->confirming = false;
 }

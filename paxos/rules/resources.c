@@ -53,7 +53,7 @@ const struct resource *resources_after(const struct resources *resources, uint64
 
 static struct text copy(struct text text)
 {
-    return (struct text){memory_copy_text(text.length > 0 ? text.bytes : "", text.length), text.length};
+    return (struct text){memory_copy_text(text.bytes, text.length), text.length};
 }
 
 void resources_set(struct resources *resources, const struct resource *written)

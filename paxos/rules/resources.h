@@ -11,17 +11,17 @@
 #include <uthash.h>
 
 struct resource {
-    struct text name;             /* owned, as is data */
-    struct text data;             /* JSON */
+    struct text name;             /* owned */
+    struct text data;             /* JSON; owned */
     uint64_t version, timestamp;  /* the timestamp is the client's, milliseconds since the epoch */
     struct resource *next, *prev; /* a utlist, by version */
     UT_hash_handle hh;
 };
 
-/* Zeroed to start with. */
+/* Initialise with zeros. */
 struct resources {
     struct resource *first;   /* the lowest version; owns the list */
-    struct resource *by_name; /* a uthash table of the same */
+    struct resource *by_name; /* the same resources as a uthash table */
     size_t count;
 };
 

@@ -7,9 +7,9 @@
 
 #define CAPACITY_MIN 16
 
-/* ---- the table: chains through the ring ---- */
+/* ---- the hash table: its chains link the slots of the ring ---- */
 
-/* Timestamps of one client follow one another, and clients are hashes already: mixing (as splitmix64 does) spreads both. */
+/* Mixes the bits as SplitMix64 does, so that consecutive timestamps fall into different buckets. */
 static size_t bucket_of(const struct sessions *sessions, struct session session)
 {
     uint64_t mixed = session.client + session.timestamp * UINT64_C(0x9E3779B97F4A7C15);

@@ -14,17 +14,17 @@ struct session {
     uint64_t client, timestamp;
 };
 
-/* Zeroed to start with. */
+/* Initialise with zeros. */
 struct sessions {
-    uint64_t noted;       /* commands so far */
-    uint64_t forgotten;   /* the oldest of them, which were dropped */
+    uint64_t noted;       /* the number of commands noted so far */
+    uint64_t forgotten;   /* the number of old commands that were dropped */
     struct session *ring; /* command n is at (n - 1) % capacity; all three arrays are owned */
     uint32_t *next;       /* for each slot: 1 + the next slot of its bucket, or 0 */
     uint32_t *buckets;    /* 1 + the first slot of each bucket, or 0 */
     size_t capacity;      /* a power of two, or 0 */
 };
 
-/* Notes the command; false if it is known already, and then nothing changes. */
+/* Remembers a command. Returns false, and changes nothing, if the command is known already. */
 bool sessions_note(struct sessions *sessions, uint64_t client, uint64_t timestamp);
 
 /* Returns the command of that number, from `forgotten` + 1 to `noted`. */

@@ -15,11 +15,6 @@
 
 #include <stdlib.h>
 
-void store_init(struct store *store)
-{
-    *store = (struct store){0};
-}
-
 static void free_pending(struct store_pending *pending)
 {
     free((char *)pending->write.name.bytes);

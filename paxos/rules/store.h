@@ -4,13 +4,13 @@
 
 #include "paxos/rules/resources.h"
 
-#define STORE_PENDING_MAX 4096 /* writes that wait for their outcome, of all coordinators */
+#define STORE_PENDING_MAX 4096 /* writes that wait for their outcome, from all coordinators together */
 
 enum store_answer {
     STORE_READY,  /* the write is on disk, and awaits its outcome */
     STORE_BUSY,   /* too many writes wait for their outcome */
-    STORE_DONE,   /* committed, now or before; or aborted */
-    STORE_UNKNOWN /* it was never ready for that write: it must synchronise */
+    STORE_DONE,   /* the write is committed or aborted, now or earlier */
+    STORE_UNKNOWN /* the store has not prepared that write, and must synchronise */
 };
 
 /* A write is represented by the resource that it produces. Its number is the version. */
@@ -21,17 +21,15 @@ struct store_pending {
     uint64_t since_ms;
 };
 
+/* Initialise with zeros. The caller must make every change durable before it answers. */
 struct store {
-    struct resources resources;     /* as they were last committed */
+    struct resources resources;     /* the committed writes */
     struct store_pending *pendings; /* in no order */
     size_t pending_count, pending_capacity;
-    uint64_t complete; /* every write up to this one is committed here, or a later one of its resource is */
-    bool serves;       /* may answer reads: false from its start until it is synchronised */
+    uint64_t complete; /* every write up to this one is committed here, or was overwritten */
+    bool serves;       /* the store may answer reads; false until it is synchronised */
 };
 
-/* The caller must make every change durable before it answers. */
-
-void store_init(struct store *store);
 void store_free(struct store *store);
 
 /* Several writes may wait on one resource: two learners drive the same writes, and one of them may be ahead. */
@@ -42,7 +40,7 @@ enum store_answer store_abort(struct store *store, struct text name, uint64_t nu
 /* True if a batch that begins with write `first` leaves no gap. Otherwise the store must synchronise. */
 bool store_follows(const struct store *store, uint64_t first);
 
-/* All of a batch was committed, or all up to `last` was synchronised (`first` is 1 then). */
+/* Call it after committing a whole batch, or with `first` 1 after copying all writes up to `last`. */
 void store_completed(struct store *store, uint64_t first, uint64_t last);
 
 /* Copies a resource from another store or a learner, if it is newer. Call store_completed after the last one. */

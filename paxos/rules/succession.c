@@ -5,8 +5,8 @@
  * next generation (Lamport, Malkhi and Zhou 2010, "Reconfiguring a State Machine", section 3).
  *
  * Guarantees: decided values stay decided. No old majority can decide once a new one can, even if the change is
- * interrupted; it can then be repeated. Does not guarantee: anything if members are started meanwhile with disks
- * that were not named.
+ * interrupted; it can then be repeated. Does not guarantee: safety if an acceptor whose disk was not named runs
+ * meanwhile.
  *
  * To break it: in add_state, store the proposal without comparing ballots. */
 #include "paxos/rules/succession.h"
@@ -16,16 +16,15 @@ static bool is_in(const struct heir *heir, const struct membership *members)
     return membership_has(members, heir->acceptor.id, heir->acceptor.identity);
 }
 
-/* The latest list before that generation; NULL if there is none. */
-static struct membership *find_list(const struct heir *heirs, size_t count, uint64_t before)
+/* Returns the latest list before that generation, or an empty one. */
+static struct membership find_list(const struct heir *heirs, size_t count, uint64_t before)
 {
-    struct membership *latest = NULL;
+    struct membership latest = {0};
 
     for (size_t i = 0; i < count; i++) {
-        struct membership *members = heirs[i].acceptor.members;
-        if (members != NULL && members->generation < before &&
-            (latest == NULL || members->generation > latest->generation)) {
-            latest = members;
+        const struct membership *members = &heirs[i].acceptor.members;
+        if (members->generation < before && members->generation > latest.generation) {
+            latest = *members;
         }
     }
     return latest;
@@ -34,12 +33,12 @@ static struct membership *find_list(const struct heir *heirs, size_t count, uint
 /* ---- choosing the disks to merge ---- */
 
 /* True for a member that stores this list or a later one. */
-static bool is_keeper(const struct heir *heir, const struct membership *members)
+static bool is_up_to_date(const struct heir *heir, const struct membership *members)
 {
-    const struct membership *kept = heir->acceptor.members;
+    const struct membership *stored = &heir->acceptor.members;
 
-    return is_in(heir, members) && kept != NULL &&
-           (kept->generation > members->generation || membership_equal(kept, members));
+    return is_in(heir, members) &&
+           (stored->generation > members->generation || membership_equal(stored, members));
 }
 
 /* Marks the disks to merge: the members that store the latest list. If they are no majority, a change was
@@ -47,28 +46,28 @@ static bool is_keeper(const struct heir *heir, const struct membership *members)
  * continued. Returns false if no majority of a list is present. */
 static bool mark_sources(struct heir *heirs, size_t count)
 {
-    const struct membership *members = find_list(heirs, count, UINT64_MAX);
-    bool is_whole = false;
+    struct membership members = find_list(heirs, count, UINT64_MAX);
+    bool is_complete = false;
 
-    while (members != NULL && !is_whole) {
+    while (members.count > 0 && !is_complete) {
         unsigned present = 0;
-        unsigned keepers = 0;
+        unsigned up_to_date = 0;
         for (size_t i = 0; i < count; i++) {
-            present += is_in(&heirs[i], members);
-            keepers += is_keeper(&heirs[i], members);
+            present += is_in(&heirs[i], &members);
+            up_to_date += is_up_to_date(&heirs[i], &members);
         }
-        if (present < members_majority(members->count)) {
+        if (present < members_majority(members.count)) {
             return false;
         }
-        is_whole = keepers >= members_majority(members->count);
+        is_complete = up_to_date >= members_majority(members.count);
         for (size_t i = 0; i < count; i++) {
-            heirs[i].gives = heirs[i].gives || is_keeper(&heirs[i], members) ||
-                             (!is_whole && membership_equal(heirs[i].acceptor.members, members));
+            heirs[i].gives |= is_up_to_date(&heirs[i], &members) ||
+                              (!is_complete && membership_equal(&heirs[i].acceptor.members, &members));
         }
-        members = find_list(heirs, count, members->generation);
+        members = find_list(heirs, count, members.generation);
     }
-    for (size_t i = 0; i < count && !is_whole; i++) {
-        heirs[i].gives = heirs[i].gives || (heirs[i].was_member && heirs[i].acceptor.members == NULL);
+    for (size_t i = 0; i < count && !is_complete; i++) {
+        heirs[i].gives |= heirs[i].was_member && heirs[i].acceptor.members.count == 0;
     }
     return true;
 }
@@ -78,7 +77,7 @@ static bool mark_sources(struct heir *heirs, size_t count)
 static bool is_foreign(const struct heir *heir, const struct membership *latest)
 {
     const struct acceptor *acceptor = &heir->acceptor;
-    bool was_left_out = acceptor->members != NULL && !is_in(heir, acceptor->members);
+    bool was_left_out = acceptor->members.count > 0 && !is_in(heir, &acceptor->members);
 
     return !heir->gives && kept_last(&acceptor->accepted) > 0 && !was_left_out && !is_in(heir, latest);
 }
@@ -101,29 +100,24 @@ static void add_state(struct acceptor *all, const struct acceptor *one)
 }
 
 /* Returns the list of the new members. Reuses the latest list if it is the same. */
-static struct membership *name_members(const struct heir *heirs, size_t count)
+static struct membership name_members(const struct heir *heirs, size_t count, const struct membership *latest)
 {
-    struct membership *latest = find_list(heirs, count, UINT64_MAX);
     uint32_t identities[PAXOS_MEMBERS_MAX];
     uint32_t stay = 0;
-    bool is_latest = true;
 
     for (size_t i = 0; i < count; i++) {
         if (heirs[i].stays) {
             identities[heirs[i].acceptor.id - 1] = heirs[i].acceptor.identity;
-            is_latest = is_latest && is_in(&heirs[i], latest);
             stay++;
         }
     }
-    if (latest != NULL && is_latest && latest->count == stay) {
-        return membership_keep(latest);
-    }
-    return membership_create(latest != NULL ? latest->generation + 1 : 1, identities, stay);
+    const struct membership same = membership_of(latest->generation, identities, stay);
+    return membership_equal(&same, latest) ? same : membership_of(latest->generation + 1, identities, stay);
 }
 
 enum succession succession_judge(struct heir *heirs, size_t count, struct acceptor *all, size_t *culprit)
 {
-    const struct membership *latest = find_list(heirs, count, UINT64_MAX);
+    const struct membership latest = find_list(heirs, count, UINT64_MAX);
     bool is_done = true;
 
     if (!mark_sources(heirs, count)) {
@@ -131,7 +125,7 @@ enum succession succession_judge(struct heir *heirs, size_t count, struct accept
     }
     acceptor_init(all, 0, 0, 0, STANDING_BEGUN);
     for (size_t i = 0; i < count; i++) {
-        if (is_foreign(&heirs[i], latest)) {
+        if (is_foreign(&heirs[i], &latest)) {
             *culprit = i;
             acceptor_free(all);
             return SUCCESSION_FOREIGN;
@@ -140,11 +134,11 @@ enum succession succession_judge(struct heir *heirs, size_t count, struct accept
             add_state(all, &heirs[i].acceptor);
         }
     }
-    all->members = name_members(heirs, count);
+    all->members = name_members(heirs, count, &latest);
     for (size_t i = 0; i < count; i++) {
-        is_done = is_done && (!heirs[i].stays || membership_equal(heirs[i].acceptor.members, all->members));
+        is_done = is_done && (!heirs[i].stays || membership_equal(&heirs[i].acceptor.members, &all->members));
     }
-    if (is_done || (latest == NULL && kept_last(&all->accepted) == 0)) {
+    if (is_done || (latest.count == 0 && kept_last(&all->accepted) == 0)) {
         acceptor_free(all);
         return is_done ? SUCCESSION_DONE : SUCCESSION_EMPTY;
     }
@@ -157,10 +151,13 @@ enum succession succession_judge(struct heir *heirs, size_t count, struct accept
  * one has one. */
 unsigned succession_turn(const struct heir *heir)
 {
-    return !heir->stays ? 0 : heir->gives ? 1 : 2;
+    if (!heir->stays) {
+        return 0;
+    }
+    return heir->gives ? 1 : 2;
 }
 
-/* A leaving member gets everything too: after an interruption it may be the only disk that knows of the change. */
+/* A leaving member gets the same records: after an interruption it may be the only disk that knows of the change. */
 void succession_record(const struct acceptor *all, struct paxos_actions *out)
 {
     paxos_record(out, RECORD_FORGET, (struct ballot){0}, all->accepted.forgotten, NULL);
@@ -171,6 +168,6 @@ void succession_record(const struct acceptor *all, struct paxos_actions *out)
         }
     }
     paxos_record(out, RECORD_PROMISE, all->promised, 0, NULL);
-    paxos_record_members(out, all->members);
+    paxos_record_members(out, &all->members);
     paxos_record(out, RECORD_BEGUN, (struct ballot){0}, 0, NULL);
 }

@@ -11,14 +11,14 @@ struct heir {
     struct acceptor acceptor; /* read from its disk */
     bool was_member;          /* named in --from */
     bool stays;               /* named in --to */
-    bool gives;               /* its state is merged */
+    bool gives;               /* its state goes into the merged state; succession_judge sets this */
 };
 
 enum succession {
     SUCCESSION_READY,
-    SUCCESSION_DONE,    /* these are the members already */
+    SUCCESSION_DONE,    /* the disks named in --to are the members already */
     SUCCESSION_FOREIGN, /* a disk has a history, and is not known to be an old member's */
-    SUCCESSION_FEW,     /* no majority of the old members is there */
+    SUCCESSION_FEW,     /* the disks include no majority of the old members */
     SUCCESSION_EMPTY,   /* there is no history: a new cluster needs no change */
 };
 

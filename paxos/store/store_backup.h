@@ -9,25 +9,18 @@
 #ifndef ORDEM_PAXOS_STORE_BACKUP_H
 #define ORDEM_PAXOS_STORE_BACKUP_H
 
-#include "paxos/learner/learner_disk.h"
 #include "paxos/process/peers.h"
 
-struct store_backup {
-    struct peers *learners;
-    struct learner_disk disk; /* closed by the owner */
-    struct snapshot snapshot; /* whole, except during an update */
-    bool fetching;
-    bool failed; /* the last attempt to save it failed, and was logged */
-};
+/* ERROR_FILE. */
+int store_backup_open(struct error *error);
+void store_backup_close(void);
 
-/* Errors: ERROR_FILE. */
-int store_backup_open(struct store_backup *backup, struct peers *learners, struct error *error);
+/* The instance of the backup on disk. */
+uint64_t store_backup_instance(void);
 
-/* Handle POST /backup and POST /snapshot, as a process_handler does. */
-int store_backup_update(struct store_backup *backup, struct process_request *request);
-int store_backup_send_page(struct store_backup *backup, struct process_request *request);
+process_handler store_post_backup, store_post_snapshot;
 
 /* Handles a learner's answer to POST /snapshot. */
-void store_backup_take_page(struct store_backup *backup, uint32_t learner, const struct peer_reply *reply);
+peer_callback store_backup_take_page;
 
 #endif

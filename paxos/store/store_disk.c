@@ -82,9 +82,6 @@ int store_disk_open(struct store_disk *disk, const char *folder, struct store *s
         const char *text = texts[i / 2][i % 2];
         code = text != NULL ? database_prepare(database, text, &disk->statements[i / 2][i % 2], error) : 0;
     }
-    if (code != 0) {
-        store_disk_close(disk);
-    }
     return code;
 }
 
@@ -112,7 +109,6 @@ void store_disk_close(struct store_disk *disk)
 {
     for (size_t i = 0; i < (size_t)2 * STORE_RECORDS; i++) {
         sqlite3_finalize(disk->statements[i / 2][i % 2]);
-        disk->statements[i / 2][i % 2] = NULL;
     }
     database_close(&disk->journal.database);
 }

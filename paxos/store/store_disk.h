@@ -8,15 +8,15 @@
 
 enum store_record {
     STORE_RECORD_READY,     /* the write waits for its outcome */
-    STORE_RECORD_COMMITTED, /* the whole write, committed here or copied */
+    STORE_RECORD_COMMITTED, /* the write was committed here, or copied */
     STORE_RECORD_ABORTED,
-    STORE_RECORD_COMPLETE, /* up to the number */
+    STORE_RECORD_COMPLETE, /* the store is complete up to the write's number */
     STORE_RECORDS
 };
 
 struct store_disk {
     struct journal journal; /* opened by the caller */
-    uint64_t records;       /* appended so far */
+    uint64_t records;       /* the number of records appended so far */
     struct sqlite3_stmt *statements[STORE_RECORDS][2];
 };
 

@@ -1,5 +1,7 @@
 #include "paxos/wire/client_request.h"
 
+#include "common/net/http/http_cluster.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -122,26 +124,27 @@ static void write_members(struct buffer *out, const struct json_object *object, 
     buffer_free(&value);
 }
 
-bool client_result_write(struct buffer *out, const struct client_result *result, bool brief,
+bool client_answer_write(struct buffer *out, const struct cluster_answer *answer, enum answer_form form,
                          struct json_object *object)
 {
-    bool understood = result->error == NULL && json_object_read(object, result->body, NULL) == 0;
+    const struct error *error = answer->error;
+    bool understood = error == NULL && json_object_read(object, answer->body, NULL) == 0;
 
     buffer_add_char(out, '{');
     if (understood) {
-        write_members(out, object, brief);
+        write_members(out, object, form == ANSWER_BRIEF);
+    } else if (error != NULL) {
+        json_add_string(out, "\"error\":", text_of(form == ANSWER_TRANSLATED ? error->words : error->text));
+        buffer_add_char(out, ',');
     } else {
-        json_add_string(out, "\"error\":",
-                        text_of(result->error != NULL ? result->error
-                                                      : "the proposer's answer is not understood"));
+        buffer_add_string(out, "\"error\":\"the proposer's answer is not understood\",");
+    }
+    if (answer->proposer != NULL) {
+        json_add_string(out, "\"proposer\":", text_of(answer->proposer));
         buffer_add_char(out, ',');
     }
-    if (result->proposer != NULL) {
-        json_add_string(out, "\"proposer\":", text_of(result->proposer));
-        buffer_add_char(out, ',');
-    }
-    buffer_add_format(out, "\"tries\":%u,\"latencyUs\":%" PRIu64 "}", result->tries, result->latency_us);
-    return understood && result->status >= 200 && result->status < 300;
+    buffer_add_format(out, "\"tries\":%u,\"latencyUs\":%" PRIu64 "}", answer->tries, answer->latency_us);
+    return understood && answer->status >= 200 && answer->status < 300;
 }
 
 /* ---- the history ---- */
@@ -176,7 +179,7 @@ cJSON *client_history_page(const struct client_history *history, uint64_t after,
 
 /* ---- latencies ---- */
 
-/* Below LATENCY_STEPS a bin is a microsecond; above, the five bits after the highest one choose it. */
+/* Below LATENCY_STEPS, each microsecond has a bin. Above it, the highest set bit and the next five bits select the bin. */
 static size_t bin_of(uint64_t us)
 {
     unsigned shift = 0;

@@ -1,4 +1,4 @@
-/* A client's requests and their results as JSON, and its records of them: a history and latencies. */
+/* A client's requests and their answers as JSON, its history, and its latencies. */
 #ifndef ORDEM_PAXOS_CLIENT_REQUEST_H
 #define ORDEM_PAXOS_CLIENT_REQUEST_H
 
@@ -11,10 +11,10 @@
 
 /* No timestamp is used twice, so (clientId, timestamp) identifies a command. */
 struct client_identity {
-    char id[80];         /* "client-1.5f1d7a70"; new at every start */
-    const char *notify;  /* the "host:port" that learners notify, or NULL; not owned */
-    uint64_t last_stamp; /* microseconds since the epoch, or one more than the last */
-    bool busy[CLIENT_LANES];
+    char id[80];             /* "client-1.5f1d7a70"; new at every start */
+    const char *notify;      /* the "host:port" that learners notify, or NULL; not owned */
+    uint64_t last_stamp;     /* the timestamp of the last command */
+    bool busy[CLIENT_LANES]; /* the lanes in use */
 };
 
 /* The id is `name` and the start of a random UUID. */
@@ -29,7 +29,7 @@ void client_lane_release(struct client_identity *identity, unsigned lane);
 struct client_operation {
     struct text operation; /* "SET", "GET", "PRINT", … */
     struct text resource;  /* JSON, or no bytes */
-    struct text data;      /* likewise */
+    struct text data;      /* JSON, or no bytes */
     bool stale;            /* a learner may answer without a check of the leadership */
     unsigned lane;
 };
@@ -42,23 +42,21 @@ int client_operation_read(struct client_operation *operation, const struct json_
 /* Returns a static path with its query. */
 const char *client_operation_path(const struct client_operation *operation);
 
-/* Adds the body that a proposer takes, under a new timestamp: `now_us`, or one more than the last. */
+/* Appends the body of POST /propose. Its timestamp is `now_us`, or the last timestamp plus 1 if that is higher. */
 void client_operation_write(struct buffer *out, struct client_identity *identity,
                             const struct client_operation *operation, int64_t now_us);
 
-/* A proposer's answer, or the reason why none came. */
-struct client_result {
-    int status;           /* of HTTP */
-    struct text body;     /* the proposer's, JSON */
-    const char *error;    /* a sentence, in place of a body; NULL if there is one */
-    const char *proposer; /* its address; NULL if none answered */
-    unsigned tries;
-    uint64_t latency_us;
+struct cluster_answer; /* a proposer's answer, or the reason why none came (common/net/http/http_cluster.h) */
+
+enum answer_form {
+    ANSWER_WHOLE,
+    ANSWER_BRIEF,     /* long values are cut */
+    ANSWER_TRANSLATED /* the reason for a missing answer is in the user's language */
 };
 
-/* Appends one JSON object: the proposer's answer or "error", and then "proposer", "tries" and "latencyUs". `brief`
- * cuts long values. `object` is scratch space. Returns whether the command was carried out. */
-bool client_result_write(struct buffer *out, const struct client_result *result, bool brief,
+/* Appends one JSON object: the proposer's answer or "error", and then "proposer", "tries" and "latencyUs". `object` is
+ * scratch space. Returns whether the command was carried out. */
+bool client_answer_write(struct buffer *out, const struct cluster_answer *answer, enum answer_form form,
                          struct json_object *object);
 
 /* Appends JSON text. Text longer than CLIENT_SHORT_MAX is cut, and becomes a string. */
@@ -68,7 +66,7 @@ void client_write_brief(struct buffer *out, struct text json);
 
 #define HISTORY_KEPT 512
 
-/* The latest JSON items of a sequence, numbered from 1. Zeroed to start with. */
+/* The latest JSON items of a sequence, numbered from 1. Initialise with zeros. */
 struct client_history {
     struct buffer items[HISTORY_KEPT]; /* a ring, by number */
     uint64_t count;                    /* the number of the last item */
@@ -78,17 +76,17 @@ struct client_history {
 void client_history_add(struct client_history *history, struct text json);
 
 /* Returns {"next":…,"items":[…]} with the last `most` items after number `after`. `next` is the `after` for the next
- * call. A number from before a restart that is too high counts as 0. */
+ * call. An `after` above the last number comes from before a restart, and counts as 0. */
 cJSON *client_history_page(const struct client_history *history, uint64_t after, size_t most);
 
 /* ---- latencies ---- */
 
-/* Counts latencies in bins that are at most 1/32 of their time wide: percentiles in constant memory. */
+/* A histogram gives percentiles in constant memory. The width of a bin is at most 1/32 of the latencies in it. */
 
-#define LATENCY_STEPS 32                   /* to each doubling of the time */
-#define LATENCY_BINS  (33 * LATENCY_STEPS) /* in microseconds, up to more than an hour */
+#define LATENCY_STEPS 32                   /* bins for each doubling of the latency */
+#define LATENCY_BINS  (33 * LATENCY_STEPS) /* they cover 1 microsecond to more than an hour */
 
-/* Zeroed to start with. */
+/* Initialise with zeros. */
 struct latency_histogram {
     uint64_t count;
     uint32_t bins[LATENCY_BINS];

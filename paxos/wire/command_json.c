@@ -28,12 +28,12 @@ static struct shown show(const struct json_member *member)
     const char *quote = member->kind == JSON_STRING ? "\"" : "";
     bool is_cut = member->text.length > SHOWN_MAX;
 
-    snprintf(shown.text, sizeof shown.text, "%s%.*s%s%s", quote,
-             is_cut ? SHOWN_MAX : (int)member->text.length, member->text.bytes, is_cut ? "…" : "", quote);
+    snprintf(shown.text, sizeof shown.text, "%s%.*s%s%s", quote, text_precision(member->text, SHOWN_MAX),
+             member->text.bytes, is_cut ? "…" : "", quote);
     return shown;
 }
 
-/* Text without control characters. `member` may be NULL: then it is missing. */
+/* Reads a string without control characters. `member` is NULL if it is missing. */
 static int read_name(const struct json_member *member, const char *name, size_t limit, struct text *text,
                      struct error *error)
 {
@@ -215,25 +215,30 @@ static size_t write_message(struct buffer *out, const struct json_object *object
     return write_data(out, ",\"value\":", json_object_get(object, "value"), operation);
 }
 
-int command_json_read(const struct json_object *object, struct buffer *bytes,
-                      struct paxos_operation *operation, struct client_command *command, struct error *error)
+int command_json_read(struct command_reader *reader, struct text text, struct error *error)
 {
+    const struct json_object *object = &reader->object;
+    struct paxos_operation *operation = &reader->operation;
+    struct buffer *out = &reader->canonical;
+    int code = json_object_read(&reader->object, text, error);
     bool is_message = json_object_get(object, "command_type") != NULL;
 
     *operation = (struct paxos_operation){0};
-    int code = read_operation(object, is_message ? &message_form : &native_form, operation, error);
+    if (code == 0) {
+        code = read_operation(object, is_message ? &message_form : &native_form, operation, error);
+    }
     if (code != 0) {
         return code;
     }
-    buffer_clear(bytes);
-    size_t data = (is_message ? write_message : write_native)(bytes, object, operation);
-    buffer_add_char(bytes, '}');
-    if (bytes->length > PAXOS_COMMAND_MAX) {
+    buffer_clear(out);
+    size_t data = (is_message ? write_message : write_native)(out, object, operation);
+    buffer_add_char(out, '}');
+    if (out->length > PAXOS_COMMAND_MAX) {
         return error_set(error, ERROR_TOO_LONG, "the command is %zu bytes long, at most %d are allowed",
-                         bytes->length, PAXOS_COMMAND_MAX);
+                         out->length, PAXOS_COMMAND_MAX);
     }
-    operation->data.bytes = operation->type == COMMAND_SET ? bytes->bytes + data : NULL;
-    command_json_identify(buffer_text(bytes), command); /* cannot fail on a canonical form */
+    operation->data.bytes = operation->type == COMMAND_SET ? out->bytes + data : NULL;
+    command_json_identify(buffer_text(out), &reader->command); /* cannot fail on a canonical form */
     return 0;
 }
 
@@ -242,6 +247,7 @@ int command_json_read(const struct json_object *object, struct buffer *bytes,
 /* Every command passes here several times. The members of a canonical form have fixed places, so no full parse is
  * needed. */
 
+/* text_skip, but inlined: the compiler then knows the literal. */
 static bool skip(struct text *text, const char *literal)
 {
     size_t length = strlen(literal);
@@ -254,7 +260,7 @@ static bool skip(struct text *text, const char *literal)
     return true;
 }
 
-/* A string with its quotes, or a number. */
+/* Takes a string with its quotes, or a number. */
 static bool take_scalar(struct text *text, struct text *scalar)
 {
     bool is_string = text->length > 0 && text->bytes[0] == '"';
@@ -382,23 +388,21 @@ size_t command_json_read_plain(struct text text, struct paxos_operation *operati
 
 /* ---- for the log ---- */
 
-struct message command_json_message(const struct paxos_operation *operation,
-                                    const struct client_command *command, struct uuid *uuid)
+struct message command_json_message(struct command_reader *reader)
 {
-    uint8_t name[16];
+    const struct paxos_operation *operation = &reader->operation;
+    const uint64_t name[] = {reader->command.client, reader->command.timestamp};
 
-    memcpy(name, &command->client, 8);
-    memcpy(name + 8, &command->timestamp, 8);
-    *uuid = uuid_from_bytes(name);
-    return (struct message){.references = 1,
-                            .command_type = operation->type,
-                            .key = operation->resource,
-                            .value = operation->data.bytes != NULL ? operation->data : text_of("null"),
-                            .sender_id = operation->client,
-                            .message_uuid = operation->message_uuid.bytes != NULL ? operation->message_uuid
-                                                                                  : text_of(uuid->text),
-                            .timestamp =
-                                operation->timestamp.bytes != NULL ? operation->timestamp : text_of("0"),
-                            .seq = MESSAGE_NO_SEQ,
-                            .epoch = MESSAGE_NO_EPOCH};
+    reader->uuid = uuid_from_bytes((const uint8_t *)name);
+    return (
+        struct message){.references = 1,
+                        .command_type = operation->type,
+                        .key = operation->resource,
+                        .value = operation->data.bytes != NULL ? operation->data : text_of("null"),
+                        .sender_id = operation->client,
+                        .message_uuid = operation->message_uuid.bytes != NULL ? operation->message_uuid
+                                                                              : text_of(reader->uuid.text),
+                        .timestamp = operation->timestamp.bytes != NULL ? operation->timestamp : text_of("0"),
+                        .seq = MESSAGE_NO_SEQ,
+                        .epoch = MESSAGE_NO_EPOCH};
 }

@@ -4,11 +4,11 @@
  *     {"command_type": "SET", "key": "x", "value": 1, "sender_id": "node1", "message_uuid": "5f1d…", "timestamp": 0.5}
  *
  * The second is the CommandMessage of parts 1 to 4 (common/message.h). The operation is SET (or WRITE), GET (or READ) or
- * PRINT, in any letter case; `data` may be any JSON; unknown members are ignored. A timestamp may be any number: with its
- * clientId it names the command. `notify` may be left out.
+ * PRINT, in any letter case; `data` may be any JSON; unknown members are ignored. A timestamp may be any number: together with the
+ * clientId it identifies the command. `notify` may be left out.
  *
- * In the cluster a command is the same object in its canonical form: no white space, members sorted by name, only those
- * that are known. The proposer makes these bytes once, and the acceptors pass them on unread. */
+ * In the cluster a command is the same object in its canonical form: no white space, members sorted by name, no
+ * unknown members. The proposer makes these bytes once, and the acceptors pass them on unread. */
 #ifndef ORDEM_PAXOS_COMMAND_JSON_H
 #define ORDEM_PAXOS_COMMAND_JSON_H
 
@@ -23,18 +23,26 @@
 /* The content of a command. It does not own its texts; a missing one has no bytes. */
 struct paxos_operation {
     enum command_type type;
-    struct text resource;     /* of SET and GET */
-    struct text data;         /* of SET, canonical JSON */
+    struct text resource;     /* SET and GET have one */
+    struct text data;         /* the value of a SET, as canonical JSON */
     struct text client;       /* clientId or sender_id, decoded */
     struct text timestamp;    /* a JSON number, as it was written */
-    struct text message_uuid; /* of a CommandMessage */
-    struct text notify;       /* the "host:port" to notify when it is applied */
+    struct text message_uuid; /* only a CommandMessage has one */
+    struct text notify;       /* the "host:port" to notify when the command is applied */
 };
 
-/* Reads a client's body, and replaces the content of `bytes` by its canonical form. `command` and `operation` point
- * into `bytes` and `object`. Errors: ERROR_FIELD_MISSING, ERROR_FIELD_TYPE, ERROR_FIELD_VALUE, ERROR_TOO_LONG. */
-int command_json_read(const struct json_object *object, struct buffer *bytes,
-                      struct paxos_operation *operation, struct client_command *command, struct error *error);
+/* A command that was read, and the memory that it points into. Initialise with zeros, and reuse it. */
+struct command_reader {
+    struct paxos_operation operation;
+    struct client_command command;
+    struct buffer canonical;
+    struct json_object object;
+    struct uuid uuid;
+};
+
+/* Reads a command of either form, and makes its canonical form. Errors: those of json_object_read, and
+ * ERROR_FIELD_MISSING, ERROR_FIELD_TYPE, ERROR_FIELD_VALUE, ERROR_TOO_LONG. */
+int command_json_read(struct command_reader *reader, struct text text, struct error *error);
 
 /* Fills `command` from a canonical form, without a full parse. Returns false if `bytes` is not canonical. */
 bool command_json_identify(struct text bytes, struct client_command *command);
@@ -48,9 +56,8 @@ bool command_json_identify(struct text bytes, struct client_command *command);
 size_t command_json_read_plain(struct text text, struct paxos_operation *operation,
                                struct client_command *command);
 
-/* Converts a command for the log (common/event.h). A missing message_uuid is derived from client and timestamp, so
- * it is the same in every process. The texts point into `operation` and `uuid`. */
-struct message command_json_message(const struct paxos_operation *operation,
-                                    const struct client_command *command, struct uuid *uuid);
+/* Converts the reader's command for the log (common/event.h). A missing message_uuid is derived from client and
+ * timestamp, so it is the same in every process. The texts point into the reader. */
+struct message command_json_message(struct command_reader *reader);
 
 #endif

@@ -14,7 +14,7 @@ int field_read_batch(struct json_object *object, struct text text, struct error 
 int field_number(const struct json_object *object, const char *name, uint64_t low, uint64_t high,
                  uint64_t *number, struct error *error);
 
-/* The same, but a missing member leaves `*number` unchanged. */
+/* As field_number, but a missing member leaves `*number` unchanged. */
 int field_optional(const struct json_object *object, const char *name, uint64_t low, uint64_t high,
                    uint64_t *number, struct error *error);
 

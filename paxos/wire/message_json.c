@@ -10,6 +10,7 @@
 /* ---- reading numbers ---- */
 
 enum field {
+    FIELD_NONE, /* its value is always 0 */
     FIELD_PROPOSER,
     FIELD_ACCEPTOR,
     FIELD_LEARNER,
@@ -58,7 +59,7 @@ static const struct {
 /* Fails unless all fields in the set `needed` are present. */
 static int require_fields(const struct found_fields *found, unsigned needed, struct error *error)
 {
-    for (unsigned field = 0; field < FIELD_COUNT; field++) {
+    for (unsigned field = FIELD_NONE + 1; field < FIELD_COUNT; field++) {
         if ((needed & ~found->present & BIT(field)) != 0) {
             return error_set(error, ERROR_FIELD_MISSING,
                              "%s is missing: a whole number from %" PRIu64 " to %" PRIu64 " is needed",
@@ -77,7 +78,7 @@ static int refuse_type(struct json_scan *scan, const char *name, const char *wan
         return 0; /* the syntax error is reported at the end */
     }
     return error_set(error, ERROR_FIELD_TYPE, "%s is %.*s: %s is wanted", name,
-                     (int)(value.length < SHOWN_MAX ? value.length : SHOWN_MAX), value.bytes, wanted);
+                     text_precision(value, SHOWN_MAX), value.bytes, wanted);
 }
 
 /* Syntax errors stay in the scan, and are reported at the end. */
@@ -98,16 +99,16 @@ static int read_number(struct json_scan *scan, enum field field, struct found_fi
     }
     return error_set(error, ERROR_FIELD_VALUE,
                      "%s is %.*s: a whole number from %" PRIu64 " to %" PRIu64 " is allowed",
-                     fields[field].name, (int)(shown.length < SHOWN_MAX ? shown.length : SHOWN_MAX),
-                     shown.bytes, fields[field].low, fields[field].high);
+                     fields[field].name, text_precision(shown, SHOWN_MAX), shown.bytes, fields[field].low,
+                     fields[field].high);
 }
 
 /* Reads the member `name`, or skips it if it is unknown. */
 static int read_field(struct json_scan *scan, struct text name, struct found_fields *found,
                       struct error *error)
 {
-    for (unsigned field = 0; field < FIELD_COUNT; field++) {
-        if (text_equal(name, text_of(fields[field].name))) {
+    for (unsigned field = FIELD_NONE + 1; field < FIELD_COUNT; field++) {
+        if (text_is(name, fields[field].name)) {
             return read_number(scan, (enum field)field, found, error);
         }
     }
@@ -121,20 +122,18 @@ static int read_field(struct json_scan *scan, struct text name, struct found_fie
 static int make_canonical(struct text text, struct client_command *command, struct buffer *made,
                           struct error *error)
 {
-    struct json_object object = {0};
-    struct paxos_operation operation;
-    int code = json_object_read(&object, text, error);
+    struct command_reader reader = {0};
+    int code = command_json_read(&reader, text, error);
 
-    if (code == 0) {
-        code = command_json_read(&object, made, &operation, command, error);
-    }
-    json_object_free(&object);
+    *command = reader.command;
+    *made = reader.canonical;
+    json_object_free(&reader.object);
     return code;
 }
 
 struct command_batch {
     struct client_command commands[PAXOS_BATCH];
-    struct buffer made[PAXOS_BATCH]; /* bytes of those that did not come in their canonical form */
+    struct buffer made[PAXOS_BATCH]; /* the canonical form of each command that arrived in another form */
     size_t count;
 };
 
@@ -214,34 +213,40 @@ int message_json_read_value(struct text text, const char *name, struct value **v
 
 /* ---- the shapes of messages ---- */
 
-/* The required fields of a message. `from` is the field that names the sender. */
 struct message_shape {
-    enum field from;
-    unsigned needs;
-    const char *list; /* the name of its array of proposals, or NULL */
+    enum field from;     /* the field that names the sender */
+    unsigned needs;      /* the set of further required fields */
+    enum field instance; /* the fields that hold `instance` and `number` of struct paxos_message */
+    enum field number;
+    const char *list;    /* the name of its array of proposals, or NULL */
+    const char *verdict; /* the member that is written before the ballot of an answer, or NULL */
 };
 
 #define BALLOT    (BIT(FIELD_ROUND) | BIT(FIELD_PROPOSER))
 #define MET_NEEDS (BIT(FIELD_IDENTITY) | BIT(FIELD_STANDING) | BIT(FIELD_INSTANCE) | BIT(FIELD_APPLIED))
 
 static const struct message_shape shapes[] = {
-    [PAXOS_PREPARE] = {FIELD_PROPOSER, BALLOT | BIT(FIELD_INSTANCE)},
-    [PAXOS_PROMISE] = {FIELD_ACCEPTOR, BALLOT | BIT(FIELD_FORGOTTEN), "accepted"},
-    [PAXOS_ACCEPT] = {FIELD_PROPOSER, BALLOT, "proposals"},
-    [PAXOS_ACCEPTED] = {FIELD_ACCEPTOR, BALLOT | BIT(FIELD_FORGOTTEN), "instances"},
-    [PAXOS_NACK] = {FIELD_ACCEPTOR, BALLOT},
-    [PAXOS_CONFIRM] = {FIELD_PROPOSER, BALLOT | BIT(FIELD_NUMBER)},
-    [PAXOS_CONFIRMED] = {FIELD_ACCEPTOR, BALLOT | BIT(FIELD_NUMBER)},
-    [PAXOS_HEARTBEAT] = {FIELD_PROPOSER, BALLOT | BIT(FIELD_INSTANCE)},
-    [PAXOS_FETCH] = {FIELD_LEARNER, BIT(FIELD_INSTANCE)},
-    [PAXOS_CHECKPOINT] = {FIELD_LEARNER, BIT(FIELD_INSTANCE)},
-    [PAXOS_MEET] = {FIELD_PROPOSER, 0},
-    [PAXOS_MET] = {FIELD_ACCEPTOR, MET_NEEDS},
-    [PAXOS_STRANGER] = {FIELD_ACCEPTOR, MET_NEEDS},
+    [PAXOS_PREPARE] = {FIELD_PROPOSER, BALLOT | BIT(FIELD_INSTANCE), FIELD_INSTANCE},
+    [PAXOS_PROMISE] = {FIELD_ACCEPTOR, BALLOT | BIT(FIELD_FORGOTTEN), FIELD_FORGOTTEN, FIELD_INSTANCE,
+                       "accepted", ",\"promised\":true,"},
+    [PAXOS_ACCEPT] = {FIELD_PROPOSER, BALLOT, .list = "proposals"},
+    [PAXOS_ACCEPTED] = {FIELD_ACCEPTOR, BALLOT | BIT(FIELD_FORGOTTEN), FIELD_FORGOTTEN, .list = "instances",
+                        ",\"accepted\":true,"},
+    [PAXOS_NACK] = {FIELD_ACCEPTOR, BALLOT, .verdict = ",\"promised\":false,"},
+    [PAXOS_CONFIRM] = {FIELD_PROPOSER, BALLOT | BIT(FIELD_NUMBER), .number = FIELD_NUMBER},
+    [PAXOS_CONFIRMED] = {FIELD_ACCEPTOR, BALLOT | BIT(FIELD_NUMBER), .number = FIELD_NUMBER,
+                         .verdict = ",\"confirmed\":true,"},
+    [PAXOS_HEARTBEAT] = {FIELD_PROPOSER, BALLOT | BIT(FIELD_INSTANCE), FIELD_INSTANCE},
+    [PAXOS_FETCH] = {FIELD_LEARNER, BIT(FIELD_INSTANCE), FIELD_INSTANCE},
+    [PAXOS_CHECKPOINT] = {FIELD_LEARNER, BIT(FIELD_INSTANCE), FIELD_INSTANCE},
+    [PAXOS_MEET] = {FIELD_PROPOSER},
+    [PAXOS_MET] = {FIELD_ACCEPTOR, MET_NEEDS, FIELD_INSTANCE, FIELD_APPLIED},
+    [PAXOS_STRANGER] = {FIELD_ACCEPTOR, MET_NEEDS, FIELD_INSTANCE, FIELD_APPLIED},
 };
 
 /* PAXOS_ACCEPTED as the body of /learn. */
-static const struct message_shape learn_shape = {FIELD_ACCEPTOR, BIT(FIELD_FORGOTTEN), "accepted"};
+static const struct message_shape learn_shape = {FIELD_ACCEPTOR, BIT(FIELD_FORGOTTEN), FIELD_FORGOTTEN,
+                                                 FIELD_ACCEPTORS, "accepted"};
 
 struct message_reader {
     struct json_scan scan;
@@ -303,8 +308,8 @@ static int read_proposal(struct message_reader *reader)
     }
     json_scan_enter(&reader->scan, '{');
     while (code == 0 && json_scan_member(&reader->scan, &name)) {
-        code = text_equal(name, text_of("value")) ? read_value(reader, &found)
-                                                  : read_field(&reader->scan, name, &found, reader->error);
+        code = text_is(name, "value") ? read_value(reader, &found)
+                                      : read_field(&reader->scan, name, &found, reader->error);
     }
     if (code == 0) {
         code = add_proposal(reader, &found, reader->message->type == PAXOS_ACCEPT ? 0 : BALLOT);
@@ -358,7 +363,7 @@ static int read_list(struct message_reader *reader, const char *name,
 
 /* ---- reading messages ---- */
 
-/* "ballot":{"proposalNumber":3,"proposerId":1}, as in /leader-status. */
+/* Reads "ballot":{"proposalNumber":3,"proposerId":1}, which /leader-status has. */
 static int read_ballot(struct message_reader *reader)
 {
     struct text name;
@@ -376,22 +381,20 @@ static int read_member(struct message_reader *reader, struct text name)
     enum paxos_type type = reader->message->type;
     const char *list = reader->shape->list;
 
-    if (type == PAXOS_HEARTBEAT && text_equal(name, text_of("ballot")) &&
-        json_scan_peek(&reader->scan) == '{') {
+    if (type == PAXOS_HEARTBEAT && text_is(name, "ballot") && json_scan_peek(&reader->scan) == '{') {
         return read_ballot(reader);
     }
-    if (type == PAXOS_HEARTBEAT && text_equal(name, text_of("firstUndecided"))) {
+    if (type == PAXOS_HEARTBEAT && text_is(name, "firstUndecided")) {
         return read_number(&reader->scan, FIELD_INSTANCE, &reader->found, reader->error);
     }
-    if (list != NULL && text_equal(name, text_of(list))) {
+    if (list != NULL && text_is(name, list)) {
         bool answers = reader->shape == &shapes[PAXOS_ACCEPTED];
         return read_list(reader, list, answers ? read_instance : read_proposal);
     }
-    if ((type == PAXOS_MEET || type == PAXOS_MET || type == PAXOS_STRANGER) &&
-        text_equal(name, text_of("members"))) {
+    if ((type == PAXOS_MEET || type == PAXOS_MET || type == PAXOS_STRANGER) && text_is(name, "members")) {
         return read_list(reader, "members", read_identity);
     }
-    if (type == PAXOS_ACCEPT && text_equal(name, text_of("value"))) {
+    if (type == PAXOS_ACCEPT && text_is(name, "value")) {
         return read_value(reader, &reader->found);
     }
     return read_field(&reader->scan, name, &reader->found, reader->error);
@@ -402,30 +405,20 @@ static void fill_message(struct message_reader *reader)
 {
     struct paxos_message *message = reader->message;
     const uint64_t *of = reader->found.of;
-    unsigned needs = reader->shape->needs;
+    const struct message_shape *shape = reader->shape;
 
-    message->from = (uint32_t)of[reader->shape->from];
-    message->ballot = (needs & BALLOT) != 0 ? ballot_of(&reader->found) : (struct ballot){0};
+    message->from = (uint32_t)of[shape->from];
+    message->ballot = (shape->needs & BALLOT) != 0 ? ballot_of(&reader->found) : (struct ballot){0};
+    message->instance = of[shape->instance];
+    message->number = of[shape->number];
     message->membership = of[FIELD_MEMBERSHIP];
-    if ((needs & BIT(FIELD_FORGOTTEN)) != 0) {
-        message->instance = of[FIELD_FORGOTTEN];
-    } else if ((needs & BIT(FIELD_INSTANCE)) != 0) {
-        message->instance = of[FIELD_INSTANCE];
-    }
-    if (reader->shape == &learn_shape) {
-        message->number = of[FIELD_ACCEPTORS];
-    } else if (message->type == PAXOS_PROMISE) {
-        message->number = of[FIELD_INSTANCE];
-    } else if ((needs & BIT(FIELD_NUMBER)) != 0) {
-        message->number = of[FIELD_NUMBER];
-    } else if ((needs & BIT(FIELD_APPLIED)) != 0) {
-        message->number = of[FIELD_APPLIED];
+    if (shape->needs == MET_NEEDS) {
         message->identity = (uint32_t)of[FIELD_IDENTITY];
         message->standing = (enum standing)of[FIELD_STANDING];
     }
     if (reader->identity_count > 0) {
         message->members =
-            membership_create((uint32_t)of[FIELD_GENERATION], reader->identities, reader->identity_count);
+            membership_of((uint32_t)of[FIELD_GENERATION], reader->identities, reader->identity_count);
     }
 }
 
@@ -489,17 +482,21 @@ struct paxos_message *message_json_read_learn(struct text body, struct error *er
 
 /* ---- writing ---- */
 
-static void write_number(struct buffer *out, const char *before, uint64_t number)
+/* Appends `before`, and then the field. Appends nothing for FIELD_NONE. */
+static void write_field(struct buffer *out, const char *before, enum field field, uint64_t number)
 {
-    buffer_add_string(out, before);
-    buffer_add_int(out, (int64_t)number); /* none is larger than 2^53 */
+    if (field != FIELD_NONE) {
+        buffer_add_string(out, before);
+        buffer_add_char(out, '"');
+        buffer_add_string(out, fields[field].name);
+        json_add_int(out, "\":", (int64_t)number); /* no number is larger than 2^53 */
+    }
 }
 
 static void write_ballot(struct buffer *out, const char *before, struct ballot ballot)
 {
-    buffer_add_string(out, before);
-    write_number(out, "\"proposalNumber\":", ballot.round);
-    write_number(out, ",\"proposerId\":", ballot.proposer);
+    write_field(out, before, FIELD_ROUND, ballot.round);
+    write_field(out, ",", FIELD_PROPOSER, ballot.proposer);
 }
 
 void message_json_write_value(struct buffer *out, const struct value *value)
@@ -517,7 +514,7 @@ void message_json_write_value(struct buffer *out, const struct value *value)
 
 void message_json_write_proposal(struct buffer *out, const struct proposal *proposal)
 {
-    write_number(out, "{\"instanceId\":", proposal->instance);
+    write_field(out, "{", FIELD_INSTANCE, proposal->instance);
     write_ballot(out, ",", proposal->ballot);
     buffer_add_string(out, ",\"value\":");
     message_json_write_value(out, proposal->value);
@@ -527,7 +524,7 @@ void message_json_write_proposal(struct buffer *out, const struct proposal *prop
 void message_json_write_members(struct buffer *out, const struct membership *members)
 {
     for (uint32_t i = 0; i < members->count; i++) {
-        write_number(out, i == 0 ? "[" : ",", members->identities[i]);
+        json_add_int(out, i == 0 ? "[" : ",", members->identities[i]);
     }
     buffer_add_char(out, ']');
 }
@@ -550,89 +547,67 @@ static size_t write_accepted(struct buffer *out, const struct paxos_message *mes
 
 size_t message_json_write_learn(struct buffer *out, const struct paxos_message *message, size_t from)
 {
-    write_number(out, "{\"acceptorId\":", message->from);
-    write_number(out, ",\"forgotten\":", message->instance);
+    write_field(out, "{", FIELD_ACCEPTOR, message->from);
+    write_field(out, ",", FIELD_FORGOTTEN, message->instance);
     if (message->number != 0) {
-        write_number(out, ",\"acceptors\":", message->number);
+        write_field(out, ",", FIELD_ACCEPTORS, message->number);
     }
     size_t next = write_accepted(out, message, from, MESSAGE_JSON_FULL);
     buffer_add_char(out, '}');
     return next;
 }
 
-/* Writes a message that has a proposer's ballot, without the closing brace. */
-static void write_from_proposer(struct buffer *out, const struct paxos_message *message)
+/* Appends the proposals of an Accept. For the answer to an Accept, appends only their instances. */
+static void write_list(struct buffer *out, const struct paxos_message *message)
 {
-    write_ballot(out, "{", message->ballot);
-    if (message->type == PAXOS_CONFIRM) {
-        write_number(out, ",\"number\":", message->number);
-    } else if (message->type != PAXOS_ACCEPT) {
-        write_number(out, ",\"instanceId\":", message->instance);
-    }
-    if (message->membership != 0) {
-        write_number(out, ",\"membership\":", message->membership);
-    }
-    if (message->type == PAXOS_ACCEPT) {
-        buffer_add_string(out, ",\"proposals\":[");
-        for (size_t i = 0; i < message->count; i++) {
-            write_number(out,
-                         i > 0 ? ",{\"instanceId\":" : "{\"instanceId\":", message->proposals[i].instance);
+    buffer_add_string(out, message->type == PAXOS_ACCEPT ? ",\"proposals\":[" : ",\"instances\":[");
+    for (size_t i = 0; i < message->count; i++) {
+        const struct proposal *proposal = &message->proposals[i];
+        if (message->type == PAXOS_ACCEPT) {
+            write_field(out, i > 0 ? ",{" : "{", FIELD_INSTANCE, proposal->instance);
             buffer_add_string(out, ",\"value\":");
-            message_json_write_value(out, message->proposals[i].value);
+            message_json_write_value(out, proposal->value);
             buffer_add_char(out, '}');
+        } else {
+            json_add_int(out, i > 0 ? "," : "", (int64_t)proposal->instance);
         }
-        buffer_add_char(out, ']');
     }
-}
-
-/* Writes an acceptor's answer, without the closing brace. */
-static void write_from_acceptor(struct buffer *out, const struct paxos_message *message)
-{
-    write_number(out, "{\"acceptorId\":", message->from);
-    if (message->type == PAXOS_PROMISE) {
-        write_ballot(out, ",\"promised\":true,", message->ballot);
-        write_number(out, ",\"instanceId\":", message->number);
-        write_number(out, ",\"forgotten\":", message->instance);
-        write_accepted(out, message, 0, SIZE_MAX);
-    } else if (message->type == PAXOS_ACCEPTED) {
-        write_ballot(out, ",\"accepted\":true,", message->ballot);
-        write_number(out, ",\"forgotten\":", message->instance);
-        buffer_add_string(out, ",\"instances\":[");
-        for (size_t i = 0; i < message->count; i++) {
-            write_number(out, i > 0 ? "," : "", message->proposals[i].instance);
-        }
-        buffer_add_char(out, ']');
-    } else if (message->type == PAXOS_NACK) {
-        write_ballot(out, ",\"promised\":false,", message->ballot);
-    } else if (message->type == PAXOS_CONFIRMED) {
-        write_ballot(out, ",\"confirmed\":true,", message->ballot);
-        write_number(out, ",\"number\":", message->number);
-    } else { /* MET or STRANGER */
-        write_number(out, ",\"identity\":", message->identity);
-        write_number(out, ",\"standing\":", message->standing);
-        write_number(out, ",\"instanceId\":", message->instance);
-        write_number(out, ",\"applied\":", message->number);
-    }
+    buffer_add_char(out, ']');
 }
 
 void message_json_write(struct buffer *out, const struct paxos_message *message)
 {
-    enum field sender = shapes[message->type].from;
+    const struct message_shape *shape = &shapes[message->type];
 
-    if (sender == FIELD_ACCEPTOR) {
-        write_from_acceptor(out, message);
-    } else if (sender == FIELD_LEARNER) {
-        write_number(out, "{\"learnerId\":", message->from);
-        write_number(out, ",\"instanceId\":", message->instance);
-    } else if (message->type == PAXOS_MEET) {
-        write_number(out, "{\"proposerId\":", message->from);
+    if (shape->from == FIELD_PROPOSER && (shape->needs & BALLOT) != 0) {
+        write_ballot(out, "{", message->ballot); /* the ballot names the sender */
     } else {
-        write_from_proposer(out, message);
+        write_field(out, "{", shape->from, message->from);
     }
-    if (message->members != NULL) {
-        write_number(out, ",\"generation\":", message->members->generation);
+    if (shape->verdict != NULL) {
+        write_ballot(out, shape->verdict, message->ballot);
+    }
+    if (shape->needs == MET_NEEDS) {
+        write_field(out, ",", FIELD_IDENTITY, message->identity);
+        write_field(out, ",", FIELD_STANDING, message->standing);
+        write_field(out, ",", shape->instance, message->instance);
+        write_field(out, ",", shape->number, message->number);
+    } else {
+        write_field(out, ",", shape->number, message->number);
+        write_field(out, ",", shape->instance, message->instance);
+    }
+    if (message->membership != 0) {
+        write_field(out, ",", FIELD_MEMBERSHIP, message->membership);
+    }
+    if (message->type == PAXOS_PROMISE) {
+        write_accepted(out, message, 0, SIZE_MAX);
+    } else if (shape->list != NULL) {
+        write_list(out, message);
+    }
+    if (message->members.count > 0) {
+        write_field(out, ",", FIELD_GENERATION, message->members.generation);
         buffer_add_string(out, ",\"members\":");
-        message_json_write_members(out, message->members);
+        message_json_write_members(out, &message->members);
     }
     buffer_add_char(out, '}');
 }

@@ -29,29 +29,32 @@
 #include "common/error.h"
 #include "paxos/rules/messages.h"
 
-/* A body of this size gets no more instances. With one more value of the largest size it is still within
+/* A body of this size gets no more instances. Even if the last value has the largest size, the body stays within
  * HTTP_BODY_MAX. */
 #define MESSAGE_JSON_FULL (512 * 1024)
 
 /* The answer to a heartbeat from a learner that cannot catch up. Other learners answer {}. */
 #define MESSAGE_JSON_STRANDED "{\"stranded\":true}\n"
 
-/* Parse a message; the caller holds one reference. They return NULL after setting `error`. For the first,
- * PAXOS_ACCEPTED is the answer to /accept, which has no values; the second reads the body of /learn. */
+/* Parses a message; the caller holds one reference. Returns NULL after setting `error`. PAXOS_ACCEPTED is read as the
+ * answer to /accept, which has no values. */
 struct paxos_message *message_json_read(enum paxos_type type, struct text body, struct error *error);
+
+/* As message_json_read, for the PAXOS_ACCEPTED in the body of /learn. */
+
 struct paxos_message *message_json_read_learn(struct text body, struct error *error);
 
-/* Adds the message to `out`; one of type PAXOS_ACCEPTED as an answer to /accept. */
+/* Appends a message. PAXOS_ACCEPTED is written as the answer to /accept. */
 void message_json_write(struct buffer *out, const struct paxos_message *message);
 
 /* Appends a body of /learn with as many proposals from index `from` as fit. Returns the index of the first one left
  * out. */
 size_t message_json_write_learn(struct buffer *out, const struct paxos_message *message, size_t from);
 
-/* A list of members: their identities, in the order of their numbers. */
+/* Appends the identities of the members as an array, in the order of their numbers. */
 void message_json_write_members(struct buffer *out, const struct membership *members);
 
-/* A value, and a proposal as in "accepted". */
+/* The first appends a value. The second appends a proposal as an item of "accepted". */
 void message_json_write_value(struct buffer *out, const struct value *value);
 void message_json_write_proposal(struct buffer *out, const struct proposal *proposal);
 

@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define TIMESTAMP_MAX 9007199254740992.0 /* 2^53: JSON readers represent it exactly */
+#define TIMESTAMP_MAX 9007199254740992.0 /* 2^53, the largest integer that JSON readers represent exactly */
 #define SESSIONS_PAGE 8192               /* remembered commands in one page */
 
 /* ---- the state ---- */
@@ -183,7 +183,7 @@ static int writes_find_page(const struct resources *resources, const struct json
         field_check_kind(name, "resource", JSON_STRING, error) != 0) {
         return error->code;
     }
-    *first = resources_after(resources, after, name != NULL ? name->text : (struct text){"", 0});
+    *first = resources_after(resources, after, name != NULL ? name->text : text_of(""));
     return 0;
 }
 
@@ -231,7 +231,7 @@ void reads_snapshot(const struct resources *resources, struct buffer *out)
     free(sorted);
 }
 
-/* Reads one item. `name` has no bytes if it asks for all resources. */
+/* Reads one item of "reads". `name` has no bytes if the item asks for all resources. */
 static int read_item(struct text text, struct json_object *item, struct text *name, struct error *error)
 {
     int code = json_object_read(item, text, error);
@@ -304,7 +304,8 @@ int reads_check(const struct json_object *question, struct json_object *item, st
 
 /* ---- sending snapshots ---- */
 
-/* Runs for every command and store, so it avoids printf. Without its last digit, a hash fits into an int64_t. */
+/* Appends an unsigned 64-bit number. It runs for every command and store, so it avoids printf. Without its last digit,
+ * the number fits into an int64_t. */
 static void put_hash(struct buffer *out, const char *before, uint64_t hash)
 {
     buffer_add_string(out, before);
@@ -422,7 +423,7 @@ static int take_resources(struct snapshot *snapshot, const struct json_object *p
     return code;
 }
 
-/* The numbers of the last page count. If the sender went back to an older state between two pages, a rewritten
+/* The snapshot takes its counters from the last page. If the sender went back to an older state between two pages, a rewritten
  * resource may be in neither, so that is an error. */
 static int take_numbers(struct snapshot *snapshot, const struct json_object *page, struct error *error)
 {

@@ -9,11 +9,11 @@
 
 /* ---- the state ---- */
 
-/* The replicated state, except the sessions (paxos/rules/learner.h). Zeroed to start with. */
+/* The replicated state, except the sessions (paxos/rules/learner.h). Initialise with zeros. */
 struct learner_state {
     struct resources resources;
-    uint64_t commands; /* applied so far, without retries */
-    uint64_t writes;   /* the writes among them; a write's number is its version */
+    uint64_t commands; /* the number of applied commands, without retries */
+    uint64_t writes;   /* the number of applied writes; a write's number is its version */
 };
 
 /* Applies the next command. Returns the number of the write, 0 if it is none. */
@@ -33,13 +33,13 @@ void learner_state_free(struct learner_state *state);
  * The batch covers all writes from `first` to `last`, and omits overwritten ones. "part":true means that more follow. */
 
 #define WRITES_MAX       1024         /* in one request */
-#define WRITES_BYTES_MAX (512 * 1024) /* of one request, beyond its first write */
+#define WRITES_BYTES_MAX (512 * 1024) /* bytes of one request, unless its first write alone is larger */
 
-/* Zeroed to start with; used again, so that it stops allocating. */
+/* Initialise with zeros. Reuse it, so that it stops allocating. */
 struct writes {
     uint64_t first, last;
     bool part;
-    struct resource *items; /* the number is the version; the names end with a NUL, too */
+    struct resource *items; /* their texts point into `bytes`, where a NUL follows each name */
     size_t count, capacity;
     struct buffer bytes;
     struct json_object item;
@@ -55,23 +55,24 @@ int writes_read(struct writes *writes, const struct json_object *body, bool with
 /* Writes `,"writes":[…]`: resources from `first` on, as many as fit. Returns the last one, NULL if there was none. */
 const struct resource *writes_put(struct buffer *out, const struct resource *first);
 
-/* Answers {"after":7,"resource":"x"} with the page after version 7, which x had. Errors as for writes_read; nothing
+/* Answers {"after":7,"resource":"x"} with the writes after version 7. The resource that had this version speeds up the
+ * search. Errors as for writes_read; nothing
  * is written then. */
 int writes_put_page(struct buffer *out, const struct resources *resources, uint64_t complete,
                     const struct json_object *question, struct error *error);
 
-/* {"number":9,"resource":"x"}, with its data or without. */
+/* Appends {"number":9,"resource":"x"}. `with_data` adds the data and the timestamp. */
 void writes_put_one(struct buffer *out, const struct resource *write, bool with_data);
 
 void writes_free(struct writes *writes);
 
 /* ---- reads ---- */
 
-/* Several reads in one request: {"reads":[{"resource":"x"},{"all":true}]} is answered by {"values":[…]}, a value
- * {"data","version","timestamp"} for each resource, {"snapshot":{…}} for all of them. */
+/* Several reads in one request: {"reads":[{"resource":"x"},{"all":true}]} is answered by {"values":[…]}. The value
+ * for a resource is {"data","version","timestamp"}, and the value for "all" is {"snapshot":{…}}. */
 
 #define READS_MAX   4096               /* in one request */
-#define READS_BYTES (48 * 1024 * 1024) /* of one answer; well below the HTTP client's limit */
+#define READS_BYTES (48 * 1024 * 1024) /* bytes of one answer; well below the HTTP client's limit */
 
 /* Appends the array of requested values. `item` is scratch space. Errors, which leave `out` incomplete:
  * ERROR_FIELD_MISSING, ERROR_FIELD_TYPE, ERROR_FIELD_VALUE, ERROR_TOO_LONG. */
@@ -81,7 +82,7 @@ int reads_answer(const struct resources *resources, const struct json_object *qu
 /* Validates a request without answering it. */
 int reads_check(const struct json_object *question, struct json_object *item, struct error *error);
 
-/* All resources as one JSON object, names in bytewise order, as parts 1 to 4 show their stores. */
+/* Appends all resources as one JSON object, sorted bytewise by name. Parts 1 to 4 show their stores in this form. */
 void reads_snapshot(const struct resources *resources, struct buffer *out);
 
 /* ---- snapshots ---- */
@@ -95,10 +96,10 @@ void reads_snapshot(const struct resources *resources, struct buffer *out);
  * Resources and sessions are sent oldest first, so changes during the transfer appear in later pages (resources.h). The
  * result is the state as of the last page. Further pages bring a whole snapshot up to date. */
 
-/* The pages that have come so far. Zeroed to start with. */
+/* The pages that have come so far. Initialise with zeros. */
 struct snapshot {
     bool whole;        /* all pages are there */
-    uint64_t instance; /* as of the last page */
+    uint64_t instance; /* the instance of the last page */
     struct learner_state state;
     struct sessions sessions;
     struct writes writes;

@@ -13,52 +13,44 @@ static void check_same(const struct client_command *a, const struct client_comma
     assert(text_equal((struct text){a->bytes, a->length}, (struct text){b->bytes, b->length}));
 }
 
-static void check_plain(struct text text, struct json_object *object, struct buffer *bytes)
+static void check_plain(struct text text, struct command_reader *reader)
 {
-    struct paxos_operation operation, other_operation;
-    struct client_command command, other;
+    struct paxos_operation operation;
+    struct client_command command;
     struct error error = {0};
     size_t length = command_json_read_plain(text, &operation, &command);
 
     if (length == 0) {
         return;
     }
-    assert(json_object_read(object, (struct text){text.bytes, length}, &error) == 0);
-    assert(command_json_read(object, bytes, &other_operation, &other, &error) == 0);
-    check_same(&command, &other);
-    assert(operation.type == other_operation.type && other_operation.notify.bytes == NULL);
-    assert(text_equal(operation.resource, other_operation.resource));
-    assert(text_equal(operation.data, other_operation.data));
-    assert(text_equal(operation.client, other_operation.client));
-    assert(text_equal(operation.timestamp, other_operation.timestamp));
+    assert(command_json_read(reader, (struct text){text.bytes, length}, &error) == 0);
+    check_same(&command, &reader->command);
+    assert(operation.type == reader->operation.type && reader->operation.notify.bytes == NULL);
+    assert(text_equal(operation.resource, reader->operation.resource));
+    assert(text_equal(operation.data, reader->operation.data));
+    assert(text_equal(operation.client, reader->operation.client));
+    assert(text_equal(operation.timestamp, reader->operation.timestamp));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct json_object object, again;
-    static struct buffer bytes, more;
+    static struct command_reader reader, again;
     const struct text text = {(const char *)data, size};
-    struct paxos_operation operation;
-    struct client_command command, other;
+    struct client_command other;
     struct error error = {0};
-    struct uuid uuid;
 
-    command_json_identify(text, &command);
-    check_plain(text, &object, &bytes);
-    if (json_object_read(&object, text, &error) != 0) {
-        return 0;
-    }
-    if (command_json_read(&object, &bytes, &operation, &command, &error) != 0) {
+    command_json_identify(text, &other);
+    check_plain(text, &reader);
+    if (command_json_read(&reader, text, &error) != 0) {
         assert(error.code != ERROR_NONE && error.text[0] != '\0');
         assert(text_is_utf8(text_of(error.text)) && !text_has_control(text_of(error.text)));
         return 0;
     }
-    struct message message = command_json_message(&operation, &command, &uuid);
+    struct message message = command_json_message(&reader);
     assert(uuid_is_valid(message.message_uuid) && message.sender_id.length > 0);
-    assert(command_json_identify(buffer_text(&bytes), &other));
-    check_same(&command, &other);
-    assert(json_object_read(&again, buffer_text(&bytes), &error) == 0);
-    assert(command_json_read(&again, &more, &operation, &other, &error) == 0);
-    check_same(&command, &other);
+    assert(command_json_identify(buffer_text(&reader.canonical), &other));
+    check_same(&reader.command, &other);
+    assert(command_json_read(&again, buffer_text(&reader.canonical), &error) == 0);
+    check_same(&reader.command, &again.command);
     return 0;
 }

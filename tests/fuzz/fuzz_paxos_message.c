@@ -21,7 +21,7 @@ static void check_same(const struct paxos_message *a, const struct paxos_message
     assert(a->from == b->from && a->instance == b->instance && a->number == b->number &&
            a->count == b->count);
     assert(a->identity == b->identity && a->standing == b->standing &&
-           membership_equal(a->members, b->members));
+           membership_equal(&a->members, &b->members));
     for (size_t i = 0; i < a->count; i++) {
         assert(a->proposals[i].instance == b->proposals[i].instance);
         assert(ballot_compare(a->proposals[i].ballot, b->proposals[i].ballot) == 0);

@@ -22,7 +22,6 @@
 #define SHRINK_WORK      10000000 /* steps and packets */
 #define WORKERS_MAX      64
 
-static struct paxos_world world;
 static bool is_wrong; /* the real rules fail, so the known bugs prove nothing */
 
 static uint64_t number_of(const char *name, uint64_t standard)
@@ -44,7 +43,7 @@ static uint64_t number_of(const char *name, uint64_t standard)
 static void tell_story(struct world_options options)
 {
     bool skipped[WORLD_STEPS] = {false};
-    unsigned left = world_shrink(&world, &options, skipped, SHRINK_WORK);
+    unsigned left = world_shrink(&options, skipped, SHRINK_WORK);
 
     print_error("the shortest schedule found has %u of %u steps, with %u acceptors and %u stores;\n"
                 "2.1 is round 2 of proposer 1, and [3: x=7] is that write in instance 3:\n",
@@ -52,7 +51,7 @@ static void tell_story(struct world_options options)
     options.traced = true;
     trace.echo = stderr;
     options.brief = trace.property == PAXOS_LIVENESS;
-    world_run(&world, &options);
+    world_run(&options);
     print_error("seed %llu: %s\nrun it again with: PAXOS_SEED=%llu PAXOS_VARIANT=%d %s\n",
                 (unsigned long long)options.seed, trace.finding, (unsigned long long)options.seed,
                 (int)options.variant, program_invocation_name);
@@ -71,7 +70,7 @@ static enum paxos_variant variant_asked_for(void)
 static void run_one(uint64_t seed)
 {
     struct world_options options = world_options_of(seed, variant_asked_for());
-    if (world_run(&world, &options) >= 0) {
+    if (world_run(&options) >= 0) {
         tell_story(options);
         is_wrong = true;
         fail();
@@ -93,7 +92,7 @@ static struct share run_share(uint64_t first, _Atomic uint64_t *end, unsigned wo
 
     for (uint64_t seed = first; seed < *end; seed += workers) {
         struct world_options options = world_options_of(seed, variant);
-        if (world_run(&world, &options) >= 0) {
+        if (world_run(&options) >= 0) {
             uint64_t before = *end;
             while (seed < before && !atomic_compare_exchange_weak(end, &before, seed)) {
             }
@@ -218,9 +217,8 @@ static void expect_caught(enum paxos_variant variant, const char *name)
     }
     for (uint64_t seed = 1; seed <= SCHEDULES_OF_BAD; seed++) {
         struct world_options options = world_options_of(seed, variant);
-        if (world_run(&world, &options) >= 0 &&
-            (trace.property == PAXOS_LIVENESS) == (variant == STORE_SHUT_OUT)) {
-            unsigned left = world_shrink(&world, &options, skipped, SHRINK_WORK);
+        if (world_run(&options) >= 0 && (trace.property == PAXOS_LIVENESS) == (variant == STORE_SHUT_OUT)) {
+            unsigned left = world_shrink(&options, skipped, SHRINK_WORK);
             print_message("# %s: caught under seed %llu, in %u steps: %s\n", name, (unsigned long long)seed,
                           left, trace.finding);
             return;

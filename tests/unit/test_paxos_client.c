@@ -1,6 +1,7 @@
 /* paxos/wire/client_request: a client's requests, results, history and latencies. */
 #include "unit.h"
 
+#include "common/net/http/http_cluster.h"
 #include "paxos/wire/client_request.h"
 
 #include <stdio.h>
@@ -80,12 +81,12 @@ static void a_wrong_operation_is_refused(void **state)
 
 /* ---- results ---- */
 
-static void check_result(const struct client_result *result, bool brief, bool good, struct text wanted)
+static void check_result(const struct cluster_answer *result, bool brief, bool good, struct text wanted)
 {
     struct buffer out = {0};
     struct json_object object = {0};
 
-    assert_int_equal(client_result_write(&out, result, brief, &object), good);
+    assert_int_equal(client_answer_write(&out, result, brief ? ANSWER_BRIEF : ANSWER_WHOLE, &object), good);
     assert_text_equal(buffer_text(&out), wanted);
     buffer_free(&out);
     json_object_free(&object);
@@ -94,24 +95,26 @@ static void check_result(const struct client_result *result, bool brief, bool go
 static void a_result_says_what_came_of_it(void **state)
 {
     (void)state;
-    check_result(&(struct client_result){.status = 200,
-                                         .body = TEXT("{\"value\": {\"b\":1, \"a\":2}, \"instanceId\":9}"),
-                                         .proposer = "p:1",
-                                         .tries = 2,
-                                         .latency_us = 77},
+    check_result(&(struct cluster_answer){.status = 200,
+                                          .body = TEXT("{\"value\": {\"b\":1, \"a\":2}, \"instanceId\":9}"),
+                                          .proposer = "p:1",
+                                          .tries = 2,
+                                          .latency_us = 77},
                  false, true,
                  TEXT("{\"value\":{\"a\":2,\"b\":1},\"instanceId\":9,\"proposer\":\"p:1\",\"tries\":2,"
                       "\"latencyUs\":77}"));
-    check_result(&(struct client_result){.status = 400,
-                                         .body = TEXT("{\"error\":\"no\"}"),
-                                         .proposer = "p:1"},
+    check_result(&(struct cluster_answer){.status = 400,
+                                          .body = TEXT("{\"error\":\"no\"}"),
+                                          .proposer = "p:1"},
                  false, false, TEXT("{\"error\":\"no\",\"proposer\":\"p:1\",\"tries\":0,\"latencyUs\":0}"));
     check_result(
-        &(struct client_result){.status = 200, .body = TEXT("<html>"), .proposer = "p:1"}, false, false,
+        &(struct cluster_answer){.status = 200, .body = TEXT("<html>"), .proposer = "p:1"}, false, false,
         TEXT("{\"error\":\"the proposer's answer is not understood\",\"proposer\":\"p:1\",\"tries\":0,"
              "\"latencyUs\":0}"));
-    check_result(&(struct client_result){.status = 503, .error = "it was \"not\" done", .tries = 3}, true,
-                 false, TEXT("{\"error\":\"it was \\\"not\\\" done\",\"tries\":3,\"latencyUs\":0}"));
+    check_result(&(struct cluster_answer){.status = 503,
+                                          .error = &(struct error){.text = "it was \"not\" done"},
+                                          .tries = 3},
+                 true, false, TEXT("{\"error\":\"it was \\\"not\\\" done\",\"tries\":3,\"latencyUs\":0}"));
 }
 
 /* A long value is cut between two characters, and becomes a string. */

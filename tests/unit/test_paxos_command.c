@@ -9,26 +9,21 @@
 #define UUID "5f1d7a70-9f0d-4a43-bb2b-0f2f7a8b9d10"
 
 struct reading {
-    struct json_object object;
-    struct buffer bytes;
-    struct paxos_operation operation;
-    struct client_command command;
+    struct command_reader reader;
     struct error error;
 };
 
 static int read_text(struct reading *reading, struct text json)
 {
     reading->error = (struct error){0};
-    int code = json_object_read(&reading->object, json, &reading->error);
-    assert_int_equal(code, 0);
-    return command_json_read(&reading->object, &reading->bytes, &reading->operation, &reading->command,
-                             &reading->error);
+    assert_int_equal(json_object_read(&reading->reader.object, json, &reading->error), 0);
+    return command_json_read(&reading->reader, json, &reading->error);
 }
 
 static void free_reading(struct reading *reading)
 {
-    json_object_free(&reading->object);
-    buffer_free(&reading->bytes);
+    json_object_free(&reading->reader.object);
+    buffer_free(&reading->reader.canonical);
 }
 
 /* Checks that the canonical form is `wanted`, and that reading it again does not change it. */
@@ -40,12 +35,12 @@ static void assert_canonical(const char *json, const char *wanted)
     if (read_text(&first, text_of(json)) != 0) {
         fail_msg("%s: %s", json, first.error.text);
     }
-    assert_text_equal(buffer_text(&first.bytes), text_of(wanted));
-    assert_int_equal(read_text(&second, buffer_text(&first.bytes)), 0);
-    assert_text_equal(buffer_text(&second.bytes), text_of(wanted));
-    assert_true(first.command.client == second.command.client);
-    assert_true(first.command.timestamp == second.command.timestamp);
-    assert_text_equal(second.operation.data, first.operation.data);
+    assert_text_equal(buffer_text(&first.reader.canonical), text_of(wanted));
+    assert_int_equal(read_text(&second, buffer_text(&first.reader.canonical)), 0);
+    assert_text_equal(buffer_text(&second.reader.canonical), text_of(wanted));
+    assert_true(first.reader.command.client == second.reader.command.client);
+    assert_true(first.reader.command.timestamp == second.reader.command.timestamp);
+    assert_text_equal(second.reader.operation.data, first.reader.operation.data);
     free_reading(&first);
     free_reading(&second);
 }
@@ -79,7 +74,7 @@ static struct client_command name_of(const char *json)
     struct reading reading = {0};
 
     assert_int_equal(read_text(&reading, text_of(json)), 0);
-    struct client_command command = reading.command;
+    struct client_command command = reading.reader.command;
     free_reading(&reading);
     return command;
 }
@@ -167,10 +162,11 @@ static void a_plain_command_reads_as_it_does_the_long_way(void **state)
         buffer_add_string(&text, ",{}"); /* the following text is not part of the command */
         assert_int_equal(command_json_read_plain(buffer_text(&text), &operation, &command), strlen(texts[i]));
         assert_int_equal(read_text(&reading, text_of(texts[i])), 0);
-        assert_same_operation(&operation, &reading.operation);
-        assert_text_equal(((struct text){command.bytes, command.length}), buffer_text(&reading.bytes));
-        assert_true(command.client == reading.command.client);
-        assert_true(command.timestamp == reading.command.timestamp);
+        assert_same_operation(&operation, &reading.reader.operation);
+        assert_text_equal(((struct text){command.bytes, command.length}),
+                          buffer_text(&reading.reader.canonical));
+        assert_true(command.client == reading.reader.command.client);
+        assert_true(command.timestamp == reading.reader.command.timestamp);
         buffer_free(&text);
         free_reading(&reading);
     }
@@ -310,16 +306,15 @@ static void a_command_has_a_size(void **state)
 static void the_log_tells_of_a_command_of_its_own_name(void **state)
 {
     struct reading reading = {0};
-    struct uuid uuid;
 
     (void)state;
     assert_int_equal(read_text(&reading, text_of(NATIVE("\"a\"", "1", "[2]"))), 0);
-    struct message message = command_json_message(&reading.operation, &reading.command, &uuid);
+    struct message message = command_json_message(&reading.reader);
     assert_true(uuid_is_valid(message.message_uuid));
     assert_text_equal(message.sender_id, TEXT("a"));
     assert_text_equal(message.value, TEXT("[2]"));
     assert_int_equal(read_text(&reading, text_of(MESSAGE("\"k\"", UUID))), 0);
-    message = command_json_message(&reading.operation, &reading.command, &uuid);
+    message = command_json_message(&reading.reader);
     assert_text_equal(message.message_uuid, TEXT(UUID));
     assert_text_equal(message.key, TEXT("k"));
     assert_text_equal(message.timestamp, TEXT("0"));

@@ -147,7 +147,7 @@ static void it_begins_when_all_have_answered(void **state)
     expect_leader(&group);
     for (uint32_t i = 1; i <= 3; i++) {
         assert_int_equal(group.acceptors[i].standing, STANDING_BEGUN);
-        assert_int_equal(group.acceptors[i].members->count, 3);
+        assert_int_equal(group.acceptors[i].members.count, 3);
     }
     group.away[1] = true;
     restart_proposer(&group, 3);
@@ -162,7 +162,7 @@ static void a_beginning_that_was_interrupted_goes_on(void **state)
 
     (void)state;
     begin(&group, 3, 3);
-    group.acceptors[2].members = membership_create(1, identities, 3);
+    group.acceptors[2].members = membership_of(1, identities, 3);
     group.acceptors[2].standing = STANDING_NAMED;
     group.away[1] = true;
     expect_none(&group, OBSTACLE_SILENT); /* another proposer may have made a list of acceptor 1 alone */
@@ -218,8 +218,8 @@ static void old_members_make_a_list_when_all_are_there(void **state)
     }
     group.away[3] = true;
     expect_leader(&group);
-    assert_null(group.proposer.members);
-    assert_null(group.acceptors[1].members);
+    assert_int_equal(group.proposer.members.count, 0);
+    assert_int_equal(group.acceptors[1].members.count, 0);
     group.away[3] = false;
     wait(&group, 1); /* it still leads, and names no list */
     assert_int_equal(group.proposer.phase, PROPOSER_LEADS);
@@ -239,7 +239,7 @@ static void released_programs_are_counted_as_ever(void **state)
     group.is_released[2] = true;
     group.away[3] = true;
     expect_leader(&group);
-    assert_null(group.proposer.members);
+    assert_int_equal(group.proposer.members.count, 0);
     end(&group);
 }
 
@@ -302,7 +302,7 @@ static void make_heirs(struct heir *heirs, size_t count, const struct membership
         heirs[i] = (struct heir){.stays = true};
         acceptor_init(&heirs[i].acceptor, 1 + (uint32_t)i, 1, 101 + (uint32_t)i, STANDING_NEW);
         if (membership_has(members, 1 + (uint32_t)i, 101 + (uint32_t)i)) {
-            heirs[i].acceptor.members = membership_keep((struct membership *)members);
+            heirs[i].acceptor.members = *members;
             heirs[i].was_member = true;
         }
     }
@@ -342,7 +342,7 @@ struct change {
 
 /* A majority has accepted one value, the others an older one. Old data has no list, so the operator names the
  * old members. */
-static void make_change(struct heir *heirs, const struct change *change, struct membership *members,
+static void make_change(struct heir *heirs, const struct change *change, const struct membership *members,
                         struct value *older, struct value *decided)
 {
     uint32_t number = 1;
@@ -372,7 +372,7 @@ static void expect_all(const struct heir *heirs, size_t count, const struct valu
             assert_non_null(kept_find(&acceptor->accepted, 1));
             assert_true(value_equal(kept_find(&acceptor->accepted, 1)->value, decided));
             assert_int_equal(acceptor->promised.round, 2);
-            assert_int_equal(acceptor->members->generation, generation);
+            assert_int_equal(acceptor->members.generation, generation);
         }
     }
 }
@@ -390,12 +390,13 @@ static void new_members_have_all_that_was_decided(void **state)
         const struct change *change = &changes[i / 2];
         size_t count = change->before + change->added;
         for (size_t most = 0; most <= count; most++) {
-            struct membership *members = i % 2 == 0 ? membership_create(1, identities, change->before) : NULL;
+            const struct membership members =
+                i % 2 == 0 ? membership_of(1, identities, change->before) : (struct membership){0};
             struct heir heirs[8];
             struct acceptor all;
             size_t culprit;
 
-            make_change(heirs, change, members, older, decided);
+            make_change(heirs, change, &members, older, decided);
             assert_int_equal(succession_judge(heirs, count, &all, &culprit), SUCCESSION_READY);
             write_heirs(heirs, count, &all, most);
             acceptor_free(&all);
@@ -408,9 +409,8 @@ static void new_members_have_all_that_was_decided(void **state)
                 write_heirs(heirs, count, &all, count);
                 acceptor_free(&all);
             }
-            expect_all(heirs, count, decided, members != NULL ? 2 : 1);
+            expect_all(heirs, count, decided, members.count > 0 ? 2 : 1);
             free_heirs(heirs, count);
-            membership_release(members);
         }
     }
     value_release(decided);
@@ -424,7 +424,7 @@ static void two_lists_never_have_majorities(void **state)
     for (unsigned before = 1; before <= 5; before++) {
         for (unsigned after = 1; after <= 5; after++) {
             uint32_t identities[] = {101, 102, 103, 104, 105};
-            struct membership *members = membership_create(1, identities, before);
+            const struct membership members = membership_of(1, identities, before);
             size_t count = before > after ? before : after;
             for (size_t most = 0; most <= count; most++) {
                 struct heir heirs[5];
@@ -433,7 +433,7 @@ static void two_lists_never_have_majorities(void **state)
                 unsigned keep_old = 0;
                 unsigned keep_new = 0;
 
-                make_heirs(heirs, count, members);
+                make_heirs(heirs, count, &members);
                 accept(&heirs[0].acceptor, 1, 1, NULL);
                 for (size_t i = after; i < count; i++) {
                     heirs[i].stays = false;
@@ -443,16 +443,15 @@ static void two_lists_never_have_majorities(void **state)
                 if (verdict == SUCCESSION_READY) {
                     write_heirs(heirs, count, &all, most);
                     for (size_t i = 0; i < count; i++) {
-                        const struct membership *kept = heirs[i].acceptor.members;
-                        keep_old += membership_equal(kept, members);
-                        keep_new += heirs[i].stays && membership_equal(kept, all.members);
+                        const struct membership *kept = &heirs[i].acceptor.members;
+                        keep_old += membership_equal(kept, &members);
+                        keep_new += heirs[i].stays && membership_equal(kept, &all.members);
                     }
                     assert_false(keep_old >= members_majority(before) && keep_new >= members_majority(after));
                     acceptor_free(&all);
                 }
                 free_heirs(heirs, count);
             }
-            membership_release(members);
         }
     }
 }
@@ -460,26 +459,25 @@ static void two_lists_never_have_majorities(void **state)
 static void other_ways_are_refused(void **state)
 {
     const uint32_t identities[] = {101, 102, 103};
-    struct membership *members = membership_create(1, identities, 3);
+    const struct membership members = membership_of(1, identities, 3);
     struct heir heirs[5];
     struct acceptor all;
     size_t culprit = 0;
 
     (void)state;
-    make_heirs(heirs, 1, members);
+    make_heirs(heirs, 1, &members);
     accept(&heirs[0].acceptor, 1, 1, NULL);
     assert_int_equal(succession_judge(heirs, 1, &all, &culprit), SUCCESSION_FEW);
     free_heirs(heirs, 1);
-    make_heirs(heirs, 4, members);
+    make_heirs(heirs, 4, &members);
     accept(&heirs[0].acceptor, 1, 1, NULL);
     accept(&heirs[3].acceptor, 1, 1, NULL); /* of another cluster */
     assert_int_equal(succession_judge(heirs, 4, &all, &culprit), SUCCESSION_FOREIGN);
     assert_int_equal(culprit, 3);
     free_heirs(heirs, 4);
-    make_heirs(heirs, 3, NULL);
+    make_heirs(heirs, 3, &(struct membership){0});
     assert_int_equal(succession_judge(heirs, 3, &all, &culprit), SUCCESSION_EMPTY);
     free_heirs(heirs, 3);
-    membership_release(members);
 }
 
 UNIT_MAIN(cmocka_unit_test(it_begins_when_all_have_answered),

@@ -49,7 +49,7 @@ static void assert_same(const struct paxos_message *got, const struct paxos_mess
     assert_true(got->membership == wanted->membership);
     assert_true(got->identity == wanted->identity);
     assert_int_equal(got->standing, wanted->standing);
-    assert_true(membership_equal(got->members, wanted->members));
+    assert_true(membership_equal(&got->members, &wanted->members));
     assert_int_equal(got->count, wanted->count);
     for (size_t i = 0; i < got->count; i++) {
         assert_true(got->proposals[i].instance == wanted->proposals[i].instance);
@@ -137,7 +137,7 @@ static void who_decides_is_read_as_it_was_written(void **state)
         bool asks = types[i / 2] == PAXOS_MEET;
         struct paxos_message *message =
             paxos_message_create(types[i / 2], 31, (struct ballot){0}, asks ? 0 : PAXOS_INSTANCE_MAX);
-        message->members = i % 2 == 0 ? membership_create(UINT32_MAX, identities, 3) : NULL;
+        message->members = i % 2 == 0 ? membership_of(UINT32_MAX, identities, 3) : (struct membership){0};
         message->identity = asks ? 0 : UINT32_MAX;
         message->standing = asks ? STANDING_NEW : STANDING_BEGUN;
         message->number = asks ? 0 : 6;

@@ -76,12 +76,12 @@ static void a_ballot_is_promised_to_one_proposer(void **state)
 
     (void)state;
     acceptor_init(&acceptor, 1, 2, 7, STANDING_NEW);
-    acceptor.members = membership_create(1, identities, 1);
+    acceptor.members = membership_of(1, identities, 1);
     acceptor_receive(&acceptor, prepare, &out);
     acceptor_receive(&acceptor, prepare, &out);
     assert_int_equal(out.count, 3); /* a record, and the promise twice */
     paxos_actions_clear(&out);
-    prepare->membership = acceptor.members->name;
+    prepare->membership = acceptor.members.name;
     acceptor_receive(&acceptor, prepare, &out);
     assert_int_equal(sent(&out, PAXOS_NACK)->ballot.round, 1);
     paxos_message_release(prepare);
@@ -201,14 +201,14 @@ static void what_a_learner_holds_is_bounded(void **state)
         count_at(&learner, 1, 1, large, PAXOS_FETCH_MAX + i, &out);
         count_at(&learner, 1, 2, large, PAXOS_FETCH_MAX + i, &out);
     }
-    assert_true(learner.held <= PAXOS_KEPT_BYTES);
-    assert_int_equal(large->references, 1 + learner.held / sizeof bytes);
+    assert_true(learner.tallies.bytes <= PAXOS_KEPT_BYTES);
+    assert_int_equal(large->references, 1 + learner.tallies.bytes / sizeof bytes);
     count_at(&learner, 1, 2, large, 1, &out);
     count_at(&learner, 2, 2, large, 1, &out);
     assert_int_equal(learner.applied, 1);
     paxos_actions_clear(&out);
     assert_true(learner_install(&learner, 2 * PAXOS_FETCH_MAX, &(struct sessions){0}));
-    assert_int_equal(learner.held, 0);
+    assert_int_equal(learner.tallies.bytes, 0);
     assert_int_equal(large->references, 1);
     value_release(large);
     paxos_actions_free(&out);

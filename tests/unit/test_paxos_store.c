@@ -23,7 +23,7 @@ static void begin_coordinator(struct cluster *cluster, uint64_t finished)
 static void begin(struct cluster *cluster)
 {
     for (unsigned i = 0; i < 3; i++) {
-        store_init(&cluster->stores[i]);
+        cluster->stores[i] = (struct store){0};
     }
     begin_coordinator(cluster, 0);
 }
@@ -211,10 +211,9 @@ static void no_store_is_left_out_while_none_answered(void **state)
 
 static void late_and_repeated_messages_change_nothing(void **state)
 {
-    struct store store;
+    struct store store = {0};
 
     (void)state;
-    store_init(&store);
     assert_int_equal(store_commit(&store, TEXT("x"), 1), STORE_UNKNOWN);
     assert_int_equal(store_prepare(&store, &first, 0), STORE_READY);
     assert_int_equal(store_commit(&store, TEXT("y"), 1), STORE_UNKNOWN); /* not of this resource */
@@ -233,10 +232,9 @@ static void late_and_repeated_messages_change_nothing(void **state)
 /* Two learners drive the same writes; the one that is ahead may be in the middle of a later one. */
 static void writes_of_one_resource_may_wait_together(void **state)
 {
-    struct store store;
+    struct store store = {0};
 
     (void)state;
-    store_init(&store);
     assert_int_equal(store_prepare(&store, &second, 5), STORE_READY);
     assert_int_equal(store_prepare(&store, &first, 7), STORE_READY);
     assert_null(resources_find(&store.resources, TEXT("x")));
@@ -253,10 +251,9 @@ static void writes_of_one_resource_may_wait_together(void **state)
 
 static void a_store_that_missed_a_batch_knows(void **state)
 {
-    struct store store;
+    struct store store = {0};
 
     (void)state;
-    store_init(&store);
     assert_true(store_follows(&store, 1));
     assert_false(store_follows(&store, 2));
     store_completed(&store, 1, 10);
@@ -272,11 +269,10 @@ static void a_store_that_missed_a_batch_knows(void **state)
 
 static void what_waits_is_bounded(void **state)
 {
-    struct store store;
+    struct store store = {0};
     struct resource write = {.name = {"x", 1}, .data = {"a", 1}};
 
     (void)state;
-    store_init(&store);
     for (write.version = 1; write.version <= STORE_PENDING_MAX; write.version++) {
         assert_int_equal(store_prepare(&store, &write, 0), STORE_READY);
     }

@@ -5,12 +5,12 @@
 
 #include <stdlib.h>
 
-unsigned acceptors_with_new_disks(const struct paxos_world *world)
+unsigned acceptors_with_new_disks(void)
 {
     unsigned count = 0;
 
-    for (unsigned i = 0; i < world->options.acceptors; i++) {
-        count += world->acceptors[i].is_new;
+    for (unsigned i = 0; i < world.options.acceptors; i++) {
+        count += world.acceptors[i].is_new;
     }
     return count;
 }
@@ -30,11 +30,10 @@ static struct paxos_message *copy_message(const struct paxos_message *message, b
     return made;
 }
 
-static struct paxos_message *distort_message(const struct paxos_world *world,
-                                             const struct paxos_packet *packet)
+static struct paxos_message *distort_message(const struct paxos_packet *packet)
 {
     const struct paxos_member *member = packet->to;
-    enum paxos_variant variant = world->options.variant;
+    enum paxos_variant variant = world.options.variant;
     enum paxos_type type = packet->message->type;
     bool is_answer = type == PAXOS_PROMISE || type == PAXOS_ACCEPTED;
 
@@ -42,17 +41,17 @@ static struct paxos_message *distort_message(const struct paxos_world *world,
         return copy_message(packet->message, false);
     }
     if (type == PAXOS_MET && ((variant == PAXOS_NAMES_ONE && member->knows_one) ||
-                              (variant == PAXOS_COUNTS_NEW_DISK && acceptors_with_new_disks(world) > 0))) {
+                              (variant == PAXOS_COUNTS_NEW_DISK && acceptors_with_new_disks() > 0))) {
         return paxos_message_create(type, packet->message->from, (struct ballot){0}, 0);
     }
     /* For a Prepare without a member list, an acceptor promises the same ballot again. */
-    if (variant == PAXOS_REUSES_ROUND && type == PAXOS_PREPARE && member->acceptor.members != NULL &&
-        member->acceptor.members->name == packet->message->membership) {
+    if (variant == PAXOS_REUSES_ROUND && type == PAXOS_PREPARE && member->acceptor.members.count > 0 &&
+        member->acceptor.members.name == packet->message->membership) {
         return copy_message(packet->message, false);
     }
     if (variant == PAXOS_COUNTS_TWICE && is_answer && packet->again) {
         struct paxos_message *made = copy_message(packet->message, true);
-        made->from = 1 + made->from % world->options.acceptors;
+        made->from = 1 + made->from % world.options.acceptors;
         return made;
     }
     if (variant == PAXOS_ACROSS_BALLOTS && type == PAXOS_ACCEPTED && member->role == TO_LEARNERS) {
@@ -65,10 +64,10 @@ static struct paxos_message *distort_message(const struct paxos_world *world,
     return paxos_message_keep(packet->message);
 }
 
-static bool distort_drops_record(const struct paxos_world *world, const struct paxos_record *record)
+static bool distort_drops_record(const struct paxos_record *record)
 {
-    return (world->options.variant == PAXOS_FORGETS_PROMISE && record->type == RECORD_PROMISE) ||
-           (world->options.variant == PAXOS_REUSES_ROUND && record->type == RECORD_ROUND);
+    return (world.options.variant == PAXOS_FORGETS_PROMISE && record->type == RECORD_PROMISE) ||
+           (world.options.variant == PAXOS_REUSES_ROUND && record->type == RECORD_ROUND);
 }
 
 /* The leader continues in a higher ballot without phase 1. */
@@ -78,16 +77,18 @@ static void skip_prepare(struct proposer *proposer, struct ballot lost_to)
     proposer->ballot.round = proposer->round;
     proposer->highest = proposer->ballot;
     for (uint64_t i = proposer->first; i < proposer->next; i++) {
-        proposer_slot(proposer, i)->accepted = 0;
+        struct proposal *slot = kept_find(&proposer->slots, i);
+        if (members_count(slot->accepted) < members_majority(proposer->options.acceptors)) {
+            slot->accepted = 0;
+        }
     }
 }
 
 /* True if the role must not see the message. */
-static bool distort_receive(struct paxos_world *world, struct paxos_member *member,
-                            const struct paxos_message *message)
+static bool distort_receive(struct paxos_member *member, const struct paxos_message *message)
 {
     struct proposer *proposer = &member->proposer;
-    enum paxos_variant variant = world->options.variant;
+    enum paxos_variant variant = world.options.variant;
 
     if (proposer->phase != PROPOSER_LEADS) {
         return false;
@@ -95,7 +96,7 @@ static bool distort_receive(struct paxos_world *world, struct paxos_member *memb
     if (variant == PAXOS_DECIDES_ALONE && message->type == PAXOS_ACCEPTED &&
         ballot_compare(message->ballot, proposer->ballot) == 0) {
         for (size_t i = 0; i < message->count; i++) {
-            client_answered(world, member,
+            client_answered(member,
                             &(struct paxos_action){PAXOS_DECIDED, .value = message->proposals[i].value});
         }
     } else if (variant == PAXOS_SKIPS_PREPARE && message->type == PAXOS_NACK &&
@@ -106,19 +107,17 @@ static bool distort_receive(struct paxos_world *world, struct paxos_member *memb
     return false;
 }
 
-static void distort_action(struct paxos_world *world, struct paxos_member *member,
-                           struct paxos_action *action)
+static void distort_action(struct paxos_member *member, struct paxos_action *action)
 {
-    enum paxos_variant variant = world->options.variant;
+    enum paxos_variant variant = world.options.variant;
 
     if (variant == PAXOS_APPLIES_TWICE && action->type == PAXOS_REPEATED) {
         action->type = PAXOS_APPLY;
     } else if (variant == PAXOS_REFUSES_LATE && action->type == PAXOS_UNKNOWN) {
         for (size_t i = 0; action->value != NULL && i < action->value->count; i++) {
             const struct client_command *command = &action->value->commands[i];
-            client_answered(world, member,
-                            &(struct paxos_action){PAXOS_REFUSE, .client = command->client,
-                                                   .token = command->timestamp});
+            client_answered(member, &(struct paxos_action){PAXOS_REFUSE, .client = command->client,
+                                                           .token = command->timestamp});
         }
     } else if (variant == PAXOS_KEEPS_SILENT && action->type == PAXOS_UNKNOWN) {
         value_release(action->value);
@@ -140,32 +139,30 @@ const char *paxos_type_name(enum paxos_type type)
     return names[type];
 }
 
-void network_post(struct paxos_world *world, struct paxos_packet packet)
+void network_post(struct paxos_packet packet)
 {
-    if (world->packets_count < WORLD_PACKETS) { /* otherwise it is lost */
-        world->packets[world->packets_count++] = packet;
+    if (world.packets_count < WORLD_PACKETS) { /* otherwise it is lost */
+        world.packets[world.packets_count++] = packet;
         if (packet.message != NULL) {
             paxos_message_keep(packet.message);
         }
     }
 }
 
-static void network_send(struct paxos_world *world, struct paxos_member *member,
-                         const struct paxos_action *action)
+static void network_send(struct paxos_member *member, const struct paxos_action *action)
 {
-    check_sent(world, member, action->message);
-    for (struct paxos_member *to = world->members; to < world->stores; to++) {
+    check_sent(member, action->message);
+    for (struct paxos_member *to = world.members; to < world.stores; to++) {
         if (to->role == (unsigned)action->to && to != member &&
             (action->number == 0 || action->number == to->id) &&
             !(member->knows_one && to->role == TO_ACCEPTORS && to->id > 1)) {
-            network_post(world, (struct paxos_packet){member, to, action->message});
+            network_post((struct paxos_packet){member, to, action->message});
         }
     }
 }
 
 /* "promise 2.1 [1: x=7 (1.2)]": in instance 1, the acceptor has accepted x=7 under ballot 1.2. */
-static void describe_message(const struct paxos_world *world, const struct paxos_message *message,
-                             struct buffer *out)
+static void describe_message(const struct paxos_message *message, struct buffer *out)
 {
     buffer_add_string(out, paxos_type_name(message->type));
     if (message->ballot.round > 0) {
@@ -179,7 +176,7 @@ static void describe_message(const struct paxos_world *world, const struct paxos
         for (size_t c = 0; proposal->value != NULL && c < proposal->value->count; c++) {
             unsigned number = (unsigned)proposal->value->commands[c].timestamp;
             buffer_add_format(out, " %c=%u",
-                              'x' + (int)world->operations[(number - 1) % WORLD_OPERATIONS].resource, number);
+                              'x' + (int)world.operations[(number - 1) % WORLD_OPERATIONS].resource, number);
         }
         if (ballot_compare(proposal->ballot, message->ballot) != 0) {
             buffer_add_format(out, " (%llu.%u)", (unsigned long long)proposal->ballot.round,
@@ -204,14 +201,14 @@ static void describe_store_message(const struct store_message *message, struct b
                       (unsigned long long)message->last);
 }
 
-static void trace_packet(const struct paxos_world *world, const struct paxos_packet *packet, bool lost)
+static void trace_packet(const struct paxos_packet *packet, bool lost)
 {
     bool is_main =
         packet->message != NULL ? packet->message->type <= PAXOS_NACK : packet->stores.type <= STORES_ANSWER;
     struct buffer text = {0};
 
     if (packet->message != NULL) {
-        describe_message(world, packet->message, &text);
+        describe_message(packet->message, &text);
     } else {
         describe_store_message(&packet->stores, &text);
     }
@@ -223,58 +220,57 @@ static void trace_packet(const struct paxos_world *world, const struct paxos_pac
     buffer_free(&text);
 }
 
-static void member_receive(struct paxos_world *world, struct paxos_member *member,
-                           struct paxos_message *message, uint64_t draw)
+static void member_receive(struct paxos_member *member, struct paxos_message *message, uint64_t draw)
 {
-    if (distort_receive(world, member, message)) {
+    if (distort_receive(member, message)) {
         return;
     }
     if (member->role == TO_PROPOSERS) {
-        proposer_receive(&member->proposer, message, draw, &world->actions);
-        proposer_propose(&member->proposer, &world->actions);
+        proposer_receive(&member->proposer, message, draw, &world.actions);
+        proposer_propose(&member->proposer, &world.actions);
     } else if (member->role == TO_LEARNERS) {
-        learner_receive(&member->learner, message, &world->actions);
+        learner_receive(&member->learner, message, &world.actions);
     } else {
-        acceptor_receive(&member->acceptor, message, &world->actions);
+        acceptor_receive(&member->acceptor, message, &world.actions);
     }
-    member_perform(world, member);
+    member_perform(member);
 }
 
-static void receive_packet(struct paxos_world *world, const struct paxos_packet *packet, uint64_t draw)
+static void receive_packet(const struct paxos_packet *packet, uint64_t draw)
 {
     if (packet->message != NULL) {
-        struct paxos_message *message = distort_message(world, packet);
-        member_receive(world, packet->to, message, draw);
+        struct paxos_message *message = distort_message(packet);
+        member_receive(packet->to, message, draw);
         paxos_message_release(message);
     } else if (packet->to->role == STORE_ROLE) {
-        stores_receive(world, packet);
+        stores_receive(packet);
     } else {
-        commit_receive(world, packet);
+        commit_receive(packet);
     }
 }
 
 /* Delivers, loses or duplicates a packet. A skipped step drops it silently. */
-void network_deliver(struct paxos_world *world, size_t place, uint64_t draw, bool skipped)
+void network_deliver(size_t place, uint64_t draw, bool skipped)
 {
-    struct paxos_packet packet = world->packets[place];
+    struct paxos_packet packet = world.packets[place];
     unsigned luck = (unsigned)(draw % 64);
-    bool is_unlucky = world->step < packet.from->cut_until[packet.to->place] || luck < world->mix.loss;
-    bool lost = !packet.to->up || (is_unlucky && !world->healing);
-    bool stays = !world->healing && !lost && luck >= 64 - world->mix.again;
+    bool is_unlucky = world.step < packet.from->cut_until[packet.to->place] || luck < world.mix.loss;
+    bool lost = !packet.to->up || (is_unlucky && !world.healing);
+    bool stays = !world.healing && !lost && luck >= 64 - world.mix.again;
 
-    world->work++;
+    world.work++;
     if (stays) {
-        world->packets[place].again = true;
+        world.packets[place].again = true;
     } else {
-        world->packets_count--;
-        memmove(&world->packets[place], &world->packets[place + 1],
-                (world->packets_count - place) * sizeof packet);
+        world.packets_count--;
+        memmove(&world.packets[place], &world.packets[place + 1],
+                (world.packets_count - place) * sizeof packet);
     }
     if (trace.on && !skipped) {
-        trace_packet(world, &packet, lost);
+        trace_packet(&packet, lost);
     }
     if (!lost && !skipped) {
-        receive_packet(world, &packet, draw / 64);
+        receive_packet(&packet, draw / 64);
     }
     if (!stays) {
         paxos_message_release(packet.message);
@@ -282,20 +278,20 @@ void network_deliver(struct paxos_world *world, size_t place, uint64_t draw, boo
 }
 
 /* Closes a member's connections. Only its Accepts stay in the network. */
-static void network_hang_up(struct paxos_world *world, const struct paxos_member *member)
+static void network_hang_up(const struct paxos_member *member)
 {
     size_t kept = 0;
 
-    for (size_t i = 0; i < world->packets_count; i++) {
-        struct paxos_packet packet = world->packets[i];
+    for (size_t i = 0; i < world.packets_count; i++) {
+        struct paxos_packet packet = world.packets[i];
         bool proposes = packet.message != NULL && packet.message->type == PAXOS_ACCEPT;
         if (packet.to == member || (packet.from == member && !proposes)) {
             paxos_message_release(packet.message);
         } else {
-            world->packets[kept++] = packet;
+            world.packets[kept++] = packet;
         }
     }
-    world->packets_count = kept;
+    world.packets_count = kept;
 }
 
 /* ---- carrying actions out ---- */
@@ -307,94 +303,91 @@ static void save_snapshot(struct world_snapshot *snapshot, const struct paxos_me
     sessions_copy(&snapshot->sessions, &learner->learner.sessions);
 }
 
-void member_checkpoint(struct paxos_world *world, struct paxos_member *member)
+void member_checkpoint(struct paxos_member *member)
 {
     save_snapshot(&member->saved, member);
-    learner_checkpointed(&member->learner, member->saved.instance, &world->actions);
+    learner_checkpointed(&member->learner, member->saved.instance, &world.actions);
 }
 
 /* Returns false if the learner has already applied the snapshot's instances. */
-static bool install_snapshot(struct paxos_world *world, struct paxos_member *learner,
-                             const struct world_snapshot *snapshot)
+static bool install_snapshot(struct paxos_member *learner, const struct world_snapshot *snapshot)
 {
     if (!learner_install(&learner->learner, snapshot->instance, &snapshot->sessions)) {
         return false;
     }
     learner->applied = snapshot->applied;
-    member_checkpoint(world, learner);
-    commit_start(world, learner);
+    member_checkpoint(learner);
+    commit_start(learner);
     return true;
 }
 
-static void offer_snapshot(struct paxos_world *world, const struct paxos_member *from, uint32_t id)
+static void offer_snapshot(const struct paxos_member *from, uint32_t id)
 {
-    struct paxos_member *to = id <= WORLD_LEARNERS ? &world->learners[id - 1] : NULL;
+    struct paxos_member *to = id <= WORLD_LEARNERS ? &world.learners[id - 1] : NULL;
 
-    if (to != NULL && to->up && install_snapshot(world, to, &from->saved)) {
+    if (to != NULL && to->up && install_snapshot(to, &from->saved)) {
         TRACE(TRACE_MAIN, _("%s gets a snapshot up to instance %llu"), to->name,
               (unsigned long long)from->saved.instance);
-        world->snapshots++;
+        world.snapshots++;
     }
 }
 
-static void carry_out(struct paxos_world *world, struct paxos_member *member,
-                      const struct paxos_action *action)
+static void carry_out(struct paxos_member *member, const struct paxos_action *action)
 {
     unsigned long long round = action->ballot.round;
 
     if (action->type == PAXOS_SEND) {
-        network_send(world, member, action);
+        network_send(member, action);
     } else if (action->type == PAXOS_SNAPSHOT) {
-        offer_snapshot(world, member, action->number);
+        offer_snapshot(member, action->number);
     } else if (action->type == PAXOS_LEAD) {
         TRACE(TRACE_MAIN, _("%s leads with ballot %llu.%u"), member->name, round, action->ballot.proposer);
-        world->leaders++;
+        world.leaders++;
     } else if (action->type == PAXOS_STEP_DOWN) {
         TRACE(TRACE_DETAIL, _("%s gives up ballot %llu.%u"), member->name, round, action->ballot.proposer);
     } else {
-        client_answered(world, member, action);
+        client_answered(member, action);
     }
 }
 
 /* Takes over the record's references. */
-static void write_record(const struct paxos_world *world, struct paxos_member *member,
-                         struct paxos_record *record)
+static void write_record(struct paxos_member *member, struct paxos_record *record)
 {
-    if (!distort_drops_record(world, record)) {
+    if (!distort_drops_record(record)) {
         *memory_add(member->records, member->written, member->capacity) = *record;
         *record = (struct paxos_record){0};
     }
 }
 
 /* Writes the role's records, and carries out its other actions once the records are durable. */
-void member_perform(struct paxos_world *world, struct paxos_member *member)
+void member_perform(struct paxos_member *member)
 {
-    bool answers_early = world->options.variant == PAXOS_ANSWERS_EARLY && member->role == TO_ACCEPTORS;
-    struct paxos_actions actions = world->actions;
+    bool answers_early = world.options.variant == PAXOS_ANSWERS_EARLY && member->role == TO_ACCEPTORS;
+    struct paxos_actions actions = world.actions;
 
-    world->actions = (struct paxos_actions){0};
+    world.actions = (struct paxos_actions){0};
     for (size_t i = 0; i < actions.count; i++) {
         struct paxos_action *action = &actions.items[i];
-        distort_action(world, member, action);
+        distort_action(member, action);
         if (action->type == PAXOS_RECORD) {
-            write_record(world, member, &action->record);
+            write_record(member, &action->record);
         } else if (member->durable == member->written || answers_early) {
-            carry_out(world, member, action);
+            carry_out(member, action);
         } else {
             paxos_actions_add(&member->waiting, *action);
             *action = (struct paxos_action){0};
         }
     }
     paxos_actions_clear(&actions);
-    paxos_actions_free(&world->actions); /* left by a snapshot; the learner repeats them at its next tick */
-    world->actions = actions;
+    paxos_actions_free(&world.actions); /* left by a snapshot; the learner repeats them at its next tick */
+    world.actions = actions;
     if (member->role == TO_LEARNERS) {
-        commit_begin(world, member);
-        clients_read(world, member);
+        commit_begin(member);
+        clients_read(member);
     }
 }
 
-void member_flush(struct paxos_world *world, struct paxos_member *member)
+void member_flush(struct paxos_member *member)
 {
     if (member->durable < member->written) {
         TRACE(TRACE_DETAIL, _("%s flushes its disk"), member->name);
@@ -404,54 +397,53 @@ void member_flush(struct paxos_world *world, struct paxos_member *member)
         member->decided = member->proposer.first - 1;
     }
     for (size_t i = 0; i < member->waiting.count; i++) {
-        carry_out(world, member, &member->waiting.items[i]);
+        carry_out(member, &member->waiting.items[i]);
     }
     paxos_actions_clear(&member->waiting);
-    stores_send_answers(world, member);
+    stores_send_answers(member);
 }
 
 /* The store updates its backup from the learner, or the learner installs the backup. */
-static void exchange_backup(struct paxos_world *world, struct paxos_member *learner,
-                            struct paxos_member *store)
+static void exchange_backup(struct paxos_member *learner, struct paxos_member *store)
 {
     if (!store->up) {
         return;
     }
     if (learner->learner.checkpoint > store->saved.instance) {
         save_snapshot(&store->saved, learner);
-    } else if (learner_needs_backup(&learner->learner) && install_snapshot(world, learner, &store->saved)) {
+    } else if (learner_needs_backup(&learner->learner) && install_snapshot(learner, &store->saved)) {
         TRACE(TRACE_MAIN, _("%s installs the backup of %s"), learner->name, store->name);
-        world->restores++;
+        world.restores++;
     }
     learner_backed_up(&learner->learner, store->saved.instance);
 }
 
-void member_tick(struct paxos_world *world, struct paxos_member *member, uint64_t draw)
+void member_tick(struct paxos_member *member, uint64_t draw)
 {
-    bool coordinates = member->role == TO_LEARNERS && world->options.stores > 0;
+    bool coordinates = member->role == TO_LEARNERS && world.options.stores > 0;
 
     if (coordinates) {
-        exchange_backup(world, member, &world->stores[draw % world->options.stores]);
+        exchange_backup(member, &world.stores[draw % world.options.stores]);
     }
     if (member->role == TO_PROPOSERS) {
-        proposer_tick(&member->proposer, world->clock_ms + (uint64_t)member->jump_ms, draw, &world->actions);
+        proposer_tick(&member->proposer, world.clock_ms + (uint64_t)member->jump_ms, draw, &world.actions);
     } else if (member->role == TO_LEARNERS) {
-        learner_tick(&member->learner, &world->actions);
+        learner_tick(&member->learner, &world.actions);
     } else if (member->role == STORE_ROLE) {
-        stores_tick(world, member);
+        stores_tick(member);
     }
-    member_perform(world, member);
+    member_perform(member);
     if (coordinates) {
-        commit_tick(world, member);
+        commit_tick(member);
     }
 }
 
 /* ---- starts and crashes ---- */
 
-static void start_proposer(const struct paxos_world *world, struct paxos_member *member)
+static void start_proposer(struct paxos_member *member)
 {
     const struct proposer_options options = {.id = member->id,
-                                             .acceptors = member->knows_one ? 1 : world->options.acceptors,
+                                             .acceptors = member->knows_one ? 1 : world.options.acceptors,
                                              .window = 4,
                                              .batch = 3,
                                              .heartbeat_ms = WORLD_TIMEOUT / 3,
@@ -473,31 +465,31 @@ static void start_acceptor(struct paxos_member *member)
     }
 }
 
-static void start_learner(const struct paxos_world *world, struct paxos_member *member)
+static void start_learner(struct paxos_member *member)
 {
-    learner_init(&member->learner, member->id, world->options.acceptors);
-    if (world->options.stores > 0 && world->options.variant != STORE_NOT_AWAITED) {
+    learner_init(&member->learner, member->id, world.options.acceptors);
+    if (world.options.stores > 0 && world.options.variant != STORE_NOT_AWAITED) {
         member->learner.backup_patience = UINT32_MAX;
     }
     member->applied = member->saved.applied;
     if (member->saved.instance > 0) {
         learner_install(&member->learner, member->saved.instance, &member->saved.sessions);
     }
-    commit_start(world, member);
+    commit_start(member);
 }
 
-void member_start(struct paxos_world *world, struct paxos_member *member)
+void member_start(struct paxos_member *member)
 {
     member->up = true;
     TRACE(TRACE_MESSAGE, _("%s restarts"), member->name);
     if (member->role == TO_PROPOSERS) {
-        start_proposer(world, member);
+        start_proposer(member);
     } else if (member->role == TO_ACCEPTORS) {
         start_acceptor(member);
     } else if (member->role == TO_LEARNERS) {
-        start_learner(world, member);
+        start_learner(member);
     } else {
-        stores_start(world, member);
+        stores_start(member);
     }
 }
 
@@ -533,7 +525,7 @@ static void stop(struct paxos_member *member)
 }
 
 /* Some of the records that were not yet flushed survive. Actions that waited for the disk are lost. */
-void member_crash(struct paxos_world *world, struct paxos_member *member, uint64_t draw)
+void member_crash(struct paxos_member *member, uint64_t draw)
 {
     size_t unflushed = member->written - member->durable;
     size_t surviving = draw % (unflushed + 1);
@@ -548,38 +540,38 @@ void member_crash(struct paxos_world *world, struct paxos_member *member, uint64
         TRACE(TRACE_MAIN, _("%s crashes"), member->name);
     }
     drop_records(member, member->durable + surviving);
-    clients_notice_crash(world, member);
+    clients_notice_crash(member);
     stop(member);
 }
 
-void member_lose_disk(struct paxos_world *world, struct paxos_member *member)
+void member_lose_disk(struct paxos_member *member)
 {
-    member_crash(world, member, 0);
+    member_crash(member, 0);
     TRACE(TRACE_MAIN, _("%s loses its disk"), member->name);
     drop_records(member, 0);
     if (member->role == TO_ACCEPTORS) {
         member->identity += WORLD_ACCEPTORS;
         member->is_new = true;
         member->promised = (struct ballot){0};
-        for (size_t i = 0; i < world->sent_count; i++) {
-            world->sent[i].forgotten |= members_bit(member->id);
+        for (size_t i = 0; i < world.sent_count; i++) {
+            world.sent[i].forgotten |= members_bit(member->id);
         }
     } else {
         sessions_free(&member->saved.sessions);
         member->saved = (struct world_snapshot){0};
         member->decided = 0;
         member->voted = 0;
-        member->lost_writes = world->writes_count;
-        network_hang_up(world, member);
+        member->lost_writes = world.writes_count;
+        network_hang_up(member);
     }
 }
 
-void member_misconfigure(struct paxos_world *world, struct paxos_member *proposer)
+void member_misconfigure(struct paxos_member *proposer)
 {
-    member_crash(world, proposer, 0);
+    member_crash(proposer, 0);
     TRACE(TRACE_MAIN, _("%s is configured with only one acceptor"), proposer->name);
     proposer->knows_one = true;
-    member_start(world, proposer);
+    member_start(proposer);
 }
 
 void member_free(struct paxos_member *member)
@@ -595,12 +587,12 @@ void member_free(struct paxos_member *member)
 /* ---- changing the acceptors (paxos members) ---- */
 
 /* Lists the disks of all acceptors, and replaces some of them by new ones. */
-static size_t gather_heirs(struct paxos_world *world, struct heir *heirs, uint64_t draw)
+static size_t gather_heirs(struct heir *heirs, uint64_t draw)
 {
-    size_t count = world->options.acceptors;
+    size_t count = world.options.acceptors;
 
-    for (uint32_t i = 0; i < world->options.acceptors; i++) {
-        struct paxos_member *member = &world->acceptors[i];
+    for (uint32_t i = 0; i < world.options.acceptors; i++) {
+        struct paxos_member *member = &world.acceptors[i];
         start_acceptor(member);
         heirs[i] = (struct heir){.acceptor = member->acceptor, .was_member = !member->is_new, .stays = true};
         member->acceptor = (struct acceptor){0};
@@ -636,23 +628,23 @@ static void write_heirs(struct heir *heirs, size_t count, const struct acceptor 
     paxos_actions_free(&records);
 }
 
-static void keep_heir(struct paxos_world *world, struct paxos_member *member, const struct heir *heir)
+/* Makes the records in world.actions the content of an acceptor's disk. */
+static void write_disk(struct paxos_member *member)
 {
     drop_records(member, 0);
-    succession_record(&heir->acceptor, &world->actions);
-    for (size_t i = 0; i < world->actions.count; i++) {
-        write_record(world, member, &world->actions.items[i].record);
+    for (size_t i = 0; i < world.actions.count; i++) {
+        write_record(member, &world.actions.items[i].record);
     }
-    paxos_actions_clear(&world->actions);
+    paxos_actions_clear(&world.actions);
     member->durable = member->written;
     member->is_new = false;
 }
 
 /* Runs while all members are stopped. The change may be interrupted and repeated twice. */
-static void change_members(struct paxos_world *world, uint64_t draw)
+static void change_members(uint64_t draw)
 {
     struct heir heirs[2 * WORLD_ACCEPTORS];
-    size_t count = gather_heirs(world, heirs, draw);
+    size_t count = gather_heirs(heirs, draw);
     struct acceptor all;
     size_t culprit;
     unsigned tries = 0;
@@ -671,44 +663,44 @@ static void change_members(struct paxos_world *world, uint64_t draw)
     }
     for (size_t i = 0; i < count; i++) {
         if (tries > 0 && heirs[i].stays) {
-            keep_heir(world, &world->acceptors[heirs[i].acceptor.id - 1], &heirs[i]);
+            succession_record(&heirs[i].acceptor, &world.actions);
+            write_disk(&world.acceptors[heirs[i].acceptor.id - 1]);
         }
         acceptor_free(&heirs[i].acceptor);
     }
-    world->changes += tries > 0;
+    world.changes += tries > 0;
 }
 
-void members_replace_acceptors(struct paxos_world *world, uint64_t draw)
+void members_replace_acceptors(uint64_t draw)
 {
     bool was_up[WORLD_MEMBERS] = {false};
     bool traced = trace.on;
 
     TRACE(TRACE_MAIN, _("the operator stops the cluster, replaces acceptors and restarts it"));
     trace.on = false;
-    for (unsigned i = 0; i < world->count; i++) {
-        was_up[i] = world->members[i].up;
-        member_crash(world, &world->members[i], 0);
+    for (unsigned i = 0; i < world.count; i++) {
+        was_up[i] = world.members[i].up;
+        member_crash(&world.members[i], 0);
     }
-    change_members(world, draw);
-    for (unsigned i = 0; i < world->count; i++) {
+    change_members(draw);
+    for (unsigned i = 0; i < world.count; i++) {
         if (was_up[i]) {
-            member_start(world, &world->members[i]);
+            member_start(&world.members[i]);
         }
     }
     trace.on = traced && !trace.failed;
 }
 
 /* Gives an acceptor the member list of an established cluster. */
-void member_join_cluster(struct paxos_world *world, struct paxos_member *member)
+void member_join_cluster(struct paxos_member *member)
 {
     uint32_t identities[WORLD_ACCEPTORS];
 
-    for (uint32_t i = 0; i < world->options.acceptors; i++) {
+    for (uint32_t i = 0; i < world.options.acceptors; i++) {
         identities[i] = 1 + i;
     }
-    struct paxos_record list = {.type = RECORD_MEMBERS,
-                                .members = membership_create(1, identities, world->options.acceptors)};
-    write_record(world, member, &list);
-    write_record(world, member, &(struct paxos_record){.type = RECORD_BEGUN});
-    member->durable = member->written;
+    const struct membership members = membership_of(1, identities, world.options.acceptors);
+    paxos_record_members(&world.actions, &members);
+    paxos_record(&world.actions, RECORD_BEGUN, (struct ballot){0}, 0, NULL);
+    write_disk(member);
 }

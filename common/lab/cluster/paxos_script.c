@@ -26,8 +26,6 @@ enum {
 /* `lab live` cannot hold heartbeats, duplicate Paxos messages or change disks and settings, so only STAGE_SCRIPT does that. */
 enum { STAGE_SCENE, STAGE_SCRIPT, STAGE_RANDOM };
 
-static struct paxos_world world;
-
 /* Scripts use only some members of the world. */
 static bool takes_part(const struct paxos_member *member)
 {
@@ -41,7 +39,7 @@ static bool takes_part(const struct paxos_member *member)
 static void settle(unsigned stage)
 {
     for (size_t i = 0;;) {
-        world_flush(&world);
+        world_flush();
         while (i < world.packets_count && world.packets[i].message->type <= PAXOS_NACK &&
                takes_part(world.packets[i].to)) {
             i++;
@@ -50,7 +48,7 @@ static void settle(unsigned stage)
             return;
         }
         bool is_lost = stage == STAGE_SCRIPT && world.packets[i].message->type == PAXOS_HEARTBEAT;
-        network_deliver(&world, i, 0, is_lost || !takes_part(world.packets[i].to));
+        network_deliver(i, 0, is_lost || !takes_part(world.packets[i].to));
     }
 }
 
@@ -64,7 +62,7 @@ static void move_message(struct cluster_step step)
             trace_scene("%s %s from %s to %s", step.kind == DO_LOSE ? "lose" : "let",
                         packet->to->role == TO_LEARNERS ? "learn" : paxos_type_name(packet->message->type),
                         packet->from->name, packet->to->name);
-            network_deliver(&world, i, step.kind == DO_DUPLICATE ? KEEP_COPY : 0, step.kind == DO_LOSE);
+            network_deliver(i, step.kind == DO_DUPLICATE ? KEEP_COPY : 0, step.kind == DO_LOSE);
             return;
         }
     }
@@ -83,11 +81,11 @@ static void restart(struct paxos_member *member)
         const struct paxos_packet *packet = &world.packets[i];
         const struct paxos_member *caller = packet->to->role == TO_PROPOSERS ? packet->to : packet->from;
         if (caller == member) {
-            network_deliver(&world, i, 0, true);
+            network_deliver(i, 0, true);
         }
     }
-    member_crash(&world, member, 0);
-    member_start(&world, member);
+    member_crash(member, 0);
+    member_start(member);
     trace.on = traced;
 }
 
@@ -102,21 +100,21 @@ static void take_step(struct cluster_step step)
     } else if (step.kind == DO_RESTART) {
         restart(member);
     } else if (step.kind == DO_LOSE_DISK) {
-        member_lose_disk(&world, member);
-        member_start(&world, member);
+        member_lose_disk(member);
+        member_start(member);
     } else if (step.kind == DO_MISCONFIGURE) {
-        member_misconfigure(&world, member);
+        member_misconfigure(member);
     } else if (step.kind == DO_REPLACE) {
-        members_replace_acceptors(&world, step.message);
+        members_replace_acceptors(step.message);
     } else if (step.kind == DO_TIME_OUT && !leads) {
         trace_scene("time %s", member->name);
         TRACE(TRACE_DETAIL, _("%s times out"), member->name);
         member->proposer.has_clock = true;
         member->proposer.deadline_ms = 0;
-        member_tick(&world, member, 0);
+        member_tick(member, 0);
     } else if (step.kind != DO_TIME_OUT && leads) {
         trace_scene("%s SET x %zu", member->name, world.operations_count + 1);
-        client_ask(&world, member, step.kind == DO_WRITE);
+        client_ask(member, step.kind == DO_WRITE);
     }
 }
 
@@ -183,10 +181,8 @@ static void run_script(struct cluster_run *run)
 {
     struct random random = {random_mix(run->seed, run->stage)};
 
-    world_begin(&world, &(struct world_options){.acceptors = ACCEPTORS,
-                                                .variant = run->variant,
-                                                .scripted = true,
-                                                .traced = trace.on});
+    world_begin(&(struct world_options){
+        .acceptors = ACCEPTORS, .variant = run->variant, .scripted = true, .traced = trace.on});
     world.step = 1; /* at step 0, a write would wait for the next one */
     trace_scene("hold");
     for (size_t i = 0; i < (run->replays ? run->count : CLUSTER_STEPS) && !trace.failed; i++) {
@@ -197,9 +193,9 @@ static void run_script(struct cluster_run *run)
         settle(run->stage);
     }
     if (run->stage == STAGE_SCRIPT) {
-        check_linearizable(&world);
+        check_linearizable();
     }
-    world_end(&world);
+    world_end();
 }
 
 static unsigned run_paxos(struct cluster_run *run)
@@ -214,12 +210,12 @@ static unsigned run_paxos(struct cluster_run *run)
     bool traced = trace.on;
 
     memset(skipped, 0, sizeof skipped);
-    if (run->replays && world_run(&world, &options) >= 0) {
-        world_shrink(&world, &options, skipped, SHRINK_WORK);
+    if (run->replays && world_run(&options) >= 0) {
+        world_shrink(&options, skipped, SHRINK_WORK);
         options.brief = trace.property == PAXOS_LIVENESS;
     }
     options.traced = traced;
-    world_run(&world, &options);
+    world_run(&options);
     return options.stores > 0 ? ~0U : ~(1U << PAXOS_STORES);
 }
 

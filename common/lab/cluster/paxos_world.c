@@ -5,11 +5,13 @@
 
 #include <stdlib.h>
 
+struct paxos_world world;
+
 /* ---- random steps ---- */
 
 #define ANY_ROLE UINT32_MAX
 
-#define CHOOSE(random, choices) (choices)[random_next(random) % (sizeof(choices) / sizeof *(choices))]
+#define CHOOSE(random, choices) (choices)[random_next(random) % COUNT_OF(choices)]
 
 static struct fault_mix fault_mix_of(const struct world_options *options)
 {
@@ -71,19 +73,19 @@ static bool is_busy(const struct paxos_member *member)
             member->coordinator.phase == COORDINATOR_COMMITS || member->store.pending_count > 0);
 }
 
-static bool is_target(const struct paxos_world *world, const struct paxos_member *member)
+static bool is_target(const struct paxos_member *member)
 {
-    return world->mix.target == ANY_ROLE || world->mix.target == member->role;
+    return world.mix.target == ANY_ROLE || world.mix.target == member->role;
 }
 
-static struct paxos_member *choose_victim(struct paxos_world *world, uint64_t draw)
+static struct paxos_member *choose_victim(uint64_t draw)
 {
-    struct paxos_member *victim = &world->members[draw % world->count];
+    struct paxos_member *victim = &world.members[draw % world.count];
 
-    for (unsigned i = 0; i < world->count; i++) {
-        struct paxos_member *member = &world->members[(draw + i) % world->count];
-        if (is_target(world, member)) {
-            victim = is_target(world, victim) ? victim : member;
+    for (unsigned i = 0; i < world.count; i++) {
+        struct paxos_member *member = &world.members[(draw + i) % world.count];
+        if (is_target(member)) {
+            victim = is_target(victim) ? victim : member;
             if (draw / 16 % 4 == 0 || is_busy(member)) {
                 return member;
             }
@@ -92,46 +94,46 @@ static struct paxos_member *choose_victim(struct paxos_world *world, uint64_t dr
     return victim;
 }
 
-static void start_some_member(struct paxos_world *world, uint64_t draw)
+static void start_some_member(uint64_t draw)
 {
-    for (unsigned i = 0; i < world->count; i++) {
-        struct paxos_member *member = &world->members[(draw + i) % world->count];
+    for (unsigned i = 0; i < world.count; i++) {
+        struct paxos_member *member = &world.members[(draw + i) % world.count];
         if (!member->up) {
-            member_start(world, member);
+            member_start(member);
             return;
         }
     }
 }
 
-static void abort_some_write(struct paxos_world *world, uint64_t draw)
+static void abort_some_write(uint64_t draw)
 {
-    for (unsigned i = 0; i < world->options.stores; i++) {
-        struct paxos_member *member = &world->stores[(draw + i) % world->options.stores];
+    for (unsigned i = 0; i < world.options.stores; i++) {
+        struct paxos_member *member = &world.stores[(draw + i) % world.options.stores];
         if (member->store.pending_count > 0) {
-            stores_abort(world, member, draw / WORLD_STORES);
+            stores_abort(member, draw / WORLD_STORES);
             return;
         }
     }
 }
 
 /* Cuts one direction of a link, one or both directions of a member, or one half from the other. */
-static void cut_network(struct paxos_world *world, const struct paxos_member *member, uint64_t draw)
+static void cut_network(const struct paxos_member *member, uint64_t draw)
 {
     enum { HEAL, OUTGOING, INCOMING, BOTH, HALVES };
     static const unsigned lengths[] = {20, 60, 150, 400};
     unsigned kind = (unsigned)(draw % 8);
-    unsigned until = kind == HEAL ? 0 : world->step + lengths[draw / 8 % 4];
+    unsigned until = kind == HEAL ? 0 : world.step + lengths[draw / 8 % 4];
     uint64_t more = draw / 32;
 
-    for (unsigned from = 0; from < world->count; from++) {
-        for (unsigned to = 0; to < world->count; to++) {
+    for (unsigned from = 0; from < world.count; from++) {
+        for (unsigned to = 0; to < world.count; to++) {
             const bool hits[] = {[HEAL] = true,
                                  [OUTGOING] = from == member->place,
                                  [INCOMING] = to == member->place,
                                  [BOTH] = from == member->place || to == member->place,
                                  [HALVES] = (more >> from) % 2 != (more >> to) % 2};
             if (kind <= HALVES ? hits[kind] : from == member->place && to == more % WORLD_MEMBERS) {
-                world->members[from].cut_until[to] = until;
+                world.members[from].cut_until[to] = until;
             }
         }
     }
@@ -141,94 +143,94 @@ static void cut_network(struct paxos_world *world, const struct paxos_member *me
 
 /* Loses the disk of a store, a proposer or a learner, but never the last copy of instances that acceptors may have forgotten.
  * With stores, that copy is the latest backup: all learners may lose their disks at once. */
-static void lose_disk(struct paxos_world *world, uint64_t draw)
+static void lose_disk(uint64_t draw)
 {
-    struct paxos_member *learner = &world->learners[draw / 4 % WORLD_LEARNERS];
-    const struct paxos_member *other = &world->learners[learner->id % WORLD_LEARNERS];
+    struct paxos_member *learner = &world.learners[draw / 4 % WORLD_LEARNERS];
+    const struct paxos_member *other = &world.learners[learner->id % WORLD_LEARNERS];
 
-    if (draw % 4 == 0 && world->options.stores > 0) {
-        struct paxos_member *store = &world->stores[draw / 4 % WORLD_STORES];
-        if (store->saved.instance == 0 || store != stores_with_latest_backup(world)) {
-            member_lose_disk(world, store);
+    if (draw % 4 == 0 && world.options.stores > 0) {
+        struct paxos_member *store = &world.stores[draw / 4 % WORLD_STORES];
+        if (store->saved.instance == 0 || store != stores_with_latest_backup()) {
+            member_lose_disk(store);
         }
-    } else if (draw % 4 == 1 && world->options.stores > 0) {
+    } else if (draw % 4 == 1 && world.options.stores > 0) {
         for (unsigned i = 0; i < WORLD_LEARNERS; i++) {
-            member_lose_disk(world, &world->learners[i]);
+            member_lose_disk(&world.learners[i]);
         }
     } else if (draw % 2 == 0) {
-        member_lose_disk(world, &world->proposers[draw / 4 % WORLD_PROPOSERS]);
+        member_lose_disk(&world.proposers[draw / 4 % WORLD_PROPOSERS]);
     } else if (learner->saved.instance <= other->saved.instance) {
-        member_lose_disk(world, learner);
+        member_lose_disk(learner);
     }
 }
 
 /* An operator misconfigures a proposer, or a disk is lost. A majority of acceptors keeps its disks, and so does
  * acceptor 1: a proposer that knows only an empty acceptor would start a new cluster. */
-static void make_mistake(struct paxos_world *world, uint64_t draw)
+static void make_mistake(uint64_t draw)
 {
-    unsigned spare = world->options.acceptors - members_majority(world->options.acceptors);
+    unsigned spare = world.options.acceptors - members_majority(world.options.acceptors);
 
     if (draw / 2 % 4 == 0) {
-        lose_disk(world, draw / 8);
+        lose_disk(draw / 8);
         return;
     }
-    if (world->mix.bootstraps) {
+    if (world.mix.bootstraps) {
         return; /* acceptors without a member list cannot detect these mistakes */
     }
     if (draw % 2 == 1) {
-        member_misconfigure(world, &world->proposers[draw / 8 % WORLD_PROPOSERS]);
-    } else if (acceptors_with_new_disks(world) >= spare || draw / 2 % 4 == 1) {
-        members_replace_acceptors(world, draw / 8);
+        member_misconfigure(&world.proposers[draw / 8 % WORLD_PROPOSERS]);
+    } else if (acceptors_with_new_disks() >= spare || draw / 2 % 4 == 1) {
+        members_replace_acceptors(draw / 8);
     } else {
-        member_lose_disk(world, &world->acceptors[1 + draw / 8 % (world->options.acceptors - 1)]);
+        member_lose_disk(&world.acceptors[1 + draw / 8 % (world.options.acceptors - 1)]);
     }
 }
 
-static void cause_fault(struct paxos_world *world, uint64_t draw)
+static void cause_fault(uint64_t draw)
 {
-    struct paxos_member *member = choose_victim(world, draw / 16);
+    struct paxos_member *member = choose_victim(draw / 16);
     unsigned kind = (unsigned)(draw % 16);
     uint64_t more = draw / 65536;
 
     if (kind < 6 && member->up) {
-        member_crash(world, member, more / 8);
-        if (more % 8 < world->mix.eager) {
-            member_start(world, member);
+        member_crash(member, more / 8);
+        if (more % 8 < world.mix.eager) {
+            member_start(member);
         }
     } else if (kind < 11) {
-        start_some_member(world, more);
+        start_some_member(more);
     } else if (kind < 13) {
-        cut_network(world, member, more);
+        cut_network(member, more);
     } else if (kind < 14) {
         member->jump_ms = more % 2 == 0 ? 0 : (int64_t)(more / 2 % 200000) - 100000;
         TRACE(TRACE_DETAIL, _("%s has a clock jump"), member->name);
     } else if (kind < 15) {
-        make_mistake(world, more);
+        make_mistake(more);
     } else {
-        abort_some_write(world, more);
+        abort_some_write(more);
     }
 }
 
-static void flush_some_disk(struct paxos_world *world, uint64_t draw)
+static void flush_some_disk(uint64_t draw)
 {
-    for (unsigned i = 0; i < world->count; i++) {
-        struct paxos_member *member = &world->members[(draw + i) % world->count];
+    for (unsigned i = 0; i < world.count; i++) {
+        struct paxos_member *member = &world.members[(draw + i) % world.count];
         if (member->durable < member->written) {
-            member_flush(world, member);
+            member_flush(member);
             return;
         }
     }
 }
 
 /* Only the proposers that compete for the lead get ticks. */
-static void tick_some_member(struct paxos_world *world, uint64_t draw)
+static void tick_some_member(uint64_t draw)
 {
-    unsigned idle = WORLD_PROPOSERS - world->mix.proposers;
-    unsigned place = (unsigned)(draw % (world->count - idle));
-    struct paxos_member *member = &world->members[place < world->mix.proposers ? place : place + idle];
+    unsigned idle = WORLD_PROPOSERS - world.mix.proposers;
+    unsigned place = (unsigned)(draw % (world.count - idle));
+    struct paxos_member *member = &world.members[place < world.mix.proposers ? place : place + idle];
 
     if (member->up) {
-        member_tick(world, member, draw / WORLD_MEMBERS);
+        member_tick(member, draw / WORLD_MEMBERS);
     }
 }
 
@@ -246,47 +248,47 @@ static enum step_kind choose_kind(const struct fault_mix *mix, uint64_t draw)
     return (enum step_kind)kind;
 }
 
-static void deliver_some_packet(struct paxos_world *world, uint64_t draw, bool skipped)
+static void deliver_some_packet(uint64_t draw, bool skipped)
 {
-    size_t reach = world->packets_count < world->mix.reach ? world->packets_count : world->mix.reach;
+    size_t reach = world.packets_count < world.mix.reach ? world.packets_count : world.mix.reach;
 
     if (reach > 0) {
-        network_deliver(world, (draw >> 32) % reach, draw & UINT32_MAX, skipped);
+        network_deliver((draw >> 32) % reach, draw & UINT32_MAX, skipped);
     }
 }
 
-static void checkpoint_some_learner(struct paxos_world *world, uint64_t draw)
+static void checkpoint_some_learner(uint64_t draw)
 {
-    struct paxos_member *member = &world->learners[draw % WORLD_LEARNERS];
+    struct paxos_member *member = &world.learners[draw % WORLD_LEARNERS];
 
     if (member->up) {
         TRACE(TRACE_MESSAGE, _("%s writes a checkpoint"), member->name);
-        member_checkpoint(world, member);
-        member_perform(world, member);
+        member_checkpoint(member);
+        member_perform(member);
     }
 }
 
 /* A skipped step still takes its time and its packet, so that later steps change little. */
-static void world_step(struct paxos_world *world, uint64_t draw, bool skipped)
+static void world_step(uint64_t draw, bool skipped)
 {
-    enum step_kind kind = choose_kind(&world->mix, draw);
+    enum step_kind kind = choose_kind(&world.mix, draw);
     uint64_t more = random_mix(draw, 1);
 
-    world->clock_ms += world->mix.pace;
+    world.clock_ms += world.mix.pace;
     if (kind == STEP_DELIVER) {
-        deliver_some_packet(world, more, skipped);
+        deliver_some_packet(more, skipped);
     } else if (skipped) {
         return;
     } else if (kind == STEP_FLUSH) {
-        flush_some_disk(world, more);
+        flush_some_disk(more);
     } else if (kind == STEP_TICK) {
-        tick_some_member(world, more);
+        tick_some_member(more);
     } else if (kind == STEP_CLIENT) {
-        client_act(world, more);
+        client_act(more);
     } else if (kind == STEP_CHECKPOINT) {
-        checkpoint_some_learner(world, more);
+        checkpoint_some_learner(more);
     } else {
-        cause_fault(world, more);
+        cause_fault(more);
     }
 }
 
@@ -298,23 +300,23 @@ static void world_step(struct paxos_world *world, uint64_t draw, bool skipped)
 #define TRACED_ROUNDS 40
 #define BRIEF_ROUNDS  5
 
-void world_flush(struct paxos_world *world)
+void world_flush(void)
 {
-    for (unsigned i = 0; i < world->count; i++) {
-        if (world->members[i].durable < world->members[i].written) {
-            member_flush(world, &world->members[i]);
+    for (unsigned i = 0; i < world.count; i++) {
+        if (world.members[i].durable < world.members[i].written) {
+            member_flush(&world.members[i]);
         }
     }
 }
 
-static void settle(struct paxos_world *world, struct random *random)
+static void settle(struct random *random)
 {
-    world_flush(world);
-    for (unsigned budget = 20000; world->packets_count > 0 && budget > 0 && !trace.failed; budget--) {
-        network_deliver(world, random_below(random, world->packets_count), random_next(random), false);
-        world_flush(world);
+    world_flush();
+    for (unsigned budget = 20000; world.packets_count > 0 && budget > 0 && !trace.failed; budget--) {
+        network_deliver(random_below(random, world.packets_count), random_next(random), false);
+        world_flush();
     }
-    if (world->packets_count > 0) {
+    if (world.packets_count > 0) {
         trace_violation(PAXOS_LIVENESS, _("the members never stop sending messages"));
     }
 }
@@ -329,18 +331,18 @@ static bool is_up_to_date(const struct paxos_member *store, const struct paxos_m
 }
 
 /* True if all clients have their answers, and all running learners and stores have the same writes. */
-static bool is_done(const struct paxos_world *world)
+static bool is_done(void)
 {
-    const struct paxos_member *first = &world->learners[0];
-    const struct paxos_member *second = &world->learners[1];
+    const struct paxos_member *first = &world.learners[0];
+    const struct paxos_member *second = &world.learners[1];
     bool done = !first->up || !second->up ||
                 (first->learner.applied == second->learner.applied && first->applied == second->applied);
 
     for (unsigned i = 0; i < WORLD_CLIENTS; i++) {
-        done = done && world->current[i] == NULL;
+        done = done && world.current[i] == NULL;
     }
-    for (unsigned i = 0; i < world->options.stores; i++) {
-        const struct paxos_member *store = &world->stores[i];
+    for (unsigned i = 0; i < world.options.stores; i++) {
+        const struct paxos_member *store = &world.stores[i];
         if (store->up) {
             done = done && store->store.serves && store->store.pending_count == 0 &&
                    (!first->up || is_up_to_date(store, first)) &&
@@ -350,82 +352,82 @@ static bool is_done(const struct paxos_world *world)
     return done;
 }
 
-static void heal_round(struct paxos_world *world, struct random *random, unsigned round)
+static void heal_round(struct random *random, unsigned round)
 {
-    world->clock_ms += HEAL_TICK;
-    for (unsigned i = 0; i < world->count; i++) {
+    world.clock_ms += HEAL_TICK;
+    for (unsigned i = 0; i < world.count; i++) {
         uint64_t draw = random_next(random);
-        if (world->members[i].up) {
-            member_tick(world, &world->members[i], draw);
+        if (world.members[i].up) {
+            member_tick(&world.members[i], draw);
         }
     }
-    settle(world, random);
+    settle(random);
     for (unsigned i = 0; i < WORLD_CLIENTS && round % 4 == 3; i++) {
-        if (world->current[i] != NULL) {
-            client_act(world, i + WORLD_CLIENTS * random_below(random, UINT64_MAX / 16));
+        if (world.current[i] != NULL) {
+            client_act(i + WORLD_CLIENTS * random_below(random, UINT64_MAX / 16));
         }
     }
 }
 
 /* True if a running learner has all instances that the acceptors have forgotten. */
-static bool learner_has_forgotten_instances(const struct paxos_world *world)
+static bool learner_has_forgotten_instances(void)
 {
     uint64_t forgotten = 0;
     bool knows = false;
 
-    for (unsigned i = 0; i < world->count; i++) {
-        uint64_t gone = world->members[i].acceptor.accepted.forgotten;
+    for (unsigned i = 0; i < world.count; i++) {
+        uint64_t gone = world.members[i].acceptor.accepted.forgotten;
         forgotten = gone > forgotten ? gone : forgotten;
     }
-    for (size_t i = 0; i < world->packets_count; i++) { /* or will forget */
-        const struct paxos_message *message = world->packets[i].message;
+    for (size_t i = 0; i < world.packets_count; i++) { /* these checkpoints will make them forget more */
+        const struct paxos_message *message = world.packets[i].message;
         bool frees = message != NULL && message->type == PAXOS_CHECKPOINT && message->instance > forgotten;
         forgotten = frees ? message->instance : forgotten;
     }
     for (unsigned i = 0; i < WORLD_LEARNERS; i++) {
-        knows = knows || (world->learners[i].up && world->learners[i].learner.applied >= forgotten);
+        knows = knows || (world.learners[i].up && world.learners[i].learner.applied >= forgotten);
     }
     return knows;
 }
 
 /* Restarts all members. With `heals_minimum`, restarts only the minimum: one proposer, a majority of acceptors, one
  * store, and the learner that has the forgotten instances. */
-static void bring_back(struct paxos_world *world)
+static void bring_back(void)
 {
     const unsigned needed[] = {
         [TO_PROPOSERS] = 1,
         [TO_ACCEPTORS] =
-            world->mix.bootstraps ? world->options.acceptors : members_majority(world->options.acceptors),
-        [STORE_ROLE] = world->options.stores > 0 ? 1 : 0,
+            world.mix.bootstraps ? world.options.acceptors : members_majority(world.options.acceptors),
+        [STORE_ROLE] = world.options.stores > 0 ? 1 : 0,
     };
     unsigned up[STORE_ROLE + 1] = {0};
 
-    for (unsigned i = 0; i < world->count; i++) {
-        up[world->members[i].role] += world->members[i].up && !world->members[i].is_new;
+    for (unsigned i = 0; i < world.count; i++) {
+        up[world.members[i].role] += world.members[i].up && !world.members[i].is_new;
     }
-    for (unsigned i = 0; i < world->count; i++) {
-        struct paxos_member *member = &world->members[i];
-        bool has_snapshot = member->role == TO_LEARNERS || member == stores_with_latest_backup(world);
-        bool is_needed = up[member->role] < needed[member->role] ||
-                         (has_snapshot && !learner_has_forgotten_instances(world));
-        if (!member->up && (is_needed || !world->mix.heals_minimum)) {
-            member_start(world, member);
+    for (unsigned i = 0; i < world.count; i++) {
+        struct paxos_member *member = &world.members[i];
+        bool has_snapshot = member->role == TO_LEARNERS || member == stores_with_latest_backup();
+        bool is_needed =
+            up[member->role] < needed[member->role] || (has_snapshot && !learner_has_forgotten_instances());
+        if (!member->up && (is_needed || !world.mix.heals_minimum)) {
+            member_start(member);
             up[member->role] += !member->is_new;
         }
     }
 }
 
 /* Records the final state of a run that made no progress. */
-static void trace_state(const struct paxos_world *world)
+static void trace_state(void)
 {
     for (unsigned i = 0; i < WORLD_CLIENTS; i++) {
-        if (world->current[i] != NULL) {
+        if (world.current[i] != NULL) {
             TRACE(TRACE_MAIN, _("client-%u still waits for request %u"), i + 1,
-                  (unsigned)(world->current[i] - world->operations) + 1);
+                  (unsigned)(world.current[i] - world.operations) + 1);
         }
     }
-    for (unsigned i = 0; i < world->count; i++) {
-        const struct paxos_member *member = &world->members[i];
+    for (unsigned i = 0; i < world.count; i++) {
+        const struct paxos_member *member = &world.members[i];
         if (member->up && member->role == TO_LEARNERS) {
             TRACE(TRACE_MAIN, _("%s has applied %zu writes"), member->name, member->applied);
         } else if (member->up && member->role == STORE_ROLE) {
@@ -438,30 +440,30 @@ static void trace_state(const struct paxos_world *world)
     }
 }
 
-static void world_heal(struct paxos_world *world)
+static void world_heal(void)
 {
     bool traced = trace.on;
-    struct random random = {random_mix(world->options.seed, UINT64_MAX)};
+    struct random random = {random_mix(world.options.seed, UINT64_MAX)};
     unsigned calm = 0;
 
-    world->healing = true;
+    world.healing = true;
     TRACE(TRACE_MAIN, _("the faults stop"));
     for (unsigned i = 0; i < WORLD_PROPOSERS; i++) {
-        if (world->proposers[i].knows_one) { /* the restart corrects its settings */
-            member_crash(world, &world->proposers[i], 0);
-            member_start(world, &world->proposers[i]);
+        if (world.proposers[i].knows_one) { /* the restart corrects its settings */
+            member_crash(&world.proposers[i], 0);
+            member_start(&world.proposers[i]);
         }
     }
-    bring_back(world);
+    bring_back();
     for (unsigned i = 0; i < HEAL_ROUNDS && calm < CALM_ROUNDS && !trace.failed; i++) {
-        trace.on = traced && i < (world->options.brief ? BRIEF_ROUNDS : TRACED_ROUNDS);
-        heal_round(world, &random, i);
-        calm = i > 30 && is_done(world) ? calm + 1 : 0;
+        trace.on = traced && i < (world.options.brief ? BRIEF_ROUNDS : TRACED_ROUNDS);
+        heal_round(&random, i);
+        calm = i > 30 && is_done() ? calm + 1 : 0;
     }
     if (calm < CALM_ROUNDS && !trace.failed) {
         trace.on = traced;
         TRACE(TRACE_MAIN, _("much later:"));
-        trace_state(world);
+        trace_state();
         trace_violation(PAXOS_LIVENESS,
                         _("the faults have stopped, but clients still wait, or replicas differ"));
     }
@@ -485,82 +487,82 @@ struct world_options world_options_of(uint64_t seed, enum paxos_variant variant)
 }
 
 /* Adds and starts the members of one role. Returns the first. */
-static struct paxos_member *add_members(struct paxos_world *world, unsigned role, unsigned count)
+static struct paxos_member *add_members(unsigned role, unsigned count)
 {
     static const char *const roles[] = {"proposer", "acceptor", "learner", "store"};
 
     for (uint32_t id = 1; id <= count; id++) {
-        struct paxos_member *member = &world->members[world->count];
-        member->place = world->count++;
+        struct paxos_member *member = &world.members[world.count];
+        member->place = world.count++;
         member->role = role;
         member->id = member->identity = id;
         sprintf(member->name, "%s-%c", roles[role], '0' + id);
-        if (role == TO_ACCEPTORS && !world->mix.bootstraps) {
-            member_join_cluster(world, member);
+        if (role == TO_ACCEPTORS && !world.mix.bootstraps) {
+            member_join_cluster(member);
         }
-        member_start(world, member);
+        member_start(member);
     }
-    return &world->members[world->count - count];
+    return &world.members[world.count - count];
 }
 
-void world_begin(struct paxos_world *world, const struct world_options *options)
+void world_begin(const struct world_options *options)
 {
-    memset(world, 0, offsetof(struct paxos_world, packets));
+    memset(&world, 0, offsetof(struct paxos_world, packets));
     trace_begin(false);
-    world->options = *options;
-    world->mix = options->scripted ? (struct fault_mix){.again = 1, .resources = 1} : fault_mix_of(options);
-    world->proposers = add_members(world, TO_PROPOSERS, WORLD_PROPOSERS);
-    world->acceptors = add_members(world, TO_ACCEPTORS, options->acceptors);
-    world->learners = add_members(world, TO_LEARNERS, WORLD_LEARNERS);
-    world->stores = add_members(world, STORE_ROLE, options->stores);
+    world.options = *options;
+    world.mix = options->scripted ? (struct fault_mix){.again = 1, .resources = 1} : fault_mix_of(options);
+    world.proposers = add_members(TO_PROPOSERS, WORLD_PROPOSERS);
+    world.acceptors = add_members(TO_ACCEPTORS, options->acceptors);
+    world.learners = add_members(TO_LEARNERS, WORLD_LEARNERS);
+    world.stores = add_members(STORE_ROLE, options->stores);
     trace.on = options->traced;
 }
 
-void world_end(struct paxos_world *world)
+void world_end(void)
 {
-    while (world->packets_count > 0) {
-        paxos_message_release(world->packets[--world->packets_count].message);
+    while (world.packets_count > 0) {
+        paxos_message_release(world.packets[--world.packets_count].message);
     }
-    for (unsigned i = 0; i < world->count; i++) {
-        member_free(&world->members[i]);
+    for (unsigned i = 0; i < world.count; i++) {
+        member_free(&world.members[i]);
     }
-    paxos_actions_free(&world->actions);
-    for (size_t i = 0; i < world->sent_count; i++) {
-        value_release(world->sent[i].proposal.value);
+    paxos_actions_free(&world.actions);
+    for (size_t i = 0; i < world.sent_count; i++) {
+        value_release(world.sent[i].proposal.value);
     }
-    free(world->sent);
+    free(world.sent);
 }
 
-int world_run(struct paxos_world *world, const struct world_options *options)
+int world_run(const struct world_options *options)
 {
-    world_begin(world, options);
-    for (; world->step < options->steps; world->step++) {
-        world->work++;
-        world_step(world, random_mix(options->seed, world->step),
-                   options->skipped != NULL && options->skipped[world->step]);
-        stores_check_live(world);
+    world_begin(options);
+    for (; world.step < options->steps; world.step++) {
+        world.work++;
+        world_step(random_mix(options->seed, world.step),
+                   options->skipped != NULL && options->skipped[world.step]);
+        stores_check_live();
         if (trace.failed) {
             break;
         }
     }
     if (!trace.failed) {
-        world_heal(world);
-        check_answers(world);
-        check_linearizable(world);
+        world_heal();
+        check_answers();
+        check_linearizable();
     }
-    world_end(world);
-    return trace.failed ? (int)world->step : -1;
+    world_end();
+    return trace.failed ? (int)world.step : -1;
 }
 
 /* ---- shrinking ---- */
 
-static bool finds_same(struct paxos_world *world, const struct world_options *options, unsigned property)
+static bool finds_same(const struct world_options *options, unsigned property)
 {
-    return world_run(world, options) >= 0 && trace.property == property;
+    return world_run(options) >= 0 && trace.property == property;
 }
 
-static bool leave_out(struct paxos_world *world, const struct world_options *options, bool *skipped,
-                      unsigned from, unsigned size, unsigned property, uint64_t *work)
+static bool leave_out(const struct world_options *options, bool *skipped, unsigned from, unsigned size,
+                      unsigned property, uint64_t *work)
 {
     bool before[WORLD_STEPS];
     unsigned to = from + size < options->steps ? from + size : options->steps;
@@ -572,8 +574,8 @@ static bool leave_out(struct paxos_world *world, const struct world_options *opt
     if (memcmp(before, skipped, sizeof before) == 0) {
         return false;
     }
-    bool finds = finds_same(world, options, property);
-    *work += world->work;
+    bool finds = finds_same(options, property);
+    *work += world.work;
     if (!finds) {
         memcpy(skipped, before, sizeof before);
     }
@@ -581,13 +583,12 @@ static bool leave_out(struct paxos_world *world, const struct world_options *opt
 }
 
 /* Skips halves first and single steps last, until nothing more can go or the budget is used up. */
-unsigned world_shrink(struct paxos_world *world, struct world_options *options, bool *skipped,
-                      uint64_t budget)
+unsigned world_shrink(struct world_options *options, bool *skipped, uint64_t budget)
 {
     unsigned left = 0;
     uint64_t work = 0;
     bool goes_on = true;
-    int found = world_run(world, options);
+    int found = world_run(options);
 
     unsigned property = trace.property;
     options->skipped = skipped;
@@ -598,12 +599,12 @@ unsigned world_shrink(struct paxos_world *world, struct world_options *options, 
          size = size > 1 ? size / 2 : 1) {
         goes_on = size > 1;
         for (unsigned from = 0; from < options->steps && work < budget; from += size) {
-            goes_on = leave_out(world, options, skipped, from, size, property, &work) || goes_on;
+            goes_on = leave_out(options, skipped, from, size, property, &work) || goes_on;
         }
     }
     for (unsigned i = 0; i < options->steps; i++) {
         left += !skipped[i];
     }
-    world_run(world, options);
+    world_run(options);
     return left;
 }

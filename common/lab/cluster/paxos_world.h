@@ -16,7 +16,7 @@
 #define WORLD_PROPOSERS  5
 #define WORLD_ACCEPTORS  5 /* at most */
 #define WORLD_LEARNERS   2
-#define WORLD_STORES     3 /* or none */
+#define WORLD_STORES     3 /* a run has this many stores, or none */
 #define WORLD_CLIENTS    5
 #define WORLD_MEMBERS    (WORLD_PROPOSERS + WORLD_ACCEPTORS + WORLD_LEARNERS + WORLD_STORES)
 #define WORLD_RESOURCES  2 /* at most */
@@ -54,7 +54,7 @@ struct world_options {
     uint64_t seed;
     unsigned acceptors, stores;
     enum paxos_variant variant;
-    const bool *skipped; /* WORLD_STEPS of them, or NULL */
+    const bool *skipped; /* one flag for each of WORLD_STEPS, or NULL */
     unsigned steps;
     bool scripted; /* the caller chooses the steps */
     bool traced;   /* record events in the trace */
@@ -75,13 +75,13 @@ enum step_kind {
  * "Swarm Testing"). */
 struct fault_mix {
     unsigned weights[STEP_KINDS]; /* the frequency of each kind of step */
-    unsigned loss, again;         /* so many of 64 packets are lost, and duplicated */
-    unsigned reach;               /* the next packet is one of this many oldest ones */
+    unsigned loss, again;         /* the chances in 64 that a packet is lost, and that it is duplicated */
+    unsigned reach;               /* the next packet is chosen among this many of the oldest packets */
     unsigned pace;                /* milliseconds in a step */
-    unsigned proposers;           /* how many compete for the lead */
+    unsigned proposers;           /* the number of proposers that compete for the lead */
     unsigned target;              /* the role that all faults hit, or ANY_ROLE */
     bool heals_minimum;           /* healing restarts only the necessary members */
-    unsigned eager;               /* of 8 crashed members, so many restart at once */
+    unsigned eager;               /* the chance in 8 that a crashed member restarts at once */
     bool bootstraps;              /* acceptors do not know one another yet */
     unsigned resources;
 };
@@ -89,15 +89,15 @@ struct fault_mix {
 /* Messages between coordinators and stores. Write n is the nth write that learners apply. */
 enum store_message_type {
     STORES_PREPARE,   /* coordinator → store: the writes from `first` to `last` */
-    STORES_COMMIT,    /* coordinator → store: the same writes */
+    STORES_COMMIT,    /* coordinator → store: the writes from `first` to `last` */
     STORES_ANSWER,    /* store → coordinator: `answer`, to the writes up to `last` */
     STORES_COMPARE,   /* coordinator → store: it has finished all up to `last` */
     STORES_COMPLETE,  /* store → coordinator: it is complete up to `last`; `first` is 1 after a state */
     STORES_STATE,     /* learner or store → store: `versions`, which include all writes up to `last` */
     STORES_COPY,      /* learner → store: ask store `last` for its state */
-    STORES_GET_STATE, /* store → store */
-    STORES_DOUBT,     /* store → learners: is write `last` committed? */
-    STORES_OUTCOME,   /* learner → store: it is */
+    STORES_GET_STATE, /* store → store: asks for the receiver's state */
+    STORES_DOUBT,     /* store → learners: asks for the outcome of write `last` */
+    STORES_OUTCOME,   /* learner → store: write `last` is committed */
     STORES_READ,      /* learner → store: operation `token` reads, and must see write `last` */
     STORES_VALUE,     /* store → learner: operation `token` reads write `last` */
 };
@@ -113,7 +113,7 @@ struct store_message {
 /* A call that changed a store. Replaying the calls restores it. */
 struct store_call {
     enum { CALL_PREPARE, CALL_COMMIT, CALL_ABORT, CALL_FETCH, CALL_COMPLETED } type;
-    uint64_t number; /* of a write */
+    uint64_t number; /* the number of a write */
     uint64_t first;  /* CALL_COMPLETED covers the writes from this one to `number` */
 };
 
@@ -142,7 +142,8 @@ struct paxos_member {
     int64_t jump_ms;                   /* the error of its clock */
     unsigned cut_until[WORLD_MEMBERS]; /* for each receiver, the step before which no packet passes */
 
-    /* The disk has the first `durable` of `written` records, or of a store's calls. Output waits for the others. */
+    /* The member has written `written` records (a store: calls), and the first `durable` are on its disk. Its messages
+     * wait until all are. */
     size_t written, durable, capacity;
     struct paxos_record *records;
     struct paxos_actions waiting;
@@ -153,20 +154,20 @@ struct paxos_member {
     bool knows_one;   /* its settings name only acceptor 1 */
 
     struct acceptor acceptor;
-    uint32_t identity;      /* of its disk */
+    uint32_t identity;      /* the identity of its disk */
     bool is_new;            /* its disk was replaced */
     struct ballot promised; /* the highest promise that it has sent */
 
     struct learner learner;
     struct coordinator coordinator;
-    size_t applied; /* writes */
+    size_t applied; /* the number of writes that it has applied */
 
     struct store store;
     struct store_call *calls;
-    struct paxos_packet *answers; /* they wait for the disk */
+    struct paxos_packet *answers; /* answers that wait for the disk */
     size_t answers_count, answers_capacity;
     uint64_t voted;     /* the last write that it voted for */
-    size_t lost_writes; /* so many writes were applied when it lost its disk */
+    size_t lost_writes; /* the number of applied writes at the time when it lost its disk */
 };
 
 /* A client's request. Its token is its index; a write's value and timestamp are the index plus 1. */
@@ -175,19 +176,19 @@ struct world_operation {
     struct register_operation judged;
     struct paxos_member *learner; /* a read waits until this learner has applied `instance`; or NULL */
     uint64_t instance;
-    unsigned asked, refused; /* how often */
+    unsigned asked, refused; /* how often it was sent to a proposer, and refused */
     uint32_t owing;          /* the set of proposers that owe an answer */
     bool decided, applied;   /* a proposer has reported the decision; a learner has applied the write */
 };
 
 /* A proposal that a member has sent. */
 struct sent_proposal {
-    struct proposal proposal;
-    uint32_t accepted;  /* the set of acceptors that have acknowledged it */
-    uint32_t forgotten; /* those of them that have lost their disks since */
+    struct proposal proposal; /* with the acceptors that have acknowledged it */
+    uint32_t forgotten;       /* the set of acceptors that have lost their disks since they acknowledged it */
 };
 
-struct paxos_world {
+/* The current run. */
+extern struct paxos_world {
     struct world_options options;
     struct fault_mix mix;
     struct paxos_member members[WORLD_MEMBERS];
@@ -211,76 +212,74 @@ struct paxos_world {
     struct paxos_packet packets[WORLD_PACKETS];
     struct world_operation operations[WORLD_OPERATIONS];
     unsigned writes[WORLD_OPERATIONS]; /* the operations that learners have applied, in their order */
-};
+} world;
 
 /* Chooses the size and the length of a seed's run. */
 struct world_options world_options_of(uint64_t seed, enum paxos_variant variant);
 
 /* Runs a schedule. Returns the step of the first violation, which is in `trace`, or -1. Healing counts as one last
  * step. */
-int world_run(struct paxos_world *world, const struct world_options *options);
+int world_run(const struct world_options *options);
 
 /* Skips steps as long as the same property is violated, within a budget of steps and packets. `skipped` has
  * WORLD_STEPS entries, all false. Returns how many steps remain. */
-unsigned world_shrink(struct paxos_world *world, struct world_options *options, bool *skipped,
-                      uint64_t budget);
+unsigned world_shrink(struct world_options *options, bool *skipped, uint64_t budget);
 
 /* ---- shared by the files paxos_*.c ---- */
 
 /* paxos_members.c */
 const char *paxos_type_name(enum paxos_type type);
-void network_post(struct paxos_world *world, struct paxos_packet packet);
-void network_deliver(struct paxos_world *world, size_t packet, uint64_t draw, bool skipped);
+void network_post(struct paxos_packet packet);
+void network_deliver(size_t packet, uint64_t draw, bool skipped);
 
-void member_join_cluster(struct paxos_world *world, struct paxos_member *member);
-void member_start(struct paxos_world *world, struct paxos_member *member);
-void member_tick(struct paxos_world *world, struct paxos_member *member, uint64_t draw);
-void member_perform(struct paxos_world *world, struct paxos_member *member);
-void member_checkpoint(struct paxos_world *world, struct paxos_member *member);
-void member_flush(struct paxos_world *world, struct paxos_member *member);
-void member_crash(struct paxos_world *world, struct paxos_member *member, uint64_t draw);
-void member_lose_disk(struct paxos_world *world, struct paxos_member *member);
-void member_misconfigure(struct paxos_world *world, struct paxos_member *proposer);
+void member_join_cluster(struct paxos_member *member);
+void member_start(struct paxos_member *member);
+void member_tick(struct paxos_member *member, uint64_t draw);
+void member_perform(struct paxos_member *member);
+void member_checkpoint(struct paxos_member *member);
+void member_flush(struct paxos_member *member);
+void member_crash(struct paxos_member *member, uint64_t draw);
+void member_lose_disk(struct paxos_member *member);
+void member_misconfigure(struct paxos_member *proposer);
 void member_free(struct paxos_member *member);
-void members_replace_acceptors(struct paxos_world *world, uint64_t draw);
-unsigned acceptors_with_new_disks(const struct paxos_world *world);
+void members_replace_acceptors(uint64_t draw);
+unsigned acceptors_with_new_disks(void);
 
 /* paxos_stores.c: the functions commit_* run at a learner, which coordinates the two-phase commit */
-void commit_start(const struct paxos_world *world, struct paxos_member *learner);
-void commit_begin(struct paxos_world *world, struct paxos_member *learner);
-void commit_tick(struct paxos_world *world, struct paxos_member *learner);
-void commit_receive(struct paxos_world *world, const struct paxos_packet *packet);
-void commit_read(struct paxos_world *world, struct paxos_member *learner, unsigned token);
+void commit_start(struct paxos_member *learner);
+void commit_begin(struct paxos_member *learner);
+void commit_tick(struct paxos_member *learner);
+void commit_receive(const struct paxos_packet *packet);
+void commit_read(struct paxos_member *learner, unsigned token);
 
-void stores_start(struct paxos_world *world, struct paxos_member *store);
-void stores_tick(struct paxos_world *world, struct paxos_member *store);
-void stores_receive(struct paxos_world *world, const struct paxos_packet *packet);
-void stores_send_answers(struct paxos_world *world, struct paxos_member *store);
-void stores_abort(struct paxos_world *world, struct paxos_member *store, uint64_t draw);
-void stores_check_live(const struct paxos_world *world);
-struct paxos_member *stores_with_latest_backup(const struct paxos_world *world);
+void stores_start(struct paxos_member *store);
+void stores_tick(struct paxos_member *store);
+void stores_receive(const struct paxos_packet *packet);
+void stores_send_answers(struct paxos_member *store);
+void stores_abort(struct paxos_member *store, uint64_t draw);
+void stores_check_live(void);
+struct paxos_member *stores_with_latest_backup(void);
 
 /* paxos_checks.c */
-const struct world_operation *world_write(const struct paxos_world *world, uint64_t number);
+const struct world_operation *world_write(uint64_t number);
 
 /* The last write to a resource among the first `writes` ones, or 0. */
-uint64_t world_version(const struct paxos_world *world, unsigned resource, uint64_t writes);
+uint64_t world_version(unsigned resource, uint64_t writes);
 
-void client_ask(struct paxos_world *world, struct paxos_member *proposer, bool writes);
-void client_act(struct paxos_world *world, uint64_t draw);
-void client_answered(struct paxos_world *world, struct paxos_member *member,
-                     const struct paxos_action *action);
-void client_read(struct paxos_world *world, unsigned token, uint64_t version);
-void clients_read(struct paxos_world *world, struct paxos_member *learner);
-void clients_notice_crash(struct paxos_world *world, const struct paxos_member *member);
+void client_ask(struct paxos_member *proposer, bool writes);
+void client_act(uint64_t draw);
+void client_answered(struct paxos_member *member, const struct paxos_action *action);
+void client_read(unsigned token, uint64_t version);
+void clients_read(struct paxos_member *learner);
+void clients_notice_crash(const struct paxos_member *member);
 
-void check_sent(struct paxos_world *world, struct paxos_member *member, const struct paxos_message *message);
-void check_linearizable(const struct paxos_world *world);
-void check_answers(const struct paxos_world *world);
+void check_sent(struct paxos_member *member, const struct paxos_message *message);
+void check_linearizable(void);
+void check_answers(void);
 
 /* paxos_world.c */
-void world_begin(struct paxos_world *world, const struct world_options *options);
-void world_flush(struct paxos_world *world);
-void world_end(struct paxos_world *world);
+void world_begin(const struct world_options *options);
+void world_flush(void);
+void world_end(void);
 
 #endif
