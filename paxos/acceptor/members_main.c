@@ -15,13 +15,13 @@
 #define DISKS_MAX  (2 * PAXOS_MEMBERS_MAX) /* the old and the new members */
 #define FOLDER_MAX 4000
 
-static struct member_disk {
+static struct member_file {
     char folder[FOLDER_MAX];
     struct stat status; /* detects two names of one folder */
     struct acceptor_log log;
-} disks[DISKS_MAX];
+} files[DISKS_MAX];
 
-static struct heir heirs[DISKS_MAX]; /* heirs[i] is the content of disks[i] */
+static struct change_disk disks[DISKS_MAX]; /* disks[i] is the content of files[i] */
 static size_t disk_count;
 
 /* ---- disks ---- */
@@ -29,41 +29,41 @@ static size_t disk_count;
 /* `number` is the number of a new member, or 0 for an old one. */
 static int add_disk(struct text folder, uint32_t number, struct error *error)
 {
-    struct member_disk *disk = &disks[disk_count];
-    struct heir *heir = &heirs[disk_count];
+    struct member_file *file = &files[disk_count];
+    struct change_disk *disk = &disks[disk_count];
 
-    text_copy(disk->folder, sizeof disk->folder, folder);
-    const char *path = PATH_OF("%s/acceptor.db", disk->folder);
-    if (number == 0 && stat(path, &disk->status) != 0) {
+    text_copy(file->folder, sizeof file->folder, folder);
+    const char *path = PATH_OF("%s/acceptor.db", file->folder);
+    if (number == 0 && stat(path, &file->status) != 0) {
         return error_set(error, ERROR_FILE, "there is no %.200s: --from names the folders of old members",
                          path);
     }
-    int code = directory_make(disk->folder, "--to", error);
-    if (code != 0 || stat(disk->folder, &disk->status) != 0) {
-        return code != 0 ? code : error_set(error, ERROR_FILE, "%.200s cannot be read", disk->folder);
+    int code = directory_make(file->folder, "--to", error);
+    if (code != 0 || stat(file->folder, &file->status) != 0) {
+        return code != 0 ? code : error_set(error, ERROR_FILE, "%.200s cannot be read", file->folder);
     }
     for (size_t i = 0; i < disk_count; i++) {
-        const struct stat *known = &disks[i].status;
-        if (known->st_dev != disk->status.st_dev || known->st_ino != disk->status.st_ino) {
+        const struct stat *known = &files[i].status;
+        if (known->st_dev != file->status.st_dev || known->st_ino != file->status.st_ino) {
             continue;
         }
-        if (number > 0 || heirs[i].was_member) {
-            return error_set(error, ERROR_CONFIG, "%.200s is named twice", disk->folder);
+        if (number > 0 || disks[i].was_member) {
+            return error_set(error, ERROR_CONFIG, "%.200s is named twice", file->folder);
         }
-        heirs[i].was_member = true;
+        disks[i].was_member = true;
         return 0;
     }
-    heir->stays = number > 0;
-    heir->was_member = number == 0;
+    disk->stays = number > 0;
+    disk->was_member = number == 0;
     disk_count++;
-    code = acceptor_log_open(&disk->log, disk->folder, number, error);
-    if (number > 0 && disk->log.owner > 0 && disk->log.owner != number) {
+    code = acceptor_log_open(&file->log, file->folder, number, error);
+    if (number > 0 && file->log.owner > 0 && file->log.owner != number) {
         return error_set(error, ERROR_CONFIG,
                          "%.200s is the folder of acceptor %" PRIu32 ", but is at position %" PRIu32
                          " of --to",
-                         disk->folder, disk->log.owner, number);
+                         file->folder, file->log.owner, number);
     }
-    return code == 0 ? acceptor_log_read(&disk->log, 0, &heir->acceptor, error) : code;
+    return code == 0 ? acceptor_log_read(&file->log, 0, &disk->acceptor, error) : code;
 }
 
 static int add_disks(const char *list, bool stay, struct error *error)
@@ -95,8 +95,8 @@ static int write_disks(struct acceptor *all, struct error *error)
     acceptor_free(all);
     for (unsigned turn = 0; turn <= SUCCESSION_TURNS; turn++) {
         for (size_t i = 0; code == 0 && i < disk_count; i++) {
-            if (succession_turn(&heirs[i]) == turn) {
-                code = acceptor_log_replace(&disks[i].log, &actions, error);
+            if (succession_turn(&disks[i]) == turn) {
+                code = acceptor_log_replace(&files[i].log, &actions, error);
             }
         }
     }
@@ -107,9 +107,9 @@ static int write_disks(struct acceptor *all, struct error *error)
 static int change_members(struct error *error)
 {
     struct acceptor all;
-    size_t culprit = 0;
+    size_t foreign = 0;
 
-    switch (succession_judge(heirs, disk_count, &all, &culprit)) {
+    switch (succession_judge(disks, disk_count, &all, &foreign)) {
     case SUCCESSION_READY:
         return write_disks(&all, error);
     case SUCCESSION_DONE:
@@ -119,7 +119,7 @@ static int change_members(struct error *error)
             error, ERROR_CONFIG,
             "%.200s has a history of its own: name it in --from if it is an old member, or begin "
             "with an empty folder",
-            disks[culprit].folder);
+            files[foreign].folder);
     case SUCCESSION_FEW:
         return error_set(error, ERROR_CONFIG,
                          "--from and --to must name a majority of the old members: without it what they "
@@ -136,8 +136,8 @@ static void print_members(void)
 
     puts(_("These are the acceptors now. Name them in ACCEPTORS, in this order, wherever it is set:"));
     for (size_t i = 0; i < disk_count; i++) {
-        if (heirs[i].stays) {
-            printf("  NODE_ID=%" PRIu32 " DATA_DIR=%s\n", ++number, disks[i].folder);
+        if (disks[i].stays) {
+            printf("  NODE_ID=%" PRIu32 " DATA_DIR=%s\n", ++number, files[i].folder);
         }
     }
 }
@@ -186,7 +186,7 @@ int members_main(int argc, char **argv)
         fprintf(stderr, "paxos members: %s\n", error.words);
     }
     for (size_t i = 0; i < disk_count; i++) {
-        acceptor_log_close(&disks[i].log);
+        acceptor_log_close(&files[i].log);
     }
     return done ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,7 +4,6 @@
 #include "common/container_of.h"
 #include "common/memory.h"
 #include "common/words.h"
-#include "paxos/process/process.h"
 #include "paxos/wire/command_json.h"
 
 #include <stdlib.h>
@@ -34,7 +33,7 @@ static void log_outcome(struct log *log, const struct cluster_answer *answer)
     buffer_free(&value);
 }
 
-/* The line's node is the clientId: the judge finds a sender's log by that name. */
+/* Logs the clientId as the line's `node`, because the judge finds a sender's log by that name. */
 static void log_event(struct log *log, const struct message *message, const struct cluster_answer *answer)
 {
     const char *node = log->options.node;
@@ -79,7 +78,7 @@ static void on_answer(struct cluster_ask *ask, const struct cluster_answer *answ
     if (!call->operation.stale) {
         log_operation(buffer_text(&ask->body), answer);
     }
-    client_lane_release(call->identity, call->operation.lane);
+    call->identity->busy[call->operation.lane] = false;
     call->on_done(call, answer);
     cluster_ask_free(ask);
     free(call);
@@ -92,6 +91,17 @@ static void keep_text(struct text *text, char **room)
         text->bytes = memcpy(*room, text->bytes, text->length);
         *room += text->length;
     }
+}
+
+static unsigned take_lane(struct client_identity *identity)
+{
+    unsigned lane = 0;
+
+    while (lane < CLIENT_LANES - 1 && identity->busy[lane]) {
+        lane++;
+    }
+    identity->busy[lane] = true;
+    return lane;
 }
 
 void client_send(const struct client_call *given)
@@ -108,7 +118,7 @@ void client_send(const struct client_call *given)
     keep_text(&operation->operation, &room);
     keep_text(&operation->resource, &room);
     keep_text(&operation->data, &room);
-    operation->lane = client_lane_take(call->identity);
+    operation->lane = take_lane(call->identity);
     buffer_clear(&request);
     client_operation_write(&request, call->identity, operation, clock_wall_us());
     if (!operation->stale) { /* the judge must not check a stale read */
@@ -153,12 +163,9 @@ static void on_refused(struct command_prompt *commands, const char *sentence)
 /* Writes `ok`, `x = "1"`, all values, or the error. Returns whether the command was carried out. */
 static bool write_readable(const struct cluster_answer *answer)
 {
-    struct buffer *out = &output;
-
     if (answer->error != NULL || json_object_read(&object, answer->body, NULL) != 0) {
-        buffer_add_format(out, _("error: %s"),
+        buffer_add_format(&output, _("error: %s"),
                           answer->error != NULL ? answer->error->words
-
                                                 : _("the proposer's answer is not understood"));
         return false;
     }
@@ -166,16 +173,16 @@ static bool write_readable(const struct cluster_answer *answer)
     const struct json_member *value = json_object_get(&object, "value");
     const struct json_member *snapshot = json_object_get(&object, "snapshot");
     if (answer->status >= 300) {
-        buffer_add_format(out, _("error %d: "), answer->status);
-        json_write_string(out, error != NULL ? error->text : answer->body);
+        buffer_add_format(&output, _("error %d: "), answer->status);
+        json_write_string(&output, error != NULL ? error->text : answer->body);
     } else if (value != NULL) {
-        buffer_add_text(out, buffer_text(&key));
-        buffer_add_string(out, " = ");
-        json_write_member(out, value);
+        buffer_add_text(&output, buffer_text(&key));
+        buffer_add_string(&output, " = ");
+        json_write_member(&output, value);
     } else if (snapshot != NULL) {
-        json_write_member(out, snapshot);
+        json_write_member(&output, snapshot);
     } else {
-        buffer_add_string(out, "ok");
+        buffer_add_string(&output, "ok");
     }
     return answer->status < 300;
 }
@@ -205,7 +212,7 @@ static void on_command(struct command_prompt *commands, const struct command *co
         buffer_add_text(&key, command->key);
         json_write_string(&resource, command->key);
     }
-    if (command->verb == VERB_SET) { /* a value that was typed is text */
+    if (command->verb == VERB_SET) { /* a typed value is always a JSON string */
         json_write_string(&data, command->value);
     }
     struct client_operation operation = {text_of(verbs[command->verb]), buffer_text(&resource),

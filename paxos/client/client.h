@@ -5,6 +5,7 @@
 
 #include "common/net/http/http_cluster.h"
 #include "common/term/command_prompt.h"
+#include "paxos/process/process.h"
 #include "paxos/wire/client_request.h"
 
 /* The client uses process.runtime and process.log, even if it has only a prompt. */
@@ -34,5 +35,25 @@ void client_send(const struct client_call *call);
 /* Starts reading standard input. `name` is shown before "> ". Without standard input the prompt's source is
  * PROMPT_NONE. ERROR_PROCESS. */
 int client_prompt_open(const char *name, struct error *error);
+
+/* ---- client_members.c ---- */
+
+/* The polled log lines of all members, in order of arrival. */
+extern struct client_history client_members_lines;
+
+/* Reads PROPOSERS, ACCEPTORS, LEARNERS, STORES and CLIENTS, each of which may be missing. */
+void client_members_open(void);
+
+/* Starts or prolongs the polling. Call it for each request of an open page. */
+void client_members_watch(void);
+
+/* Polls the members if that is due. */
+void client_members_tick(uint64_t now_ms);
+
+/* Adds an item for each member. */
+void client_members_write(cJSON *list);
+
+/* Handles GET /members/{id}/…: forwards the rest of the path to that member. */
+process_handler client_members_forward;
 
 #endif

@@ -5,7 +5,6 @@
 #include "common/random.h"
 #include "common/words.h"
 #include "paxos/client/client.h"
-#include "paxos/client/client_members.h"
 #include "paxos/process/peers.h"
 #include "paxos/wire/fields.h"
 
@@ -19,8 +18,7 @@
 #define LOAD_OPERATIONS_MAX      (UINT64_C(1) << 40)
 #define LOAD_KEYS_MAX            1000000
 #define LOAD_SIZE_MAX            65536
-#define LOAD_TURN_MS             5       /* the period of the load's timer */
-#define READ_UNIT                1000000 /* a share of reads is drawn in millionths */
+#define LOAD_TURN_MS             5 /* the period of the load's timer */
 #define PAGE_PORT                8081
 #define SERVICE_OPERATIONS_MAX   (CLIENT_LANES - 1) /* concurrent requests to /operation */
 #define SERVICE_LOAD_SAMPLE_MS   100                /* the history samples a load at this interval */
@@ -150,7 +148,7 @@ static void on_load_done(const struct client_call *call, const struct cluster_an
 
 static void ask_one(void)
 {
-    bool is_read = random_below(&load.random, READ_UNIT) < (uint64_t)(load.settings.read_share * READ_UNIT);
+    bool is_read = random_unit(&load.random) < load.settings.read_share;
     char key[32];
     char digits[24];
 
@@ -166,7 +164,7 @@ static void ask_one(void)
     client_send(&(struct client_call){&load.identity, operation, on_load_done});
 }
 
-/* Operations under way are still answered. */
+/* Stops sending. Operations under way still get their answers. */
 static void load_stop(void)
 {
     if (load.running) {
@@ -281,13 +279,13 @@ static int post_start(struct process_request *request)
     log_say(&process.log, LOG_INFO, "load", "a load of %" PRIu64 " operations a second begins",
             settings.rate);
     load_start(&settings);
-    return process_reply_page(request, describe_load());
+    return process_answer_page(request, describe_load());
 }
 
 static int post_stop(struct process_request *request)
 {
     load_stop();
-    return process_reply_page(request, describe_load());
+    return process_answer_page(request, describe_load());
 }
 
 static int post_notification(struct process_request *request)
@@ -301,38 +299,30 @@ static int post_notification(struct process_request *request)
 
 static int get_history(struct process_request *request)
 {
-    uint64_t after = 0;
-    uint64_t count = HISTORY_KEPT;
-
-    if (process_query_number(request, "after", 0, INT64_MAX, &after) != 0 ||
-        process_query_number(request, "count", 0, HISTORY_KEPT, &count) != 0) {
-        return request->error.code;
-    }
+    uint64_t after = process_query_number(request, "after", 0, INT64_MAX, 0);
+    uint64_t count = process_query_number(request, "count", 0, HISTORY_KEPT, HISTORY_KEPT);
     cJSON *page = cJSON_CreateObject();
+
     document_add(page, "operations", client_history_page(&history, after, count));
     document_add(page, "notifications", client_history_page(&notifications, 0, count));
-    return process_reply_page(request, page);
+    return process_answer_page(request, page);
 }
 
 /* Answers with everything that the page draws. ?operations= and ?lines= skip the items that the page already has. */
 static int get_cluster(struct process_request *request)
 {
-    uint64_t operations = 0;
-    uint64_t lines = 0;
-
-    if (process_query_number(request, "operations", 0, INT64_MAX, &operations) != 0 ||
-        process_query_number(request, "lines", 0, INT64_MAX, &lines) != 0) {
-        return request->error.code;
-    }
-    client_members_watch();
+    uint64_t operations = process_query_number(request, "operations", 0, INT64_MAX, 0);
+    uint64_t lines = process_query_number(request, "lines", 0, INT64_MAX, 0);
     cJSON *page = cJSON_CreateObject();
+
+    client_members_watch();
     cJSON_AddStringToObject(page, "name", process.name);
     cJSON_AddBoolToObject(page, "clusterStore", process.cluster_store);
     client_members_write(cJSON_AddArrayToObject(page, "members"));
     document_add(page, "load", describe_load());
     document_add(page, "operations", client_history_page(&history, operations, HISTORY_KEPT));
     document_add(page, "lines", client_history_page(&client_members_lines, lines, HISTORY_KEPT));
-    return process_reply_page(request, page);
+    return process_answer_page(request, page);
 }
 
 /* ---- the page ---- */
@@ -421,9 +411,13 @@ static void on_leave(void)
 
 static int run_service(const char *targets)
 {
-    static const struct process_role role = {"client", routes, write_status, .on_tick = client_members_tick,
-                                             on_leave};
+    static const struct process_role role = {.name = "client",
+                                             .routes = routes,
+                                             .write_status = write_status,
+                                             .on_tick = client_members_tick,
+                                             .on_leave = on_leave};
     const struct peer_group *clients = &peers[ROLE_CLIENT];
+    const char *host = config_text("HOST", "0.0.0.0");
     uv_loop_t *loop = &process.runtime.loop;
     const struct uuid uuid = uuid_new();
     const struct uuid load_uuid = uuid_new();
@@ -443,8 +437,7 @@ static int run_service(const char *targets)
     client.commands.on_leave = on_prompt_end;
     page_server.on_request = process.server.on_request;
     uint16_t port = (uint16_t)process_read_int("PAGE_PORT", 0, UINT16_MAX, PAGE_PORT);
-    if (http_server_open(&page_server, loop, &process.log, config_text("HOST", "0.0.0.0"), port, &error) !=
-            0 ||
+    if (http_server_open(&page_server, loop, &process.log, host, port, &error) != 0 ||
         client_prompt_open(process.name, &error) != 0) {
         process_refuse_start(&error);
     }

@@ -1,6 +1,7 @@
-#include "paxos/client/client_members.h"
-
+/* Polls the status and the important log lines of all members once a second, while at least one page is open. Also
+ * forwards single requests to members. */
 #include "common/clock.h"
+#include "paxos/client/client.h"
 #include "paxos/process/peers.h"
 
 #define POLL_MS       1000
@@ -123,7 +124,8 @@ static void poll_member(const struct peer *peer)
 
     if (!member->awaits_status) {
         member->awaits_status = peers_call(peer->role, bit, "/status", NULL, TAG_STATUS, WAIT_MS);
-        member->state = member->awaits_status ? member->state : MEMBER_DOWN; /* its circuit is open */
+        member->state =
+            member->awaits_status ? member->state : MEMBER_DOWN; /* no call: its circuit is open */
     }
     if (!member->awaits_log && member->state == MEMBER_UP) {
         buffer_clear(&member->log_path);

@@ -112,7 +112,7 @@ static void on_written(uv_work_t *work, int status)
 {
     struct learner_disk *disk = container_of(work, struct learner_disk, work);
 
-    (void)status; /* never cancelled */
+    (void)status; /* the work is never cancelled */
     disk->writing = false;
     if (disk->error.code != ERROR_NONE) {
         disk->on_failed(&disk->error);
@@ -240,7 +240,7 @@ static int take_sessions(void *owner, sqlite3_stmt *row, struct error *error)
 
     for (size_t i = 0; i < count; i++, number++) {
         if (number <= sessions->noted) {
-            continue; /* forgotten since it was written */
+            continue; /* the learner has forgotten this session since it wrote the row */
         }
         memcpy(&session, bytes + i * sizeof session, sizeof session);
         if (number != sessions->noted + 1 ||

@@ -1,4 +1,4 @@
-/* What the files of the learner's process share. */
+/* The state and the functions that the files of the learner's process share. */
 #ifndef ORDEM_PAXOS_LEARNER_PROCESS_H
 #define ORDEM_PAXOS_LEARNER_PROCESS_H
 

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#define TIMEOUTS           2                  /* a read waits this many times TIMEOUT_MS */
-#define LEARNER_READS_MAX  4096               /* requests to /read that wait */
-#define LEARNER_READS_SIZE (64 * 1024 * 1024) /* the total size of those requests */
+#define TIMEOUTS      2                  /* a read waits this many times TIMEOUT_MS */
+#define WAITING_MAX   4096               /* requests to /read that wait */
+#define WAITING_BYTES (64 * 1024 * 1024) /* the total size of those requests */
 
 /* A request to /read. It waits until `instance` is applied, and then until the stores have its writes. */
 struct learner_read {
@@ -160,21 +160,19 @@ void learner_reads_end(void)
 
 int learner_post_read(struct process_request *request)
 {
+    struct error *error = &request->error;
     uint64_t instance = 0;
 
-    if (field_optional(request->object, "instanceId", 0, PAXOS_INSTANCE_MAX, &instance, &request->error) !=
-            0 ||
-        reads_check(request->object, &item, &request->error) != 0) {
-        return request->error.code;
+    if (field_optional(request->object, "instanceId", 0, PAXOS_INSTANCE_MAX, &instance, error) != 0 ||
+        reads_check(request->object, &item, error) != 0) {
+        return error->code;
     }
-    if (learner_stats.reads_waiting >= LEARNER_READS_MAX ||
-        read_bytes + request->body.length > LEARNER_READS_SIZE) {
+    if (learner_stats.reads_waiting >= WAITING_MAX || read_bytes + request->body.length > WAITING_BYTES) {
         return process_fail(request, HTTP_UNAVAILABLE, "too many reads wait here already");
     }
-    struct learner_read *read = memory_new_zeroed(1, sizeof *read);
-    read->exchange = request->exchange;
-    read->instance = instance;
-    read->deadline_ms = clock_monotonic_ms() + TIMEOUTS * (uint64_t)process.timeout_ms;
+    struct learner_read *read = memory_new(sizeof *read);
+    *read = (struct learner_read){request->exchange, instance,
+                                  clock_monotonic_ms() + TIMEOUTS * (uint64_t)process.timeout_ms};
     buffer_add_text(&read->question, text_trim(request->body));
     DL_APPEND(reads, read);
     learner_stats.reads_waiting++;
@@ -188,13 +186,14 @@ int learner_post_read(struct process_request *request)
 int learner_get_resource(struct process_request *request)
 {
     const struct resource *resource = resources_find(&learner_state.resources, request->id);
+    struct error why;
 
     if (!text_is(process_query(request, "stale"), "true")) {
         return process_fail(request, HTTP_BAD_REQUEST,
                             "a learner's value may be old: ask with ?stale=true, or ask a proposer");
     }
-    if (resource == NULL && learner_cannot_catch_up(&request->error)) {
-        return process_fail(request, HTTP_UNAVAILABLE, request->error.text);
+    if (resource == NULL && learner_cannot_catch_up(&why)) {
+        return process_fail(request, HTTP_UNAVAILABLE, why.text);
     }
     if (resource == NULL) {
         return process_fail(request, HTTP_NOT_FOUND, "no resource of that name was ever written");
@@ -205,5 +204,5 @@ int learner_get_resource(struct process_request *request)
                       resource->timestamp);
     json_add_value(out, ",\"data\":", resource->data);
     buffer_add_char(out, '}');
-    return process_reply(request->exchange, HTTP_OK, out);
+    return process_answer(request, out);
 }

@@ -6,8 +6,7 @@
 
 #include <inttypes.h>
 
-#define BACKUP_BEATS                                                                                         \
-    10 /* heartbeats between two offers of the same checkpoint: a store may have lost its backup */
+#define BACKUP_BEATS 10 /* heartbeats between two offers of one checkpoint: a store may lose its backup */
 
 struct coordinator coordinator;
 
@@ -18,34 +17,18 @@ static struct json_object object;     /* the answer being read */
 
 /* ---- batches ---- */
 
-static void begin_body(struct buffer *body, uint64_t last)
+/* Writes the body of one phase. Returns false if the writes do not fit into it. */
+static bool make_body(struct buffer *body, bool with_data)
 {
-    buffer_clear(body);
-    buffer_add_format(body, "{\"learnerId\":%u,\"first\":%" PRIu64 ",\"last\":%" PRIu64, process.id,
-                      coordinator.finished + 1, last);
-}
-
-/* Builds the bodies of both phases. Returns false if the writes do not fit into one batch. */
-static bool make_bodies(void)
-{
-    uint64_t last = learner_state.writes;
     const struct resource *first =
         resources_after(&learner_state.resources, coordinator.finished, text_of(""));
 
-    begin_body(&prepare, last);
-    const struct resource *put = writes_put(&prepare, first);
-    buffer_add_char(&prepare, '}');
-    if (put == NULL || put->next != NULL) {
-        return false;
-    }
-    begin_body(&commit, last);
-    buffer_add_string(&commit, ",\"writes\":[");
-    for (const struct resource *write = first; write != NULL; write = write->next) {
-        buffer_add_string(&commit, write == first ? "" : ",");
-        writes_put_one(&commit, write, false);
-    }
-    buffer_add_string(&commit, "]}");
-    return true;
+    buffer_clear(body);
+    buffer_add_format(body, "{\"learnerId\":%u,\"first\":%" PRIu64 ",\"last\":%" PRIu64, process.id,
+                      coordinator.finished + 1, learner_state.writes);
+    bool fits = writes_put(body, first, with_data);
+    buffer_add_char(body, '}');
+    return first != NULL && fits;
 }
 
 static void begin_batch(void)
@@ -54,7 +37,7 @@ static void begin_batch(void)
         coordinator.finished >= learner_state.writes) {
         return;
     }
-    if (!make_bodies()) {
+    if (!make_body(&prepare, true) || !make_body(&commit, false)) {
         log_say(&process.log, LOG_WARNING, "recover",
                 "the stores are too far behind for one batch of writes: they copy what they miss");
         coordinator_init(&coordinator, coordinator.stores, learner_state.writes, coordinator.timeout_ms);
@@ -203,32 +186,28 @@ void learner_stores_answered(const struct peer_reply *reply)
 
 /* ---- requests of stores ---- */
 
-/* Returns the sender of a store's request. Returns 0 after answering it, or after setting request->error. */
-static uint32_t read_store(struct process_request *request)
+/* Reads the sender of a store's request. Returns false after answering the request, or after setting request->error. */
+static bool read_store(struct process_request *request, uint64_t *store)
 {
-    uint32_t count = peers[ROLE_STORE].count;
-    uint64_t store = 0;
-
     if (!process.cluster_store) {
         process_fail(request, HTTP_UNAVAILABLE, "this learner drives no stores: USE_CLUSTER_STORE is false");
-        return 0;
+        return false;
     }
-    return field_number(request->object, "storeId", 1, count, &store, &request->error) == 0 ? (uint32_t)store
-                                                                                            : 0;
+    return field_number(request->object, "storeId", 1, peers[ROLE_STORE].count, store, &request->error) == 0;
 }
 
-/* A store asks to rejoin. If it is still behind, the next batch waits for it. */
+/* A store asks to rejoin. If that store is still behind, the next batch waits for it. */
 int learner_post_rejoin(struct process_request *request)
 {
-    uint32_t store = read_store(request);
+    uint64_t store = 0;
     uint64_t complete = 0;
     uint32_t before = coordinator.live;
 
-    if (store == 0 ||
+    if (!read_store(request, &store) ||
         field_number(request->object, "complete", 0, PAXOS_INSTANCE_MAX, &complete, &request->error) != 0) {
         return request->error.code;
     }
-    bool live = coordinator_rejoin(&coordinator, store, complete);
+    bool live = coordinator_rejoin(&coordinator, (uint32_t)store, complete);
     if (!live) {
         coordinator_hold(&coordinator, clock_monotonic_ms());
     }
@@ -245,10 +224,11 @@ int learner_post_outcome(struct process_request *request)
 {
     struct json_scan items;
     struct text item;
-    uint64_t number = 0;
+    uint64_t store, number;
     unsigned listed = 0;
 
-    if (read_store(request) == 0 || field_array(request->object, "numbers", &items, &request->error) != 0) {
+    if (!read_store(request, &store) ||
+        field_array(request->object, "numbers", &items, &request->error) != 0) {
         return request->error.code;
     }
     struct buffer *out = process_format("{\"learnerId\":%u,\"committed\":[", process.id);
@@ -258,7 +238,7 @@ int learner_post_outcome(struct process_request *request)
         }
     }
     buffer_add_string(out, "]}");
-    return process_reply(request->exchange, HTTP_OK, out);
+    return process_answer(request, out);
 }
 
 /* Sends a page of applied writes to a store. They are decided, so the store may treat them as committed. */
@@ -266,9 +246,6 @@ int learner_post_writes(struct process_request *request)
 {
     struct buffer *page = process_body();
 
-    if (writes_put_page(page, &learner_state.resources, learner_state.writes, request->object,
-                        &request->error) != 0) {
-        return request->error.code;
-    }
-    return process_reply(request->exchange, HTTP_OK, page);
+    writes_put_page(page, &learner_state.resources, learner_state.writes, request->object, &request->error);
+    return process_answer(request, page);
 }

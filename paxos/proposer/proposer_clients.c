@@ -40,9 +40,8 @@ struct client_read {
     struct http_exchange *exchange; /* NULL once the client has its answer */
     uint64_t since_ms;
     bool is_stale;
-    struct text resource; /* no bytes for PRINT; the bytes follow this struct */
-    struct client_read *prev,
-        *next; /* in `unconfirmed` until the rule releases the read, then in its batch */
+    struct text resource;            /* no bytes for PRINT; the bytes follow this struct */
+    struct client_read *prev, *next; /* in `unconfirmed`, and later in its batch */
 };
 
 /* Reads that share one request to a learner. */
@@ -58,7 +57,7 @@ struct read_batch {
 
 static struct open_command *open_commands; /* a hash table, oldest first */
 static struct sessions decided;            /* the commands that were decided while this proposer led */
-static struct client_read *unconfirmed;    /* oldest first */
+static struct client_read *unconfirmed;    /* the reads that the rule has not released, oldest first */
 static struct read_batch *batches;         /* a hash table */
 
 /* A ring. At `at_ms`, `first` was the leader's first undecided instance. */
@@ -162,7 +161,7 @@ static bool obstacle_is_stranded(void)
 }
 
 /* Leaves `error` unchanged if there is no obstacle. */
-static void write_obstacle(struct error *error)
+static void explain_obstacle(struct error *error)
 {
     if (full != 0) {
         uint32_t lowest = (uint32_t)__builtin_ctz(full);
@@ -195,13 +194,13 @@ static void obstacle_fail(struct http_exchange *exchange, enum http_status statu
     struct error why = {0};
     char explained[2 * sizeof why.text];
 
-    write_obstacle(&why);
+    explain_obstacle(&why);
     snprintf(explained, sizeof explained, "%s (%s)", sentence, why.text);
     http_fail(exchange, status, why.code != ERROR_NONE ? explained : sentence);
 }
 
 /* Names an acceptor that is not counted because its disk is not in the member list. */
-static void write_stranger(struct error *error)
+static void explain_stranger(struct error *error)
 {
     for (uint32_t i = 1; proposer.members.count > 0 && i <= proposer.options.acceptors; i++) {
         if (proposer.answers[i] != NULL &&
@@ -223,10 +222,10 @@ static void obstacle_tick(uint64_t now_ms)
     static uint64_t again_ms;
     struct error error = {0};
 
-    if (obstacle_is_stranded() || !proposer.leader_in_sight) {
-        write_obstacle(&error);
+    if (obstacle_is_stranded() || !proposer.knows_leader) {
+        explain_obstacle(&error);
     } else if (proposer.phase == PROPOSER_LEADS) {
-        write_stranger(&error);
+        explain_stranger(&error);
     }
     if (error.code == ERROR_CONFIG && now_ms >= again_ms && strcmp(error.text, logged.text) != 0) {
         again_ms = now_ms + OBSTACLE_PAUSE_MS;
@@ -240,12 +239,9 @@ static void obstacle_tick(uint64_t now_ms)
 /* Redirects the client to the leader. If there is no other leader, tells it to try again later. */
 static void refuse(struct http_exchange *exchange, uint32_t leader, struct text query)
 {
-    struct buffer *location = process_body();
-
     if (leader > 0 && leader <= peers[ROLE_PROPOSER].count && leader != process.id) {
-        buffer_add_format(location, "http://%s/propose%s",
-                          peers[ROLE_PROPOSER].items[leader].client.target.authority,
-                          query.length > 0 ? "?" : "");
+        const char *address = peers[ROLE_PROPOSER].items[leader].client.target.authority;
+        struct buffer *location = process_format("http://%s/propose%s", address, query.length > 0 ? "?" : "");
         buffer_add_text(location, query);
         http_add_header(exchange, "Location", buffer_text(location));
         http_fail(exchange, HTTP_TEMPORARY_REDIRECT, "another proposer leads: see Location");
@@ -264,7 +260,7 @@ static void refuse(struct http_exchange *exchange, uint32_t leader, struct text 
     proposer_stats.refused++;
 }
 
-/* `repeated`: the command was decided before, perhaps with other data, and nothing is written now. */
+/* `repeated` means that the command was decided before, perhaps with other data. Nothing is written now. */
 static void reply_decided(struct http_exchange *exchange, uint64_t instance, bool repeated)
 {
     struct buffer *out = process_body();
@@ -327,7 +323,7 @@ unsigned clients_count_commands(void)
 /* ---- answering reads ---- */
 
 /* The rule releases a read once it has confirmed the leadership (paxos/rules/proposer_read.c). Then any learner that
- * has applied enough may answer. A stale read skips that, and its answer states its age. */
+ * has applied enough may answer. A stale read skips the confirmation, and its answer states its age. */
 
 static const char bad_answer[] = "a learner's answer is invalid";
 
@@ -457,7 +453,7 @@ void clients_hedge_reads(void)
     }
 }
 
-/* Takes over a list of reads, which must see all up to `instance`. */
+/* Takes over a list of reads, which must see all instances up to `instance`. */
 static void send_batch(struct client_read *reads, uint64_t instance)
 {
     static uint64_t last_tag;
@@ -548,7 +544,7 @@ void clients_on_learner_reply(const struct peer_reply *answer)
     }
     HASH_FIND(hh, batches, &answer->tag, sizeof answer->tag, batch);
     if (batch == NULL) {
-        return; /* a heartbeat, or another learner was faster */
+        return; /* the call was a heartbeat, or another learner was faster */
     }
     batch->pending &= ~members_bit(answer->peer->number);
     if (answer->status == HTTP_CANCELLED) {
@@ -626,9 +622,8 @@ void clients_leave(void)
 
 /* ---- POST /propose ---- */
 
-static struct command_reader reader; /* the command of the current request */
-static struct paxos_actions
-    refusals; /* a refusal is the only action with which the rule answers a request at once */
+static struct command_reader reader;  /* the command of the current request */
+static struct paxos_actions refusals; /* the only actions of proposer_submit and proposer_read */
 
 /* Returns true after passing the rule's refusal on to the client. */
 static bool was_refused(struct process_request *request)

@@ -1,9 +1,15 @@
-#include "paxos/proposer/proposer_state.h"
-
+/* A proposer's state on disk, in DATA_DIR:
+ *
+ *     proposer_2_state.json              {"nodeId":2,"proposalNumber":17}
+ *     checkpoints/proposer_2_0000000042.json    {"nodeId":2,"proposalNumber":17,"firstUndecided":42001}
+ *
+ * The state is replaced atomically before its round is used. If it is damaged, or missing although checkpoints exist,
+ * the proposer refuses to start: it might reuse a round. A thread writes checkpoints now and then. They only spare a
+ * restarted proposer from asking for old instances. */
 #include "common/directory.h"
 #include "common/file.h"
 #include "common/words.h"
-#include "paxos/process/process.h"
+#include "paxos/proposer/proposer_process.h"
 #include "paxos/wire/fields.h"
 
 #include <dirent.h>
@@ -12,7 +18,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#define CHECKPOINTS_KEPT 5    /* older ones are deleted */
+#define CHECKPOINTS_KEPT 5    /* older checkpoints are deleted */
 #define FILE_MAX         4096 /* bytes; a valid file has about 100 */
 
 /* The content of a file. */
@@ -139,7 +145,7 @@ static void on_work(uv_work_t *work)
 static void on_written(uv_work_t *work, int status)
 {
     (void)work;
-    (void)status; /* never cancelled */
+    (void)status; /* the work is never cancelled */
     checkpoint.writing = false;
     if (checkpoint.error.code == ERROR_NONE) {
         saved.first = checkpoint.state.first;
@@ -177,13 +183,13 @@ static int read_round(struct error *error)
     return proposer_state_save(0, error); /* so that a loss of the file can be detected */
 }
 
-int proposer_state_restore(struct proposer *proposer, struct error *error)
+int proposer_state_restore(struct error *error)
 {
     if (read_checkpoints(error) != 0 || read_round(error) != 0) {
         return error->code;
     }
-    proposer_restore(proposer, &(struct paxos_record){RECORD_ROUND, {saved.round, process.id}});
-    proposer_resume(proposer, saved.first);
+    proposer_restore(&proposer, &(struct paxos_record){RECORD_ROUND, {saved.round, process.id}});
+    proposer_resume(&proposer, saved.first);
     return 0;
 }
 

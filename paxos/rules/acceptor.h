@@ -11,14 +11,14 @@ struct acceptor {
     enum standing standing; /* the state of `members` */
     struct membership members;
     unsigned learners;
-    uint64_t patience; /* it forgets instances that a learner lacks once that learner is this far behind */
-    size_t patience_bytes;  /* above this size of `accepted`, it waits only for the most advanced learner */
+    uint64_t patience;      /* a learner that is more instances behind is ignored */
+    size_t patience_bytes;  /* above this size of `accepted`, only the most advanced learner counts */
     struct ballot promised; /* one promise covers all instances */
     struct kept accepted;   /* per instance, the highest ballot that was accepted and its value */
     uint64_t checkpoints[PAXOS_MEMBERS_MAX + 1]; /* the last instance on each learner's disk */
 };
 
-/* Defaults; the caller may change them after acceptor_init. */
+/* The acceptor forgets an instance once the learners have it on disk. These defaults limit its wait for a slow learner. */
 #define ACCEPTOR_PATIENCE       65536
 #define ACCEPTOR_PATIENCE_BYTES (PAXOS_KEPT_BYTES / 2)
 

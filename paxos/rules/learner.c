@@ -10,10 +10,9 @@
  * To break it: in count_accepted, keep the first value, and count acceptors whatever `order` is. */
 #include "paxos/rules/learner.h"
 
-#define PATIENCE     8 /* ticks of asking acceptors, before the leader is asked */
-#define BACKUP_TICKS 4 /* ticks of asking other learners for a snapshot, before stores are asked */
-#define STRANDED_TICKS                                                                                       \
-    10 /* ticks of asking for a snapshot in vain, before the learner reports that it is stranded */
+#define PATIENCE       8  /* ticks of asking acceptors, before the leader is asked */
+#define BACKUP_TICKS   4  /* ticks of asking other learners for a snapshot, before stores are asked */
+#define STRANDED_TICKS 10 /* ticks without a snapshot, before the learner reports that it is stranded */
 
 void learner_init(struct learner *learner, uint32_t id, unsigned acceptors)
 {
@@ -83,7 +82,7 @@ static void apply_decided(struct learner *learner, struct paxos_actions *out)
 
 /* ---- incoming messages ---- */
 
-/* Another learner needs instances that the acceptors have forgotten. */
+/* Offers a snapshot to another learner, which needs instances that the acceptors have forgotten. */
 static void receive_fetch(const struct learner *learner, const struct paxos_message *message,
                           struct paxos_actions *out)
 {

@@ -11,10 +11,9 @@ struct learner {
     unsigned acceptors;
     uint64_t applied;       /* all instances up to this one are applied */
     uint64_t checkpoint;    /* the state as of this instance is on disk */
-    uint64_t decided_below; /* the leader has reported that all instances before this one are decided */
+    uint64_t decided_below; /* according to the leader, all instances before this one are decided */
     uint64_t forgotten;     /* an acceptor has forgotten all instances up to this one */
-    struct kept
-        tallies; /* for each instance after `applied`: the highest known ballot, its value and its votes */
+    struct kept tallies;    /* for each open instance: the highest known ballot, its value and its votes */
     struct sessions sessions;
     uint64_t applied_at_tick; /* `applied` at the last tick */
     unsigned stuck_ticks;     /* ticks without progress while behind */

@@ -21,8 +21,8 @@ struct membership {
 enum standing {
     STANDING_NEW,   /* no list yet */
     STANDING_OLD,   /* no list: the disk is from a version without lists */
-    STANDING_NAMED, /* stored here, perhaps not yet at all members */
-    STANDING_BEGUN, /* stored at all members: a majority decides */
+    STANDING_NAMED, /* this acceptor has stored the list; other members may not have it yet */
+    STANDING_BEGUN, /* all members have stored the list, so a majority of them may decide */
     STANDINGS,
 };
 

@@ -29,7 +29,7 @@ enum paxos_record_type {
     RECORD_ROUND,    /* proposer: this round may be used from now on */
     RECORD_PROMISE,  /* acceptor: it accepts no lower ballot */
     RECORD_ACCEPTED, /* acceptor: it has accepted this proposal */
-    RECORD_FORGET,   /* acceptor: learners have stored all up to this instance */
+    RECORD_FORGET,   /* acceptor: learners have stored all instances up to this one */
     RECORD_MEMBERS,  /* acceptor: it decides with `members` */
     RECORD_BEGUN,    /* acceptor: all members store that list */
 };
@@ -51,8 +51,8 @@ struct paxos_action {
     struct ballot ballot;
     size_t command;
     struct paxos_record record;
-    struct paxos_message *message; /* a counted reference, as is `value` */
-    struct value *value;
+    struct paxos_message *message; /* a counted reference, or NULL */
+    struct value *value;           /* a counted reference, or NULL */
 };
 
 /* Initialise with zeros. Reuse the list for each event, so that it stops allocating. */

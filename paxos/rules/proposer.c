@@ -14,7 +14,7 @@
 
 #include <stdlib.h>
 
-#define DUELS_MAX       4 /* lost duels lengthen the wait up to eight times */
+#define DUELS_MAX       4 /* each further lost duel doubles the wait, up to this many duels */
 #define REPAIR_TIMEOUTS 8 /* time-outs between two elections that a learner's fetch causes */
 
 void proposer_init(struct proposer *proposer, const struct proposer_options *options)
@@ -59,7 +59,7 @@ static void step_down(struct proposer *proposer, uint64_t draw, struct paxos_act
     enum proposer_phase phase = proposer->phase;
 
     proposer->phase = PROPOSER_FOLLOWS;
-    proposer->leader_in_sight = false;
+    proposer->knows_leader = false;
     proposer_wait(proposer, draw);
     if (phase == PROPOSER_LEADS) {
         paxos_actions_add(out, (struct paxos_action){.type = PAXOS_STEP_DOWN, .ballot = proposer->ballot});
@@ -73,7 +73,7 @@ static void see_ballot(struct proposer *proposer, struct ballot ballot, uint64_t
 {
     if (ballot_compare(ballot, proposer->highest) > 0) {
         proposer->highest = ballot;
-        proposer->leader_in_sight = false;
+        proposer->knows_leader = false;
     }
     if (proposer->phase != PROPOSER_FOLLOWS && ballot_compare(ballot, proposer->ballot) > 0) {
         proposer->duels++;
@@ -99,7 +99,7 @@ void proposer_prepare(struct proposer *proposer, uint64_t draw, struct paxos_act
     proposer->round = seen + 1;
     proposer->ballot = (struct ballot){proposer->round, proposer->options.id};
     proposer->highest = proposer->ballot;
-    proposer->leader_in_sight = false;
+    proposer->knows_leader = false;
     proposer->phase = PROPOSER_PREPARES;
     proposer->promises = 0;
     kept_free(&proposer->found);
@@ -151,7 +151,7 @@ static void receive_promise(struct proposer *proposer, const struct paxos_messag
 static void receive_heartbeat(struct proposer *proposer, const struct paxos_message *message, uint64_t draw)
 {
     if (proposer->phase == PROPOSER_FOLLOWS && ballot_compare(message->ballot, proposer->highest) == 0) {
-        proposer->leader_in_sight = true;
+        proposer->knows_leader = true;
         proposer->meets = false;
         proposer->duels = 0;
         proposer_wait(proposer, draw);

@@ -20,10 +20,10 @@ enum obstacle {
 struct proposer_options {
     uint32_t id;
     unsigned acceptors;
-    unsigned window,
-        batch; /* the limits: instances under way, and commands in one instance (at most PAXOS_BATCH) */
+    unsigned window;       /* the most instances under way */
+    unsigned batch;        /* the most commands in one instance, up to PAXOS_BATCH */
     unsigned heartbeat_ms; /* the interval of heartbeats and retransmissions */
-    unsigned timeout_ms;   /* after one to two times this long without a leader, a proposer tries to lead */
+    unsigned timeout_ms;   /* a proposer tries to lead after one to two time-outs without a heartbeat */
 };
 
 /* A command that waits for an instance. */
@@ -44,15 +44,14 @@ struct proposer {
     uint64_t round;        /* the highest round that it has used; a round is on disk before it is used */
     struct ballot ballot;  /* its own ballot, while it prepares or leads */
     struct ballot highest; /* the highest ballot seen; its owner is the presumed leader */
-    bool leader_in_sight;  /* the owner of `highest` is known to lead */
+    bool knows_leader;     /* the owner of `highest` is known to lead */
     unsigned duels;        /* ballots lost in a row without a heartbeat of a leader */
 
     /* phase 0: checking the member list */
-    bool meets;         /* waits for MET, and then starts phase 1 */
-    bool proposed_list; /* the last MEET proposed a list */
-    struct paxos_message
-        *answers[PAXOS_MEMBERS_MAX + 1]; /* each acceptor's last MET, as a counted reference */
-    enum obstacle obstacle;              /* why phase 1 cannot start */
+    bool meets;                                           /* waits for MET, and then starts phase 1 */
+    bool proposed_list;                                   /* the last MEET proposed a list */
+    struct paxos_message *answers[PAXOS_MEMBERS_MAX + 1]; /* each acceptor's last MET; counted references */
+    enum obstacle obstacle;                               /* why phase 1 cannot start */
     struct membership members; /* the list that this ballot names; if it is empty, any acceptor counts */
 
     /* phase 1 */

@@ -89,7 +89,7 @@ void leader_beat(struct proposer *proposer, struct paxos_actions *out)
 void leader_begin(struct proposer *proposer, struct paxos_actions *out)
 {
     proposer->phase = PROPOSER_LEADS;
-    proposer->leader_in_sight = true;
+    proposer->knows_leader = true;
     proposer->confirmed_ms = proposer->now_ms;
     proposer->slots.forgotten = proposer->found.forgotten;
     proposer->first = proposer->found.forgotten + 1;
@@ -202,7 +202,7 @@ void proposer_submit(struct proposer *proposer, const struct client_command *com
                 command->length > PAXOS_QUEUE_BYTES - proposer->queue_bytes;
 
     if (proposer->phase != PROPOSER_LEADS || full) {
-        refuse(command, proposer->leader_in_sight && !full ? proposer->highest.proposer : 0, out);
+        refuse(command, proposer->knows_leader && !full ? proposer->highest.proposer : 0, out);
         return;
     }
     struct queued_command *queued = memory_new(sizeof *queued + command->length);

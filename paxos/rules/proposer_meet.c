@@ -21,13 +21,13 @@ enum verdict {
     VERDICT_NO,      /* phase 1 cannot start; `obstacle` gives the reason */
 };
 
-/* The numbers of acceptors that have answered. */
+/* Counts the acceptors that have answered. */
 struct answer_counts {
     unsigned all;
-    unsigned without_lists;   /* they run a version without member lists */
-    unsigned old;             /* their disks come from such a version */
-    unsigned with_history;    /* they have accepted a value */
-    unsigned with_checkpoint; /* a learner has sent them a checkpoint */
+    unsigned without_lists;   /* acceptors that run a version without member lists */
+    unsigned old;             /* acceptors whose disks come from such a version */
+    unsigned with_history;    /* acceptors that have accepted a value */
+    unsigned with_checkpoint; /* acceptors that have received a learner's checkpoint */
 };
 
 static struct answer_counts count_answers(const struct proposer *proposer)
@@ -180,7 +180,7 @@ void meet_acceptors(struct proposer *proposer, uint64_t draw, struct paxos_actio
         return;
     }
     proposer->phase = PROPOSER_FOLLOWS;
-    proposer->leader_in_sight = false;
+    proposer->knows_leader = false;
     proposer->meets = true;
     proposer->obstacle = was_silent ? OBSTACLE_SILENT : OBSTACLE_NONE;
     proposer_wait(proposer, draw);

@@ -17,7 +17,7 @@
 void proposer_read(struct proposer *proposer, uint64_t token, struct paxos_actions *out)
 {
     if (proposer->phase != PROPOSER_LEADS || proposer->reads_count >= PAXOS_QUEUE_MAX) {
-        bool follows = proposer->phase != PROPOSER_LEADS && proposer->leader_in_sight;
+        bool follows = proposer->phase != PROPOSER_LEADS && proposer->knows_leader;
         uint32_t leader = follows ? proposer->highest.proposer : 0;
         paxos_actions_add(out,
                           (struct paxos_action){.type = PAXOS_REFUSE_READ, .token = token, .number = leader});

@@ -11,18 +11,18 @@
  * To break it: in add_state, store the proposal without comparing ballots. */
 #include "paxos/rules/succession.h"
 
-static bool is_in(const struct heir *heir, const struct membership *members)
+static bool is_in(const struct change_disk *disk, const struct membership *members)
 {
-    return membership_has(members, heir->acceptor.id, heir->acceptor.identity);
+    return membership_has(members, disk->acceptor.id, disk->acceptor.identity);
 }
 
 /* Returns the latest list before that generation, or an empty one. */
-static struct membership find_list(const struct heir *heirs, size_t count, uint64_t before)
+static struct membership find_list(const struct change_disk *disks, size_t count, uint64_t before)
 {
     struct membership latest = {0};
 
     for (size_t i = 0; i < count; i++) {
-        const struct membership *members = &heirs[i].acceptor.members;
+        const struct membership *members = &disks[i].acceptor.members;
         if (members->generation < before && members->generation > latest.generation) {
             latest = *members;
         }
@@ -33,53 +33,53 @@ static struct membership find_list(const struct heir *heirs, size_t count, uint6
 /* ---- choosing the disks to merge ---- */
 
 /* True for a member that stores this list or a later one. */
-static bool is_up_to_date(const struct heir *heir, const struct membership *members)
+static bool is_up_to_date(const struct change_disk *disk, const struct membership *members)
 {
-    const struct membership *stored = &heir->acceptor.members;
+    const struct membership *stored = &disk->acceptor.members;
 
-    return is_in(heir, members) &&
+    return is_in(disk, members) &&
            (stored->generation > members->generation || membership_equal(stored, members));
 }
 
 /* Marks the disks to merge: the members that store the latest list. If they are no majority, a change was
  * interrupted. Then every disk with that list is merged, and so are the members of the previous list, which may have
  * continued. Returns false if no majority of a list is present. */
-static bool mark_sources(struct heir *heirs, size_t count)
+static bool mark_sources(struct change_disk *disks, size_t count)
 {
-    struct membership members = find_list(heirs, count, UINT64_MAX);
+    struct membership members = find_list(disks, count, UINT64_MAX);
     bool is_complete = false;
 
     while (members.count > 0 && !is_complete) {
         unsigned present = 0;
         unsigned up_to_date = 0;
         for (size_t i = 0; i < count; i++) {
-            present += is_in(&heirs[i], &members);
-            up_to_date += is_up_to_date(&heirs[i], &members);
+            present += is_in(&disks[i], &members);
+            up_to_date += is_up_to_date(&disks[i], &members);
         }
         if (present < members_majority(members.count)) {
             return false;
         }
         is_complete = up_to_date >= members_majority(members.count);
         for (size_t i = 0; i < count; i++) {
-            heirs[i].gives |= is_up_to_date(&heirs[i], &members) ||
-                              (!is_complete && membership_equal(&heirs[i].acceptor.members, &members));
+            disks[i].is_merged |= is_up_to_date(&disks[i], &members) ||
+                                  (!is_complete && membership_equal(&disks[i].acceptor.members, &members));
         }
-        members = find_list(heirs, count, members.generation);
+        members = find_list(disks, count, members.generation);
     }
     for (size_t i = 0; i < count && !is_complete; i++) {
-        heirs[i].gives |= heirs[i].was_member && heirs[i].acceptor.members.count == 0;
+        disks[i].is_merged |= disks[i].was_member && disks[i].acceptor.members.count == 0;
     }
     return true;
 }
 
 /* True for a disk with an unexplained history. Two kinds are only outdated: a disk that an earlier change left out,
  * and a member of the latest list that an interrupted change did not reach. */
-static bool is_foreign(const struct heir *heir, const struct membership *latest)
+static bool is_foreign(const struct change_disk *disk, const struct membership *latest)
 {
-    const struct acceptor *acceptor = &heir->acceptor;
-    bool was_left_out = acceptor->members.count > 0 && !is_in(heir, &acceptor->members);
+    const struct acceptor *acceptor = &disk->acceptor;
+    bool was_left_out = acceptor->members.count > 0 && !is_in(disk, &acceptor->members);
 
-    return !heir->gives && kept_last(&acceptor->accepted) > 0 && !was_left_out && !is_in(heir, latest);
+    return !disk->is_merged && kept_last(&acceptor->accepted) > 0 && !was_left_out && !is_in(disk, latest);
 }
 
 /* ---- merging ---- */
@@ -100,14 +100,15 @@ static void add_state(struct acceptor *all, const struct acceptor *one)
 }
 
 /* Returns the list of the new members. Reuses the latest list if it is the same. */
-static struct membership name_members(const struct heir *heirs, size_t count, const struct membership *latest)
+static struct membership name_members(const struct change_disk *disks, size_t count,
+                                      const struct membership *latest)
 {
     uint32_t identities[PAXOS_MEMBERS_MAX];
     uint32_t stay = 0;
 
     for (size_t i = 0; i < count; i++) {
-        if (heirs[i].stays) {
-            identities[heirs[i].acceptor.id - 1] = heirs[i].acceptor.identity;
+        if (disks[i].stays) {
+            identities[disks[i].acceptor.id - 1] = disks[i].acceptor.identity;
             stay++;
         }
     }
@@ -115,28 +116,29 @@ static struct membership name_members(const struct heir *heirs, size_t count, co
     return membership_equal(&same, latest) ? same : membership_of(latest->generation + 1, identities, stay);
 }
 
-enum succession succession_judge(struct heir *heirs, size_t count, struct acceptor *all, size_t *culprit)
+enum succession succession_judge(struct change_disk *disks, size_t count, struct acceptor *all,
+                                 size_t *foreign)
 {
-    const struct membership latest = find_list(heirs, count, UINT64_MAX);
+    const struct membership latest = find_list(disks, count, UINT64_MAX);
     bool is_done = true;
 
-    if (!mark_sources(heirs, count)) {
+    if (!mark_sources(disks, count)) {
         return SUCCESSION_FEW;
     }
     acceptor_init(all, 0, 0, 0, STANDING_BEGUN);
     for (size_t i = 0; i < count; i++) {
-        if (is_foreign(&heirs[i], &latest)) {
-            *culprit = i;
+        if (is_foreign(&disks[i], &latest)) {
+            *foreign = i;
             acceptor_free(all);
             return SUCCESSION_FOREIGN;
         }
-        if (heirs[i].gives) {
-            add_state(all, &heirs[i].acceptor);
+        if (disks[i].is_merged) {
+            add_state(all, &disks[i].acceptor);
         }
     }
-    all->members = name_members(heirs, count, &latest);
+    all->members = name_members(disks, count, &latest);
     for (size_t i = 0; i < count; i++) {
-        is_done = is_done && (!heirs[i].stays || membership_equal(&heirs[i].acceptor.members, &all->members));
+        is_done = is_done && (!disks[i].stays || membership_equal(&disks[i].acceptor.members, &all->members));
     }
     if (is_done || (latest.count == 0 && kept_last(&all->accepted) == 0)) {
         acceptor_free(all);
@@ -149,12 +151,12 @@ enum succession succession_judge(struct heir *heirs, size_t count, struct accept
 
 /* Leaving members are written first, then old members that stay. So the old list loses its majority before the new
  * one has one. */
-unsigned succession_turn(const struct heir *heir)
+unsigned succession_turn(const struct change_disk *disk)
 {
-    if (!heir->stays) {
+    if (!disk->stays) {
         return 0;
     }
-    return heir->gives ? 1 : 2;
+    return disk->is_merged ? 1 : 2;
 }
 
 /* A leaving member gets the same records: after an interruption it may be the only disk that knows of the change. */

@@ -6,12 +6,12 @@
 
 #define SUCCESSION_TURNS 2
 
-/* An acceptor that takes part in a change. */
-struct heir {
-    struct acceptor acceptor; /* read from its disk */
+/* The disk of an old or a new member. */
+struct change_disk {
+    struct acceptor acceptor; /* the content of the disk */
     bool was_member;          /* named in --from */
     bool stays;               /* named in --to */
-    bool gives;               /* its state goes into the merged state; succession_judge sets this */
+    bool is_merged;           /* its state goes into the merged state; succession_judge sets this */
 };
 
 enum succession {
@@ -23,11 +23,12 @@ enum succession {
 };
 
 /* Checks the change. With SUCCESSION_READY, `all` is the state for every disk, and the caller frees it. With
- * SUCCESSION_FOREIGN, `culprit` is the index of the disk. */
-enum succession succession_judge(struct heir *heirs, size_t count, struct acceptor *all, size_t *culprit);
+ * SUCCESSION_FOREIGN, `foreign` is the index of the disk. */
+enum succession succession_judge(struct change_disk *disks, size_t count, struct acceptor *all,
+                                 size_t *foreign);
 
 /* Disks must be written in the order of their turns, from 0 to SUCCESSION_TURNS. */
-unsigned succession_turn(const struct heir *heir);
+unsigned succession_turn(const struct change_disk *disk);
 
 /* Returns the records that replace the content of every disk. */
 void succession_record(const struct acceptor *all, struct paxos_actions *out);

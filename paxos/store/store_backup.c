@@ -80,7 +80,8 @@ void store_backup_take_page(const struct peer_reply *reply)
 
     json_object_free(&page);
     if (arrived && !fits) {
-        snapshot_free(&snapshot); /* the backup may be too old to be continued: then fetch everything */
+        snapshot_free(
+            &snapshot); /* the backup may be too old to continue, so the next request starts afresh */
     }
     if (!arrived || (!fits && !is_first)) {
         abandon_update();
@@ -99,19 +100,18 @@ void store_backup_take_page(const struct peer_reply *reply)
 
 int store_post_backup(struct process_request *request)
 {
+    struct error *error = &request->error;
     uint64_t learner = 0;
     uint64_t instance = 0;
 
-    if (field_number(request->object, "learnerId", 1, peers[ROLE_LEARNER].count, &learner, &request->error) !=
-            0 ||
-        field_number(request->object, "instanceId", 0, PAXOS_INSTANCE_MAX, &instance, &request->error) != 0) {
-        return request->error.code;
+    if (field_number(request->object, "learnerId", 1, peers[ROLE_LEARNER].count, &learner, error) != 0 ||
+        field_number(request->object, "instanceId", 0, PAXOS_INSTANCE_MAX, &instance, error) != 0) {
+        return error->code;
     }
     if (instance > disk.instance && !fetching && !disk.writing) {
         request_page((uint32_t)learner);
     }
-    struct buffer *out = process_format("{\"instanceId\":%" PRIu64 "}", disk.instance);
-    return process_reply(request->exchange, HTTP_OK, out);
+    return process_answer(request, process_format("{\"instanceId\":%" PRIu64 "}", disk.instance));
 }
 
 int store_post_snapshot(struct process_request *request)
@@ -121,9 +121,7 @@ int store_post_snapshot(struct process_request *request)
     if (!snapshot.whole) {
         return process_fail(request, HTTP_UNAVAILABLE, "the backup is being updated: try again");
     }
-    if (snapshot_put_page(out, 0, snapshot.instance, &snapshot.state, &snapshot.sessions, request->object,
-                          &request->error) != 0) {
-        return request->error.code;
-    }
-    return process_reply(request->exchange, HTTP_OK, out);
+    snapshot_put_page(out, 0, snapshot.instance, &snapshot.state, &snapshot.sessions, request->object,
+                      &request->error);
+    return process_answer(request, out);
 }

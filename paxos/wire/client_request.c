@@ -13,22 +13,6 @@ void client_identity_init(struct client_identity *identity, const char *name, co
     snprintf(identity->id, sizeof identity->id, "%.60s.%.8s", name, uuid->text);
 }
 
-unsigned client_lane_take(struct client_identity *identity)
-{
-    unsigned lane = 0;
-
-    while (lane < CLIENT_LANES - 1 && identity->busy[lane]) {
-        lane++;
-    }
-    identity->busy[lane] = true;
-    return lane;
-}
-
-void client_lane_release(struct client_identity *identity, unsigned lane)
-{
-    identity->busy[lane] = false;
-}
-
 /* ---- requests ---- */
 
 int client_operation_read(struct client_operation *operation, const struct json_object *object,

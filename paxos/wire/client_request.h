@@ -9,7 +9,8 @@
 #define CLIENT_LANES     1025 /* operations of one identity that may be under way at once */
 #define CLIENT_SHORT_MAX 240  /* bytes of a value in a history */
 
-/* No timestamp is used twice, so (clientId, timestamp) identifies a command. */
+/* No timestamp is used twice, so (clientId, timestamp) identifies a command. Paxos keeps the order of a client's commands
+ * only if each waits for the one before. So concurrent operations use different lanes, and each lane has its own clientId. */
 struct client_identity {
     char id[80];             /* "client-1.5f1d7a70"; new at every start */
     const char *notify;      /* the "host:port" that learners notify, or NULL; not owned */
@@ -19,11 +20,6 @@ struct client_identity {
 
 /* The id is `name` and the start of a random UUID. */
 void client_identity_init(struct client_identity *identity, const char *name, const struct uuid *uuid);
-
-/* Paxos keeps the order of a client's commands only if each waits for the one before. So concurrent operations use different
- * lanes, and each lane has its own clientId. Returns the lowest free lane, which is busy until it is released. */
-unsigned client_lane_take(struct client_identity *identity);
-void client_lane_release(struct client_identity *identity, unsigned lane);
 
 /* One command. It does not own its texts. */
 struct client_operation {
@@ -84,7 +80,7 @@ cJSON *client_history_page(const struct client_history *history, uint64_t after,
 /* A histogram gives percentiles in constant memory. The width of a bin is at most 1/32 of the latencies in it. */
 
 #define LATENCY_STEPS 32                   /* bins for each doubling of the latency */
-#define LATENCY_BINS  (33 * LATENCY_STEPS) /* they cover 1 microsecond to more than an hour */
+#define LATENCY_BINS  (33 * LATENCY_STEPS) /* the bins cover 1 microsecond to more than an hour */
 
 /* Initialise with zeros. */
 struct latency_histogram {

@@ -4,8 +4,8 @@
  *     {"command_type": "SET", "key": "x", "value": 1, "sender_id": "node1", "message_uuid": "5f1d…", "timestamp": 0.5}
  *
  * The second is the CommandMessage of parts 1 to 4 (common/message.h). The operation is SET (or WRITE), GET (or READ) or
- * PRINT, in any letter case; `data` may be any JSON; unknown members are ignored. A timestamp may be any number: together with the
- * clientId it identifies the command. `notify` may be left out.
+ * PRINT, in any letter case; `data` may be any JSON; unknown members are ignored. A timestamp may be any number.
+ * Together with the clientId it identifies the command. `notify` may be left out.
  *
  * In the cluster a command is the same object in its canonical form: no white space, members sorted by name, no
  * unknown members. The proposer makes these bytes once, and the acceptors pass them on unread. */

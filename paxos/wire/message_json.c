@@ -216,8 +216,8 @@ int message_json_read_value(struct text text, const char *name, struct value **v
 struct message_shape {
     enum field from;     /* the field that names the sender */
     unsigned needs;      /* the set of further required fields */
-    enum field instance; /* the fields that hold `instance` and `number` of struct paxos_message */
-    enum field number;
+    enum field instance; /* the field that holds the message's `instance` */
+    enum field number;   /* the field that holds the message's `number` */
     const char *list;    /* the name of its array of proposals, or NULL */
     const char *verdict; /* the member that is written before the ballot of an answer, or NULL */
 };
@@ -254,7 +254,6 @@ struct message_reader {
     struct paxos_message *message;
     struct found_fields found;
     bool has_list;
-    uint32_t identities[PAXOS_MEMBERS_MAX], identity_count;
     struct error *error;
 };
 
@@ -330,14 +329,15 @@ static int read_instance(struct message_reader *reader)
 /* Reads an item of "members". */
 static int read_identity(struct message_reader *reader)
 {
+    struct membership *members = &reader->message->members;
     struct found_fields found = {0};
     int code = read_number(&reader->scan, FIELD_IDENTITY, &found, reader->error);
 
-    if (code == 0 && reader->identity_count == PAXOS_MEMBERS_MAX) {
+    if (code == 0 && members->count == PAXOS_MEMBERS_MAX) {
         return error_set(reader->error, ERROR_FIELD_VALUE, "more than %d members", PAXOS_MEMBERS_MAX);
     }
     if (code == 0) {
-        reader->identities[reader->identity_count++] = (uint32_t)found.of[FIELD_IDENTITY];
+        members->identities[members->count++] = (uint32_t)found.of[FIELD_IDENTITY];
     }
     return code;
 }
@@ -416,9 +416,9 @@ static void fill_message(struct message_reader *reader)
         message->identity = (uint32_t)of[FIELD_IDENTITY];
         message->standing = (enum standing)of[FIELD_STANDING];
     }
-    if (reader->identity_count > 0) {
-        message->members =
-            membership_of((uint32_t)of[FIELD_GENERATION], reader->identities, reader->identity_count);
+    if (message->members.count > 0) { /* membership_of computes the list's name */
+        message->members = membership_of((uint32_t)of[FIELD_GENERATION], message->members.identities,
+                                         message->members.count);
     }
 }
 
@@ -427,7 +427,7 @@ static int finish(struct message_reader *reader)
     struct paxos_message *message = reader->message;
     const struct message_shape *shape = reader->shape;
     unsigned needs =
-        BIT(shape->from) | shape->needs | (reader->identity_count > 0 ? BIT(FIELD_GENERATION) : 0);
+        BIT(shape->from) | shape->needs | (message->members.count > 0 ? BIT(FIELD_GENERATION) : 0);
 
     if (!json_scan_end(&reader->scan)) {
         return json_scan_refuse(&reader->scan, reader->error);

@@ -152,25 +152,21 @@ void writes_put_one(struct buffer *out, const struct resource *write, bool with_
     buffer_add_char(out, '}');
 }
 
-const struct resource *writes_put(struct buffer *out, const struct resource *first)
+bool writes_put(struct buffer *out, const struct resource *first, bool with_data)
 {
-    const struct resource *last = NULL;
+    const struct resource *write = first;
     size_t start = out->length;
-    size_t count = 0;
 
     buffer_add_string(out, ",\"writes\":[");
-    for (const struct resource *write = first; write != NULL && count < WRITES_MAX; write = write->next) {
-        size_t size = write->name.length + write->data.length;
-        if (count > 0 && out->length - start + size > WRITES_BYTES_MAX) {
+    for (size_t count = 0; write != NULL && count < WRITES_MAX; write = write->next, count++) {
+        if (count > 0 && out->length - start + write->name.length + write->data.length > WRITES_BYTES_MAX) {
             break;
         }
         buffer_add_string(out, count > 0 ? "," : "");
-        writes_put_one(out, write, true);
-        last = write;
-        count++;
+        writes_put_one(out, write, with_data);
     }
     buffer_add_char(out, ']');
-    return last;
+    return write == NULL;
 }
 
 static int writes_find_page(const struct resources *resources, const struct json_object *question,
@@ -192,14 +188,13 @@ int writes_put_page(struct buffer *out, const struct resources *resources, uint6
                     const struct json_object *question, struct error *error)
 {
     const struct resource *first = NULL;
-    int code = writes_find_page(resources, question, &first, error);
 
-    if (code != 0) {
-        return code;
+    if (writes_find_page(resources, question, &first, error) != 0) {
+        return error->code;
     }
     buffer_add_format(out, "{\"first\":1,\"last\":%" PRIu64, complete);
-    const struct resource *last = writes_put(out, first);
-    buffer_add_format(out, ",\"part\":%s}", last != NULL && last->next != NULL ? "true" : "false");
+    bool part = !writes_put(out, first, true);
+    buffer_add_format(out, ",\"part\":%s}", part ? "true" : "false");
     return 0;
 }
 
@@ -351,8 +346,8 @@ int snapshot_put_page(struct buffer *out, uint32_t learner, uint64_t instance,
                       "{\"learnerId\":%u,\"instanceId\":%" PRIu64 ",\"commands\":%" PRIu64
                       ",\"first\":1,\"last\":%" PRIu64,
                       learner, instance, state->commands, state->writes);
-    const struct resource *last = writes_put(out, first);
-    bool part = put_sessions(out, sessions, noted) < sessions->noted || (last != NULL && last->next != NULL);
+    bool part = !writes_put(out, first, true);
+    part |= put_sessions(out, sessions, noted) < sessions->noted;
     buffer_add_format(out, ",\"part\":%s}", part ? "true" : "false");
     return 0;
 }
@@ -381,11 +376,9 @@ void snapshot_put_question(struct buffer *out, const struct snapshot *snapshot)
 static int take_sessions(struct snapshot *snapshot, const struct json_object *page, struct error *error)
 {
     struct json_scan items = {0};
-    struct text client_text;
-    struct text timestamp_text;
+    struct text client, timestamp;
+    struct session session;
     uint64_t from = 0;
-    uint64_t client = 0;
-    uint64_t timestamp = 0;
 
     if (field_number(page, "from", 1, PAXOS_INSTANCE_MAX, &from, error) != 0 ||
         field_array(page, "sessions", &items, error) != 0) {
@@ -397,10 +390,10 @@ static int take_sessions(struct snapshot *snapshot, const struct json_object *pa
     if (from != snapshot->sessions.noted + 1) {
         return error_set(error, ERROR_FIELD_VALUE, "remembered commands are missing");
     }
-    while (field_next(&items, &client_text)) {
-        if (!field_next(&items, &timestamp_text) || !field_item_number(client_text, &client) ||
-            !field_item_number(timestamp_text, &timestamp) ||
-            !sessions_note(&snapshot->sessions, client, timestamp)) {
+    while (field_next(&items, &client)) {
+        if (!field_next(&items, &timestamp) || !field_item_number(client, &session.client) ||
+            !field_item_number(timestamp, &session.timestamp) ||
+            !sessions_note(&snapshot->sessions, session.client, session.timestamp)) {
             return error_set(error, ERROR_FIELD_VALUE, "a remembered command is missing, or there twice");
         }
     }

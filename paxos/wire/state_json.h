@@ -32,7 +32,7 @@ void learner_state_free(struct learner_state *state);
  *
  * The batch covers all writes from `first` to `last`, and omits overwritten ones. "part":true means that more follow. */
 
-#define WRITES_MAX       1024         /* in one request */
+#define WRITES_MAX       1024         /* writes in one request */
 #define WRITES_BYTES_MAX (512 * 1024) /* bytes of one request, unless its first write alone is larger */
 
 /* Initialise with zeros. Reuse it, so that it stops allocating. */
@@ -52,8 +52,8 @@ extern const char *const store_answer_names[STORE_UNKNOWN + 1];
  * ERROR_FIELD_VALUE, ERROR_TOO_LONG. */
 int writes_read(struct writes *writes, const struct json_object *body, bool with_data, struct error *error);
 
-/* Writes `,"writes":[…]`: resources from `first` on, as many as fit. Returns the last one, NULL if there was none. */
-const struct resource *writes_put(struct buffer *out, const struct resource *first);
+/* Writes `,"writes":[…]`: resources from `first` on, as many as fit. Returns true if all did. */
+bool writes_put(struct buffer *out, const struct resource *first, bool with_data);
 
 /* Answers {"after":7,"resource":"x"} with the writes after version 7. The resource that had this version speeds up the
  * search. Errors as for writes_read; nothing
@@ -71,7 +71,7 @@ void writes_free(struct writes *writes);
 /* Several reads in one request: {"reads":[{"resource":"x"},{"all":true}]} is answered by {"values":[…]}. The value
  * for a resource is {"data","version","timestamp"}, and the value for "all" is {"snapshot":{…}}. */
 
-#define READS_MAX   4096               /* in one request */
+#define READS_MAX   4096               /* reads in one request */
 #define READS_BYTES (48 * 1024 * 1024) /* bytes of one answer; well below the HTTP client's limit */
 
 /* Appends the array of requested values. `item` is scratch space. Errors, which leave `out` incomplete:

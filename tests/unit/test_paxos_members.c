@@ -296,30 +296,30 @@ static void accept(struct acceptor *acceptor, uint64_t instance, uint64_t round,
     acceptor->promised = (struct ballot){round, 1};
 }
 
-static void make_heirs(struct heir *heirs, size_t count, const struct membership *members)
+static void make_disks(struct change_disk *disks, size_t count, const struct membership *members)
 {
     for (size_t i = 0; i < count; i++) {
-        heirs[i] = (struct heir){.stays = true};
-        acceptor_init(&heirs[i].acceptor, 1 + (uint32_t)i, 1, 101 + (uint32_t)i, STANDING_NEW);
+        disks[i] = (struct change_disk){.stays = true};
+        acceptor_init(&disks[i].acceptor, 1 + (uint32_t)i, 1, 101 + (uint32_t)i, STANDING_NEW);
         if (membership_has(members, 1 + (uint32_t)i, 101 + (uint32_t)i)) {
-            heirs[i].acceptor.members = *members;
-            heirs[i].was_member = true;
+            disks[i].acceptor.members = *members;
+            disks[i].was_member = true;
         }
     }
 }
 
 /* Writes disks until the change is interrupted, and restores their acceptors from them. */
-static void write_heirs(struct heir *heirs, size_t count, const struct acceptor *all, size_t most)
+static void write_disks(struct change_disk *disks, size_t count, const struct acceptor *all, size_t most)
 {
     for (unsigned turn = 0; turn <= SUCCESSION_TURNS; turn++) {
         for (size_t i = 0; i < count && most > 0; i++) {
             struct paxos_actions out = {0};
-            if (succession_turn(&heirs[i]) != turn) {
+            if (succession_turn(&disks[i]) != turn) {
                 continue;
             }
             succession_record(all, &out);
             for (size_t j = 0; j < out.count; j++) {
-                acceptor_restore(&heirs[i].acceptor, &out.items[j].record);
+                acceptor_restore(&disks[i].acceptor, &out.items[j].record);
             }
             paxos_actions_free(&out);
             most--;
@@ -327,10 +327,10 @@ static void write_heirs(struct heir *heirs, size_t count, const struct acceptor 
     }
 }
 
-static void free_heirs(struct heir *heirs, size_t count)
+static void free_disks(struct change_disk *disks, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        acceptor_free(&heirs[i].acceptor);
+        acceptor_free(&disks[i].acceptor);
     }
 }
 
@@ -342,33 +342,33 @@ struct change {
 
 /* A majority has accepted one value, the others an older one. Old data has no list, so the operator names the
  * old members. */
-static void make_change(struct heir *heirs, const struct change *change, const struct membership *members,
-                        struct value *older, struct value *decided)
+static void make_change(struct change_disk *disks, const struct change *change,
+                        const struct membership *members, struct value *older, struct value *decided)
 {
     uint32_t number = 1;
 
-    make_heirs(heirs, change->before, members);
+    make_disks(disks, change->before, members);
     for (uint32_t i = 0; i < change->before; i++) {
-        heirs[i].was_member = true;
-        heirs[i].stays = (change->leave & members_bit(i + 1)) == 0;
+        disks[i].was_member = true;
+        disks[i].stays = (change->leave & members_bit(i + 1)) == 0;
         bool is_decided = i >= 1 && i <= change->before / 2 + 1;
-        accept(&heirs[i].acceptor, 1, is_decided ? 2 : 1, is_decided ? decided : older);
+        accept(&disks[i].acceptor, 1, is_decided ? 2 : 1, is_decided ? decided : older);
     }
     for (size_t i = change->before; i < change->before + change->added; i++, number++) {
         while (number <= change->before && (change->leave & members_bit(number)) == 0) {
             number++;
         }
-        heirs[i] = (struct heir){.stays = true};
-        acceptor_init(&heirs[i].acceptor, number, 1, 200 + number, STANDING_NEW);
+        disks[i] = (struct change_disk){.stays = true};
+        acceptor_init(&disks[i].acceptor, number, 1, 200 + number, STANDING_NEW);
     }
 }
 
-static void expect_all(const struct heir *heirs, size_t count, const struct value *decided,
+static void expect_all(const struct change_disk *disks, size_t count, const struct value *decided,
                        uint32_t generation)
 {
     for (size_t i = 0; i < count; i++) {
-        const struct acceptor *acceptor = &heirs[i].acceptor;
-        if (heirs[i].stays) {
+        const struct acceptor *acceptor = &disks[i].acceptor;
+        if (disks[i].stays) {
             assert_non_null(kept_find(&acceptor->accepted, 1));
             assert_true(value_equal(kept_find(&acceptor->accepted, 1)->value, decided));
             assert_int_equal(acceptor->promised.round, 2);
@@ -392,25 +392,25 @@ static void new_members_have_all_that_was_decided(void **state)
         for (size_t most = 0; most <= count; most++) {
             const struct membership members =
                 i % 2 == 0 ? membership_of(1, identities, change->before) : (struct membership){0};
-            struct heir heirs[8];
+            struct change_disk disks[8];
             struct acceptor all;
-            size_t culprit;
+            size_t foreign;
 
-            make_change(heirs, change, &members, older, decided);
-            assert_int_equal(succession_judge(heirs, count, &all, &culprit), SUCCESSION_READY);
-            write_heirs(heirs, count, &all, most);
+            make_change(disks, change, &members, older, decided);
+            assert_int_equal(succession_judge(disks, count, &all, &foreign), SUCCESSION_READY);
+            write_disks(disks, count, &all, most);
             acceptor_free(&all);
             for (size_t j = 0; j < count; j++) {
-                heirs[j].gives = false; /* a new process repeats the change */
+                disks[j].is_merged = false; /* a new process repeats the change */
             }
-            enum succession again = succession_judge(heirs, count, &all, &culprit);
+            enum succession again = succession_judge(disks, count, &all, &foreign);
             assert_int_equal(again, most == count ? SUCCESSION_DONE : SUCCESSION_READY);
             if (again == SUCCESSION_READY) {
-                write_heirs(heirs, count, &all, count);
+                write_disks(disks, count, &all, count);
                 acceptor_free(&all);
             }
-            expect_all(heirs, count, decided, members.count > 0 ? 2 : 1);
-            free_heirs(heirs, count);
+            expect_all(disks, count, decided, members.count > 0 ? 2 : 1);
+            free_disks(disks, count);
         }
     }
     value_release(decided);
@@ -427,30 +427,30 @@ static void two_lists_never_have_majorities(void **state)
             const struct membership members = membership_of(1, identities, before);
             size_t count = before > after ? before : after;
             for (size_t most = 0; most <= count; most++) {
-                struct heir heirs[5];
+                struct change_disk disks[5];
                 struct acceptor all;
-                size_t culprit;
+                size_t foreign;
                 unsigned keep_old = 0;
                 unsigned keep_new = 0;
 
-                make_heirs(heirs, count, &members);
-                accept(&heirs[0].acceptor, 1, 1, NULL);
+                make_disks(disks, count, &members);
+                accept(&disks[0].acceptor, 1, 1, NULL);
                 for (size_t i = after; i < count; i++) {
-                    heirs[i].stays = false;
+                    disks[i].stays = false;
                 }
-                enum succession verdict = succession_judge(heirs, count, &all, &culprit);
+                enum succession verdict = succession_judge(disks, count, &all, &foreign);
                 assert_int_equal(verdict, before == after ? SUCCESSION_DONE : SUCCESSION_READY);
                 if (verdict == SUCCESSION_READY) {
-                    write_heirs(heirs, count, &all, most);
+                    write_disks(disks, count, &all, most);
                     for (size_t i = 0; i < count; i++) {
-                        const struct membership *kept = &heirs[i].acceptor.members;
+                        const struct membership *kept = &disks[i].acceptor.members;
                         keep_old += membership_equal(kept, &members);
-                        keep_new += heirs[i].stays && membership_equal(kept, &all.members);
+                        keep_new += disks[i].stays && membership_equal(kept, &all.members);
                     }
                     assert_false(keep_old >= members_majority(before) && keep_new >= members_majority(after));
                     acceptor_free(&all);
                 }
-                free_heirs(heirs, count);
+                free_disks(disks, count);
             }
         }
     }
@@ -460,24 +460,24 @@ static void other_ways_are_refused(void **state)
 {
     const uint32_t identities[] = {101, 102, 103};
     const struct membership members = membership_of(1, identities, 3);
-    struct heir heirs[5];
+    struct change_disk disks[5];
     struct acceptor all;
-    size_t culprit = 0;
+    size_t foreign = 0;
 
     (void)state;
-    make_heirs(heirs, 1, &members);
-    accept(&heirs[0].acceptor, 1, 1, NULL);
-    assert_int_equal(succession_judge(heirs, 1, &all, &culprit), SUCCESSION_FEW);
-    free_heirs(heirs, 1);
-    make_heirs(heirs, 4, &members);
-    accept(&heirs[0].acceptor, 1, 1, NULL);
-    accept(&heirs[3].acceptor, 1, 1, NULL); /* of another cluster */
-    assert_int_equal(succession_judge(heirs, 4, &all, &culprit), SUCCESSION_FOREIGN);
-    assert_int_equal(culprit, 3);
-    free_heirs(heirs, 4);
-    make_heirs(heirs, 3, &(struct membership){0});
-    assert_int_equal(succession_judge(heirs, 3, &all, &culprit), SUCCESSION_EMPTY);
-    free_heirs(heirs, 3);
+    make_disks(disks, 1, &members);
+    accept(&disks[0].acceptor, 1, 1, NULL);
+    assert_int_equal(succession_judge(disks, 1, &all, &foreign), SUCCESSION_FEW);
+    free_disks(disks, 1);
+    make_disks(disks, 4, &members);
+    accept(&disks[0].acceptor, 1, 1, NULL);
+    accept(&disks[3].acceptor, 1, 1, NULL); /* of another cluster */
+    assert_int_equal(succession_judge(disks, 4, &all, &foreign), SUCCESSION_FOREIGN);
+    assert_int_equal(foreign, 3);
+    free_disks(disks, 4);
+    make_disks(disks, 3, &(struct membership){0});
+    assert_int_equal(succession_judge(disks, 3, &all, &foreign), SUCCESSION_EMPTY);
+    free_disks(disks, 3);
 }
 
 UNIT_MAIN(cmocka_unit_test(it_begins_when_all_have_answered),

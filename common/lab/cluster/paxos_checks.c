@@ -241,7 +241,7 @@ void clients_read(struct paxos_member *learner)
     }
 }
 
-/* The leader has named the instance that the read must see. The client asks a learner, and the other one if that is down. */
+/* The leader has named the instance that the read must see. The client asks one learner, or the other if the first is down. */
 static void read_at_learner(struct world_operation *read, uint64_t instance)
 {
     unsigned index = (token_of(read) + world.step) % WORLD_LEARNERS;
@@ -257,7 +257,7 @@ static void read_at_learner(struct world_operation *read, uint64_t instance)
 
 /* ---- requests: a client writes a unique number or reads, retries at other proposers, and finally gives up ---- */
 
-/* Prefers a leader. */
+/* Chooses the proposer that a client asks, and prefers a leader. */
 static struct paxos_member *choose_proposer(uint64_t draw)
 {
     for (unsigned i = 0; i < WORLD_PROPOSERS && draw % 4 != 0; i++) {
@@ -287,8 +287,8 @@ static void ask(struct world_operation *operation, struct paxos_member *member)
         TRACE(TRACE_MAIN, _("%s gets GET %c from client-%u"), member->name, name, operation->client + 1);
         proposer_read(proposer, token_of(operation), &world.actions);
     }
-    if (!is_write || world.step % 4 != 0 ||
-        world.healing) { /* otherwise it shares an instance with the next one */
+    /* Every fourth write waits, so that it shares an instance with the next one. */
+    if (!is_write || world.step % 4 != 0 || world.healing) {
         proposer_propose(proposer, &world.actions);
     }
     if (!is_write && world.options.variant == PAXOS_READS_AT_ONCE && proposer->phase == PROPOSER_LEADS) {
@@ -391,7 +391,7 @@ static void answer_applied(struct paxos_member *learner, const struct paxos_acti
     complete(write);
 }
 
-/* The proposer reports that a value is decided, or that it does not know. */
+/* The proposer reports that a value is decided, or that its outcome is unknown. */
 static void answer_value(const struct paxos_member *proposer, const struct value *value, bool is_decided)
 {
     for (size_t i = 0; value != NULL && i < value->count; i++) {
@@ -406,7 +406,6 @@ static void answer_value(const struct paxos_member *proposer, const struct value
     }
 }
 
-/* The client retries later. */
 static void answer_refused(const struct paxos_member *proposer, struct world_operation *write)
 {
     if (write != NULL) {

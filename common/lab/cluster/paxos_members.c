@@ -141,7 +141,7 @@ const char *paxos_type_name(enum paxos_type type)
 
 void network_post(struct paxos_packet packet)
 {
-    if (world.packets_count < WORLD_PACKETS) { /* otherwise it is lost */
+    if (world.packets_count < WORLD_PACKETS) { /* a full network loses the packet */
         world.packets[world.packets_count++] = packet;
         if (packet.message != NULL) {
             paxos_message_keep(packet.message);
@@ -379,7 +379,7 @@ void member_perform(struct paxos_member *member)
         }
     }
     paxos_actions_clear(&actions);
-    paxos_actions_free(&world.actions); /* left by a snapshot; the learner repeats them at its next tick */
+    paxos_actions_free(&world.actions); /* drops the actions of a snapshot; the next tick repeats them */
     world.actions = actions;
     if (member->role == TO_LEARNERS) {
         commit_begin(member);
@@ -459,7 +459,7 @@ static void start_proposer(struct paxos_member *member)
 static void start_acceptor(struct paxos_member *member)
 {
     acceptor_init(&member->acceptor, member->id, WORLD_LEARNERS, member->identity, STANDING_NEW);
-    member->acceptor.patience = 1; /* so that snapshots are needed */
+    member->acceptor.patience = 1; /* slow learners then need snapshots */
     for (size_t i = 0; i < member->written; i++) {
         acceptor_restore(&member->acceptor, &member->records[i]);
     }
@@ -587,40 +587,41 @@ void member_free(struct paxos_member *member)
 /* ---- changing the acceptors (paxos members) ---- */
 
 /* Lists the disks of all acceptors, and replaces some of them by new ones. */
-static size_t gather_heirs(struct heir *heirs, uint64_t draw)
+static size_t gather_disks(struct change_disk *disks, uint64_t draw)
 {
     size_t count = world.options.acceptors;
 
     for (uint32_t i = 0; i < world.options.acceptors; i++) {
         struct paxos_member *member = &world.acceptors[i];
         start_acceptor(member);
-        heirs[i] = (struct heir){.acceptor = member->acceptor, .was_member = !member->is_new, .stays = true};
+        disks[i] =
+            (struct change_disk){.acceptor = member->acceptor, .was_member = !member->is_new, .stays = true};
         member->acceptor = (struct acceptor){0};
         if (!member->is_new && (draw >> i) % 2 == 0) {
-            heirs[count] = heirs[i];
-            heirs[count++].stays = false;
-            heirs[i] = (struct heir){.stays = true};
+            disks[count] = disks[i];
+            disks[count++].stays = false;
+            disks[i] = (struct change_disk){.stays = true};
             member->identity += WORLD_ACCEPTORS;
-            acceptor_init(&heirs[i].acceptor, member->id, WORLD_LEARNERS, member->identity, STANDING_NEW);
+            acceptor_init(&disks[i].acceptor, member->id, WORLD_LEARNERS, member->identity, STANDING_NEW);
         }
     }
     return count;
 }
 
-/* Rewrites at most `most` disks, as if the change were interrupted then. */
-static void write_heirs(struct heir *heirs, size_t count, const struct acceptor *all, size_t most)
+/* Rewrites at most `most` disks, to simulate an interrupted change. */
+static void write_disks(struct change_disk *disks, size_t count, const struct acceptor *all, size_t most)
 {
     struct paxos_actions records = {0};
 
     succession_record(all, &records);
     for (unsigned turn = 0; turn <= SUCCESSION_TURNS; turn++) {
         for (size_t i = 0; i < count && most > 0; i++) {
-            if (succession_turn(&heirs[i]) != turn) {
+            if (succession_turn(&disks[i]) != turn) {
                 continue;
             }
-            kept_free(&heirs[i].acceptor.accepted);
+            kept_free(&disks[i].acceptor.accepted);
             for (size_t j = 0; j < records.count; j++) {
-                acceptor_restore(&heirs[i].acceptor, &records.items[j].record);
+                acceptor_restore(&disks[i].acceptor, &records.items[j].record);
             }
             most--;
         }
@@ -629,7 +630,7 @@ static void write_heirs(struct heir *heirs, size_t count, const struct acceptor 
 }
 
 /* Makes the records in world.actions the content of an acceptor's disk. */
-static void write_disk(struct paxos_member *member)
+static void install_records(struct paxos_member *member)
 {
     drop_records(member, 0);
     for (size_t i = 0; i < world.actions.count; i++) {
@@ -643,30 +644,30 @@ static void write_disk(struct paxos_member *member)
 /* Runs while all members are stopped. The change may be interrupted and repeated twice. */
 static void change_members(uint64_t draw)
 {
-    struct heir heirs[2 * WORLD_ACCEPTORS];
-    size_t count = gather_heirs(heirs, draw);
+    struct change_disk disks[2 * WORLD_ACCEPTORS];
+    size_t count = gather_disks(disks, draw);
     struct acceptor all;
-    size_t culprit;
+    size_t foreign;
     unsigned tries = 0;
-    enum succession verdict = succession_judge(heirs, count, &all, &culprit);
+    enum succession verdict = succession_judge(disks, count, &all, &foreign);
 
     for (; verdict == SUCCESSION_READY; tries++) {
-        write_heirs(heirs, count, &all, tries < 2 ? (draw >> (8 + 8 * tries)) % (count + 1) : count);
+        write_disks(disks, count, &all, tries < 2 ? (draw >> (8 + 8 * tries)) % (count + 1) : count);
         acceptor_free(&all);
         for (size_t i = 0; i < count; i++) {
-            heirs[i].gives = false;
+            disks[i].is_merged = false;
         }
-        verdict = succession_judge(heirs, count, &all, &culprit);
+        verdict = succession_judge(disks, count, &all, &foreign);
     }
     if (verdict != SUCCESSION_DONE) {
         trace_violation(PAXOS_LIVENESS, _("a change of acceptors is refused after %u attempts"), tries);
     }
     for (size_t i = 0; i < count; i++) {
-        if (tries > 0 && heirs[i].stays) {
-            succession_record(&heirs[i].acceptor, &world.actions);
-            write_disk(&world.acceptors[heirs[i].acceptor.id - 1]);
+        if (tries > 0 && disks[i].stays) {
+            succession_record(&disks[i].acceptor, &world.actions);
+            install_records(&world.acceptors[disks[i].acceptor.id - 1]);
         }
-        acceptor_free(&heirs[i].acceptor);
+        acceptor_free(&disks[i].acceptor);
     }
     world.changes += tries > 0;
 }
@@ -702,5 +703,5 @@ void member_join_cluster(struct paxos_member *member)
     const struct membership members = membership_of(1, identities, world.options.acceptors);
     paxos_record_members(&world.actions, &members);
     paxos_record(&world.actions, RECORD_BEGUN, (struct ballot){0}, 0, NULL);
-    write_disk(member);
+    install_records(member);
 }

@@ -5,8 +5,8 @@
 
 #define PROPOSERS   2
 #define ACCEPTORS   3
-#define NEWEST      3       /* messages that a step prefers */
-#define SHRINK_WORK 1000000 /* steps and packets, for a random schedule */
+#define NEWEST      3       /* a step prefers this many of the newest messages */
+#define SHRINK_WORK 1000000 /* the budget of steps and packets for shrinking a random schedule */
 #define KEEP_COPY   63      /* the draw with which network_deliver duplicates a packet */
 
 /* The `message` of DO_REPLACE is a draw that chooses the acceptors. */
@@ -23,7 +23,7 @@ enum {
     DO_REPLACE
 };
 
-/* `lab live` cannot hold heartbeats, duplicate Paxos messages or change disks and settings, so only STAGE_SCRIPT does that. */
+/* `lab live` cannot hold heartbeats, duplicate Paxos messages or change disks and settings, so STAGE_SCENE omits those steps. */
 enum { STAGE_SCENE, STAGE_SCRIPT, STAGE_RANDOM };
 
 /* Scripts use only some members of the world. */
@@ -52,7 +52,7 @@ static void settle(unsigned stage)
     }
 }
 
-/* Applies to the oldest message of that type between those members. */
+/* Delivers, duplicates or loses the oldest message of the step's type between the step's members. */
 static void move_message(struct cluster_step step)
 {
     for (size_t i = 0; i < world.packets_count; i++) {

@@ -3,6 +3,8 @@
 
 #include "common/memory.h"
 
+#include <sys/param.h>
+
 static const char *const names[WORLD_RESOURCES] = {"x", "y"};
 
 static void send_message(struct paxos_member *from, struct paxos_member *to, struct store_message message)
@@ -58,7 +60,7 @@ static void check_store(const struct paxos_member *member)
             trace_violation(PAXOS_STORES, _("%s has wrong data for write %llu"), member->name,
                             (unsigned long long)shown->version);
         }
-        uint64_t claimed = world_version(i, complete < world.writes_count ? complete : world.writes_count);
+        uint64_t claimed = world_version(i, MIN(complete, world.writes_count));
         if (version_at(member, i) < claimed) {
             trace_violation(PAXOS_STORES, _("%s claims to have all writes up to %llu, but lacks write %llu"),
                             member->name, (unsigned long long)complete, (unsigned long long)claimed);
@@ -82,7 +84,7 @@ static void check_votes(const struct paxos_member *member)
 
 static bool is_live(const struct paxos_member *learner, const struct paxos_member *store)
 {
-    return (learner->coordinator.live & members_bit(store->id)) != 0;
+    return members_contain(learner->coordinator.live, store->id);
 }
 
 /* Every live store has all finished writes, unless it is still recovering from a lost disk. */
@@ -298,7 +300,7 @@ static void send_phase(struct paxos_member *learner)
                                           .first = coordinator->finished + 1, .last = coordinator->number};
 
     for (unsigned i = 0; i < world.options.stores; i++) {
-        if ((coordinator_unanswered(coordinator) & members_bit(i + 1)) != 0) {
+        if (members_contain(coordinator_unanswered(coordinator), i + 1)) {
             send_message(learner, &world.stores[i], request);
         }
     }
@@ -313,9 +315,8 @@ static void send_finished(struct paxos_member *learner, struct paxos_member *sto
 /* Starts a commit of the next few applied writes. */
 void commit_begin(struct paxos_member *learner)
 {
-    uint64_t last = learner->coordinator.finished + 1 + (world.step + learner->id) % 3;
+    uint64_t last = MIN(learner->coordinator.finished + 1 + (world.step + learner->id) % 3, learner->applied);
 
-    last = last < learner->applied ? last : learner->applied;
     if (world.options.stores > 0 && coordinator_begin(&learner->coordinator, last, world.clock_ms)) {
         send_phase(learner);
     }

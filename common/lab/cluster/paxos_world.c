@@ -4,6 +4,7 @@
 #include "common/random.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 struct paxos_world world;
 
@@ -250,7 +251,7 @@ static enum step_kind choose_kind(const struct fault_mix *mix, uint64_t draw)
 
 static void deliver_some_packet(uint64_t draw, bool skipped)
 {
-    size_t reach = world.packets_count < world.mix.reach ? world.packets_count : world.mix.reach;
+    size_t reach = MIN(world.packets_count, world.mix.reach);
 
     if (reach > 0) {
         network_deliver((draw >> 32) % reach, draw & UINT32_MAX, skipped);
@@ -327,7 +328,7 @@ static bool is_up_to_date(const struct paxos_member *store, const struct paxos_m
     const struct coordinator *coordinator = &learner->coordinator;
 
     return coordinator->phase == COORDINATOR_IDLE && coordinator->finished == learner->applied &&
-           store->store.complete == learner->applied && (coordinator->live & members_bit(store->id)) != 0;
+           store->store.complete == learner->applied && members_contain(coordinator->live, store->id);
 }
 
 /* True if all clients have their answers, and all running learners and stores have the same writes. */
@@ -376,10 +377,10 @@ static bool learner_has_forgotten_instances(void)
     bool knows = false;
 
     for (unsigned i = 0; i < world.count; i++) {
-        uint64_t gone = world.members[i].acceptor.accepted.forgotten;
-        forgotten = gone > forgotten ? gone : forgotten;
+        forgotten = MAX(forgotten, world.members[i].acceptor.accepted.forgotten);
     }
-    for (size_t i = 0; i < world.packets_count; i++) { /* these checkpoints will make them forget more */
+    for (size_t i = 0; i < world.packets_count;
+         i++) { /* a checkpoint under way makes acceptors forget more */
         const struct paxos_message *message = world.packets[i].message;
         bool frees = message != NULL && message->type == PAXOS_CHECKPOINT && message->instance > forgotten;
         forgotten = frees ? message->instance : forgotten;
@@ -392,7 +393,7 @@ static bool learner_has_forgotten_instances(void)
 
 /* Restarts all members. With `heals_minimum`, restarts only the minimum: one proposer, a majority of acceptors, one
  * store, and the learner that has the forgotten instances. */
-static void bring_back(void)
+static void restart_members(void)
 {
     const unsigned needed[] = {
         [TO_PROPOSERS] = 1,
@@ -454,7 +455,7 @@ static void world_heal(void)
             member_start(&world.proposers[i]);
         }
     }
-    bring_back();
+    restart_members();
     for (unsigned i = 0; i < HEAL_ROUNDS && calm < CALM_ROUNDS && !trace.failed; i++) {
         trace.on = traced && i < (world.options.brief ? BRIEF_ROUNDS : TRACED_ROUNDS);
         heal_round(&random, i);
@@ -556,50 +557,45 @@ int world_run(const struct world_options *options)
 
 /* ---- shrinking ---- */
 
-static bool finds_same(const struct world_options *options, unsigned property)
-{
-    return world_run(options) >= 0 && trace.property == property;
-}
-
-static bool leave_out(const struct world_options *options, bool *skipped, unsigned from, unsigned size,
-                      unsigned property, uint64_t *work)
+/* Skips `size` more steps, unless the run then no longer violates the property. Returns true if it has skipped any. */
+static bool try_skipping(const struct world_options *options, bool *skipped, unsigned from, unsigned size,
+                         unsigned property, uint64_t *work)
 {
     bool before[WORLD_STEPS];
-    unsigned to = from + size < options->steps ? from + size : options->steps;
 
     memcpy(before, skipped, sizeof before);
-    for (unsigned i = from; i < to; i++) {
+    for (unsigned i = from; i < from + size && i < options->steps; i++) {
         skipped[i] = true;
     }
     if (memcmp(before, skipped, sizeof before) == 0) {
         return false;
     }
-    bool finds = finds_same(options, property);
+    bool still_fails = world_run(options) >= 0 && trace.property == property;
     *work += world.work;
-    if (!finds) {
+    if (!still_fails) {
         memcpy(skipped, before, sizeof before);
     }
-    return finds;
+    return still_fails;
 }
 
-/* Skips halves first and single steps last, until nothing more can go or the budget is used up. */
+/* Skips halves first and single steps last, until no step can be skipped or the budget is used up. */
 unsigned world_shrink(struct world_options *options, bool *skipped, uint64_t budget)
 {
+    int found = world_run(options);
+    unsigned property = trace.property;
     unsigned left = 0;
     uint64_t work = 0;
-    bool goes_on = true;
-    int found = world_run(options);
+    bool continues = true;
 
-    unsigned property = trace.property;
     options->skipped = skipped;
     for (unsigned i = (unsigned)found + 1; found >= 0 && i < options->steps; i++) {
-        skipped[i] = true; /* after the violation */
+        skipped[i] = true; /* this step comes after the violation */
     }
-    for (unsigned size = options->steps / 2; size > 0 && goes_on && budget > work;
-         size = size > 1 ? size / 2 : 1) {
-        goes_on = size > 1;
+    for (unsigned size = options->steps / 2; size > 0 && continues && work < budget;
+         size = MAX(size / 2, 1)) {
+        continues = size > 1;
         for (unsigned from = 0; from < options->steps && work < budget; from += size) {
-            goes_on = leave_out(options, skipped, from, size, property, &work) || goes_on;
+            continues |= try_skipping(options, skipped, from, size, property, &work);
         }
     }
     for (unsigned i = 0; i < options->steps; i++) {

@@ -12,14 +12,15 @@
 #include "paxos/rules/proposer.h"
 #include "paxos/rules/succession.h"
 
-#define WORLD_STEPS      6000 /* at most */
+/* A run may use fewer steps, acceptors and resources. */
+#define WORLD_STEPS      6000
 #define WORLD_PROPOSERS  5
-#define WORLD_ACCEPTORS  5 /* at most */
+#define WORLD_ACCEPTORS  5
 #define WORLD_LEARNERS   2
 #define WORLD_STORES     3 /* a run has this many stores, or none */
 #define WORLD_CLIENTS    5
 #define WORLD_MEMBERS    (WORLD_PROPOSERS + WORLD_ACCEPTORS + WORLD_LEARNERS + WORLD_STORES)
-#define WORLD_RESOURCES  2 /* at most */
+#define WORLD_RESOURCES  2
 #define WORLD_PACKETS    512
 #define WORLD_OPERATIONS 1024
 #define WORLD_TIMEOUT    80
@@ -44,7 +45,7 @@ enum paxos_variant {
     STORE_ANSWERS_EARLY,    /* a store votes before its disk has the write */
     STORE_REJOINS_UNSEEN,   /* a coordinator lets an outdated store rejoin */
     STORE_READS_ANYHOW,     /* an outdated store answers reads */
-    STORE_SHUT_OUT,         /* a coordinator lets no store rejoin while it commits: liveness */
+    STORE_SHUT_OUT,         /* a coordinator lets no store rejoin while it commits (breaks liveness) */
     STORE_COUNTS_GAPS,      /* a store takes its last write as proof of all earlier ones */
     STORE_NOT_AWAITED,      /* a learner lets acceptors forget instances that are in no backup */
     PAXOS_VARIANTS,
@@ -91,7 +92,7 @@ enum store_message_type {
     STORES_PREPARE,   /* coordinator → store: the writes from `first` to `last` */
     STORES_COMMIT,    /* coordinator → store: the writes from `first` to `last` */
     STORES_ANSWER,    /* store → coordinator: `answer`, to the writes up to `last` */
-    STORES_COMPARE,   /* coordinator → store: it has finished all up to `last` */
+    STORES_COMPARE,   /* coordinator → store: it has finished all writes up to `last` */
     STORES_COMPLETE,  /* store → coordinator: it is complete up to `last`; `first` is 1 after a state */
     STORES_STATE,     /* learner or store → store: `versions`, which include all writes up to `last` */
     STORES_COPY,      /* learner → store: ask store `last` for its state */
@@ -150,7 +151,7 @@ struct paxos_member {
     struct world_snapshot saved; /* a learner's checkpoint, or a store's backup of one */
 
     struct proposer proposer;
-    uint64_t decided; /* on its disk: all instances up to this one are decided */
+    uint64_t decided; /* its disk says that all instances up to this one are decided */
     bool knows_one;   /* its settings name only acceptor 1 */
 
     struct acceptor acceptor;
@@ -174,7 +175,7 @@ struct paxos_member {
 struct world_operation {
     unsigned client, resource;
     struct register_operation judged;
-    struct paxos_member *learner; /* a read waits until this learner has applied `instance`; or NULL */
+    struct paxos_member *learner; /* NULL unless a read waits until this learner has applied `instance` */
     uint64_t instance;
     unsigned asked, refused; /* how often it was sent to a proposer, and refused */
     uint32_t owing;          /* the set of proposers that owe an answer */
@@ -183,7 +184,7 @@ struct world_operation {
 
 /* A proposal that a member has sent. */
 struct sent_proposal {
-    struct proposal proposal; /* with the acceptors that have acknowledged it */
+    struct proposal proposal; /* `accepted` holds the acceptors that have acknowledged it */
     uint32_t forgotten;       /* the set of acceptors that have lost their disks since they acknowledged it */
 };
 
