@@ -1,6 +1,7 @@
 /* POST /propose: the writes and reads of clients, from the request to the answer. */
 #include "common/event.h"
 #include "common/memory.h"
+#include "common/random.h"
 #include "paxos/proposer/proposer_process.h"
 #include "paxos/rules/sessions.h"
 #include "paxos/wire/command_json.h"
@@ -10,8 +11,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <uthash.h>
 #include <utlist.h>
+
+/* The static analyser misreads uthash's own function on a key that is a struct. */
+#define HASH_FUNCTION(key, length, hash)                                                                     \
+    (hash) = (unsigned)random_hash((struct text){(const char *)(key), (length)})
+#include <uthash.h>
 
 #define WAIT_MS           10000 /* a client waits this long for a decision or a read */
 #define WAIT_FULL_MS      1000  /* the wait for a decision while the disks of the acceptors are full */

@@ -29,7 +29,7 @@ struct proposer_options {
 /* A command that waits for an instance. */
 struct queued_command {
     struct client_command command;
-    struct queued_command *prev, *next;
+    struct queued_command *next;
     char bytes[];
 };
 
@@ -60,13 +60,13 @@ struct proposer {
     bool first_is_known; /* an acceptor knows the instance before `first` */
 
     /* phase 2 */
-    uint64_t first;               /* all instances before this one are decided */
-    uint64_t next;                /* the first unused instance */
-    uint64_t resumed;             /* `first` as read from disk */
-    struct kept slots;            /* the leader's proposals from `first` on, with their votes */
-    uint64_t sent_before;         /* instances below it were sent before the last heartbeat */
-    uint64_t repair_at_ms;        /* a learner's fetch is ignored before this time */
-    struct queued_command *queue; /* a utlist, oldest first; owned */
+    uint64_t first;                            /* all instances before this one are decided */
+    uint64_t next;                             /* the first unused instance */
+    uint64_t resumed;                          /* `first` as read from disk */
+    struct kept slots;                         /* the leader's proposals from `first` on, with their votes */
+    uint64_t sent_before;                      /* instances below it were sent before the last heartbeat */
+    uint64_t repair_at_ms;                     /* a learner's fetch is ignored before this time */
+    struct queued_command *queue, *queue_last; /* a list, oldest first; owned */
     size_t queue_count, queue_bytes;
 
     /* reads */

@@ -14,7 +14,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <utlist.h>
 
 /* A value is chosen when a majority of acceptors has accepted it in the same ballot (section 2.1). The votes are a set,
  * because an answer may come twice. */
@@ -108,7 +107,7 @@ static void drop_first_command(struct proposer *proposer)
 {
     struct queued_command *first = proposer->queue;
 
-    DL_DELETE(proposer->queue, first);
+    proposer->queue = first->next;
     proposer->queue_count--;
     proposer->queue_bytes -= first->command.length;
     free(first);
@@ -206,9 +205,10 @@ void proposer_submit(struct proposer *proposer, const struct client_command *com
         return;
     }
     struct queued_command *queued = memory_new(sizeof *queued + command->length);
-    queued->command = *command;
+    *queued = (struct queued_command){*command};
     queued->command.bytes = memcpy(queued->bytes, command->length > 0 ? command->bytes : "", command->length);
-    DL_APPEND(proposer->queue, queued);
+    struct queued_command **end = proposer->queue != NULL ? &proposer->queue_last->next : &proposer->queue;
+    *end = proposer->queue_last = queued;
     proposer->queue_count++;
     proposer->queue_bytes += command->length;
 }
