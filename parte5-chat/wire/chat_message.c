@@ -1,6 +1,6 @@
 #include "parte5-chat/wire/chat_message.h"
 
-#include "common/log_time.h"
+#include "common/clock.h"
 #include "common/memory.h"
 #include "common/uuid.h"
 #include "parte5-chat/rules/names.h"
@@ -81,7 +81,7 @@ static int read_date(const struct field *field, struct text text, int64_t *momen
     bool has_date = text.length > 4 && text.bytes[4] == '-';
     int64_t wall_us;
 
-    if (!has_date || !log_time_read(text, &wall_us)) {
+    if (!has_date || !clock_parse_any(text, &wall_us)) {
         return error_set(
             error, ERROR_FIELD_TYPE,
             "%s must be an integer (milliseconds since 1970) or a time like 2026-11-21T01:36:40Z",

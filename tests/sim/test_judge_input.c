@@ -1,11 +1,11 @@
 /* One good run, saved as people, editors, shells and collectors of logs do: the judge sees the same in each of them. */
 #include "tests/sim/made_logs.h"
 
+#include "common/clock.h"
 #include "common/directory.h"
 #include "common/json.h"
 #include "common/lab/history/log_pattern.h"
 #include "common/lab/history/log_source.h"
-#include "common/log_time.h"
 #include "tests/unit/unit.h"
 
 #include <stdio.h>
@@ -576,7 +576,7 @@ static void a_time_may_be_spelt_in_many_ways(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
         int64_t wall_us = -1;
-        bool read = log_time_read(text_of(times[i].text), &wall_us);
+        bool read = clock_parse_any(text_of(times[i].text), &wall_us);
         if (read != (times[i].wall_us >= 0) || (read && wall_us != times[i].wall_us)) {
             fail_msg("%s: %lld", times[i].text, (long long)wall_us);
         }

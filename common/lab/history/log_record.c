@@ -3,7 +3,6 @@
 #include "common/clock.h"
 #include "common/json_scan.h"
 #include "common/lab/history/log_pattern.h"
-#include "common/log_time.h"
 #include "common/words.h"
 
 #include <ctype.h>
@@ -225,7 +224,7 @@ enum log_line_kind log_record_check(struct log_line_reader *reader, struct log_r
     respell(&record->command_type, "PRINT");
     respell(&record->status, "ok");
     respell(&record->status, "error");
-    if (record->ts.bytes != NULL && !log_time_read(record->ts, &record->wall_us)) {
+    if (record->ts.bytes != NULL && !clock_parse_any(record->ts, &record->wall_us)) {
         reader->flaw = N_("has a time in an unknown form: write it as 2026-01-31T10:00:00.123Z");
     } else if (record->node.length == 0 || record->node.length > NODE_NAME_MAX) {
         reader->flaw = N_("has a node name that is empty or longer than 64 bytes");
@@ -258,7 +257,7 @@ static struct text find_time(struct text prefix)
                       (at == 0 || strchr(" [", prefix.bytes[at - 1]) != NULL);
         for (size_t length = 40; begins && length >= sizeof "0:00:00" - 1; length--) {
             if (at + length <= prefix.length &&
-                log_time_read((struct text){prefix.bytes + at, length}, &ignored)) {
+                clock_parse_any((struct text){prefix.bytes + at, length}, &ignored)) {
                 return (struct text){prefix.bytes + at, length};
             }
         }
