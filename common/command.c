@@ -4,7 +4,6 @@
 #include "common/words.h"
 
 #include <string.h>
-#include <strings.h>
 
 /* Removes the first word and the white space after it from `rest`. Returns the word. */
 static struct text take_word(struct text *rest)
@@ -27,8 +26,7 @@ static enum command_verb find_verb(struct text word)
                  {"HELP", VERB_HELP}, {"EXIT", VERB_EXIT}, {"QUIT", VERB_EXIT}};
 
     for (size_t i = 0; i < COUNT_OF(verbs); i++) {
-        if (word.length == strlen(verbs[i].name) &&
-            strncasecmp(word.bytes, verbs[i].name, word.length) == 0) {
+        if (text_is_caseless(word, verbs[i].name)) {
             return verbs[i].verb;
         }
     }

@@ -148,6 +148,11 @@ void database_roll_back(struct database *database)
 
 void database_close(struct database *database)
 {
+    sqlite3_stmt *statement;
+
+    while (database->sqlite != NULL && (statement = sqlite3_next_stmt(database->sqlite, NULL)) != NULL) {
+        sqlite3_finalize(statement);
+    }
     sqlite3_close(database->sqlite);
     database->sqlite = NULL;
 }

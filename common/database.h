@@ -25,7 +25,7 @@ int database_refuse(const struct database *database, const char *doing, struct e
 /* Runs statements that return no rows. */
 int database_run(struct database *database, const char *sql, const char *doing, struct error *error);
 
-/* Prepares a statement, which the caller must finalize. */
+/* Prepares a statement, which lives until database_close. */
 int database_prepare(struct database *database, const char *sql, struct sqlite3_stmt **statement,
                      struct error *error);
 

@@ -17,11 +17,6 @@ struct kv_entry {
     char key[]; /* allocated together with the entry */
 };
 
-void kv_store_init(struct kv_store *store)
-{
-    *store = (struct kv_store){0};
-}
-
 void kv_store_free(struct kv_store *store)
 {
     struct kv_entry *entry = store->entries;
@@ -33,7 +28,7 @@ void kv_store_free(struct kv_store *store)
         free(entry);
         entry = next;
     }
-    kv_store_init(store);
+    *store = (struct kv_store){0};
 }
 
 static struct kv_entry *find(const struct kv_store *store, struct text key)

@@ -15,14 +15,13 @@
 
 struct kv_entry;
 
+/* Initialise with zeros. */
 struct kv_store {
     struct kv_entry *entries; /* a uthash table, owned */
     uint64_t ordem_local;     /* the number of commands that this node has applied */
 };
 
-/* Makes the store empty, as initialising with zeros does. */
-void kv_store_init(struct kv_store *store);
-
+/* Frees the entries and leaves the store empty. */
 void kv_store_free(struct kv_store *store);
 
 /* Applies a delivered command of any type. Returns its position in the local order (ordem_local), from 1. */

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 /* A socket or a data file could get the descriptor of a closed stream, and would then receive the program's output. */
@@ -45,4 +46,14 @@ bool program_may_handle(int signal)
     struct sigaction inherited;
 
     return signal == SIGINT || sigaction(signal, NULL, &inherited) != 0 || inherited.sa_handler != SIG_IGN;
+}
+
+void program_raise_file_limit(void)
+{
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
+        limit.rlim_cur = limit.rlim_max;
+        (void)setrlimit(RLIMIT_NOFILE, &limit); /* a failure only limits the connections */
+    }
 }

@@ -11,4 +11,7 @@ void program_start(void);
  * Always true for SIGINT: a shell script starts its background jobs with SIGINT ignored, but may use it to stop them. */
 bool program_may_handle(int signal);
 
+/* Raises the soft limit of open files, often 1024, to the hard limit. A server needs one file for each connection. */
+void program_raise_file_limit(void);
+
 #endif

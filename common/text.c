@@ -190,17 +190,6 @@ struct text text_take(struct text *rest, char mark)
     return taken;
 }
 
-bool text_skip(struct text *text, const char *prefix)
-{
-    size_t length = strlen(prefix);
-    bool starts = text->length >= length && memcmp(text->bytes, prefix, length) == 0;
-
-    if (starts) {
-        *text = (struct text){text->bytes + length, text->length - length};
-    }
-    return starts;
-}
-
 bool text_is_one_of(struct text text, const char *words)
 {
     for (struct text rest = text_of(words); rest.length > 0;) {

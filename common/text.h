@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <strings.h>
 
 #define COUNT_OF(array) (sizeof(array) / sizeof *(array))
 
@@ -30,6 +31,12 @@ static inline bool text_equal(struct text a, struct text b)
 static inline bool text_is(struct text text, const char *string)
 {
     return text_equal(text, text_of(string));
+}
+
+/* As text_is, but ignores the case of ASCII letters. */
+static inline bool text_is_caseless(struct text text, const char *string)
+{
+    return text.length == strlen(string) && strncasecmp(text.bytes, string, text.length) == 0;
 }
 
 /* The value of a hexadecimal digit, in any letter case; -1 for other characters. It does not depend on the locale. */
@@ -84,7 +91,16 @@ bool text_to_int(struct text text, int64_t least, int64_t most, int64_t *number)
 struct text text_take(struct text *rest, char mark);
 
 /* Removes `prefix` from the start of `text`. Returns false if the text does not start with it. */
-bool text_skip(struct text *text, const char *prefix);
+static inline bool text_skip(struct text *text, const char *prefix)
+{
+    size_t length = strlen(prefix);
+    bool starts = text->length >= length && memcmp(text->bytes, prefix, length) == 0;
+
+    if (starts) {
+        *text = (struct text){text->bytes + length, text->length - length};
+    }
+    return starts;
+}
 
 /* True if the text is one of the space-separated `words`. */
 bool text_is_one_of(struct text text, const char *words);

@@ -209,6 +209,5 @@ int update_log_replace(struct update_log *log, int64_t epoch, int64_t seq, const
 
 void update_log_close(struct update_log *log)
 {
-    sqlite3_finalize(log->insert);
     database_close(&log->journal.database);
 }

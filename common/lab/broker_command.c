@@ -119,7 +119,7 @@ static void serve(struct broker_session *session, const char *address)
     if (address != NULL && ntohl(host->broker.address.s_addr) >> 24 == IN_LOOPBACKNET) {
         fprintf(stderr, _("lab: %s is a loopback address, which other machines cannot reach\n"), address);
     }
-    if (host->progress.shown) {
+    if (isatty(STDERR_FILENO)) {
         fputs(_("RabbitMQ runs until Ctrl-C. Commands: kill [N], start [N], pause [N], resume [N], folder\n"),
               stderr);
     }

@@ -185,7 +185,7 @@ static void plan_row(struct demo *demo, size_t row)
 /* Redirected output does not depend on the terminal's width. */
 static struct page page_of(const struct demo *demo)
 {
-    struct page page = page_on(NULL, stdout, demo->options->colour);
+    struct page page = page_on(stdout, demo->options->colour);
 
     page.width = demo->live ? page.width : 0;
     return page;
@@ -313,7 +313,7 @@ static void draw(struct demo *demo)
 {
     const struct page page = page_of(demo);
 
-    progress_clear(&demo->host.progress);
+    progress_clear();
     if (demo->has_screen) {
         draw_screen(demo);
     }
@@ -323,7 +323,7 @@ static void draw(struct demo *demo)
     }
     fflush(stdout);
     if (demo->ended < demo->count) {
-        progress_draw(&demo->host.progress, _("runs"), (unsigned)demo->ended, (unsigned)demo->count);
+        progress_draw(_("runs"), (unsigned)demo->ended, (unsigned)demo->count);
     }
 }
 
@@ -490,7 +490,7 @@ static void run_all(struct demo *demo)
         }
         run_host_turn(host, RUN_HOST_TURN_MS);
     }
-    progress_clear(&host->progress);
+    progress_clear();
     close_screen(demo);
 }
 

@@ -123,13 +123,10 @@ static int judge_runs(const struct lab_options *options, struct log_sources *sou
 
 static void draw_progress(unsigned done, unsigned total)
 {
-    struct progress progress;
-
-    progress_init(&progress);
     if (done < total) {
-        progress_draw(&progress, _("checking reads"), done, total);
+        progress_draw(_("checking reads"), done, total);
     } else {
-        progress_clear(&progress);
+        progress_clear();
     }
 }
 

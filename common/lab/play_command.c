@@ -112,7 +112,7 @@ static void on_log_line(struct group *group, struct text json)
 {
     struct play *play = container_of(group, struct play, group);
     bool is_detail = contains(json, "\"level\":\"debug\"") && !contains(json, "\"event\":\"deliver\"");
-    size_t width = page_on(NULL, stdout, false).width;
+    size_t width = page_on(stdout, false).width;
     struct log_entry entry = {0};
 
     if (is_detail || !log_shorten(&entry.text, json, width > 0 ? width - 1 : 79)) {
@@ -306,11 +306,6 @@ static int act(struct play *play, enum schedule_action action, struct text names
     return code;
 }
 
-static bool is_word(struct text word, const char *name)
-{
-    return word.length == strlen(name) && strncasecmp(word.bytes, name, word.length) == 0;
-}
-
 /* Passes a line to a seat. The chat's client reads a pipe and cannot ask for a password, so the lab asks. */
 static int pass_on(struct play *play, struct seat *seat, struct text line, struct error *error)
 {
@@ -318,7 +313,8 @@ static int pass_on(struct play *play, struct seat *seat, struct text line, struc
     struct text verb = text_take(&rest, ' ');
     struct text name = text_trim(rest);
     bool has_accounts = strcasecmp(config_text("ACCOUNTS", ""), "passwords") == 0;
-    bool needs_password = is_word(verb, "register") || (is_word(verb, "login") && has_accounts);
+    bool needs_password =
+        text_is_caseless(verb, "register") || (text_is_caseless(verb, "login") && has_accounts);
 
     if (play->group.plan->users != USERS_ZMQ || play->prompt.source != PROMPT_TERMINAL || !needs_password ||
         name.length == 0) {
@@ -341,12 +337,12 @@ static int run_line(struct play *play, struct text line, struct error *error)
 
     rest = text_trim(rest);
     for (enum schedule_action action = SCHEDULE_RESUME; action <= SCHEDULE_PARTITION; action++) {
-        if (is_word(word, schedule_action_name(action))) {
+        if (text_is_caseless(word, schedule_action_name(action))) {
             return act(play, action, rest, error);
         }
     }
     for (size_t i = 0; i < play->seat_count; i++) {
-        if (is_word(word, play->seats[i].name)) {
+        if (text_is_caseless(word, play->seats[i].name)) {
             if (rest.length > 0) {
                 return pass_on(play, &play->seats[i], rest, error);
             }
@@ -355,14 +351,14 @@ static int run_line(struct play *play, struct text line, struct error *error)
             return 0;
         }
     }
-    if (is_word(word, "members")) {
+    if (text_is_caseless(word, "members")) {
         show_members(play);
         return 0;
     }
-    if (is_word(word, "help")) {
+    if (text_is_caseless(word, "help")) {
         show_help(play); /* the client then shows its own help */
     }
-    play->done |= is_word(word, "exit") || is_word(word, "quit");
+    play->done |= text_is_caseless(word, "exit") || text_is_caseless(word, "quit");
     return play->done || word.length == 0 ? 0 : pass_on(play, play->seat, line, error);
 }
 
@@ -471,7 +467,7 @@ static bool start_members(struct play *play, const struct run_options *options)
     }
     environment_add(&group->environment, "NET_FAULTS_FILE=%s", group->faults_path);
     bool is_ready = group_start(group, error) == 0 && group_wait_until_ready(group);
-    progress_clear(&play->host.progress);
+    progress_clear();
     return is_ready;
 }
 

@@ -2,7 +2,7 @@
 
 #include "common/container_of.h"
 #include "common/memory.h"
-#include "common/net/listener.h"
+#include "common/program.h"
 
 #include <inttypes.h>
 #include <netinet/tcp.h>
@@ -442,7 +442,7 @@ int wire_hub_listen(struct wire_hub *hub, uv_loop_t *loop, const struct wire_pro
         return error_set(error, ERROR_CONFIG,
                          "the host is \"%.60s\": an IPv4 or IPv6 address of this machine is allowed", host);
     }
-    listener_raise_file_limit();
+    program_raise_file_limit();
     uv_tcp_init(loop, listener);
     int status = host != NULL ? uv_tcp_bind(listener, &address.any, 0) : bind_all(listener, port);
     if (status == 0) {

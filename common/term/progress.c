@@ -8,16 +8,11 @@
 #define WHAT_WIDTH 24
 #define CELLS      30
 
-void progress_init(struct progress *progress)
-{
-    progress->shown = isatty(STDERR_FILENO) != 0;
-}
-
-void progress_draw(const struct progress *progress, const char *what, unsigned done, unsigned total)
+void progress_draw(const char *what, unsigned done, unsigned total)
 {
     unsigned filled = total > 0 ? (unsigned)((unsigned long)done * CELLS / total) : 0;
 
-    if (!progress->shown) {
+    if (!isatty(STDERR_FILENO)) {
         return;
     }
     size_t width = text_width(text_of(what));
@@ -26,13 +21,11 @@ void progress_draw(const struct progress *progress, const char *what, unsigned d
         fputs(i < filled ? "█" : "░", stderr);
     }
     fprintf(stderr, " %u/%u", done, total);
-    fflush(stderr);
 }
 
-void progress_clear(const struct progress *progress)
+void progress_clear(void)
 {
-    if (progress->shown) {
+    if (isatty(STDERR_FILENO)) {
         fputs("\r\x1b[K", stderr);
-        fflush(stderr);
     }
 }

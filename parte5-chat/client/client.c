@@ -155,15 +155,10 @@ static struct text only_name(struct text text)
     return rest.length == 0 ? name : text;
 }
 
-static bool is_word(struct text word, const char *name)
-{
-    return word.length == strlen(name) && strncasecmp(word.bytes, name, word.length) == 0;
-}
-
 static const struct verb *find_verb(struct text word)
 {
     for (size_t i = 0; i < COUNT_OF(verbs); i++) {
-        if (is_word(word, verbs[i].name)) {
+        if (text_is_caseless(word, verbs[i].name)) {
             return &verbs[i];
         }
     }
@@ -337,9 +332,9 @@ static void run_line(struct chat_console *client, struct text line)
     if (word.length == 0) {
         return;
     }
-    if (is_word(word, "help")) {
+    if (text_is_caseless(word, "help")) {
         help(client);
-    } else if (is_word(word, "quit") || is_word(word, "exit")) {
+    } else if (text_is_caseless(word, "quit") || text_is_caseless(word, "exit")) {
         process_leave(&client->process);
     } else if (verb == NULL) {
         refuse_line(client, _("no such command: help shows the commands"));

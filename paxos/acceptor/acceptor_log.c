@@ -99,9 +99,6 @@ void acceptor_log_make_room(struct acceptor_log *log)
 
 void acceptor_log_close(struct acceptor_log *log)
 {
-    for (size_t i = 0; i < ACCEPTOR_STATEMENTS; i++) {
-        sqlite3_finalize(log->statements[i]);
-    }
     database_close(&log->journal.database);
     buffer_free(&log->value);
 }

@@ -185,8 +185,6 @@ bool learner_disk_save(struct learner_disk *disk, uint64_t instance, const struc
 
 void learner_disk_close(struct learner_disk *disk)
 {
-    sqlite3_finalize(disk->put_resource);
-    sqlite3_finalize(disk->put_sessions);
     database_close(&disk->database);
 }
 

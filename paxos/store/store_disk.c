@@ -107,8 +107,5 @@ void store_disk_append(struct store_disk *disk, enum store_record type, const st
 
 void store_disk_close(struct store_disk *disk)
 {
-    for (size_t i = 0; i < (size_t)2 * STORE_RECORDS; i++) {
-        sqlite3_finalize(disk->statements[i / 2][i % 2]);
-    }
     database_close(&disk->journal.database);
 }

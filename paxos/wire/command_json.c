@@ -3,7 +3,6 @@
 #include "common/random.h"
 
 #include <stdio.h>
-#include <strings.h>
 
 #define SHOWN_MAX 40 /* bytes of a value quoted in an error */
 
@@ -75,8 +74,7 @@ static int read_type(const struct json_object *object, const char *name, enum co
                          "%s is missing, it must be SET (or WRITE), GET (or READ) or PRINT", name);
     }
     for (size_t i = 0; i < COUNT_OF(words) && member->kind == JSON_STRING; i++) {
-        if (strlen(words[i].word) == member->text.length &&
-            strncasecmp(words[i].word, member->text.bytes, member->text.length) == 0) {
+        if (text_is_caseless(member->text, words[i].word)) {
             *type = words[i].type;
             return 0;
         }
@@ -247,19 +245,6 @@ int command_json_read(struct command_reader *reader, struct text text, struct er
 /* Every command passes here several times. The members of a canonical form have fixed places, so no full parse is
  * needed. */
 
-/* text_skip, but inlined: the compiler then knows the literal. */
-static bool skip(struct text *text, const char *literal)
-{
-    size_t length = strlen(literal);
-
-    if (text->length < length || memcmp(text->bytes, literal, length) != 0) {
-        return false;
-    }
-    text->bytes += length;
-    text->length -= length;
-    return true;
-}
-
 /* Takes a string with its quotes, or a number. */
 static bool take_scalar(struct text *text, struct text *scalar)
 {
@@ -302,7 +287,7 @@ bool command_json_identify(struct text bytes, struct client_command *command)
     struct text client, timestamp, other;
 
     *command = (struct client_command){.bytes = bytes.bytes, .length = bytes.length};
-    if (skip(&rest, "{\"clientId\":")) {
+    if (text_skip(&rest, "{\"clientId\":")) {
         if (!take_scalar(&rest, &client) || !take_last(rest, ",\"timestamp\":", &timestamp)) {
             return false;
         }
@@ -310,9 +295,9 @@ bool command_json_identify(struct text bytes, struct client_command *command)
         command->timestamp = random_hash(timestamp);
         return true;
     }
-    if (!skip(&rest, "{\"command_type\":") || !take_scalar(&rest, &other) ||
-        (skip(&rest, ",\"key\":") && !take_scalar(&rest, &other)) || !skip(&rest, ",\"message_uuid\":") ||
-        !take_scalar(&rest, &client)) {
+    if (!text_skip(&rest, "{\"command_type\":") || !take_scalar(&rest, &other) ||
+        (text_skip(&rest, ",\"key\":") && !take_scalar(&rest, &other)) ||
+        !text_skip(&rest, ",\"message_uuid\":") || !take_scalar(&rest, &client)) {
         return false;
     }
     command->client = random_hash(client);
@@ -324,7 +309,7 @@ bool command_json_identify(struct text bytes, struct client_command *command)
 /* Takes an ASCII string without escapes. `scalar` includes the quotes. */
 static bool take_plain(struct text *text, struct text *scalar)
 {
-    if (!skip(text, "\"")) {
+    if (!text_skip(text, "\"")) {
         return false;
     }
     size_t length = text_plain_length(*text);
@@ -366,10 +351,10 @@ size_t command_json_read_plain(struct text text, struct paxos_operation *operati
     struct text rest = text;
     struct text client, data, resource, timestamp;
 
-    if (!skip(&rest, "{\"clientId\":") || !take_plain(&rest, &client) || !skip(&rest, ",\"data\":") ||
-        !take_plain(&rest, &data) || !skip(&rest, ",\"operation\":\"SET\",\"resource\":") ||
-        !take_plain(&rest, &resource) || !skip(&rest, ",\"timestamp\":") || !take_digits(&rest, &timestamp) ||
-        !skip(&rest, "}")) {
+    if (!text_skip(&rest, "{\"clientId\":") || !take_plain(&rest, &client) ||
+        !text_skip(&rest, ",\"data\":") || !take_plain(&rest, &data) ||
+        !text_skip(&rest, ",\"operation\":\"SET\",\"resource\":") || !take_plain(&rest, &resource) ||
+        !text_skip(&rest, ",\"timestamp\":") || !take_digits(&rest, &timestamp) || !text_skip(&rest, "}")) {
         return 0;
     }
     size_t length = text.length - rest.length;

@@ -15,7 +15,14 @@
 #include "bench.h"
 #include "common/clock.h"
 #include "common/memory.h"
-#include "common/net/amqp/amqp_library.h"
+
+#if __has_include(<rabbitmq-c/amqp.h>) /* since rabbitmq-c 0.12 */
+#include <rabbitmq-c/amqp.h>
+#include <rabbitmq-c/tcp_socket.h>
+#else
+#include <amqp.h>
+#include <amqp_tcp_socket.h>
+#endif
 
 #include <signal.h>
 #include <stdbool.h>

@@ -38,7 +38,7 @@ static void start(struct replica *node, size_t number, const char *directory)
         errno = ENAMETOOLONG;
         die(directory);
     }
-    kv_store_init(&node->store);
+    node->store = (struct kv_store){0};
     struct log_options options = {.node = node->id, .level = LOG_INFO, .screen = -1, .file = node->path};
     if (log_open(&node->log, &options, &error) != 0) {
         fprintf(stderr, "%s\n", error.text);

@@ -74,6 +74,14 @@ def test_one_seed_is_one_workload_in_every_part():
         assert commands_by_writer([invocation for invocation, _ in run.requests()]) != stories[0]
 
 
+def test_queues_are_removed_through_the_second_broker_if_the_first_is_down():
+    with socket.socket() as down:
+        down.bind(("127.0.0.1", 0))
+        urls = f"amqp://127.0.0.1:{down.getsockname()[1]},{shared_broker().url}"
+        with Run("parte3", "--ops", "30", private=True, meanwhile=note_suffix, AMQP_URL=urls) as run:
+            assert run.statuses() == {"ok": 30} and shared_broker().count_messages(run.suffix) == {}
+
+
 def test_reads_are_as_many_as_asked_for():
     for share, low, high in (("0", 0, 0), ("0.5", 100, 200), ("1", 300, 300)):
         with Run("parte2", "--reads", share) as run:

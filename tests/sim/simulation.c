@@ -217,7 +217,7 @@ void sim_run(struct sim *sim, const struct sim_options *options)
                                                                .members = made_members,
                                                                .member_count = options->nodes});
         faults_init(&world.faults[node], &options->network, text_of(world.names[node]));
-        kv_store_init(&sim->stores[node]);
+        sim->stores[node] = (struct kv_store){0};
         add_line(&world, node, "start", NULL, ",\"part\":\"parte1\"");
         add_line(&world, node, "ready", NULL, "%s", "");
         if (node < options->writers && workload_share(&world.workload, node) > 0) {

@@ -128,7 +128,7 @@ static int serve(struct single_node *node)
         return refuse_start(&error);
     }
     node->refuses_once = (int)strtol(config_text("REPLY_FAIL", "0"), NULL, 10);
-    kv_store_init(&node->store);
+    node->store = (struct kv_store){0};
     node->runtime.on_signal = on_signal;
     node->runtime.on_tick = on_tick;
     node->service.on_request = on_request;

@@ -33,7 +33,7 @@ static void an_empty_store_knows_nothing(void **state)
 {
     (void)state;
     struct kv_store store;
-    kv_store_init(&store);
+    store = (struct kv_store){0};
     assert_int_equal(kv_store_count(&store), 0);
     assert_text_equal(kv_store_get(&store, TEXT("x")), TEXT("null"));
     assert_snapshot(&store, TEXT("{}"));
@@ -45,7 +45,7 @@ static void every_command_counts_in_the_local_order_and_only_set_changes(void **
 {
     (void)state;
     struct kv_store store;
-    kv_store_init(&store);
+    store = (struct kv_store){0};
     assert_int_equal(apply(&store, COMMAND_GET, TEXT("x"), TEXT("null")), 1);
     assert_int_equal(apply(&store, COMMAND_PRINT, (struct text){0}, TEXT("null")), 2);
     assert_int_equal(kv_store_count(&store), 0);
@@ -60,7 +60,7 @@ static void the_last_value_stays_longer_or_shorter(void **state)
 {
     (void)state;
     struct kv_store store;
-    kv_store_init(&store);
+    store = (struct kv_store){0};
     set(&store, TEXT("x"), TEXT("\"first\""));
     set(&store, TEXT("x"), TEXT("[1,2,3,4,5,6,7,8,9]"));
     set(&store, TEXT("x"), TEXT("1"));
@@ -78,7 +78,7 @@ static void keys_are_told_apart_by_their_whole_length(void **state)
     struct kv_store store;
     char longest[MESSAGE_KEY_MAX];
     memset(longest, 'k', sizeof longest);
-    kv_store_init(&store);
+    store = (struct kv_store){0};
     set(&store, TEXT("a"), TEXT("1"));
     set(&store, TEXT("a\0"), TEXT("2"));
     set(&store, TEXT("a\0b"), TEXT("3"));
@@ -95,7 +95,7 @@ static void a_snapshot_has_its_keys_in_bytewise_order(void **state)
 {
     (void)state;
     struct kv_store store;
-    kv_store_init(&store);
+    store = (struct kv_store){0};
     set(&store, TEXT("é"), TEXT("1"));
     set(&store, TEXT("z"), TEXT("2"));
     set(&store, TEXT("a b"), TEXT("3"));
@@ -115,7 +115,7 @@ static void a_snapshot_is_added_behind_what_is_there_and_changes_nothing(void **
     (void)state;
     struct kv_store store;
     struct buffer out = {0};
-    kv_store_init(&store);
+    store = (struct kv_store){0};
     set(&store, TEXT("b"), TEXT("1"));
     buffer_add_string(&out, "before ");
     kv_store_snapshot(&store, &out);
@@ -162,12 +162,12 @@ static void the_order_of_insertion_leaves_no_trace_in_the_snapshot(void **state)
     (void)state;
     struct kv_store first;
     struct buffer wanted = {0};
-    kv_store_init(&first);
+    first = (struct kv_store){0};
     fill_in_some_order(&first, 512, 0);
     kv_store_snapshot(&first, &wanted);
     for (uint64_t seed = 1; seed < 20; seed++) {
         struct kv_store other;
-        kv_store_init(&other);
+        other = (struct kv_store){0};
         fill_in_some_order(&other, 512, seed);
         assert_snapshot(&other, buffer_text(&wanted));
         kv_store_free(&other);
@@ -200,7 +200,7 @@ static void the_order_of_nested_members_leaves_no_trace_in_the_snapshot(void **s
     };
     for (size_t i = 0; i < sizeof same / sizeof *same; i++) {
         struct kv_store store;
-        kv_store_init(&store);
+        store = (struct kv_store){0};
         set_from_wire(&store, same[i]);
         assert_snapshot(&store, TEXT("{\"k\":{\"a\":1,\"a b\":[{\"x\":null,\"y\":\"é\"}],\"c\":{}}}"));
         kv_store_free(&store);
@@ -213,7 +213,7 @@ static void a_snapshot_is_json_that_any_line_of_a_log_can_hold(void **state)
     struct kv_store store;
     struct buffer line = {0};
     struct json_object object = {0};
-    kv_store_init(&store);
+    store = (struct kv_store){0};
     fill_in_some_order(&store, 100, 3);
     set(&store, TEXT("\xC2\x9B\n"), TEXT("\"\\u0000\""));
     buffer_add_string(&line, "{\"snapshot\":");

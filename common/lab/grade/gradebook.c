@@ -85,8 +85,7 @@ static int column_of(const cJSON *table, const char *names)
     for (struct text rest = text_of(names); table != NULL && rest.length > 0;) {
         struct text name = text_take(&rest, '|');
         for (int i = 0; i < cJSON_GetArraySize(table->child); i++) {
-            const char *title = cJSON_GetArrayItem(table->child, i)->valuestring;
-            if (strlen(title) == name.length && strncasecmp(title, name.bytes, name.length) == 0) {
+            if (text_is_caseless(name, cJSON_GetArrayItem(table->child, i)->valuestring)) {
                 return i;
             }
         }

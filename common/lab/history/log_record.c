@@ -6,7 +6,6 @@
 #include "common/words.h"
 
 #include <ctype.h>
-#include <strings.h>
 #include <sys/param.h>
 
 /* ---- fields ---- */
@@ -187,11 +186,6 @@ struct text log_record_value(struct log_line_reader *reader, const struct json_m
 
 /* ---- other programs' names for fields and events ---- */
 
-static bool is_spelt(struct text text, const char *word)
-{
-    return text.length == strlen(word) && strncasecmp(text.bytes, word, text.length) == 0;
-}
-
 /* Returns our name for "Deliver", "delivered" and the like, or NULL. */
 static const char *standard_event(struct text event)
 {
@@ -202,7 +196,7 @@ static const char *standard_event(struct text event)
                                            {"recover", "recovered"},  {"kill", "killed"}};
 
     for (size_t i = 0; i < COUNT_OF(names); i++) {
-        if (is_spelt(event, names[i][0]) || is_spelt(event, names[i][1])) {
+        if (text_is_caseless(event, names[i][0]) || text_is_caseless(event, names[i][1])) {
             return names[i][0];
         }
     }
@@ -211,7 +205,7 @@ static const char *standard_event(struct text event)
 
 static void respell(struct text *text, const char *word)
 {
-    *text = is_spelt(*text, word) ? text_of(word) : *text;
+    *text = text_is_caseless(*text, word) ? text_of(word) : *text;
 }
 
 enum log_line_kind log_record_check(struct log_line_reader *reader, struct log_record *record)

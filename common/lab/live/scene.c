@@ -6,16 +6,10 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #define QUOTED(text) (int)text_cut(text, 40).length, (text).bytes /* the arguments of "%.*s" */
 
 /* ---- words ---- */
-
-static bool is(struct text word, const char *string)
-{
-    return word.length == strlen(string) && strncasecmp(word.bytes, string, word.length) == 0;
-}
 
 static struct text take_word(struct text *rest)
 {
@@ -62,11 +56,13 @@ static int read_phrase(struct text text, struct phrase *phrase, struct error *er
 int scene_find_card(const struct scene *scene, struct text name)
 {
     for (int i = 0; i < scene->card_count; i++) {
-        if (is(name, scene->cards[i].name)) {
+        if (text_is_caseless(name, scene->cards[i].name)) {
             return i;
         }
     }
-    return scene->plan->first_alias != NULL && is(name, scene->plan->first_alias) ? 0 : SCENE_NO_CARD;
+    return scene->plan->first_alias != NULL && text_is_caseless(name, scene->plan->first_alias)
+               ? 0
+               : SCENE_NO_CARD;
 }
 
 static void append(char list[SCENE_TEXT_MAX], const char *separator, struct text item)
@@ -177,13 +173,14 @@ static int read_selector(const struct scene *scene, struct text rest, struct cue
     while (code == 0 && rest.length > 0) {
         struct text word = take_word(&rest);
         struct text id = word;
-        if (is(word, "all") && cue->verb != CUE_DUPLICATE) {
+        if (text_is_caseless(word, "all") && cue->verb != CUE_DUPLICATE) {
             cue->all = true;
-        } else if (is(word, "from")) {
+        } else if (text_is_caseless(word, "from")) {
             code = read_card(scene, take_word(&rest), &from, error);
             snprintf(cue->from, sizeof cue->from, "%s", code == 0 ? scene->cards[from].name : "");
-        } else if (is(word, "to") || scene_find_card(scene, word) != SCENE_NO_CARD) {
-            code = read_card(scene, is(word, "to") ? take_word(&rest) : word, &cue->card, error);
+        } else if (text_is_caseless(word, "to") || scene_find_card(scene, word) != SCENE_NO_CARD) {
+            code =
+                read_card(scene, text_is_caseless(word, "to") ? take_word(&rest) : word, &cue->card, error);
         } else if (word.length > 1 && text_skip(&word, "#")) {
             code = copy(cue->label, sizeof cue->label, word, error);
         } else if (text_skip(&rest, "=")) {
@@ -209,7 +206,7 @@ static int read_ask(const struct scene *scene, struct text rest, struct cue *cue
     struct text name = rest;
     struct text key = take_word(&name);
 
-    if (!is(take_word(&name), "at") || !config_is_node_id(name)) {
+    if (!text_is_caseless(take_word(&name), "at") || !config_is_node_id(name)) {
         return read_phrase(rest, &cue->phrase, error);
     }
     if (read_card(scene, name, &cue->card, error) != 0) {
@@ -233,8 +230,8 @@ static int read_expect(const struct scene *scene, struct text rest, struct cue *
     struct text after = rest;
     struct text first = take_word(&after);
 
-    if (is(rest, "kept") || is(first, "violated")) {
-        cue->verb = is(rest, "kept") ? CUE_EXPECT_KEPT : CUE_EXPECT_VIOLATED;
+    if (text_is_caseless(rest, "kept") || text_is_caseless(first, "violated")) {
+        cue->verb = text_is_caseless(rest, "kept") ? CUE_EXPECT_KEPT : CUE_EXPECT_VIOLATED;
         cue->guarantee = after.length > 0 ? guarantee_find(after) : GUARANTEE_COUNT;
         return after.length > 0 && cue->guarantee == GUARANTEE_COUNT
                    ? show_example(error, "expect violated total order")
@@ -242,7 +239,7 @@ static int read_expect(const struct scene *scene, struct text rest, struct cue *
     }
     while (after.length > 0) {
         struct text word = take_word(&after);
-        if (is(word, "at") && config_is_node_id(after)) {
+        if (text_is_caseless(word, "at") && config_is_node_id(after)) {
             struct text content = text_trim((struct text){rest.bytes, (size_t)(word.bytes - rest.bytes)});
             return read_card(scene, after, &cue->card, error) != 0 ? error->code
                                                                    : read_content(content, cue, error);
@@ -334,14 +331,14 @@ int scene_parse_action(const struct scene *scene, struct text line, struct cue *
     }
     copy(cue->phrase.english, sizeof cue->phrase.english, text_cut(line, SCENE_TEXT_MAX), error);
     for (size_t i = 0; i < COUNT_OF(verbs); i++) {
-        if (is(first, verbs[i].word)) {
+        if (text_is_caseless(first, verbs[i].word)) {
             cue->verb = verbs[i].verb;
             return verbs[i].read(scene, rest, cue, error);
         }
     }
     struct text second = take_word(&rest);
     for (size_t i = 0; i < COUNT_OF(request_forms); i++) {
-        if (request_forms[i].of_chat == is_chat && is(second, request_forms[i].word)) {
+        if (request_forms[i].of_chat == is_chat && text_is_caseless(second, request_forms[i].word)) {
             return read_request(scene, &request_forms[i], first, rest, cue, error);
         }
     }
@@ -397,24 +394,24 @@ static int read_line(struct scene *scene, struct text line, unsigned number, str
     if (check_characters(line, error) != 0) {
         return error->code;
     }
-    if (is(first, "title")) {
+    if (text_is_caseless(first, "title")) {
         return read_phrase(rest, &scene->title, error);
     }
-    if (is(first, "rule")) {
+    if (text_is_caseless(first, "rule")) {
         return copy(scene->rule, sizeof scene->rule, rest, error);
     }
-    if (is(first, "replaces")) {
+    if (text_is_caseless(first, "replaces")) {
         return copy(scene->replaces, sizeof scene->replaces, rest, error);
     }
-    if (is(first, "part") && scene->plan == NULL) {
+    if (text_is_caseless(first, "part") && scene->plan == NULL) {
         return read_part(scene, rest, error);
     }
-    if (scene->plan == NULL || (scene->steps == 0 && !is(first, "step"))) {
+    if (scene->plan == NULL || (scene->steps == 0 && !text_is_caseless(first, "step"))) {
         return error_set(error, ERROR_CONFIG, "a scene begins with the lines title, part and step");
     }
-    scene->steps += is(first, "step");
-    int code = is(first, "step") ? read_phrase(rest, &cue.phrase, error)
-                                 : scene_parse_action(scene, line, &cue, error);
+    scene->steps += text_is_caseless(first, "step");
+    int code = text_is_caseless(first, "step") ? read_phrase(rest, &cue.phrase, error)
+                                               : scene_parse_action(scene, line, &cue, error);
     if (code == 0) {
         cue.line = number;
         *memory_add(scene->cues, scene->count, scene->capacity) = cue;

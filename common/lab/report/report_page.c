@@ -4,12 +4,12 @@
 
 #define LINE_WIDTH 100 /* if `out` is not a terminal */
 
-struct page page_on(const struct report *report, FILE *out, bool colour)
+struct page page_on(FILE *out, bool colour)
 {
     struct winsize size;
     bool is_terminal = ioctl(fileno(out), TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
 
-    return (struct page){report, out, colour, .width = is_terminal ? size.ws_col : 0};
+    return (struct page){.out = out, .colour = colour, .width = is_terminal ? size.ws_col : 0};
 }
 
 void page_set_style(const struct page *page, enum style style)

@@ -8,15 +8,14 @@
 enum style { STYLE_PLAIN, STYLE_GOOD, STYLE_BAD, STYLE_DOUBT, STYLE_STRONG, STYLE_FAINT };
 
 struct page {
-    const struct report *report;
+    const struct report *report; /* only for report_text.c */
     FILE *out;
     bool colour;
     size_t width; /* the terminal's columns; 0 if `out` is no terminal */
     struct buffer scratch;
 };
 
-/* `report` may be NULL. */
-struct page page_on(const struct report *report, FILE *out, bool colour);
+struct page page_on(FILE *out, bool colour);
 
 void page_set_style(const struct page *page, enum style style);
 void page_print(const struct page *page, enum style style, const char *text);

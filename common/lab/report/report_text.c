@@ -110,8 +110,9 @@ static void print_counterexample(struct page *page, enum guarantee guarantee)
 
 void report_counterexample(const struct report *report, enum guarantee guarantee, FILE *out, bool colour)
 {
-    struct page page = page_on(report, out, colour);
+    struct page page = page_on(out, colour);
 
+    page.report = report;
     print_counterexample(&page, guarantee);
     buffer_free(&page.scratch);
 }
@@ -440,9 +441,10 @@ static void print_proofs(struct page *page)
 
 void report_text(const struct report *report, FILE *out, bool colour)
 {
-    struct page page = page_on(report, out, colour);
+    struct page page = page_on(out, colour);
     bool is_terminal = page.width > 0;
 
+    page.report = report;
     if (is_terminal) { /* the verdicts come last, so that they stay on the screen */
         print_proofs(&page);
     }

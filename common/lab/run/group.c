@@ -8,8 +8,7 @@
 #include "common/lab/try/try_build.h"
 #include "common/log.h"
 #include "common/memory.h"
-#include "common/net/amqp/amqp_library.h"
-#include "common/net/amqp/amqp_url.h"
+#include "common/net/amqp/amqp_link.h"
 #include "common/random.h"
 #include "common/rule_program.h"
 #include "common/uuid.h"
@@ -532,7 +531,7 @@ bool group_wait_until_ready(struct group *group)
         for (size_t i = 0; i < group->count; i++) {
             ready += group->members[i].ready;
         }
-        progress_draw(&host->progress, _("starting the nodes"), ready, (unsigned)group->count);
+        progress_draw(_("starting the nodes"), ready, (unsigned)group->count);
         if (group_is_ready(group)) {
             return true;
         }
@@ -685,88 +684,70 @@ int group_act(struct group *group, enum schedule_action action, const char *targ
 
 /* ---- removing queues from the broker in AMQP_URL ---- */
 
-#define CHANNEL 1
+/* A link whose only steps delete the run's queues and exchanges. */
+struct queue_removal {
+    struct amqp_link link;
+    struct amqp_step *steps;
+    size_t count;
+    char (*names)[AMQP_NAME_MAX + 1]; /* one for each step */
+    size_t untried;                   /* brokers in AMQP_URL that have not failed yet */
+    char failure[320];                /* "" after a success */
+};
 
-static const struct timeval broker_timeout = {.tv_sec = 10}; /* deleting a quorum queue can take seconds */
-
-static int log_in(amqp_connection_state_t connection, const struct amqp_url *url, struct error *error)
+static void add_removal(struct queue_removal *removal, enum amqp_step_type type, const char *name,
+                        const char *suffix)
 {
-    amqp_socket_t *socket = url->tls ? amqp_ssl_socket_new(connection) : amqp_tcp_socket_new(connection);
-    const char *ca_file = config_text("AMQP_CA_FILE", "/etc/ssl/certs/ca-certificates.crt");
-
-    if (socket == NULL) {
-        return error_set(error, ERROR_BROKER, "rabbitmq-c has no memory");
-    }
-    int status = url->tls ? amqp_ssl_socket_set_cacert(socket, ca_file) : AMQP_STATUS_OK;
-    if (status == AMQP_STATUS_OK) {
-        status = amqp_socket_open_noblock(socket, url->host, url->port, &broker_timeout);
-    }
-    if (status != AMQP_STATUS_OK) {
-        return amqp_reason_status(error, "no connection", status);
-    }
-    amqp_set_handshake_timeout(connection, &broker_timeout);
-    amqp_set_rpc_timeout(connection, &broker_timeout);
-    amqp_rpc_reply_t reply = amqp_login(connection, url->vhost, 0, AMQP_DEFAULT_FRAME_SIZE, 0,
-                                        AMQP_SASL_METHOD_PLAIN, url->user, url->password);
-    if (reply.reply_type == AMQP_RESPONSE_NORMAL) {
-        amqp_channel_open(connection, CHANNEL);
-        reply = amqp_get_rpc_reply(connection);
-    }
-    return reply.reply_type == AMQP_RESPONSE_NORMAL ? 0 : amqp_reason_reply(error, "no login", reply);
+    snprintf(removal->names[removal->count], sizeof *removal->names, "%s%s", name, suffix);
+    removal->steps[removal->count] = (struct amqp_step){type, removal->names[removal->count]};
+    removal->count++;
 }
 
-/* Deleting a missing queue or exchange succeeds. */
-static int remove_one(amqp_connection_state_t connection, const char *name, bool is_exchange,
-                      struct error *error)
+static void on_removal_state(struct amqp_link *link, const struct amqp_connection_state *state)
 {
-    if (is_exchange) {
-        amqp_exchange_delete(connection, CHANNEL, amqp_bytes_of(text_of(name)), 0);
-    } else {
-        amqp_queue_delete(connection, CHANNEL, amqp_bytes_of(text_of(name)), 0, 0);
-    }
-    amqp_rpc_reply_t reply = amqp_get_rpc_reply(connection);
-    return reply.reply_type == AMQP_RESPONSE_NORMAL ? 0 : amqp_reason_reply(error, name, reply);
-}
+    struct queue_removal *removal = container_of(link, struct queue_removal, link);
 
-static int remove_all(const struct group *group, amqp_connection_state_t connection, struct error *error)
-{
-    const struct part_plan *plan = group->plan;
-    int code = 0;
-
-    for (unsigned i = 0; code == 0 && i < group->options->members[MEMBER_NODE]; i++) {
-        code = remove_one(connection, PATH_OF("node%u%s%s", i + 1, plan->queue_ending, group->suffix), false,
-                          error);
+    text_copy(removal->failure, sizeof removal->failure, text_of(state->reason));
+    if (state->connected || --removal->untried == 0) {
+        amqp_link_close(link);
     }
-    for (size_t i = 0; code == 0 && i < COUNT_OF(plan->queues) && plan->queues[i].standard != NULL; i++) {
-        const char *name = config_text(plan->queues[i].variable, plan->queues[i].standard);
-        code =
-            remove_one(connection, PATH_OF("%s%s", name, group->suffix), plan->queues[i].is_exchange, error);
-    }
-    return code;
 }
 
 static void remove_queues(const struct group *group)
 {
-    struct amqp_url_list list;
-    struct error error = {0};
-    bool done = false;
+    const struct part_plan *plan = group->plan;
+    size_t most = group->count + COUNT_OF(plan->queues);
+    struct queue_removal removal = {.link.on_state = on_removal_state,
+                                    .steps = memory_new_zeroed(most, sizeof *removal.steps),
+                                    .names = memory_new_zeroed(most, sizeof *removal.names)};
+    struct log silent = {.options.node = "lab", .screen.descriptor = -1, .file.descriptor = -1};
+    struct amqp_options options;
+    struct error error;
 
-    if (amqp_url_list_read(&list, group->host->url, &error) != 0) {
-        return; /* no member could connect either */
+    for (unsigned i = 0; i < group->options->members[MEMBER_NODE]; i++) {
+        add_removal(&removal, AMQP_DELETE_QUEUE, PATH_OF("node%u%s", i + 1, plan->queue_ending),
+                    group->suffix);
     }
-    for (size_t i = 0; !done && i < list.count; i++) {
-        amqp_connection_state_t connection = amqp_new_connection();
-        if (connection != NULL) {
-            done =
-                log_in(connection, &list.urls[i], &error) == 0 && remove_all(group, connection, &error) == 0;
-            amqp_destroy_connection(connection);
-        }
+    for (size_t i = 0; i < COUNT_OF(plan->queues) && plan->queues[i].standard != NULL; i++) {
+        add_removal(&removal, plan->queues[i].is_exchange ? AMQP_DELETE_EXCHANGE : AMQP_DELETE_QUEUE,
+                    config_text(plan->queues[i].variable, plan->queues[i].standard), group->suffix);
     }
-    if (!done && !group->keeps_data) {
+    for (struct text urls = text_of(group->host->url); urls.length > 0; text_take(&urls, ',')) {
+        removal.untried++;
+    }
+    if (amqp_options_read(&options, group->host->url, &error) ==
+        0) { /* else no member could connect either */
+        (void)amqp_link_open(&removal.link, &group->host->loop, &silent, "cleaner", &options, removal.steps,
+                             removal.count, &error);
+    }
+    while (removal.link.client != NULL) {
+        run_host_turn(group->host, TURN_MS);
+    }
+    if (removal.failure[0] != '\0' && !group->keeps_data) {
         fprintf(stderr, _("lab: the queues and exchanges whose names end in %s could not be removed: %s\n"),
-                group->suffix, error.words);
+                group->suffix, removal.failure);
     }
-    amqp_url_list_free(&list);
+    free(removal.steps);
+    free(removal.names);
 }
 
 /* ---- stopping ---- */

@@ -251,8 +251,7 @@ static bool drive(struct run *run)
         }
         clients_turn(&run->clients, elapsed_ms);
         group_look(&run->group);
-        progress_draw(&host->progress,
-                      run->plan->users != USERS_TYPE ? _("clients' requests") : _("typing commands"),
+        progress_draw(run->plan->users != USERS_TYPE ? _("clients' requests") : _("typing commands"),
                       run->clients.done, run->options->operations);
         if (has_settled && run->clients.done >= run->options->operations) {
             if (!all_are_ready) {
@@ -279,8 +278,7 @@ static void wait_until_quiet(struct run *run)
             grew_ms = host->time_ms;
         }
         uint64_t silent_ms = host->time_ms - grew_ms;
-        progress_draw(&host->progress, _("waiting until it is quiet"), (unsigned)MIN(silent_ms, quiet_ms),
-                      (unsigned)quiet_ms);
+        progress_draw(_("waiting until it is quiet"), (unsigned)MIN(silent_ms, quiet_ms), (unsigned)quiet_ms);
         if (silent_ms > quiet_ms && (lacks_broker || is_idle(run) || silent_ms > PATIENCE_MS + quiet_ms)) {
             return;
         }
@@ -299,7 +297,7 @@ static void carry_out(struct run *run)
     clients_close(&run->clients);
     bool went_well = host->error.code == ERROR_NONE && host->interrupts == 0;
     group_stop(&run->group, went_well && run->plan->users == USERS_TYPE, went_well ? &host->error : NULL);
-    progress_clear(&host->progress);
+    progress_clear();
     if (host->error.code != ERROR_NONE) {
         group_print_environment(&run->group);
         run->group.keeps_data = true;

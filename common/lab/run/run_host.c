@@ -6,6 +6,7 @@
 
 #include <signal.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #define TURN_MAX_MS 100 /* a longer turn means that the lab itself stood still */
 
@@ -44,7 +45,7 @@ static void watch_broker(struct run_host *host)
     }
     if (host->broker.error.code != ERROR_NONE) {
         host->error = host->broker.error;
-        progress_clear(&host->progress);
+        progress_clear();
         if (host->before_broker_log != NULL) {
             host->before_broker_log(host);
         }
@@ -59,10 +60,10 @@ static void watch_broker(struct run_host *host)
 bool run_host_await_broker(struct run_host *host)
 {
     if (!run_host_turn(host, RUN_HOST_TURN_MS) || host->url != NULL) {
-        progress_clear(&host->progress);
+        progress_clear();
         return false;
     }
-    progress_draw(&host->progress, _("starting RabbitMQ"), broker_count(&host->broker, BROKER_NODE_UP),
+    progress_draw(_("starting RabbitMQ"), broker_count(&host->broker, BROKER_NODE_UP),
                   MAX(host->broker.count, 1));
     return true;
 }
@@ -111,7 +112,6 @@ void run_host_open(struct run_host *host, const char *directory)
         }
     }
     uv_timer_init(&host->loop, &host->turn);
-    progress_init(&host->progress);
 }
 
 void run_host_close(struct run_host *host)
@@ -120,7 +120,7 @@ void run_host_close(struct run_host *host)
         uv_close((uv_handle_t *)&host->signals[i], NULL);
     }
     uv_close((uv_handle_t *)&host->turn, NULL);
-    if (host->lease.connection > 0 && host->lease.started_keeper && host->progress.shown) {
+    if (host->lease.connection > 0 && host->lease.started_keeper && isatty(STDERR_FILENO)) {
         fputs(_("RabbitMQ keeps running a while for the next run; lab broker --stop ends it.\n"), stderr);
     }
     keeper_lease_close(&host->lease);

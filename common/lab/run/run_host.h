@@ -16,7 +16,6 @@ struct run_host {
     uv_timer_t turn;
     uint64_t turned_ms; /* the loop's time after the latest turn */
     uint64_t time_ms; /* stands still while the lab does, so that a suspended machine makes no member late */
-    struct progress progress;
     const char *directory; /* for the files of a private broker */
     struct keeper_lease lease;
     struct rabbitmq broker;
@@ -24,8 +23,8 @@ struct run_host {
     unsigned interrupts;
     struct error error; /* ends the run */
 
-    void (*before_broker_log)(
-        struct run_host *); /* a failed broker's log is about to be printed; may be NULL */
+    /* Called before the host prints the log of a failed broker. May be NULL. */
+    void (*before_broker_log)(struct run_host *);
 };
 
 void run_host_open(struct run_host *host, const char *directory);

@@ -271,8 +271,6 @@ static void connect_link(struct sim_link *own)
     for (const struct amqp_step *step = own->steps; step < end; step++) {
         struct sim_queue *queue = step->type != AMQP_EXCHANGE ? find_queue(step->name) : NULL;
         switch (step->type) {
-        case AMQP_EXCHANGE:
-            break;
         case AMQP_LOCK:
             queue->owner = own;
             break;
@@ -294,6 +292,8 @@ static void connect_link(struct sim_link *own)
             queue->owner = own;
             network.inboxes[sim.current->number][queue->passing] = queue;
             state.queue_made |= made[queue - network.queues];
+            break;
+        default: /* an exchange needs no state here, and nodes delete nothing */
             break;
         }
     }

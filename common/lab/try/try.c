@@ -802,7 +802,7 @@ int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), 
     search.task = task;
     search.simulate = simulate;
     search.rule = argc > 2 ? argv[2] : task->own_rule;
-    search.page = page_on(NULL, stdout, isatty(STDOUT_FILENO) && config_text("NO_COLOR", NULL) == NULL);
+    search.page = page_on(stdout, isatty(STDOUT_FILENO) && config_text("NO_COLOR", NULL) == NULL);
     search.promises = task->promises;
     for (enum guarantee g = 0; plan != NULL && g < GUARANTEE_STORE_END; g++) {
         search.promises |= part_promises(plan, g) ? TRY_BIT(g) : 0;

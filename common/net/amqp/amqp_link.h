@@ -20,12 +20,14 @@
 #include <uv.h>
 
 enum amqp_step_type {
-    AMQP_EXCHANGE, /* declare the fanout exchange `name` */
-    AMQP_LOCK,     /* take the lock `name`; connecting fails while another connection holds it */
-    AMQP_QUEUE,    /* declare the queue `name` */
-    AMQP_BIND,     /* bind queue `name` to exchange `exchange` */
-    AMQP_LOOK,     /* read all messages of queue `name` and leave them there; it must have no consumer */
-    AMQP_CONSUME,  /* consume queue `name`; starts after all other steps */
+    AMQP_EXCHANGE,     /* declare the fanout exchange `name` */
+    AMQP_LOCK,         /* take the lock `name`; connecting fails while another connection holds it */
+    AMQP_QUEUE,        /* declare the queue `name` */
+    AMQP_BIND,         /* bind queue `name` to exchange `exchange` */
+    AMQP_LOOK,         /* read all messages of queue `name` and leave them there; it must have no consumer */
+    AMQP_CONSUME,      /* consume queue `name`; starts after all other steps */
+    AMQP_DELETE_QUEUE, /* delete the queue `name`, if it exists */
+    AMQP_DELETE_EXCHANGE, /* delete the exchange `name`, if it exists */
 };
 
 struct amqp_step {

@@ -22,14 +22,13 @@
 
 /* ---- error messages ---- */
 
-int amqp_reason_status(struct error *error, const char *what, int status)
+static int amqp_reason_status(struct error *error, const char *what, int status)
 {
     const char *why = amqp_error_string2(status);
 
     if (status == AMQP_STATUS_TIMEOUT) {
         why = "the broker does not answer";
-    } else if (status == AMQP_STATUS_CONNECTION_CLOSED || status == AMQP_STATUS_SOCKET_ERROR ||
-               status == AMQP_STATUS_SOCKET_CLOSED || status == AMQP_STATUS_SSL_ERROR) {
+    } else if (status == AMQP_STATUS_CONNECTION_CLOSED) {
         why = "the broker is gone";
     }
     return error_set(error, ERROR_BROKER, "%s: %s", what, why);
@@ -54,14 +53,6 @@ static int amqp_reason_method(struct error *error, const char *what, const amqp_
     }
     return error_set(error, ERROR_BROKER, "%s: %.*s (%d)", what, (int)text.len,
                      text.len > 0 ? (char *)text.bytes : "", code);
-}
-
-int amqp_reason_reply(struct error *error, const char *what, amqp_rpc_reply_t reply)
-{
-    if (reply.reply_type == AMQP_RESPONSE_SERVER_EXCEPTION) {
-        return amqp_reason_method(error, what, &reply.reply);
-    }
-    return amqp_reason_status(error, what, reply.library_error);
 }
 
 static const char *request_or(const struct amqp_session *session, const char *what)

@@ -7,9 +7,35 @@
 #define ORDEM_AMQP_SESSION_H
 
 #include "common/buffer.h"
-#include "common/net/amqp/amqp_library.h"
 #include "common/net/amqp/amqp_link.h"
 #include "common/net/amqp/amqp_url.h"
+
+#if __has_include(<rabbitmq-c/amqp.h>) /* since rabbitmq-c 0.12 */
+#include <rabbitmq-c/amqp.h>
+#include <rabbitmq-c/framing.h>
+#else
+#include <amqp.h>
+#include <amqp_framing.h>
+#endif
+
+/* rabbitmq-c takes non-const pointers to bytes that it only reads. */
+static inline amqp_bytes_t amqp_bytes_of(struct text text)
+{
+    union {
+        const char *read_only;
+        char *bytes;
+    } pointer = {text.bytes};
+    return (amqp_bytes_t){text.length, pointer.bytes};
+}
+
+static inline struct text amqp_text_of(amqp_bytes_t bytes)
+{
+    return (struct text){bytes.bytes, bytes.len};
+}
+
+/* An entry of a field table: AMQP_ENTRY("x-expires", I64, .i64 = 2000). */
+#define AMQP_ENTRY(name, type, member)                                                                       \
+    ((amqp_table_entry_t){amqp_cstring_bytes(name), {AMQP_FIELD_KIND_##type, {member}}})
 
 /* After a call or a callback has returned an error, `error` has the reason and the owner closes the session. */
 struct amqp_session {

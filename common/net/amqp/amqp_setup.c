@@ -458,6 +458,12 @@ static int run_step(struct amqp_setup *setup)
             setup->looked = false;
             setup->look_ms = 0;
             return count_messages(setup);
+        case AMQP_DELETE_QUEUE:
+            return call(setup, "queue", AMQP_QUEUE_DELETE_METHOD,
+                        &(amqp_queue_delete_t){.queue = current_name(setup)}, next_step);
+        case AMQP_DELETE_EXCHANGE:
+            return call(setup, "exchange", AMQP_EXCHANGE_DELETE_METHOD,
+                        &(amqp_exchange_delete_t){.exchange = current_name(setup)}, next_step);
         case AMQP_CONSUME:
             break; /* runs last, so that no delivery arrives during the other steps */
         }

@@ -154,15 +154,12 @@ void grpc_sentence_decode(struct buffer *out, struct text encoded)
 
     for (size_t i = 0; i < encoded.length; i++) {
         char c = encoded.bytes[i];
-        if (c == '%' && i + 2 < encoded.length && text_hex_digit(encoded.bytes[i + 1]) >= 0 &&
-            text_hex_digit(encoded.bytes[i + 2]) >= 0) {
-            c = (char)(text_hex_digit(encoded.bytes[i + 1]) << 4 | text_hex_digit(encoded.bytes[i + 2]));
-            i += 2;
+        if (c == '%') {
+            (void)text_unescape(encoded, &i, &c); /* an invalid escape stays as it is */
         }
         buffer_add_char(out, c != '\0' ? c : '?');
     }
-    buffer_add_char(out, '\0');
-    text_make_printable(out->bytes + start); /* may shorten the text */
+    text_make_printable(buffer_string(out) + start); /* may shorten the text */
     out->length = start + strlen(out->bytes + start);
 }
 

@@ -519,15 +519,9 @@ bool http_decode(struct text encoded, bool plus, struct buffer *out)
         char c = encoded.bytes[i];
         if (c == '+' && plus) {
             c = ' ';
-        } else if (c == '%') {
-            int high = i + 2 < encoded.length ? text_hex_digit(encoded.bytes[i + 1]) : -1;
-            int low = i + 2 < encoded.length ? text_hex_digit(encoded.bytes[i + 2]) : -1;
-            if (high < 0 || low < 0) {
-                out->length = start;
-                return false;
-            }
-            c = (char)(high * 16 + low);
-            i += 2;
+        } else if (c == '%' && !text_unescape(encoded, &i, &c)) {
+            out->length = start;
+            return false;
         }
         buffer_add_char(out, c);
     }

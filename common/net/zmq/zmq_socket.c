@@ -2,8 +2,8 @@
 
 #include "common/container_of.h"
 #include "common/memory.h"
-#include "common/net/listener.h"
 #include "common/net/target.h"
+#include "common/program.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -204,7 +204,7 @@ static bool run_turn(struct zmq_socket *socket)
 
 int zmq_hub_open(struct zmq_hub *hub, uv_loop_t *loop, struct error *error)
 {
-    listener_raise_file_limit();
+    program_raise_file_limit();
     *hub = (struct zmq_hub){.loop = loop, .context = zmq_ctx_new()};
     if (hub->context == NULL) {
         return error_set_because(error, ERROR_PROCESS, zmq_strerror(errno), "ZeroMQ does not start");
