@@ -1,6 +1,5 @@
-/* The reasons that the system and the libraries give when they refuse, as strerrordesc_np, uv_strerror and
- * sqlite3_errmsg word it, so that error_because finds a translation. Nothing is built from this file: only `make words`
- * reads it. What is not here stays in English. */
+/* The error texts of strerrordesc_np, uv_strerror and sqlite3_errmsg, listed here so that error_because can translate
+ * them. Only `make words` reads this file. A text that is not listed stays in English. */
 #include "common/words.h"
 
 extern const char *const reasons[];

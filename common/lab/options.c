@@ -367,7 +367,8 @@ static void warn_if_ignored(const struct lab_options *options, const struct opti
 static void set_defaults(struct lab_options *options)
 {
     if (is_command(options, "demo")) {
-        /* Few enough commands to look at, and a network bad enough to break every promise. */
+        /* The demo uses few commands, so that people can read the logs. Its network is bad enough to break every
+         * guarantee that a part does not promise. */
         options->run.operations = 120;
         options->run.keys = 8;
         options->run.reads = 250;

@@ -103,7 +103,8 @@ static void start_over(struct bot *bot, bool refused)
 static void on_answer(struct chat_session *session, const struct chat_message *answer)
 {
     struct bot *bot = container_of(session, struct bot, session);
-    bool channel_exists = bot->step == SERVICE_CHANNEL && answer != NULL; /* a refusal: another bot made it */
+    /* If the server refuses to create the channel, another bot has created it. */
+    bool channel_exists = bot->step == SERVICE_CHANNEL && answer != NULL;
 
     if (bot->step == SERVICE_PUBLISH) {
         log_complete(bot, answer != NULL && answer->status != STATUS_ERROR);

@@ -16,7 +16,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define PROBE_BYTES (64 * 1024) /* must fit into each file, or a nearly full disk would fail again at once */
+/* store_has_room needs this much space for each file. With less, a nearly full disk would fail again at once. */
+#define PROBE_BYTES (64 * 1024)
 #define COPY_CHUNK  (64 * 1024) /* bytes */
 #define STORE_MODE  0600        /* the files hold private messages and password hashes */
 
@@ -328,7 +329,7 @@ static int set_aside(struct chat_store *store, struct error *error)
         store->files[i].surplus = 0;
         reason = truncate_file(&store->files[i]);
     }
-    if (reason != 0) { /* only some files are cut; a restart reconciles them */
+    if (reason != 0) { /* Some files may be cut and others not. A restart reconciles them. */
         return error_set_errno(error, ERROR_FILE, reason, "%.200s cannot be written", store->folder);
     }
     store->kept[0] = '\0';
@@ -465,7 +466,8 @@ int store_commit(struct chat_store *store, struct error *error)
 
 bool store_has_room(struct chat_store *store)
 {
-    char spaces[4096]; /* without a newline, they count as a cut-off line after a crash */
+    /* The probe has no newline, so after a crash the store removes it as a cut-off line. */
+    char spaces[4096];
     bool room = !store->lost;
 
     memset(spaces, ' ', sizeof spaces);

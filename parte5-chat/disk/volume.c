@@ -16,7 +16,7 @@
 #define REIGN_PATH "%s/reign-%" PRId64 /* takes the volume and the fence */
 #define RECORD_MAX 256                 /* bytes */
 
-/* The first STORE_FILES take the place of store_names. */
+/* The names of the symbolic links. The first STORE_FILES of them correspond to store_names. */
 static const char *const names[] = {"usuarios.json", "canais.json", "publicacoes.json", "mensagens.json",
                                     "dropped.json"};
 

@@ -110,17 +110,17 @@ struct replication {
     int64_t epoch; /* the highest epoch that this server knows */
     uint64_t last_tick_ms;
     bool in_sync;      /* as far as it knows, this server has all acknowledged changes */
-    uint64_t since_ms; /* a ping sets `in_sync` only if it repeats an ACK sent after this time */
+    uint64_t since_ms; /* only a ping that repeats a later ACK may set `in_sync` */
     uint64_t doubt_ms; /* after a pause: the time until `in_sync` is trusted again */
 
-    /* primary */
+    /* The state of a primary. */
     struct replication_member members[SERVERS_MAX + 1];
     int64_t reign_seq; /* the first change of this epoch */
     int64_t set_seq;   /* the change with the current in-sync set */
     bool witnessed;    /* a server of the previous in-sync set has recorded this reign */
     int64_t committed; /* the last change acknowledged to clients; pings carry it */
 
-    /* taking over */
+    /* The state of a takeover. */
     uint64_t answered; /* the set of peers that have promised, and reported their last change */
     uint64_t vouching; /* the set of peers that answered that they are in sync */
     unsigned source;   /* the peer to fetch from; options.self if there is none */
@@ -128,10 +128,10 @@ struct replication {
     uint64_t waits_for; /* the set of servers that the last REPLICATION_WAITING reported */
     bool gives_up;      /* the operator has given up the missing servers */
 
-    /* the binary search for the point where two logs diverge */
+    /* The binary search for the point where two logs diverge. */
     int64_t agreed, disputed; /* the peer has seq `agreed` and lacks seq `disputed`; both 0: no search */
 
-    /* backup */
+    /* The state of a backup. */
     unsigned primary;          /* options.self while no primary is known */
     bool is_prefix;            /* this log is a prefix of the primary's */
     uint64_t fetching_ms;      /* the remaining time-out of a FETCH */

@@ -65,7 +65,8 @@ bool replication_is_enough(const struct replication *replication, uint64_t serve
 /* Returns true if every acknowledged change is certainly at this server or at one that has answered. */
 bool replication_has_all(const struct replication *replication);
 
-/* Appends the names of these servers, with `between` after each but the last. Appends nothing with a volume. */
+/* Appends the names of these servers, separated by `between`. Servers on a shared volume know no names, so it appends
+ * nothing there. */
 void replication_add_names(const struct replication *replication, uint64_t servers, const char *between,
                            struct buffer *names);
 

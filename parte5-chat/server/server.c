@@ -161,7 +161,8 @@ void server_trace_reply(struct server *server, struct change *change)
 struct outgoing {
     struct outgoing *prev, *next;
     struct zmq_socket *to;
-    int64_t depends_on; /* the last change that must be flushed first; INT64_MAX: the promise, too */
+    /* The seq that must be flushed first. With INT64_MAX, the message waits for the whole commit. */
+    int64_t depends_on;
     size_t count;
     struct text frames[ZMQ_FRAMES_MAX]; /* the bytes follow the struct */
 };

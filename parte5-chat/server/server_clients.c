@@ -225,7 +225,9 @@ void server_answer_write(struct server *server, struct change *change)
     }
     struct chat_message answer = answer_to(pending);
     server_trace_reply(server, change);
-    if (pending->login_user[0] != '\0') { /* not change->user: a reused id may be another user's */
+    /* The token is for the user who logged in. change->user may differ, if a client has reused another user's request
+     * id. */
+    if (pending->login_user[0] != '\0') {
         answer.token = new_token(server, text_of(pending->login_user), &token);
     }
     server_send(server, &server->clients, pending->frames, pending->count, &answer, CHAT_ANSWER);

@@ -23,7 +23,8 @@
 #define OBSTACLE_PAUSE_MS 10000 /* the pause between two logged obstacles */
 #define READS_TOGETHER    256   /* reads in one request to a learner */
 #define SLOW              2     /* heartbeats after which another learner is asked */
-#define POSITIONS         600   /* a follower notes a position for each heartbeat, the leader for each tick */
+/* The size of the ring of positions. A follower adds one for each heartbeat, the leader for each tick. */
+#define POSITIONS 600
 
 /* A client that waits for the outcome of a command. */
 struct waiter {

@@ -11,7 +11,7 @@ struct acceptor {
     enum standing standing; /* the state of `members` */
     struct membership members;
     unsigned learners;
-    uint64_t patience;      /* a learner that is more instances behind is ignored */
+    uint64_t patience;      /* the acceptor does not wait for a learner that lags by more instances */
     size_t patience_bytes;  /* above this size of `accepted`, only the most advanced learner counts */
     struct ballot promised; /* one promise covers all instances */
     struct kept accepted;   /* per instance, the highest ballot that was accepted and its value */

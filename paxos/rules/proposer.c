@@ -14,7 +14,7 @@
 
 #include <stdlib.h>
 
-#define DUELS_MAX       4 /* each further lost duel doubles the wait, up to this many duels */
+#define DUELS_MAX       4 /* each lost election doubles the wait, at most this many times */
 #define REPAIR_TIMEOUTS 8 /* time-outs between two elections that a learner's fetch causes */
 
 void proposer_init(struct proposer *proposer, const struct proposer_options *options)

@@ -55,7 +55,7 @@ static bool is_known(const struct sessions *sessions, struct session session)
     return place != 0;
 }
 
-/* The ring does not wrap before it has its full size, so its entries stay in place. */
+/* Doubles the ring. Its entries keep their places, because the ring wraps around only at its full size. */
 static void grow(struct sessions *sessions)
 {
     size_t old = sessions->capacity;

@@ -72,8 +72,8 @@ static bool mark_sources(struct change_disk *disks, size_t count)
     return true;
 }
 
-/* True for a disk with an unexplained history. Two kinds are only outdated: a disk that an earlier change left out,
- * and a member of the latest list that an interrupted change did not reach. */
+/* True if a disk has accepted values that this cluster cannot account for. An outdated disk is not foreign: an earlier
+ * change may have left it out, or an interrupted change may not have reached it. */
 static bool is_foreign(const struct change_disk *disk, const struct membership *latest)
 {
     const struct acceptor *acceptor = &disk->acceptor;

@@ -435,7 +435,8 @@ static int finish(struct message_reader *reader)
     int code = require_fields(&reader->found, needs, reader->error);
     if (code == 0 && shape->list != NULL && !reader->has_list) {
         code = reader->found.has_value
-                   ? add_proposal(reader, &reader->found, 0) /* the short form of an Accept */
+                   /* A short Accept has one "value" instead of a list. */
+                   ? add_proposal(reader, &reader->found, 0)
                    : error_set(reader->error, ERROR_FIELD_MISSING, "%s is missing: an array is needed",
                                shape->list);
     }

@@ -347,7 +347,8 @@ static void on_process_end(struct guard *guard)
         remove_when_all_ended(broker);
         return;
     }
-    struct error *error = state != BROKER_NODE_ENDING ? first_error(broker) : NULL; /* a kill is no failure */
+    /* A node that the lab has killed has not failed. */
+    struct error *error = state != BROKER_NODE_ENDING ? first_error(broker) : NULL;
     if (guard->end_signal != 0) {
         error_set(error, ERROR_PROCESS, "RabbitMQ (node %u) was killed by signal %d", node->number,
                   guard->end_signal);

@@ -644,7 +644,7 @@ static void handle_at_server(struct chat_world *world, struct chat_server *serve
     } else {
         hear_request(world, server, &event->request);
     }
-    if (server->up && server->full) { /* like the real server, it reloads its state from the disk */
+    if (server->up && server->full) { /* The real server also reloads its state from the disk. */
         TRACE(TRACE_MAIN, _("server%u has a full disk for a moment"), server->number);
         start_rules(world, server);
     }

@@ -151,15 +151,16 @@ static const struct chat_server *sole_primary(const struct chat_world *world)
     return leader;
 }
 
-/* The rules survive any crash, except while a server is cut off and no majority is required (see bully.c). */
+/* True if the chat promises to survive a crash now. Without a lease or a required majority, it makes no such promise
+ * while a server is cut off (see bully.c). */
 bool chat_tolerates_crash(const struct chat_world *world)
 {
     return world->options.leased || world->options.majority ||
            (!any_server_is_cut(world) && world->now_ms >= world->cut_until_ms);
 }
 
-/* Without a required majority, only a backup may be cut off, and only if it knows that the reference server lists
- * the primary. */
+/* True if the chat promises to survive a cut of this server. Without a required majority, the server must be a backup
+ * that has seen the primary in the reference server's list. */
 static bool may_be_cut(const struct chat_world *world, const struct chat_server *server)
 {
     const struct chat_server *primary = sole_primary(world);
@@ -194,7 +195,8 @@ static void fail(struct chat_world *world, struct chat_server *server, enum serv
     chat_return_later(world, server, 100 + random_below(&world->random, 2500));
 }
 
-/* The one fault that the replicated chat does not promise to survive: see bully.c. */
+/* Cuts the primary off from the other servers and from the reference server. The replicated chat does not promise to
+ * survive this fault (see bully.c). */
 static void split(struct chat_world *world)
 {
     for (unsigned i = 1; i <= world->options.servers; i++) {
@@ -354,7 +356,7 @@ static void run_for(struct chat_world *world, uint64_t time_ms)
     while (!trace.failed && world->events != NULL && world->now_ms < end_ms) {
         struct chat_event *event = world->events;
         DL_DELETE(world->events, event);
-        if (event->at_ms > world->now_ms) { /* otherwise a stall has delayed it */
+        if (event->at_ms > world->now_ms) { /* a stall may have moved the clock past this event */
             world->now_ms = event->at_ms;
         }
         run_event(world, event);
@@ -488,7 +490,8 @@ static void post(struct chat_world *world, const struct chat_server *primary)
     trace_scene("ana pub sala m%u", world->clients[0].requests);
     trace_scene("expect m%u at server%u", world->clients[0].requests, primary->number);
     world->clients[0].requests++;
-    world->clients[0].server = primary->number - 1; /* the client asks the server after this one */
+    /* chat_client_ask moves on to the next server, which is the primary. */
+    world->clients[0].server = primary->number - 1;
     chat_client_ask(world, 0);
 }
 

@@ -143,7 +143,8 @@ struct chat_world {
     int64_t acknowledged_seq;                       /* the highest acknowledged seq */
     int64_t heard_seq;                              /* the last publication that the subscriber received */
     unsigned heard[CHAT_CLIENTS];                   /* for each client, its last published request plus 1 */
-    bool after_fault; /* the last step was a fault, so a hold in the scene would stop the election */
+    /* The last step was a fault. The scene must not hold messages now, because that would stop the election. */
+    bool after_fault;
     bool loses_copies, repeats_requests; /* faults that last for one scripted step */
     int64_t last_epoch;                  /* the highest epoch that had a primary */
     bool two_primaries;

@@ -241,7 +241,8 @@ void clients_read(struct paxos_member *learner)
     }
 }
 
-/* The leader has named the instance that the read must see. The client asks one learner, or the other if the first is down. */
+/* Makes a read wait until a learner has applied `instance`. If the chosen learner is down, the read waits at the other
+ * one. */
 static void read_at_learner(struct world_operation *read, uint64_t instance)
 {
     unsigned index = (token_of(read) + world.step) % WORLD_LEARNERS;
@@ -334,7 +335,7 @@ void client_ask(struct paxos_member *proposer, bool writes)
     ask(world.current[client], proposer);
 }
 
-/* A crashed member owes no more answers. */
+/* The clients stop waiting for answers from a member that has crashed. */
 void clients_notice_crash(const struct paxos_member *member)
 {
     for (size_t i = 0; i < world.operations_count; i++) {

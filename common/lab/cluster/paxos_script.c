@@ -143,7 +143,8 @@ static struct cluster_step choose_fault(struct random *random, const struct clus
     if (kind < 3) {
         return (struct cluster_step){DO_LOSE_DISK, .to = proposer};
     }
-    if (kind < 5 && luck < 2) { /* always the same acceptor: a majority must keep its disks */
+    /* Only the last acceptor loses its disk, because a majority must keep its disks. */
+    if (kind < 5 && luck < 2) {
         return (struct cluster_step){DO_LOSE_DISK, .to = world.acceptors[ACCEPTORS - 1].place};
     }
     if (kind == 5 && luck == 0) {
@@ -183,7 +184,7 @@ static void run_script(struct cluster_run *run)
 
     world_begin(&(struct world_options){
         .acceptors = ACCEPTORS, .variant = run->variant, .scripted = true, .traced = trace.on});
-    world.step = 1; /* at step 0, a write would wait for the next one */
+    world.step = 1; /* At step 0, the first write would wait to share an instance with the second. */
     trace_scene("hold");
     for (size_t i = 0; i < (run->replays ? run->count : CLUSTER_STEPS) && !trace.failed; i++) {
         if (!run->replays) {

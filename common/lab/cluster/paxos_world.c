@@ -49,7 +49,8 @@ static struct fault_mix fault_mix_of(const struct world_options *options)
         .bootstraps = random_next(&random) % 4 == 0,
     };
 
-    /* The stores have work only while Paxos makes progress. So in half of their runs, the faults aim at them. */
+    /* The stores have work only while Paxos makes progress. So in half of the runs with stores, faults hit only the
+     * stores. */
     if (options->stores > 0 && random_next(&random) % 2 == 0) {
         mix.target = STORE_ROLE;
         mix.proposers = 1;
@@ -379,8 +380,8 @@ static bool learner_has_forgotten_instances(void)
     for (unsigned i = 0; i < world.count; i++) {
         forgotten = MAX(forgotten, world.members[i].acceptor.accepted.forgotten);
     }
-    for (size_t i = 0; i < world.packets_count;
-         i++) { /* a checkpoint under way makes acceptors forget more */
+    /* A checkpoint that is still in the network will make the acceptors forget more. */
+    for (size_t i = 0; i < world.packets_count; i++) {
         const struct paxos_message *message = world.packets[i].message;
         bool frees = message != NULL && message->type == PAXOS_CHECKPOINT && message->instance > forgotten;
         forgotten = frees ? message->instance : forgotten;

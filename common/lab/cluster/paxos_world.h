@@ -125,7 +125,7 @@ struct paxos_packet {
     bool again; /* a copy of it was delivered before */
 };
 
-/* The state of a learner. All learners apply the same writes, so their number stands for the data. */
+/* The state of a learner. All learners apply the same writes, so the count of applied writes identifies the data. */
 struct world_snapshot {
     uint64_t instance;
     size_t applied;

@@ -280,7 +280,7 @@ static void save_share(unsigned number)
 
 /* ---- reporting ---- */
 
-/* Chooses the violation to show: that of the earliest stage, and among those the first whose story needs no cuts. */
+/* Chooses the violation to show. It prefers the earliest stage, and then a story that is short enough to show in full. */
 static unsigned find_shown(void)
 {
     unsigned shown = CLUSTER_PROPERTIES;

@@ -261,7 +261,7 @@ int bundle_write_folder(const struct bundle *bundle, const char *folder, struct 
 
 int bundle_write_zip(const struct bundle *bundle, const char *prefix, const char *zip, struct error *error)
 {
-    /* make warns of times in the future, and zip files store local times. Two days ago is in the past in every time zone. */
+    /* Date the files two days back. A zip file stores local times, and make warns if a time lies in the future. */
     time_t modified = time(NULL) - 2 * 24 * 3600;
     struct archive *archive = archive_write_new();
     bool good = archive_write_set_format_zip(archive) == ARCHIVE_OK &&

@@ -114,7 +114,7 @@ bool grade_is_late(const struct grading *grading, const struct grade *grade)
 
 const char *grade_forfeit(const struct rubric *rubric, const struct grade *grade)
 {
-    bool can_improve = false; /* points can be earned for a guarantee that the skeleton breaks */
+    bool can_improve = false; /* true if the skeleton breaks a guarantee that earns points */
     bool improves = false;
 
     for (size_t c = 0; c < rubric->count; c++) {

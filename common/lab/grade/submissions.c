@@ -196,7 +196,7 @@ int roster_read(struct roster *roster, const struct grading *grading, struct err
     size_t length = text_of(class_folder).length;
     const char *unpacked = PATH_OF("%s/class", grading->scratch);
 
-    /* A path inside the class that was graded before belongs to one student, even if it looks like a class. */
+    /* If the path lies inside the class folder of an earlier run, it is the submission of one student. */
     if (length > 0 && strncmp(path, class_folder, length) == 0 && path[length] == '/') {
         roster_add(roster, PATH_OF("%.*s", (int)(strchrnul(path + length + 1, '/') - path), path));
         return 0;

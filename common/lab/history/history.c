@@ -113,7 +113,8 @@ uint32_t history_cause(const struct history *history, uint32_t number)
     }
     const struct command_record *command = &history->commands[event->command];
     switch (event->kind) {
-    case EVENT_SEND: /* a repeated send follows from the first, and the first from the client's invoke */
+    case EVENT_SEND:
+        /* The cause of a repeated send is the first send. The cause of the first send is the client's invoke. */
         if (command->send_event != number) {
             return command->send_event;
         }
@@ -123,7 +124,7 @@ uint32_t history_cause(const struct history *history, uint32_t number)
     case EVENT_FAULT:
     case EVENT_HOLD:
     case EVENT_DISCARD:
-    case EVENT_DELIVER: /* a line with a seq follows from the numbered send */
+    case EVENT_DELIVER: /* If the line has a seq, its cause is the send that assigned this seq. */
         return event->seq != LOG_RECORD_NO_NUMBER && command->number_event != HISTORY_NONE
                    ? command->number_event
                    : command->send_event;

@@ -34,13 +34,13 @@ enum event_kind {
     EVENT_RECOVER,
     EVENT_INVOKE,   /* a client began a request */
     EVENT_COMPLETE, /* a client got its answer, or gave up */
-    EVENT_KILL,     /* the lab logs the kinds from here to EVENT_HEAL */
+    EVENT_KILL,     /* from EVENT_KILL to EVENT_HEAL: actions of the lab */
     EVENT_RESTART,
     EVENT_PAUSE,
     EVENT_RESUME,
     EVENT_PARTITION,
     EVENT_HEAL,
-    EVENT_REPLY, /* the guarantees of the store ignore the kinds from here on */
+    EVENT_REPLY, /* the store's guarantees ignore this kind and all later ones */
     EVENT_CONNECT,
     EVENT_DISCONNECT,
     EVENT_ELECT,

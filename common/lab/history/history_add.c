@@ -85,7 +85,8 @@ static bool fits_role(struct process *process, enum event_kind kind)
         (process->subscribes || kind == EVENT_CHAT_SEND || kind == EVENT_CHAT_RECEIVE)) {
         return kinds[kind].role == ROLE_REPLICA;
     }
-    if (process->role == ROLE_COORDINATOR) { /* a bot is a client, too */
+    /* The chat's bot has this role, and also logs the events of a client. */
+    if (process->role == ROLE_COORDINATOR) {
         return kinds[kind].role == ROLE_REPLICA || kind == EVENT_INVOKE || kind == EVENT_COMPLETE;
     }
     return process->role == kinds[kind].role;

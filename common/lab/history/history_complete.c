@@ -62,7 +62,7 @@ static void add_life(struct history *history, uint32_t process, size_t first, si
             log->installed = MAX(log->installed, event->seq);
         }
     }
-    /* A life that lacks its ready line may have been ready from its start on. */
+    /* If the ready line is missing, the life may have been ready as soon as it started. */
     bool lacks_ready = life.ready_us != INT64_MAX ? !log->logs_ready : !history->logs_ready || life.left;
     life.earliest_us = life.ready_us;
     if (lacks_ready) {
@@ -94,7 +94,8 @@ static void drop_copies(struct history *history, struct process *log)
         const struct event *event = &history->events[number];
         bool uncounted = event->kind == EVENT_DELIVER && event->ordem_local == LOG_RECORD_NO_NUMBER;
         if (uncounted || event->kind == EVENT_CHAT_SEND || event->kind == EVENT_CHAT_RECEIVE) {
-            log->events[kept++] = number; /* equal lines of these kinds can be different events */
+            /* Two equal lines of these kinds can be different events, so keep both. */
+            log->events[kept++] = number;
             continue;
         }
         size_t place = hash_of(event) % room;
@@ -235,8 +236,8 @@ static void find_lives(struct history *history)
             split_into_lives(history, p);
         }
     }
-    for (size_t i = 0; i < history->life_count;
-         i++) { /* pointers are safe now: the array has its final size */
+    /* The array has its final size now, so pointers into it stay valid. */
+    for (size_t i = 0; i < history->life_count; i++) {
         struct process *process = &history->processes[history->lives[i].process];
         process->last_life = &history->lives[i];
         process->lives = process->lives != NULL ? process->lives : process->last_life;
@@ -318,7 +319,8 @@ static bool has_one_clock(const struct history *history)
         }
         named |= history->processes[p].machine != NAMES_NONE;
     }
-    for (size_t i = 0; i < history->operation_count; i++) { /* finds steps that `set_back_us` ignores */
+    /* `set_back_us` ignores small backward steps. Look for them in the clients' lines. */
+    for (size_t i = 0; i < history->operation_count; i++) {
         const struct operation *operation = &history->operations[i];
         if (operation->complete != HISTORY_NONE &&
             history_time(history, operation->complete) < history_time(history, operation->invoke)) {
@@ -488,8 +490,8 @@ static void drop_late_retries(const struct history *history, uint32_t *retries)
     }
 }
 
-/* Call it for commands in the order of their delivery. If a later send of the same sender was delivered before this
- * command, a retry becomes the command's send. `latest` has each sender's last send so far. Returns true on a change. */
+/* Makes a retry the command's send, if a later send of the same sender was delivered before this command. Returns true
+ * if it does. Call it for commands in the order of their delivery. `latest` has each sender's last send so far. */
 static bool move_to_retry(struct history *history, uint32_t command, uint32_t *latest,
                           const uint32_t *retries)
 {

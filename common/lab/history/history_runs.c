@@ -174,7 +174,7 @@ static bool may_hold_several(const struct history *history)
     return again;
 }
 
-/* This line belongs to `run`. So that run and all earlier ones begin at this line at the latest. */
+/* Records that this line belongs to `run`. Neither that run nor an earlier one can begin after the line. */
 static void note_line(struct history_runs *runs, size_t run, struct line_place place)
 {
     for (size_t i = 0; i <= run; i++) {

@@ -233,7 +233,7 @@ static bool continues_line(struct log_line_reader *reader, struct text line, siz
         !log_line_begins(line)) {
         return false;
     }
-    /* The text form also looks whole if it was broken between two fields, or inside its last field. */
+    /* A line in text form still parses if the terminal broke it between two fields, or inside its last field. */
     bool may_be_fields =
         memchr(next.bytes, '=', next.length) != NULL || text_to_int(next, 0, INT64_MAX, &digits);
     return !is_whole(reader, line) ||
@@ -323,7 +323,8 @@ static bool holds_values(struct conversion *log)
             return true;
         }
         if (line.length < 3 || line.bytes[1] != ' ' || line.bytes[2] == '"') {
-            break; /* only console.log() mixes objects on one line with objects on several */
+            /* Only console.log() mixes one-line and multi-line objects, and this line is not in its style. */
+            break;
         }
     }
     return false;

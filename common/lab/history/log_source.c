@@ -79,7 +79,7 @@ static int add_file(struct log_sources *sources, const char *path, bool optional
     if (code == 0 && sources->count > count && is_rotated(&sources->items[count])) {
         const char *before = PATH_OF("%s.1", path);
         descriptor = open(before, O_RDONLY | O_CLOEXEC);
-        /* If it is missing, the history reports that. */
+        /* If the older file is missing, the history reports the gap. */
         code = descriptor >= 0 ? add(sources, before, descriptor, optional, error) : 0;
     }
     return code;
@@ -354,7 +354,7 @@ static void explain_foreign(const struct file_scan *scan, const struct log_sourc
                         _(why));
 }
 
-/* `empty` means that the file must be a log, but has no record. */
+/* Reports the problems of one file. `empty` is true if the file must be a log, but has no record. */
 static void report_problems(const struct file_scan *scan, const struct log_source *source, bool empty)
 {
     struct history *history = scan->history;

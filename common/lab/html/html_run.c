@@ -219,7 +219,8 @@ enum column {
     COLUMN_A,
     COLUMN_B,
     COLUMN_C,
-    COLUMN_NEW_COMMANDS, /* this and the following have an entry for each command or text, not for each event */
+    /* From here on, a column has one entry for each command or text, not for each event. */
+    COLUMN_NEW_COMMANDS,
     COLUMN_UUIDS,
     COLUMN_LENGTHS,
     COLUMN_TEXTS,
@@ -636,7 +637,7 @@ static void add_states(const struct html_run *run, cJSON *out)
 static uint32_t find_divergence(const struct html_run *run)
 {
     const struct history *history = run->history;
-    /* By place. No place is higher than the number of commands plus the number of deliveries. */
+    /* The command at each place. The highest place is at most the number of commands plus the number of deliveries. */
     uint32_t *command_at = names_new_none(history->command_count + history->event_count + 1);
     uint32_t divergence = 0;
 

@@ -80,7 +80,8 @@ static bool is_named(const char *name, struct text wanted, bool *whole)
         }
     }
     *whole |= i == wanted.length && name[i] == '\0';
-    return i == wanted.length && i > 0 && strchr(" _-", name[i]) != NULL; /* strchr also finds the NUL */
+    /* The end of `name` counts as a separator, because strchr also finds the NUL. */
+    return i == wanted.length && i > 0 && strchr(" _-", name[i]) != NULL;
 }
 
 enum guarantee guarantee_find(struct text name)

@@ -270,7 +270,8 @@ static uint32_t find_link(const struct causality *causality, uint32_t cause, uin
     return link;
 }
 
-/* Appends the chain from `cause` to `effect`, one clause for each link. `links` ends it in case of a cycle. */
+/* Appends the chain from `cause` to `effect`, one clause for each link. `links` limits its length, in case the logs
+ * contain a cycle. */
 static void tell_chain(struct verdict *verdict, const struct causality *causality, uint32_t cause,
                        uint32_t effect, size_t links)
 {

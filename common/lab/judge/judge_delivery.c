@@ -244,7 +244,8 @@ static bool *find_lost(const struct history *history, uint32_t process)
     bool multicast = history_is_of(history, PART_MULTICAST);
     struct text part = history_text(history, history->processes[process].part);
 
-    if (!history->running || (!multicast && !text_is(part, "parte2"))) { /* later parts fetch what is lost */
+    /* Parts 3 and 4 recover lost commands, so no loss is final there. */
+    if (!history->running || (!multicast && !text_is(part, "parte2"))) {
         return lost;
     }
     for (size_t i = 0; i < history->event_count; i++) {

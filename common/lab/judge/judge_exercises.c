@@ -38,7 +38,7 @@ void judge_exclusion(struct judging *judging, struct verdict *verdict)
 {
     size_t count;
     struct visit *visits = list_visits(judging->history, &count);
-    const struct visit *last = visits; /* of the visits so far, the one that ends last */
+    const struct visit *last = visits; /* the visit with the latest end so far */
 
     memory_sort(visits, count, sizeof *visits);
     for (size_t i = 1; i < count; i++) {

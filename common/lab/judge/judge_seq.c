@@ -111,7 +111,7 @@ static bool check_delivery(struct verdict *verdict, const struct life *life, uin
 {
     const struct history *history = verdict->history;
     const struct event *event = &history->events[number];
-    bool cut = history->processes[life->process].cut; /* a gap may then be in the log only */
+    bool cut = history->processes[life->process].cut; /* In a cut log, a gap may only be a missing line. */
     bool from_start = history->events[life->events[0]].kind == EVENT_START || event->ordem_local == 1;
     int64_t lowest = history->numbered[0].seq;
     int64_t first = from_start ? lowest : event->seq;
@@ -141,7 +141,8 @@ static bool check_life(struct verdict *verdict, const struct life *life)
         } else if (event->seq != LOG_RECORD_NO_NUMBER) {
             whole &= check_delivery(verdict, life, last, number);
             last = number;
-        } else if (last == HISTORY_NONE && !verdict->history->trusted) { /* a seq of 0 is read as none */
+        } else if (last == HISTORY_NONE && !verdict->history->trusted) {
+            /* The line may have had seq 0, which the reader treats as no seq. */
             whole = false;
         } else if (verdict_break(verdict)) {
             verdict_tell(verdict, _("{1} delivered {2} without a number"), the_writer(number),

@@ -103,7 +103,8 @@ static struct zone *make_zones(const struct steps *steps)
     for (uint32_t value = 0; value < steps->values; value++) {
         zones[value] = (struct zone){.first_end = REGISTER_NEVER};
     }
-    zones[VALUE_INITIAL] = (struct zone){.is_written = true}; /* before everything */
+    /* The initial value counts as written before all operations. */
+    zones[VALUE_INITIAL] = (struct zone){.is_written = true};
     for (size_t i = 0; i < steps->count; i++) {
         const struct step *step = &steps->items[i];
         struct zone *zone = &zones[step->value];
@@ -128,7 +129,7 @@ static bool steps_fit_zones(const struct steps *steps)
     uint32_t forward_until = 0; /* the end of the last forward zone */
     bool fits = true;
 
-    /* In this order a zone follows any forward zone that contains it. */
+    /* Sort the zones by their earlier bound. A zone then comes after any forward zone that contains it. */
     for (uint32_t value = 0; value < steps->values; value++) {
         sorted[value] = (struct sort_entry){MIN(zones[value].first_end, zones[value].last_begin), value};
     }
@@ -207,7 +208,8 @@ static void steps_explain(const struct steps *steps, const struct step *read,
 /* Even with repeated values, a read is wrong without any search if no write of its value had begun, or if all such
  * writes had surely been overwritten. */
 
-/* Among the finished writes: the one that began last, and the one that began last of those with another value. */
+/* Two of the finished writes. `first` is the one that began last. `second` is the one that began last among those with
+ * a different value. */
 struct newest_writes {
     const struct step *first, *second;
 };

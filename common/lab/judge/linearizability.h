@@ -25,7 +25,7 @@
 struct register_operation {
     uint32_t invoked;   /* a time in any unit */
     uint32_t completed; /* a later time, which no other operation has; REGISTER_NEVER without an answer */
-    int64_t seq;        /* or REGISTER_NO_SEQ */
+    int64_t seq;        /* REGISTER_NO_SEQ if the operation has none */
     uint32_t value;     /* read or written; an unanswered write may take effect at any later time, or never */
     bool is_write;
 };

@@ -65,7 +65,7 @@ void board_lose_process(struct board *board, int card);
 /* The oldest item in that place with that name, or with any name for NULL. */
 struct board_item *board_find(const struct board *board, int card, enum item_place place, const char *name);
 
-/* True for the items that show a process's state: its values, its facts of Paxos, or else its deliveries. */
+/* True if the item is part of a process's state: a value, a fact of Paxos or, in a part without these, a delivery. */
 bool board_is_state(const struct board *board, const struct board_item *item);
 
 /* Adds one array for each place to a card's object. */

@@ -404,7 +404,7 @@ static bool start_process(struct stage *stage, int card)
         !wait_until_ready(stage, member)) {
         return false;
     }
-    /* A learner fetches what it has missed only while its clock runs. */
+    /* A hold stops the learner's clock. So fire its time-out, which makes it fetch the instances that it has missed. */
     return member->kind != MEMBER_LEARNER || stage->group.hold[0] == '\0' || time_out(stage, card);
 }
 
@@ -439,7 +439,8 @@ static bool is_fulfilled(const struct stage *stage, const struct cue *cue)
     return false;
 }
 
-/* On a slow machine a message may appear after `let all` has ended, so this function repeats that line while it waits. */
+/* Waits until an `expect` line is fulfilled. It also repeats the preceding `let all`, because on a slow machine a
+ * message may appear only after that line has ended. */
 static bool expect(struct stage *stage, const struct cue *cue)
 {
     while (!stage->improvised && !is_fulfilled(stage, cue)) {
@@ -715,7 +716,8 @@ static int start_group(struct stage *stage, struct error *error)
     } else if (code == 0) {
         run_warn_of_old_program(&stage->options);
     }
-    if (scene->plan->users == USERS_HTTP) { /* during a hold, a call that times out is not repeated */
+    /* Lengthen the time-out: during a hold, Paxos does not repeat a call that has timed out. */
+    if (scene->plan->users == USERS_HTTP) {
         environment_add(&group->environment, "TIMEOUT_MS=2000");
     }
     group->is_steered = true;

@@ -19,7 +19,7 @@
 #include "common/lab/run/run.h"
 
 enum cell_outcome {
-    CELL_UNKNOWN, /* see `why` */
+    CELL_UNKNOWN, /* the cell's `why` has the reason */
     CELL_HOLDS,
     CELL_VIOLATED,
     CELL_NOT_APPLICABLE

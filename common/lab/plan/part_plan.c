@@ -149,7 +149,7 @@ int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBE
         struct schedule_event *event = &schedule->events[i];
         resolve_aliases(plan, brokers, event->target);
         if (plan->has_broker && brokers == 0 && part_plan_broker(event->target) > 0) {
-            /* Other programs may use the broker in AMQP_URL. */
+            /* The lab must not kill or pause the broker in AMQP_URL, because other programs may use it. */
             return error_set(error, ERROR_CONFIG, "--%s: this works only on a private broker; unset AMQP_URL",
                              schedule_action_name(event->action));
         }

@@ -102,16 +102,17 @@ int schedule_add_asked(struct schedule *schedule, enum schedule_action action, c
     uint32_t end_ms;
 
     if (read_time(rest, 0, &event.at_ms)) {
-        event.open = action != SCHEDULE_KILL; /* --for gives the end */
+        event.open = action != SCHEDULE_KILL; /* A pause or a partition gets its end from --for. */
         return add(schedule, &event, error);
     }
     if (action == SCHEDULE_KILL) {
         return error_set(error, ERROR_CONFIG,
                          "--kill is \"%.60s\": a member and a time are expected, as in node2@5s", text);
     }
+    /* A start without a unit has the unit of the end, as in "200-500ms". */
     struct text start = text_take(&rest, '-');
     if (rest.length == 0 || !read_time(rest, 0, &end_ms) ||
-        !read_time(start, strstr(rest.bytes, "ms") != NULL ? 1 : 1000, &event.at_ms) || /* "200-500ms" */
+        !read_time(start, strstr(rest.bytes, "ms") != NULL ? 1 : 1000, &event.at_ms) ||
         event.at_ms >= end_ms) {
         return error_set(error, ERROR_CONFIG,
                          "--%s is \"%.60s\": a member and two times are expected, as in node2@2s-4s",

@@ -188,7 +188,8 @@ void clients_end_slot(struct client_slot *slot, const struct client_outcome *out
     slot->busy = false;
     clients->done++;
     clients->sets_done += slot->invocation.command.is_set && outcome->status == CLIENT_OK;
-    /* Only requests that began after the last scheduled event count as timeouts. Overlapping ones count once. */
+    /* Count a timeout only if the request began after the last scheduled event. Requests that overlap count as one
+     * timeout. */
     if (!timed_out) {
         client->timeouts = 0;
     } else if (clients->settled_ns != 0 && started_ns >= clients->settled_ns &&
@@ -201,7 +202,7 @@ void clients_end_slot(struct client_slot *slot, const struct client_outcome *out
 
 /* ---- typing: Parte 1 ---- */
 
-/* At full speed all clients type this many lines in every turn. So they race, and none is done before the next starts. */
+/* At full speed, each client types this many lines in one turn. So the clients' commands interleave. */
 #define FULL_SPEED_BURST 50
 
 static void type_due(struct lab_client *client)

@@ -184,7 +184,7 @@ static struct environment environment_of(const struct member *member)
     if (settings->inner_port != NULL) {
         environment_add(&own, "%s=%u", settings->inner_port, inner_port_of(member));
     }
-    if (settings->clock_drift != NULL) { /* 0, 150, -150, 0, … */
+    if (settings->clock_drift != NULL) { /* The servers get the offsets 0, 150, -150, 0, … ms. */
         environment_add(&own, "%s=%d", settings->clock_drift,
                         ((int)(member->number % 3) - 1) * CLOCK_DRIFT_MS);
     }
@@ -404,8 +404,8 @@ static void read_line(struct member *member, struct text line)
         member->seq = number_of(line, "\"installed_seq\":");
     } else if (text_skip(&event, "send\"")) {
         member->sends++;
-    } else if (text_skip(&event, "elect\",\"state\":\"leads\"") || /* the chat */
-               text_skip(&event, "elect\",\"epoch\":")) {          /* Paxos */
+    } else if (text_skip(&event, "elect\",\"state\":\"leads\"") || /* as the chat logs it */
+               text_skip(&event, "elect\",\"epoch\":")) {          /* as Paxos logs it */
         member->leads_in = number_of(line, "\"epoch\":");
     } else if (text_skip(&event, "step_down\"")) {
         member->leads_in = 0;
@@ -661,7 +661,8 @@ int group_act(struct group *group, enum schedule_action action, const char *targ
         [SCHEDULE_KILL] = SIGKILL, [SCHEDULE_PAUSE] = SIGSTOP, [SCHEDULE_RESUME] = SIGCONT};
     struct member *member = group_find(group, target);
 
-    if (log_action(group, action, target, error) != 0) { /* first, so that its effects have later times */
+    /* Log the action first, so that its line is older than those of its effects. */
+    if (log_action(group, action, target, error) != 0) {
         return ERROR_FILE;
     }
     if (action == SCHEDULE_PARTITION || action == SCHEDULE_HEAL) {
@@ -734,8 +735,8 @@ static void remove_queues(const struct group *group)
     for (struct text urls = text_of(group->host->url); urls.length > 0; text_take(&urls, ',')) {
         removal.untried++;
     }
-    if (amqp_options_read(&options, group->host->url, &error) ==
-        0) { /* else no member could connect either */
+    /* With invalid settings no member has connected, so there is nothing to remove. */
+    if (amqp_options_read(&options, group->host->url, &error) == 0) {
         (void)amqp_link_open(&removal.link, &group->host->loop, &silent, "cleaner", &options, removal.steps,
                              removal.count, &error);
     }

@@ -15,7 +15,8 @@ struct run_host {
     uv_signal_t signals[3];
     uv_timer_t turn;
     uint64_t turned_ms; /* the loop's time after the latest turn */
-    uint64_t time_ms; /* stands still while the lab does, so that a suspended machine makes no member late */
+    /* Does not advance while the lab is paused. A suspended machine therefore causes no time-outs. */
+    uint64_t time_ms;
     const char *directory; /* for the files of a private broker */
     struct keeper_lease lease;
     struct rabbitmq broker;

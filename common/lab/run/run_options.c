@@ -264,7 +264,8 @@ int run_choose_directory(struct run_options *options, const char *name, struct e
 int run_add_logs(const struct run_options *options, struct log_sources *sources, struct error *error)
 {
     const struct part_plan *plan = part_plan_find(options->part);
-    const char *actions = PATH_OF("%s/lab.jsonl", options->directory); /* absent without failures */
+    /* The lab writes this log only in a run with failures. */
+    const char *actions = PATH_OF("%s/lab.jsonl", options->directory);
     struct part_member member;
     int code = 0;
 

@@ -45,7 +45,7 @@ void clients_begin(void)
 
 /* ---- grpc_server.h ---- */
 
-/* The judge needs the clients' log only to decide which commands a crash may lose. */
+/* True if the clients log their requests. The judge needs that log only in runs with crashes. */
 static bool clients_log(void)
 {
     return sim.trial->run.faults == TRY_CRASHES;
@@ -179,7 +179,7 @@ void clients_answer(unsigned node)
     *client = (struct exercise_client){.inside = sim.task == SIM_EXCLUSION, .leader = node};
 }
 
-/* True if this node's leader is up, and itself follows `followed`. */
+/* True if the leader that `node` follows is up, and that leader follows `followed`. */
 static bool leader_follows(unsigned node, unsigned followed)
 {
     unsigned leader = clients.at[node].leader;

@@ -37,7 +37,7 @@ static struct message *new_command(enum command_type type, const char *key, unsi
                                          .seq = MESSAGE_NO_SEQ});
 }
 
-/* Logs a message as one between rules, even if it is a copy of a request. The judge would count that as a further request. */
+/* Logs every message as COMMAND_RULE. Otherwise the judge would count a forwarded request as a new one. */
 static void log_message(void (*event)(struct log *, const struct message *), const struct message *message)
 {
     event(&node.log, &(struct message){.command_type = COMMAND_RULE,

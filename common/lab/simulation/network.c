@@ -19,7 +19,7 @@
 
 #define QUEUES_MAX   24
 #define WINDOW       32 /* the next receipt is one of this many messages at the head of a queue */
-#define OVERTAKE_MAX 4  /* where a sender's messages may be reordered, this many of them can come next */
+#define OVERTAKE_MAX 4  /* With reordering, any of a sender's first OVERTAKE_MAX messages can arrive next. */
 #define ASK          "{\"type\":\"ask\"" /* starts a request of common/net/replica/recovery.h */
 
 struct packet {

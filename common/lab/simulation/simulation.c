@@ -148,7 +148,8 @@ static const struct try_step *choose_recorded(const struct try_run *run)
     return NULL;
 }
 
-/* The path forks at the steps of clients and at receipts, except at the third node. Other steps are taken at once. */
+/* Chooses the next step of the exhaustive search. The search branches only at client steps and at receipts of the first
+ * two nodes. It takes all other steps at once. */
 static const struct try_step *choose_on_path(struct try_path *path)
 {
     for (const struct try_step *offer = offers.steps; offer < offers.steps + offers.count; offer++) {
@@ -351,7 +352,8 @@ static void begin(struct try_trial *trial)
     sim.no_recovery = faults < (sim.task == SIM_PARTE4 ? TRY_GAP : TRY_CRASHES);
 }
 
-/* Some runs end their chaos, and so lose the second leader, while the follower still waits for the state of a new epoch. */
+/* True if the chaos ends now. One in four runs with two leaders ends it while the follower waits for the state of a new
+ * epoch, so the second leader disappears during that wait. */
 static bool ends_early(const struct try_run *run)
 {
     const struct sim_process *follower = &sim.processes[SIM_NODES - 1];
@@ -447,7 +449,7 @@ static const char *check_leaders(void)
         kill_process(&sim.processes[0]);
         kill_process(&sim.processes[1]);
         sim.processes[0].absent = sim.processes[1].absent = true;
-        /* The follower connects first. Otherwise the leader may have to be started twice. */
+        /* Let the follower connect before the leader starts. Otherwise the leader may need a second start. */
         settle(true);
         sim.processes[0].absent = false;
     }

@@ -331,11 +331,11 @@ static void count_run(struct run_summary summary)
 
 /* ---- the random runs ---- */
 
-/* Simulates the random run with this index. Later runs have more commands and worse faults. A search with fewer than RUNS
- * runs takes a sample of the usual ones. */
+/* Simulates the random run with this index. Later runs have more commands and worse faults. A search with fewer than
+ * RUNS runs takes a sample of these RUNS runs. */
 static struct run_summary summarize_random(uint64_t index)
 {
-    /* A task without the faults of a stage uses milder ones. The runs add up to RUNS. */
+    /* If a task does not support the faults of a stage, it uses milder ones. The numbers of runs add up to RUNS. */
     static const struct stage {
         unsigned commands;
         enum try_faults faults;

@@ -192,7 +192,7 @@ static void start_call(struct http_client_connection *connection, struct http_ca
 
 static void fail_waiting(struct http_client *client, const char *why)
 {
-    size_t count = client->waiting_count; /* excludes calls that the callbacks add */
+    size_t count = client->waiting_count; /* A callback may add calls. Only the current ones fail. */
     struct http_call *call;
     struct error error;
 

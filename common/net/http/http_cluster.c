@@ -91,7 +91,7 @@ static void give_up(struct cluster_ask *ask)
                                         .error = &error});
 }
 
-/* An attempt that starts too late for an answer would only turn "not done" into "possibly done". */
+/* The latest time for an attempt. A later one could not be answered in time, and would make the outcome unknown. */
 static uint64_t last_try_ms(const struct cluster_ask *ask)
 {
     return ask->deadline_ms - MIN(ask->timeout_ms / 5, LAST_MS);

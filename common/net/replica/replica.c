@@ -71,7 +71,8 @@ static void request_take_over(struct request *request, struct grpc_call *call, b
     }
     request->call = call;
     request->read_by_ms = wait ? 0 : request->read_by_ms;
-    request->wait |= wait; /* once the confirm has arrived, only the delivery can answer */
+    /* Keep an earlier `wait`: if the confirm has arrived already, only the delivery can still answer the call. */
+    request->wait |= wait;
     request->answer_by_ms = clock_monotonic_ms() + REQUESTS_ANSWER_MS;
     DL_DELETE(request->replica->requests, request);
     DL_APPEND(request->replica->requests, request);
@@ -260,8 +261,8 @@ bool replica_handle_retry(struct replica *replica, struct grpc_call *call, const
     bool applied = recent_find(&replica->applied, message->message_uuid, &reply.seq);
     bool is_read = message->command_type != COMMAND_SET;
 
-    /* Without `wait` the reply needs the broker's confirm, even if the command is applied. A read that was
-     * answered at once is answered at once again. */
+    /* The retry takes over the pending request, with two exceptions that get their answer at once: a waiting call whose
+     * command is applied, and a read that was answered before. */
     if (request != NULL && !(wait ? applied : is_read && request->call == NULL)) {
         request_take_over(request, call, wait);
         return true;

@@ -51,8 +51,8 @@ struct zmq_socket {
     struct zmq_hub *hub;
     struct zmq_options options;
     void *raw; /* libzmq's socket; NULL once it is closed */
-    uint64_t
-        overflows; /* ZMQ_PUB, ZMQ_XPUB: how often a subscriber's queue was full; the owner may reset it */
+    /* ZMQ_PUB, ZMQ_XPUB: how often a subscriber's queue was full. The owner may reset it. */
+    uint64_t overflows;
     bool closing;
 
     /* Each callback may be NULL. */
