@@ -1,6 +1,6 @@
 /* When is a write done?
  *
- * Rule: when every live store has first prepared it, and then committed it (Gray 1978; Bernstein,
+ * Rule: when every live store has committed it, after all of them have prepared it (Gray 1978; Bernstein,
  * Hadzilacos and Goodman 1987, chapter 8, write-all-available). A store that does not answer in time is left out, and takes
  * part again when it has copied the writes that it missed.
  *
