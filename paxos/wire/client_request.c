@@ -112,23 +112,25 @@ bool client_answer_write(struct buffer *out, const struct cluster_answer *answer
                          struct json_object *object)
 {
     const struct error *error = answer->error;
-    bool understood = error == NULL && json_object_read(object, answer->body, NULL) == 0;
+    struct error invalid;
 
+    if (error == NULL && json_object_read(object, answer->body, NULL) != 0) {
+        error_set(&invalid, ERROR_NOT_JSON, "the proposer's answer is not understood");
+        error = &invalid;
+    }
     buffer_add_char(out, '{');
-    if (understood) {
+    if (error == NULL) {
         write_members(out, object, form == ANSWER_BRIEF);
-    } else if (error != NULL) {
+    } else {
         json_add_string(out, "\"error\":", text_of(form == ANSWER_TRANSLATED ? error->words : error->text));
         buffer_add_char(out, ',');
-    } else {
-        buffer_add_string(out, "\"error\":\"the proposer's answer is not understood\",");
     }
     if (answer->proposer != NULL) {
         json_add_string(out, "\"proposer\":", text_of(answer->proposer));
         buffer_add_char(out, ',');
     }
     buffer_add_format(out, "\"tries\":%u,\"latencyUs\":%" PRIu64 "}", answer->tries, answer->latency_us);
-    return understood && answer->status >= 200 && answer->status < 300;
+    return error == NULL && answer->status >= 200 && answer->status < 300;
 }
 
 /* ---- the history ---- */
