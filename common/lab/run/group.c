@@ -5,7 +5,6 @@
 #include "common/directory.h"
 #include "common/document.h"
 #include "common/file.h"
-#include "common/lab/try/try_build.h"
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/net/amqp/amqp_link.h"
@@ -278,11 +277,11 @@ int group_make(const char *target, struct error *error)
 {
     char sources[PATH_MAX];
 
-    if (!try_find_sources(sources, sizeof sources)) {
+    if (!run_find_sources(sources, sizeof sources)) {
         return error_set(error, ERROR_FILE,
                          "a rule of your own needs Ordem's sources: run lab in their folder");
     }
-    return try_make(sources, target) ? 0 : error_set(error, ERROR_PROCESS, "the rule does not compile");
+    return run_make(sources, target) ? 0 : error_set(error, ERROR_PROCESS, "the rule does not compile");
 }
 
 _Static_assert(RUN_BROKERS_MAX <= BROKER_NODES_MAX, "a private broker has room for the nodes of --brokers");

@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -391,4 +392,34 @@ void run_warn_of_old_program(const struct run_options *options)
     }
     globfree(&found);
     buffer_free(&list);
+}
+
+/* ---- Ordem's sources ---- */
+
+/* Shortens `folder` to the top of the sources. */
+static bool go_up_to_sources(char *folder)
+{
+    while (access(PATH_OF("%s/common/lab/try/try.h", folder), R_OK) != 0) {
+        char *slash = strrchr(folder, '/');
+        if (slash == NULL) {
+            return false;
+        }
+        *slash = '\0';
+    }
+    return true;
+}
+
+bool run_find_sources(char *sources, size_t size)
+{
+    return (run_program_folder(sources, size, NULL) == 0 && go_up_to_sources(sources)) ||
+           (getcwd(sources, size) != NULL && go_up_to_sources(sources));
+}
+
+bool run_make(const char *sources, const char *target)
+{
+    setenv("TRY_TOP", sources, 1);
+    setenv("TRY_TARGET", target, 1);
+    /* A make that started the lab does not share its job server. */
+    return system("unset MAKEFLAGS; ${TRY_MAKE:-make} -s --no-print-directory V=1 -C \"$TRY_TOP\" "
+                  "\"$TRY_TARGET\" >&2") == 0;
 }

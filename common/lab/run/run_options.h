@@ -71,4 +71,10 @@ int run_find_program(const struct part_plan *plan, char *out, size_t size, struc
 /* Warns on standard error if a source file is newer than the program that ran. */
 void run_warn_of_old_program(const struct run_options *options);
 
+/* Finds the top of the sources, above this program or above the working directory. */
+bool run_find_sources(char *sources, size_t size);
+
+/* Runs make for one target. */
+bool run_make(const char *sources, const char *target);
+
 #endif

@@ -18,25 +18,6 @@ static bool has_file(const char *folder, const char *name)
     return access(PATH_OF("%s/%s", folder, name), R_OK) == 0;
 }
 
-/* Shortens `folder` to the top of the sources. */
-static bool go_up_to_sources(char *folder)
-{
-    while (!has_file(folder, "common/lab/try/try.h")) {
-        char *slash = strrchr(folder, '/');
-        if (slash == NULL) {
-            return false;
-        }
-        *slash = '\0';
-    }
-    return true;
-}
-
-bool try_find_sources(char *sources, size_t size)
-{
-    return (run_program_folder(sources, size, NULL) == 0 && go_up_to_sources(sources)) ||
-           (getcwd(sources, size) != NULL && go_up_to_sources(sources));
-}
-
 static bool find_installed(char top[PATH_MAX])
 {
     return run_program_folder(top, PATH_MAX, NULL) == 0 &&
@@ -61,7 +42,7 @@ int task_find(struct task *task, const char *name, struct error *error)
     const struct cluster_task *cluster = cluster_task_find(name);
 
     *task = (struct task){.name = name, .cluster = cluster};
-    task->is_installed = !try_find_sources(task->top, sizeof task->top);
+    task->is_installed = !run_find_sources(task->top, sizeof task->top);
     if (task->is_installed && !find_installed(task->top)) {
         return error_set(error, ERROR_CONFIG,
                          "Ordem's files were not found: run this in its sources, or after make install");
@@ -121,18 +102,9 @@ void task_read_skeleton(const struct task *task, struct buffer *out)
 
 /* ---- building; paths reach the shell in variables, so they need no quoting ---- */
 
-bool try_make(const char *sources, const char *target)
-{
-    setenv("TRY_TOP", sources, 1);
-    setenv("TRY_TARGET", target, 1);
-    /* A make that started the lab does not share its job server. */
-    return system("unset MAKEFLAGS; ${TRY_MAKE:-make} -s --no-print-directory V=1 -C \"$TRY_TOP\" "
-                  "\"$TRY_TARGET\" >&2") == 0;
-}
-
 int task_make(const struct task *task, struct error *error)
 {
-    bool made = task->is_installed || try_make(task->top, PATH_OF("build/%s", task->library));
+    bool made = task->is_installed || run_make(task->top, PATH_OF("build/%s", task->library));
 
     return made ? 0 : error_set(error, ERROR_PROCESS, "the simulation could not be built");
 }

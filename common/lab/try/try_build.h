@@ -6,12 +6,6 @@
 #include "common/file.h"
 #include "common/lab/try/try_cluster.h"
 
-/* Finds the top of the sources, above this program or above the working directory. */
-bool try_find_sources(char *sources, size_t size);
-
-/* Runs make for one target. */
-bool try_make(const char *sources, const char *target);
-
 /* A part or an exercise. */
 struct task {
     const char *name;

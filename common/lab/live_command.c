@@ -1,10 +1,10 @@
 /* `lab live`: a class controls real processes from a web page.
  *
- *     scene.c   parses a scene
- *     stage.c   plays it: starts processes, holds and releases messages, asks questions, calls the judge
- *     users.c   the clients that send its commands
- *     board.c   turns the processes' logs into cards
- *     page/     draws the state
+ *     live/scene.c   parses a scene
+ *     live/stage.c   plays it: starts processes, holds and releases messages, asks questions, calls the judge
+ *     live/users.c   the clients that send its commands
+ *     live/board.c   turns the processes' logs into cards
+ *     live/page/     draws the state
  *
  * This file has the command and the web server. The server answers these requests; the last two need the teacher's
  * key as ?key=KEY.
@@ -19,7 +19,6 @@
 #include "common/file.h"
 #include "common/lab/live/stage.h"
 #include "common/lab/options.h"
-#include "common/lab/try/try_build.h"
 #include "common/memory.h"
 #include "common/net/http/http_server.h"
 #include "common/words.h"
@@ -133,7 +132,7 @@ static bool add_standard_scenes(struct live *live)
     struct dirent **entries = NULL;
     struct error error;
     bool is_installed =
-        !try_find_sources(top, sizeof top) && run_program_folder(top, sizeof top, &error) == 0;
+        !run_find_sources(top, sizeof top) && run_program_folder(top, sizeof top, &error) == 0;
     const char *folder = PATH_OF("%s%s/docs/scenes/", top, is_installed ? "/../share/doc/ordem" : "");
     int count = scandir(folder, &entries, is_scene_file, alphasort);
     bool valid = count > 0;
