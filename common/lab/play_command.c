@@ -487,7 +487,6 @@ static void finish(struct play *play)
     }
     free(play->lines);
     buffer_free(&play->login);
-    prompt_free(&play->prompt);
     free(play->seats);
 }
 

@@ -142,7 +142,6 @@ void command_prompt_close(struct command_prompt *commands)
 
 void command_prompt_free(struct command_prompt *commands)
 {
-    prompt_free(&commands->prompt);
     line_queue_free(&commands->lines);
 }
 

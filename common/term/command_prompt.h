@@ -43,8 +43,9 @@ void command_prompt_go_on(struct command_prompt *commands);
 /* True if a line is still unanswered. */
 bool command_prompt_waits(const struct command_prompt *commands);
 
-/* See prompt_close and prompt_free. */
+/* See prompt_close. */
 void command_prompt_close(struct command_prompt *commands);
+
 void command_prompt_free(struct command_prompt *commands);
 
 /* Parses the seconds of --timeout, from 0.001 to 86400. Returns false if they are invalid. */

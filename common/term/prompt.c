@@ -393,6 +393,12 @@ static void read_on(void)
     }
 }
 
+static void on_script_closed(uv_handle_t *handle)
+{
+    (void)handle;
+    buffer_free(&script.line);
+}
+
 /* ---- the prompt ---- */
 
 static enum prompt_source find_source(void)
@@ -497,15 +503,9 @@ void prompt_close(struct prompt *prompt)
     if (prompt->source == PROMPT_TERMINAL) {
         close_terminal();
     } else {
-        uv_close((uv_handle_t *)&script.turn, NULL);
+        uv_close((uv_handle_t *)&script.turn, on_script_closed);
     }
     if (prompt->source != PROMPT_FILE) {
         uv_close((uv_handle_t *)&readable, NULL);
     }
-}
-
-void prompt_free(struct prompt *prompt)
-{
-    (void)prompt;
-    buffer_free(&script.line);
 }

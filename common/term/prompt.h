@@ -49,7 +49,4 @@ void prompt_hold(struct prompt *prompt, bool held);
 /* Restores the terminal and stops all callbacks. */
 void prompt_close(struct prompt *prompt);
 
-/* Call after the loop has run the close callbacks. */
-void prompt_free(struct prompt *prompt);
-
 #endif

@@ -629,7 +629,6 @@ int client_main(void)
         prompt_answer(&client.prompt, "%s\n", _("chat: type help for the commands"));
     }
     process_run(process);
-    prompt_free(&client.prompt);
     session_free(&client.session);
     line_queue_free(&client.lines);
     change_unref(client.write);

@@ -370,7 +370,6 @@ int main(int argc, char **argv)
         return 1;
     }
     runtime_run(&probe.runtime);
-    prompt_free(&probe.prompt);
     log_close(&probe.log);
     free(probe.held);
     free(probe.body);

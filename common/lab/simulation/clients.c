@@ -164,10 +164,6 @@ void prompt_close(struct prompt *prompt)
 {
 }
 
-void prompt_free(struct prompt *prompt)
-{
-}
-
 /* ---- the exercises ---- */
 
 void clients_answer(unsigned node)
