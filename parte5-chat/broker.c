@@ -103,7 +103,7 @@ static void on_request(struct zmq_socket *socket, const struct text *frames, siz
         if (log_limit_admit(&broker->refusals, uv_now(&broker->process.runtime.loop))) {
             log_say(&broker->process.log, LOG_WARNING, "discard", "a question is refused: %s", error.text);
         }
-        refuse(broker, frames, count, "no server takes questions now", false);
+        refuse(broker, frames, count, CHAT_NO_SERVER, false);
     }
 }
 

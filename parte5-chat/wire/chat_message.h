@@ -28,6 +28,9 @@
 /* A takeover is in progress: retry a little later. */
 #define CHAT_NO_PRIMARY "no primary at this moment: try again"
 
+/* The broker has no server to forward a request to: retry a little later. */
+#define CHAT_NO_SERVER "no server takes questions now"
+
 /* The only answer of a server that is still loading. */
 #define CHAT_READS_FILES "this server reads its files"
 

@@ -28,7 +28,7 @@ static const char *const rejections[] = {
 static const char *const outages[] = {
     N_("too many wait already"),
     N_("no memory for that at this moment"),
-    N_("no server takes questions now"),
+    N_("no server takes questions now"),                       /* CHAT_NO_SERVER */
     N_("no primary at this moment: try again"),                /* CHAT_NO_PRIMARY */
     N_("no server answers: it may have taken effect, or not"), /* CHAT_NO_ANSWER */
     N_("nothing is written until these are back, which may have what was acknowledged last: %s"),

@@ -103,7 +103,7 @@ static void on_paxos_answer(struct http_call *call, const struct http_response *
 static bool is_temporary(struct text reason)
 {
     static const char *const reasons[] = {CHAT_NO_PRIMARY, CHAT_NO_ANSWER, CHAT_READS_FILES, CHAT_NO_MAJORITY,
-                                          "no server takes questions now"};
+                                          CHAT_NO_SERVER};
 
     for (size_t i = 0; i < COUNT_OF(reasons); i++) {
         if (text_is(reason, reasons[i])) {

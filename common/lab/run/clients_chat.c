@@ -167,11 +167,10 @@ static int open_listener(struct lab_client *client, struct error *error)
 
 /* ---- requests ---- */
 
-#define ATTEMPT_MS     500 /* a request without an answer is repeated after this time */
-#define TOO_EARLY_MS   100 /* a request is repeated this long after the answer "no primary" */
-#define GREETING_MS    30000
-#define PRIVATE_EACH   5 /* every fifth message is private */
-#define NO_SERVER_WORD "no server takes questions now"
+#define ATTEMPT_MS   500 /* a request without an answer is repeated after this time */
+#define TOO_EARLY_MS 100 /* a request is repeated this long after the answer "no primary" */
+#define GREETING_MS  30000
+#define PRIVATE_EACH 5 /* every fifth message is private */
 
 static uint64_t now_of(const struct chat_user *user)
 {
@@ -254,7 +253,7 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
         return;
     }
     struct text reason = refusal_reason(answer);
-    if (text_is(reason, CHAT_NO_PRIMARY) || text_is(reason, NO_SERVER_WORD)) {
+    if (text_is(reason, CHAT_NO_PRIMARY) || text_is(reason, CHAT_NO_SERVER)) {
         user->again_ms = now_of(user) + TOO_EARLY_MS;
     } else { /* an earlier attempt may still succeed */
         end(user, user->tries > 1 || refusal_is_possibly_done(answer) ? CLIENT_UNKNOWN : CLIENT_ERROR,
