@@ -6,9 +6,7 @@
 #include "common/lab/children/keeper.h"
 #include "common/lab/grade/grade.h"
 #include "common/lab/history/log_pattern.h"
-#include "common/lab/history/log_source.h"
 #include "common/lab/html/report_html.h"
-#include "common/lab/judge/judge.h"
 #include "common/lab/options.h"
 #include "common/lab/report/report.h"
 #include "common/lab/run/run.h"
@@ -36,46 +34,42 @@ static void warn_of_unjudged(const struct lab_options *options, const struct jud
     }
 }
 
-/* Prints the judgement and returns the exit status. JSON goes into the array `documents`, if that is not
- * NULL. */
-static int print_judgement(const struct lab_options *options, const struct report *report, cJSON *documents)
+/* Prints and deletes the document. Returns `status`, unless the output fails. */
+static int print_document(cJSON *document, int status)
+{
+    struct error error;
+
+    document_print(stdout, document);
+    if (fflush(stdout) != 0 || ferror(stdout)) {
+        error_set(&error, ERROR_FILE, "cannot write to standard output");
+        return lab_refuse(&error);
+    }
+    return status;
+}
+
+/* Judges the report's history, prints the judgement and returns the exit status. JSON goes into the array `documents`, if
+ * that is not NULL. */
+static int judge_history(const struct lab_options *options, struct report *report, cJSON *documents)
 {
     static const int statuses[] = {
         [OUTCOME_HOLDS] = 0, [OUTCOME_VIOLATED] = 1, [OUTCOME_UNKNOWN] = EXIT_CANNOT_TELL};
     struct error error;
 
+    judge(&report->history, &report->judgement);
     if (options->shiviz != NULL && report_shiviz(report, options->shiviz, &error) != 0) {
         return lab_refuse(&error);
     }
-    warn_of_unjudged(options, report->judgement);
+    warn_of_unjudged(options, &report->judgement);
+    int status = statuses[lab_options_has(options, "expect")
+                              ? judgement_expected_outcome(&report->judgement, options->expected)
+                              : judgement_outcome(&report->judgement)];
     if (!options->json) {
         report_text(report, stdout, options->colour);
     } else if (documents != NULL) {
         document_add(documents, NULL, report_document(report));
-    } else if (report_json(report, stdout) != 0) {
-        error_set(&error, ERROR_FILE, "cannot write to standard output");
-        return lab_refuse(&error);
+    } else {
+        status = print_document(report_document(report), status);
     }
-    return statuses[lab_options_has(options, "expect")
-                        ? judgement_expected_outcome(report->judgement, options->expected)
-                        : judgement_outcome(report->judgement)];
-}
-
-/* `page` is the path of the HTML report to write, or NULL. */
-static int judge_history(const struct lab_options *options, struct log_sources *sources,
-                         struct history *history, const char *page, cJSON *documents)
-{
-    struct judgement judgement;
-    struct error error;
-
-    judge(history, &judgement);
-    struct report report = {history, &judgement, sources};
-    int status = print_judgement(options, &report, documents);
-    if (page != NULL &&
-        report_html_write(page, report_html_name(options->run.directory), &report, &error) != 0) {
-        status = lab_refuse(&error);
-    }
-    judgement_free(&judgement);
     return status;
 }
 
@@ -90,7 +84,8 @@ static void print_heading(const struct history *history, size_t run, size_t coun
     printf(_("\n  Run %zu of %zu that these files hold, from %.19s on\n"), run + 1, count, time);
 }
 
-static int judge_runs(const struct lab_options *options, struct log_sources *sources,
+/* Each run in turn replaces the report's history. */
+static int judge_runs(const struct lab_options *options, struct report *report,
                       const struct history_runs *runs)
 {
     cJSON *documents = cJSON_CreateArray();
@@ -98,27 +93,28 @@ static int judge_runs(const struct lab_options *options, struct log_sources *sou
     int status = 0;
 
     for (size_t run = 0; run < runs->count; run++) {
-        struct history history = {0};
         struct error error;
-        int here = log_sources_read_run(sources, runs, run, &history, &error) == 0 ? 0 : lab_refuse(&error);
+        judgement_free(&report->judgement);
+        history_free(&report->history);
+        int here = log_sources_read_run(&report->sources, runs, run, &report->history, &error) == 0
+                       ? 0
+                       : lab_refuse(&error);
         if (here == 0) {
             if (!options->json) {
-                print_heading(&history, run, runs->count);
+                print_heading(&report->history, run, runs->count);
             }
-            here = judge_history(options, sources, &history, NULL, documents);
+            here = judge_history(options, report, documents);
         }
         if (here != status && (here == 1 || status == 0)) { /* 1 is worse than 2, which is worse than 0 */
             worst = run;
             status = here;
         }
-        history_free(&history);
     }
     if ((size_t)cJSON_GetArraySize(documents) < runs->count) { /* no --json, or a run could not be read */
         cJSON_Delete(documents);
         return status;
     }
-    document_print(stdout, report_document_of_runs(documents, worst));
-    return fflush(stdout) == 0 && !ferror(stdout) ? status : EXIT_CANNOT_TELL;
+    return print_document(report_document_of_runs(documents, worst), status);
 }
 
 static void draw_progress(unsigned done, unsigned total)
@@ -130,45 +126,47 @@ static void draw_progress(unsigned done, unsigned total)
     }
 }
 
-static int judge_sources(const struct lab_options *options, struct log_sources *sources, const char *page)
+/* `page` is the path of the HTML report to write, or NULL. */
+static int judge_sources(const struct lab_options *options, struct report *report, const char *page)
 {
-    struct history history = {.trusted = strcmp(options->command, "run") == 0};
     struct history_runs runs = {0};
     struct error error;
     int status;
 
-    if (log_sources_read(sources, &history, &error) != 0) {
-        history_free(&history);
+    if (log_sources_read(&report->sources, &report->history, &error) != 0) {
         return lab_refuse(&error);
     }
     judge_on_progress(draw_progress);
-    history_find_runs(&history, sources->count, &runs);
+    history_find_runs(&report->history, report->sources.count, &runs);
     if (runs.count == 1) {
-        status = judge_history(options, sources, &history, page, NULL);
+        status = judge_history(options, report, NULL);
+        if (page != NULL &&
+            report_html_write(page, report_html_name(options->run.directory), report, &error) != 0) {
+            status = lab_refuse(&error);
+        }
     } else if (options->shiviz != NULL) {
         error_set(&error, ERROR_CONFIG, "--shiviz draws one run, and these files hold %zu", runs.count);
         status = lab_refuse(&error);
     } else {
-        status = judge_runs(options, sources, &runs);
+        status = judge_runs(options, report, &runs);
     }
     history_runs_free(&runs);
-    history_free(&history);
     return status;
 }
 
 static int compare_command(const struct lab_options *options, struct error *error)
 {
-    struct log_sources sources = {0};
+    struct report report = {0};
     int code = 0;
 
     if (options->lines != NULL) {
-        code = log_patterns_read(&sources.patterns, options->lines, error);
+        code = log_patterns_read(&report.sources.patterns, options->lines, error);
     }
     for (int i = 0; code == 0 && i < options->file_count; i++) {
-        code = log_sources_add(&sources, options->files[i], error);
+        code = log_sources_add(&report.sources, options->files[i], error);
     }
-    int status = code != 0 ? error->code : judge_sources(options, &sources, NULL);
-    log_sources_free(&sources);
+    int status = code != 0 ? error->code : judge_sources(options, &report, NULL);
+    report_free(&report);
     return status;
 }
 
@@ -176,7 +174,7 @@ static int compare_command(const struct lab_options *options, struct error *erro
 
 static int run_command(const struct lab_options *options, struct error *error)
 {
-    struct log_sources sources = {0};
+    struct report report = {.history.trusted = true};
     const char *page = PATH_OF("%s/report.html", options->run.directory);
     int code = run_part(&options->run, error);
 
@@ -184,10 +182,10 @@ static int run_command(const struct lab_options *options, struct error *error)
         return EXIT_INTERRUPTED;
     }
     if (code == 0) {
-        code = run_add_logs(&options->run, &sources, error);
+        code = run_add_logs(&options->run, &report.sources, error);
     }
-    int status = code != 0 ? error->code : judge_sources(options, &sources, page);
-    log_sources_free(&sources);
+    int status = code != 0 ? error->code : judge_sources(options, &report, page);
+    report_free(&report);
     if (!options->json && code == 0) {
         printf(_("  The logs: %s\n  The report: %s\n"), options->run.directory, page);
     }

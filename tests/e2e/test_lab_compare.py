@@ -184,6 +184,9 @@ def test_runs_in_one_file_are_judged_one_by_one():
         assert [one["deliveries"] for one in judgement["runs"]] == [90, 90]
         out = lab("compare", *logs)[1]
         assert "Run 1 of 2" in out and "Run 2 of 2" in out
+        with open("/dev/full", "wb") as full:
+            done = subprocess.run([program("lab"), "compare", "--json", *logs], stdout=full, stderr=subprocess.PIPE)
+        assert done.returncode == 2 and b"cannot write to standard output" in done.stderr, done
 
 
 def test_containers_one_behind_the_other_hold_no_empty_run():

@@ -9,22 +9,23 @@
 #include <string.h>
 
 /* Writes all reports. They quote lines of a file, which is empty here. */
-static void tell(const struct history *history, const struct judgement *judgement)
+static void tell(struct report *report)
 {
     static FILE *nowhere;
     static struct log_source nothing;
-    struct log_sources sources = {&nothing, 1, 1};
-    struct report report = {history, judgement, &sources};
     struct error error;
 
     if (nowhere == NULL) {
         nowhere = fopen("/dev/null", "we");
         nothing = (struct log_source){"a file", open("/dev/null", O_RDONLY | O_CLOEXEC)};
     }
-    report_text(&report, nowhere, true);
-    if (report_json(&report, nowhere) != 0 || report_shiviz(&report, "/dev/null", &error) != 0) {
+    report->sources = (struct log_sources){&nothing, 1, 1};
+    report_text(report, nowhere, true);
+    document_print(nowhere, report_document(report));
+    if (report_shiviz(report, "/dev/null", &error) != 0) {
         abort();
     }
+    report->sources = (struct log_sources){0};
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -32,8 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct log_line_reader reader = {0};
-    struct history history = {0};
-    struct judgement judgement;
+    struct report report = {0};
     struct line_place place = {0};
     const char *line = (const char *)data;
     const char *end = line + size;
@@ -44,22 +44,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct log_record record;
         place.number++;
         if (log_line_read(&reader, text, &record) == LOG_LINE_RECORD) {
-            history_add(&history, &record, place);
+            history_add(&report.history, &record, place);
         }
         line = text.bytes + text.length + 1;
     }
     log_line_reader_free(&reader);
-    history_complete(&history);
-    judge(&history, &judgement);
-    for (enum guarantee g = judgement.first; g < judgement.end; g++) {
-        const struct verdict *verdict = &judgement.verdicts[g];
+    history_complete(&report.history);
+    judge(&report.history, &report.judgement);
+    for (enum guarantee g = report.judgement.first; g < report.judgement.end; g++) {
+        const struct verdict *verdict = &report.judgement.verdicts[g];
         if ((verdict->outcome == OUTCOME_VIOLATED) != (verdict->count > 0) ||
             (verdict->outcome == OUTCOME_VIOLATED && verdict->evidence_count == 0)) {
             abort();
         }
     }
-    tell(&history, &judgement);
-    judgement_free(&judgement);
-    history_free(&history);
+    tell(&report);
+    report_free(&report);
     return 0;
 }

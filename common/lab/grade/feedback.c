@@ -75,25 +75,18 @@ static void summarize(struct feedback *feedback, const struct grading *grading, 
 /* Describes the run whose logs are in `logs`, and draws it into `page`. */
 static char *explain_logs(const char *logs, enum guarantee guarantee, const char *page)
 {
-    struct log_sources sources = {0};
-    struct history history = {0};
-    struct judgement judgement;
+    struct report report = {.history.trusted = true};
     struct error error;
     char *story = NULL;
     size_t size;
 
-    if (log_sources_add(&sources, logs, &error) == 0 && log_sources_read(&sources, &history, &error) == 0) {
-        history.trusted = true;
-        judge(&history, &judgement);
-        struct report report = {&history, &judgement, &sources};
+    if (log_sources_add(&report.sources, logs, &error) == 0 && report_judge(&report, &error) == 0) {
         FILE *out = open_memstream(&story, &size);
         report_counterexample(&report, guarantee, out, false);
         fclose(out);
         report_html_write(page, guarantee_title(guarantee), &report, &error);
-        judgement_free(&judgement);
     }
-    history_free(&history);
-    log_sources_free(&sources);
+    report_free(&report);
     return story;
 }
 

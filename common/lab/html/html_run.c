@@ -180,7 +180,7 @@ static void prepare_run(struct html_run *run)
 /* Returns the log line of an event; valid until the next call. */
 static struct text read_line(struct html_run *run, uint32_t event)
 {
-    log_sources_line(run->report->sources, run->history->events[event].place, &run->line);
+    log_sources_line(&run->report->sources, run->history->events[event].place, &run->line);
     return text_cut(buffer_text(&run->line), TEXT_SHOWN);
 }
 
@@ -471,7 +471,7 @@ static void add_processes(const struct html_run *run, cJSON *out)
 
 static void add_verdict(struct html_run *run, enum guarantee guarantee, cJSON *out)
 {
-    const struct verdict *verdict = &run->report->judgement->verdicts[guarantee];
+    const struct verdict *verdict = &run->report->judgement.verdicts[guarantee];
 
     document_add_text(out, "name", text_of(guarantee_name(guarantee)));
     document_add_text(out, "title", text_of(guarantee_title(guarantee)));
@@ -604,7 +604,7 @@ static void add_keys(const struct html_run *run, const char *name, const struct 
         struct text key = text_cut(history_text(history, keys[i].key), TEXT_SHOWN);
         cJSON *row = document_add(list, NULL, cJSON_CreateArray());
         document_add_text(row, NULL, key);
-        for (size_t r = 0; r < run->report->judgement->replica_count; r++) {
+        for (size_t r = 0; r < run->report->judgement.replica_count; r++) {
             uint32_t event = keys[i].last_set[r];
             if (event == HISTORY_NONE) {
                 document_add(row, NULL, cJSON_CreateNull());
@@ -620,7 +620,7 @@ static void add_keys(const struct html_run *run, const char *name, const struct 
 
 static void add_states(const struct html_run *run, cJSON *out)
 {
-    const struct judgement *judgement = run->report->judgement;
+    const struct judgement *judgement = &run->report->judgement;
 
     cJSON *list = cJSON_AddArrayToObject(out, "replicas");
     for (size_t r = 0; r < judgement->replica_count; r++) {
@@ -766,8 +766,8 @@ static void add_names(const struct html_run *run, cJSON *out)
         document_add_text(kinds, NULL,
                           text_of(renamed[kind] != NULL ? renamed[kind] : event_kind_name(kind)));
     }
-    for (uint32_t i = 0; i < run->report->sources->count; i++) {
-        document_add_text(files, NULL, text_of(log_sources_name(run->report->sources, i)));
+    for (uint32_t i = 0; i < run->report->sources.count; i++) {
+        document_add_text(files, NULL, text_of(log_sources_name(&run->report->sources, i)));
     }
 }
 
@@ -775,7 +775,7 @@ static cJSON *summarize(struct html_run *run, const char *name)
 {
     cJSON *out = cJSON_CreateObject();
     const struct history *history = run->history;
-    const struct judgement *judgement = run->report->judgement;
+    const struct judgement *judgement = &run->report->judgement;
     char shown[256];
 
     snprintf(shown, sizeof shown, "%s", name);
@@ -838,7 +838,7 @@ void html_put_document(FILE *out, const char *id, cJSON *document)
 
 void html_put_run(FILE *out, size_t number, const char *name, const struct report *report)
 {
-    struct html_run run = {.report = report, .history = report->history};
+    struct html_run run = {.report = report, .history = &report->history};
     char id[64];
 
     prepare_run(&run);

@@ -211,25 +211,19 @@ static int close_file(struct report_html *html, int code, struct error *error)
 
 static int add_logs(struct report_html *html, const char *argument, struct error *error)
 {
-    struct log_sources sources = {0};
-    struct history history = {0};
-    struct judgement judgement;
-    int code = log_sources_add(&sources, argument, error);
+    struct report report = {0};
+    int code = log_sources_add(&report.sources, argument, error);
 
     if (code == 0) {
-        code = log_sources_read(&sources, &history, error);
+        code = report_judge(&report, error);
     }
-    if (code == 0 && history.event_count == 0) {
+    if (code == 0 && report.history.event_count == 0) {
         code = error_set(error, ERROR_FILE, "%.200s holds no line of an Ordem log", argument);
     }
     if (code == 0) {
-        judge(&history, &judgement);
-        html_put_run(html->out, html->runs++, report_html_name(argument),
-                     &(struct report){&history, &judgement, &sources});
-        judgement_free(&judgement);
+        html_put_run(html->out, html->runs++, report_html_name(argument), &report);
     }
-    history_free(&history);
-    log_sources_free(&sources);
+    report_free(&report);
     return code;
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/container_of.h"
 #include "common/file.h"
+#include "common/lab/report/report.h"
 #include "common/random.h"
 #include "common/words.h"
 
@@ -36,21 +37,18 @@ static bool is_cut_off(const struct stage *stage, int card)
 /* The judge's verdict in the current language. Its sentence explains the first violation. */
 static cJSON *judge_logs(struct stage *stage)
 {
-    struct log_sources sources = {0};
-    struct history history = {.running = true};
-    struct judgement judgement = {0};
+    struct report report = {.history.running = true};
     const struct verdict *first = NULL;
     struct error error;
     cJSON *object = cJSON_CreateObject();
     cJSON *kept = cJSON_AddArrayToObject(object, "kept");
     cJSON *violated = cJSON_AddArrayToObject(object, "violated");
 
-    if (run_add_logs(&stage->options, &sources, &error) == 0 &&
-        log_sources_read(&sources, &history, &error) == 0) {
-        judge(&history, &judgement);
+    if (run_add_logs(&stage->options, &report.sources, &error) == 0) {
+        report_judge(&report, &error); /* after an error, there are no verdicts */
     }
-    for (enum guarantee i = judgement.first; i < judgement.end; i++) {
-        const struct verdict *verdict = &judgement.verdicts[i];
+    for (enum guarantee i = report.judgement.first; i < report.judgement.end; i++) {
+        const struct verdict *verdict = &report.judgement.verdicts[i];
         stage->violated[i] = verdict->outcome == OUTCOME_VIOLATED;
         if (stage->violated[i] && first == NULL) {
             first = verdict;
@@ -67,9 +65,7 @@ static cJSON *judge_logs(struct stage *stage)
         cJSON_AddItemToArray(violated, cJSON_CreateString(_(stage->board.violation.title)));
     }
     stage->violated[GUARANTEE_COUNT] = cJSON_GetArraySize(violated) > 0;
-    judgement_free(&judgement);
-    history_free(&history);
-    log_sources_free(&sources);
+    report_free(&report);
     return object;
 }
 

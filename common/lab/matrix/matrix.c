@@ -96,15 +96,15 @@ static void keep_proof(struct proof *proof, const struct run_options *run, const
     buffer_add_text(&proof->story, buffer_text(&verdict->story));
     buffer_add_format(&proof->places, "%s:", slash != NULL ? slash + 1 : run->directory);
     for (size_t i = 0; i < verdict->evidence_count; i++) {
-        struct line_place place = report->history->events[verdict->evidence[i]].place;
-        const char *file = log_sources_name(report->sources, place.source);
+        struct line_place place = report->history.events[verdict->evidence[i]].place;
+        const char *file = log_sources_name(&report->sources, place.source);
         if (place.source != last_source) {
             buffer_add_format(&proof->places, " %s:%" PRIu32, file, place.number);
         } else {
             buffer_add_format(&proof->places, ",%" PRIu32, place.number);
         }
         last_source = place.source;
-        log_sources_line(report->sources, place, &line);
+        log_sources_line(&report->sources, place, &line);
         text_make_printable(buffer_string(&line));
         cJSON *item = document_add(proof->evidence, NULL, cJSON_CreateObject());
         document_add_text(item, "file", text_of(file));
@@ -395,13 +395,13 @@ static const char *measure_drill(struct drill *drill, const struct judgement *ju
 
 static void add_drill(struct matrix_cell *cell, const struct run_options *run, const struct report *report)
 {
-    struct drill drill = {.history = report->history,
+    struct drill drill = {.history = &report->history,
                           .coordinator = run_kind_of(run) == RUN_COORDINATOR,
                           .kill = HISTORY_NONE,
                           .restart = HISTORY_NONE,
                           .to_us = INT64_MAX,
                           .back_us = -1};
-    const char *reason = measure_drill(&drill, report->judgement);
+    const char *reason = measure_drill(&drill, &report->judgement);
 
     if (reason != NULL) {
         cell_add_failure(cell, reason);
@@ -508,12 +508,12 @@ static void add_to_row(struct matrix_row *row, const struct run_options *run, co
     *memory_add(row->directories, row->runs, row->capacity) =
         memory_copy_text(run->directory, strlen(run->directory));
     if (kind == RUN_CLEAN) {
-        add_price(row, report->history);
+        add_price(row, &report->history);
     }
     for (enum promise column = 0; column < PROMISE_COUNT; column++) {
         if (matrix_columns[column].kind == kind && kind == RUN_NETWORK) {
             add_verdict(&row->cells[column], run, report,
-                        &report->judgement->verdicts[matrix_columns[column].guarantee]);
+                        &report->judgement.verdicts[matrix_columns[column].guarantee]);
         } else if (matrix_columns[column].kind == kind) {
             add_drill(&row->cells[column], run, report);
         }
@@ -535,20 +535,15 @@ int matrix_add_run(struct matrix *matrix, const char *directory, struct error *e
 {
     struct run_options run;
     struct matrix_row *row;
-    struct log_sources sources = {0};
-    struct history history = {.trusted = true};
+    struct report report = {.history.trusted = true};
     int code = run_read_description(directory, &run, error);
 
-    code = code == 0 ? run_add_logs(&run, &sources, error) : code;
-    code = code == 0 ? log_sources_read(&sources, &history, error) : code;
+    code = code == 0 ? run_add_logs(&run, &report.sources, error) : code;
+    code = code == 0 ? report_judge(&report, error) : code;
     if (code == 0 && (row = find_row(matrix, run.part)) != NULL) {
-        struct judgement judgement;
-        judge(&history, &judgement);
-        add_to_row(row, &run, &(struct report){&history, &judgement, &sources});
-        judgement_free(&judgement);
+        add_to_row(row, &run, &report);
     }
-    history_free(&history);
-    log_sources_free(&sources);
+    report_free(&report);
     return code;
 }
 

@@ -11,12 +11,12 @@ const char *outcome_name(enum outcome outcome)
 
 static void add_evidence(cJSON *lines, const struct report *report, uint32_t event)
 {
-    const struct line_place place = report->history->events[event].place;
+    const struct line_place place = report->history.events[event].place;
     cJSON *object = document_add(lines, NULL, cJSON_CreateObject());
     struct buffer line = {0};
 
-    log_sources_line(report->sources, place, &line);
-    document_add_text(object, "file", text_of(report->sources->items[place.source].path));
+    log_sources_line(&report->sources, place, &line);
+    document_add_text(object, "file", text_of(report->sources.items[place.source].path));
     document_add_int(object, "line", place.number);
     document_add_text(object, "text", buffer_text(&line));
     buffer_free(&line);
@@ -24,7 +24,7 @@ static void add_evidence(cJSON *lines, const struct report *report, uint32_t eve
 
 static void add_verdict(cJSON *verdicts, const struct report *report, enum guarantee guarantee)
 {
-    const struct verdict *verdict = &report->judgement->verdicts[guarantee];
+    const struct verdict *verdict = &report->judgement.verdicts[guarantee];
     cJSON *object = cJSON_AddObjectToObject(verdicts, guarantee_name(guarantee));
 
     cJSON_AddStringToObject(object, "outcome",
@@ -45,12 +45,12 @@ static void add_verdict(cJSON *verdicts, const struct report *report, enum guara
 static void add_difference(cJSON *differences, const struct report *report,
                            const struct difference *difference)
 {
-    const struct history *history = report->history;
+    const struct history *history = &report->history;
     cJSON *values = cJSON_AddObjectToObject(differences, history_text(history, difference->key).bytes);
 
-    for (size_t r = 0; r < report->judgement->replica_count; r++) {
+    for (size_t r = 0; r < report->judgement.replica_count; r++) {
         uint32_t value = history_value_at(history, difference->last_set[r]);
-        document_add_json(values, history_process_name(history, report->judgement->replicas[r]).bytes,
+        document_add_json(values, history_process_name(history, report->judgement.replicas[r]).bytes,
                           value != NAMES_NONE ? history_text(history, value) : text_of("null"));
     }
 }
@@ -111,7 +111,7 @@ static void add_history(cJSON *document, const struct history *history)
 
 cJSON *report_document(const struct report *report)
 {
-    const struct judgement *judgement = report->judgement;
+    const struct judgement *judgement = &report->judgement;
     cJSON *document = cJSON_CreateObject();
 
     document_add_unsigned(document, "nodes", judgement->nodes);
@@ -120,7 +120,7 @@ cJSON *report_document(const struct report *report)
     document_add_unsigned(document, "deliveries", judgement->deliveries);
     cJSON_AddStringToObject(document, "outcome", outcome_name(judgement_outcome(judgement)));
     document_add(document, "clients", describe_clients(&judgement->clients));
-    add_history(document, report->history);
+    add_history(document, &report->history);
     cJSON *verdicts = cJSON_AddObjectToObject(document, "verdicts");
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         add_verdict(verdicts, report, g);
@@ -129,7 +129,7 @@ cJSON *report_document(const struct report *report)
     for (size_t d = 0; d < judgement->difference_count; d++) {
         add_difference(differences, report, &judgement->differences[d]);
     }
-    cJSON_AddBoolToObject(document, "running", report->history->running);
+    cJSON_AddBoolToObject(document, "running", report->history.running);
     return document;
 }
 
@@ -176,10 +176,4 @@ cJSON *report_document_of_runs(cJSON *runs, size_t worst)
     }
     document_add(document, "runs", runs);
     return document;
-}
-
-int report_json(const struct report *report, FILE *out)
-{
-    document_print(out, report_document(report));
-    return fflush(out) == 0 && !ferror(out) ? 0 : ERROR_FILE;
 }

@@ -122,7 +122,7 @@ static void draw(struct drawing *drawing)
 
 int report_shiviz(const struct report *report, const char *path, struct error *error)
 {
-    const struct history *history = report->history;
+    const struct history *history = &report->history;
     struct drawing drawing = {.history = history, .out = fopen(path, "we")};
 
     if (drawing.out == NULL) {

@@ -24,8 +24,8 @@
 
 static void write_place(const struct page *page, const struct event *event, char place[PLACE_MAX])
 {
-    snprintf(place, PLACE_MAX, "%.60s:%" PRIu32, log_sources_name(page->report->sources, event->place.source),
-             event->place.number);
+    snprintf(place, PLACE_MAX, "%.60s:%" PRIu32,
+             log_sources_name(&page->report->sources, event->place.source), event->place.number);
 }
 
 static void tell_number(struct buffer *out, const char *name, int64_t number)
@@ -68,12 +68,12 @@ static void tell_event(struct buffer *out, const struct history *history, uint32
 
 static void print_evidence(struct page *page, uint32_t number, size_t place_width)
 {
-    const struct event *event = &page->report->history->events[number];
+    const struct event *event = &page->report->history.events[number];
     char place[PLACE_MAX];
 
     write_place(page, event, place);
     buffer_clear(&page->scratch);
-    tell_event(&page->scratch, page->report->history, number);
+    tell_event(&page->scratch, &page->report->history, number);
     page_set_style(page, STYLE_FAINT);
     fputs("      ", page->out);
     page_print_padded(page, place, place_width);
@@ -82,7 +82,7 @@ static void print_evidence(struct page *page, uint32_t number, size_t place_widt
     page_print_line(page, buffer_text(&page->scratch), 7 + place_width, 9);
     size_t column = 7 + place_width + text_width(buffer_text(&page->scratch));
     if (event->command != HISTORY_NONE && (page->width == 0 || column + 2 + UUID_SHOWN <= page->width)) {
-        struct text uuid = text_cut(names_text(&page->report->history->uuids, event->command), UUID_SHOWN);
+        struct text uuid = text_cut(names_text(&page->report->history.uuids, event->command), UUID_SHOWN);
         page_set_style(page, STYLE_FAINT);
         fprintf(page->out, "  %.*s", (int)uuid.length, uuid.bytes);
         page_set_style(page, STYLE_PLAIN);
@@ -94,13 +94,13 @@ static void print_evidence(struct page *page, uint32_t number, size_t place_widt
 
 static void print_counterexample(struct page *page, enum guarantee guarantee)
 {
-    const struct verdict *verdict = &page->report->judgement->verdicts[guarantee];
+    const struct verdict *verdict = &page->report->judgement.verdicts[guarantee];
     size_t width = PLACE_WIDTH;
     char place[PLACE_MAX];
 
     page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(guarantee), buffer_text(&verdict->story));
     for (size_t i = 0; i < verdict->evidence_count; i++) {
-        write_place(page, &page->report->history->events[verdict->evidence[i]], place);
+        write_place(page, &page->report->history.events[verdict->evidence[i]], place);
         width = MAX(width, text_width(text_of(place)));
     }
     for (size_t i = 0; i < verdict->evidence_count; i++) {
@@ -144,12 +144,12 @@ static void print_cell(const struct page *page, enum style style, struct text te
 static void print_table_head(const struct page *page, const char *first, size_t first_width, size_t width,
                              size_t most)
 {
-    const struct judgement *judgement = page->report->judgement;
+    const struct judgement *judgement = &page->report->judgement;
 
     fputs("      ", page->out);
     page_print_padded(page, first, first_width);
     for (size_t r = 0; r < judgement->replica_count && r < REPLICAS_SHOWN; r++) {
-        print_cell(page, STYLE_STRONG, history_process_name(page->report->history, judgement->replicas[r]),
+        print_cell(page, STYLE_STRONG, history_process_name(&page->report->history, judgement->replicas[r]),
                    width, most);
     }
     fputc('\n', page->out);
@@ -163,8 +163,8 @@ static struct text final_value(const struct history *history, uint32_t last_set)
 
 static void print_differences(const struct page *page)
 {
-    const struct history *history = page->report->history;
-    const struct judgement *judgement = page->report->judgement;
+    const struct history *history = &page->report->history;
+    const struct judgement *judgement = &page->report->judgement;
     size_t shown = MIN(DIFFERENCES_SHOWN, judgement->difference_count);
     size_t replicas = MIN(REPLICAS_SHOWN, judgement->replica_count);
     size_t most = fit_cells(page, TABLE_INDENT, replicas + 1);
@@ -201,10 +201,10 @@ static void print_differences(const struct page *page)
  * only the first life, because the positions in later lives cannot be compared between replicas. */
 static uint32_t next_command(const struct report *report, size_t replica, size_t *next)
 {
-    const struct life *life = &report->history->processes[report->judgement->replicas[replica]].lives[0];
+    const struct life *life = &report->history.processes[report->judgement.replicas[replica]].lives[0];
 
     while (*next < life->event_count) {
-        const struct event *event = &report->history->events[life->events[(*next)++]];
+        const struct event *event = &report->history.events[life->events[(*next)++]];
         if (event->kind == EVENT_DELIVER) {
             return event->command;
         }
@@ -217,7 +217,7 @@ static size_t find_divergence(const struct report *report)
 {
     size_t divergence = 0;
 
-    for (size_t r = 1; r < report->judgement->replica_count; r++) {
+    for (size_t r = 1; r < report->judgement.replica_count; r++) {
         size_t next[2] = {0, 0};
         for (size_t place = 1; divergence == 0 || place < divergence; place++) {
             uint32_t one = next_command(report, 0, &next[0]);
@@ -233,7 +233,7 @@ static size_t find_divergence(const struct report *report)
 
 static void print_orders(struct page *page, size_t divergence)
 {
-    size_t replicas = MIN(REPLICAS_SHOWN, page->report->judgement->replica_count);
+    size_t replicas = MIN(REPLICAS_SHOWN, page->report->judgement.replica_count);
     size_t width = fit_cells(page, TABLE_INDENT + POSITION_WIDTH, replicas);
     size_t next[REPLICAS_SHOWN] = {0};
     uint32_t commands[REPLICAS_SHOWN];
@@ -251,7 +251,7 @@ static void print_orders(struct page *page, size_t divergence)
         for (size_t r = 0; r < replicas; r++) {
             buffer_clear(&page->scratch);
             if (commands[r] != HISTORY_NONE) {
-                tell_command(&page->scratch, page->report->history, commands[r]);
+                tell_command(&page->scratch, &page->report->history, commands[r]);
             }
             print_cell(page, commands[r] == commands[0] ? STYLE_PLAIN : STYLE_BAD,
                        buffer_text(&page->scratch), width, width);
@@ -270,7 +270,7 @@ static void print_scratch(const struct page *page)
 
 static void print_clients(struct page *page)
 {
-    const struct clients_summary *clients = &page->report->judgement->clients;
+    const struct clients_summary *clients = &page->report->judgement.clients;
     struct buffer *line = &page->scratch;
 
     if (clients->operations == 0) {
@@ -300,7 +300,7 @@ static void print_time(const struct page *page, uint32_t event)
 {
     char time[CLOCK_TEXT_LENGTH + 1];
 
-    clock_format(history_time(page->report->history, event), time);
+    clock_format(history_time(&page->report->history, event), time);
     page_set_style(page, STYLE_FAINT);
     fprintf(page->out, "  %.15s  ", time + 11);
     page_set_style(page, STYLE_PLAIN);
@@ -309,7 +309,7 @@ static void print_time(const struct page *page, uint32_t event)
 /* Prints a line such as "06:14:26.708732  kill node2" for each event of the lab. */
 static void print_interventions(struct page *page)
 {
-    const struct history *history = page->report->history;
+    const struct history *history = &page->report->history;
     size_t shown = MIN(INTERVENTIONS_SHOWN, history->intervention_count);
 
     for (size_t i = 0; i < shown; i++) {
@@ -330,7 +330,7 @@ static void print_interventions(struct page *page)
 
 static void print_silence(struct page *page)
 {
-    const struct silence *silence = &page->report->judgement->clients.silence;
+    const struct silence *silence = &page->report->judgement.clients.silence;
     double ms = (double)silence->longest_us / 1000;
 
     if (silence->after != HISTORY_NONE) {
@@ -343,7 +343,7 @@ static void print_silence(struct page *page)
 
 static void print_summary(struct page *page)
 {
-    const struct judgement *judgement = page->report->judgement;
+    const struct judgement *judgement = &page->report->judgement;
     struct buffer *line = &page->scratch;
 
     buffer_clear(line);
@@ -361,7 +361,7 @@ static void print_summary(struct page *page)
     buffer_add_format(line,
                       ngettext(", %" PRIu64 " delivery", ", %" PRIu64 " deliveries", judgement->deliveries),
                       judgement->deliveries);
-    buffer_add_string(line, page->report->history->running ? _("; still running (no stop event)") : "");
+    buffer_add_string(line, page->report->history.running ? _("; still running (no stop event)") : "");
     fputc('\n', page->out);
     print_scratch(page);
     print_clients(page);
@@ -372,7 +372,7 @@ static void print_summary(struct page *page)
 
 static void print_problems(struct page *page)
 {
-    const struct history *history = page->report->history;
+    const struct history *history = &page->report->history;
 
     for (size_t i = 0; i < history->problem_count; i++) {
         page_print(page, STYLE_DOUBT, "  ! ");
@@ -393,9 +393,9 @@ static void print_verdicts(struct page *page)
 {
     static const enum style styles[] = {
         [OUTCOME_HOLDS] = STYLE_GOOD, [OUTCOME_VIOLATED] = STYLE_BAD, [OUTCOME_UNKNOWN] = STYLE_DOUBT};
-    const struct judgement *judgement = page->report->judgement;
-    size_t sign_end = page->report->history->running ? 5 : 3; /* the column after the sign */
-    size_t width = 0;                                         /* the longest title, plus a space */
+    const struct judgement *judgement = &page->report->judgement;
+    size_t sign_end = page->report->history.running ? 5 : 3; /* the column after the sign */
+    size_t width = 0;                                        /* the longest title, plus a space */
 
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         width = MAX(width,
@@ -422,7 +422,7 @@ static void print_verdicts(struct page *page)
 
 static void print_proofs(struct page *page)
 {
-    const struct judgement *judgement = page->report->judgement;
+    const struct judgement *judgement = &page->report->judgement;
     size_t divergence = judgement->verdicts[GUARANTEE_TOTAL].count > 0 ? find_divergence(page->report) : 0;
 
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
