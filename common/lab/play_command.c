@@ -143,13 +143,14 @@ static void show_log_lines(struct play *play)
 static void show_help(struct play *play)
 {
     prompt_answer(&play->prompt, "%s",
-                  _("kill M, restart M    kill -9 member M, and start it again\n"
-                    "pause M, resume M    stop member M with SIGSTOP, and let it continue\n"
-                    "partition M,M; heal  cut these members off from the others, and reconnect them\n"
-                    "members              list the members and their state\n"));
+                  _("kill M, restart M   kill -9 member M, and start it again\n"
+                    "pause M, resume M   stop member M with SIGSTOP, and let it continue\n"
+                    "partition M,M       cut these members off from the others\n"
+                    "heal                reconnect all members\n"
+                    "members             list the members and their state\n"));
     if (play->seat_count > 1) {
-        prompt_answer(&play->prompt, _("%-20s type there from now on; before a command: only that one\n"),
-                      play->seats[1].name);
+        prompt_answer(&play->prompt, _("%-19s send all commands there; \"%s COMMAND\" sends only one\n"),
+                      play->seats[1].name, play->seats[1].name);
     }
 }
 
