@@ -163,6 +163,14 @@ def test_nothing_is_wider_than_a_telephone():
         assert browser.run("return document.documentElement.scrollWidth <= document.documentElement.clientWidth")
 
 
+def test_no_label_of_the_latency_plot_is_cut_off():
+    browser = opened(written("slow", [(1000, "node1", "send", 1), (1100, "node1", "deliver", 1), (51000, "node2", "deliver", 1)]))
+    labels = dict(browser.run("""return [...document.querySelectorAll('.plot text')].map((label) => {
+        const {x, width} = label.getBBox();
+        return [label.textContent, x >= 0 && x + width <= label.ownerSVGElement.viewBox.baseVal.width]})"""))
+    assert any(text.split() == ["100", "ms"] for text in labels) and all(labels.values()), labels
+
+
 def test_everything_in_the_logs_is_drawn():
     path = diverging()
     browser = opened(os.path.join(path, "report.html"))

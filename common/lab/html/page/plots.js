@@ -1,7 +1,7 @@
 /* The price of a run: how long things took, and how many messages. Drawn as SVG, so that it prints well. */
 
-const PLOT = {width: 560, height: 250, left: 56, right: 16, top: 12, bottom: 46};
-const LATENCY_DECADES = 8, LATENCY_BINS = 800; /* as in html_run.h */
+const PLOT = {width: 560, height: 250, left: 56, right: 32, top: 12, bottom: 46};
+const LATENCY_DECADES = 8, LATENCY_BINS = 800; /* as in html_run.c */
 const DASHES = ["", "6 4", "2 3"];
 
 const binTime = (bin) => 10 ** (bin * LATENCY_DECADES / LATENCY_BINS);
