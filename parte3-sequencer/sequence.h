@@ -6,7 +6,7 @@
 
 #define SEQUENCER_HISTORY_MAX 4096 /* length of the broker's history queue */
 
-/* Starts zeroed. */
+/* Initialise with zeros. */
 struct sequence {
     int64_t last_seq;                            /* the highest number that the broker has */
     struct message *last[SEQUENCER_HISTORY_MAX]; /* a ring indexed by seq; holds references */

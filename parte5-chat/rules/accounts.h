@@ -14,7 +14,7 @@ struct accounts_slot {
     uint64_t free_ms; /* the earliest time for the next attempt */
 };
 
-/* Starts zeroed, except for the seed. */
+/* Initialise with zeros, except for the seed. */
 struct accounts {
     uint64_t seed;                              /* for the hash; must be unpredictable */
     struct accounts_slot slots[ACCOUNTS_SLOTS]; /* indexed by the hash of a name */

@@ -51,7 +51,7 @@ struct change *change_ref(struct change *change);
 /* Frees the change with its last reference. Accepts NULL. */
 void change_unref(struct change *change);
 
-/* A list of changes that holds a reference to each. Starts zeroed. */
+/* A list of changes that holds a reference to each. Initialise with zeros. */
 struct change_list {
     struct change **items;
     size_t count, capacity;

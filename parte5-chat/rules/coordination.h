@@ -78,7 +78,7 @@ struct coordination {
     int64_t epoch;
 };
 
-/* Actions for the caller to carry out in order. Starts zeroed. */
+/* Actions for the caller to carry out in order. Initialise with zeros. */
 struct coordinations {
     struct coordination *items; /* owned */
     size_t count, capacity;

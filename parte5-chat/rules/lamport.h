@@ -8,7 +8,7 @@
 #define LAMPORT_JUMP_MAX (INT64_C(1) << 30) /* a client farther ahead is faulty or hostile */
 #define LAMPORT_FAR      (INT64_C(1) << 62) /* no clock reaches this time by counting */
 
-/* Starts zeroed. */
+/* Initialise with zeros. */
 struct lamport {
     int64_t time; /* the highest time sent or received */
 };

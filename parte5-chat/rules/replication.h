@@ -67,7 +67,7 @@ struct replication_action {
     struct change *change;        /* a reference, or NULL */
 };
 
-/* Actions for the caller to carry out in order. Starts zeroed. */
+/* Actions for the caller to carry out in order. Initialise with zeros. */
 struct replication_actions {
     struct replication_action *items; /* owned */
     size_t count, capacity;

@@ -13,7 +13,7 @@
 #define PASSWORDS_AT_ONCE  2   /* 64 MiB each */
 #define PASSWORDS_WAITING  200
 
-/* Embedded in its owner, like a libuv request. Starts zeroed. */
+/* Embedded in its owner, like a libuv request. Initialise with zeros. */
 struct password_task {
     uv_work_t request;
     struct passwords *passwords;

@@ -10,8 +10,8 @@
  * To break it: in count_accepted, keep the first value, and count acceptors whatever `order` is. */
 #include "paxos/rules/learner.h"
 
-#define PATIENCE       8  /* ticks of asking acceptors, before the leader is asked */
-#define BACKUP_TICKS   4  /* ticks of asking other learners for a snapshot, before stores are asked */
+#define PATIENCE       8  /* ticks without progress, before the learner also asks the leader */
+#define BACKUP_TICKS   4  /* ticks without a snapshot, before the learner also asks the stores */
 #define STRANDED_TICKS 10 /* ticks without a snapshot, before the learner reports that it is stranded */
 
 void learner_init(struct learner *learner, uint32_t id, unsigned acceptors)

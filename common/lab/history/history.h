@@ -218,7 +218,7 @@ struct process {
     bool has_crashed; /* in any life */
 };
 
-/* Initialize with zeros. */
+/* Initialise with zeros. */
 struct history {
     struct names texts;
     struct names uuids;         /* same indices as `commands` */

@@ -32,7 +32,7 @@ struct log_patterns;
 /* The groups of a pattern that may identify a command. */
 enum { BY_UUID = 1, BY_SENDER = 2, BY_SEQ = 4 };
 
-/* The parser's state. Initialize with zeros, and reuse it for all lines. */
+/* The parser's state. Initialise with zeros, and reuse it for all lines. */
 struct log_line_reader {
     const struct log_patterns *patterns; /* for lines of other programs; NULL for none; not owned */
     char file[64]; /* the file's name without its extension: the default name of a node */

@@ -19,7 +19,7 @@ struct log_source {
     int64_t first_us; /* the time of its first record */
 };
 
-/* Initialize with zeros. */
+/* Initialise with zeros. */
 struct log_sources {
     struct log_source *items;
     size_t count, capacity;

@@ -8,7 +8,7 @@
 
 struct name;
 
-/* Initialize with zeros. */
+/* Initialise with zeros. */
 struct names {
     struct name *table;  /* a uthash table, owned */
     struct name **order; /* by number */

@@ -52,7 +52,7 @@ struct part_queue {
 
 struct part_plan {
     const char *name;
-    const char *title;                   /* for the matrix; NULL: it has no row */
+    const char *title;                   /* of its row in the demo's table; NULL if it has none */
     unsigned keeps;                      /* its promises, as bits: 1 << PROMISE_… */
     unsigned breaks;                     /* the promises that the demo must show violated */
     const char *program;                 /* NULL: the same as `name` */

@@ -6,7 +6,7 @@
 #include "common/lab/history/log_source.h"
 #include "common/lab/judge/judge.h"
 
-/* Initialize with zeros, and add the logs to `sources`. */
+/* Initialise with zeros, and add the logs to `sources`. */
 struct report {
     struct log_sources sources;
     struct history history;

@@ -42,7 +42,7 @@ struct client_slot {
 
 struct lab_client {
     struct clients *clients;
-    char name[24];             /* client1 */
+    char name[24];             /* "client1" */
     unsigned number;           /* from 0 */
     unsigned node;             /* the index of its own node */
     struct client_slot *slots; /* owned */

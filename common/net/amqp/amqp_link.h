@@ -56,7 +56,7 @@ struct amqp_options {
 
 /* The caller owns it and keeps it alive until on_done. Several publishes may share one. */
 struct amqp_publish {
-    bool expendable; /* if a queue refuses it, fail it instead of reconnecting */
+    bool expendable; /* if a queue refuses the message, the link reports an error and does not reconnect */
 
     /* `code` is 0 if the broker confirmed the message. It is ERROR_BROKER if the broker refused it or the result
      * is unknown. */

@@ -27,7 +27,7 @@ struct amqp_job {
     struct text exchange, routing_key, reply_to, body;
 };
 
-/* Starts zeroed, except for `size`. The owner appends jobs to `waiting`, and takes them from `done` (utlist). */
+/* Initialise with zeros, except for `size`. The owner appends jobs to `waiting`, and takes them from `done` (utlist). */
 struct amqp_window {
     unsigned size;
     struct amqp_job *waiting, *sent, *done;
@@ -61,7 +61,7 @@ void amqp_window_fail(struct amqp_window *window);
 
 enum amqp_ack { AMQP_ACK_NONE, AMQP_ACK_SINGLE, AMQP_ACK_MULTIPLE };
 
-/* The unacknowledged deliveries of a connection. Starts zeroed. */
+/* The unacknowledged deliveries of a connection. Initialise with zeros. */
 struct amqp_acks {
     struct amqp_unacked *by_tag; /* uthash, oldest first */
 };

@@ -27,7 +27,7 @@ struct piece {
     int64_t epoch, seq, at, size;
 };
 
-/* A state being received. Starts zeroed. */
+/* A state being received. Initialise with zeros. */
 struct assembly {
     char node[65]; /* the sender */
     int64_t epoch, seq, size;
