@@ -334,6 +334,51 @@ static void runs_that_one_file_holds_are_judged_as_each_was(void **state)
     }
 }
 
-UNIT_MAIN(cmocka_unit_test(runs_that_one_file_holds_are_judged_as_each_was),
+static void add_line(struct history *history, unsigned node, const char *year, const char *event,
+                     unsigned command)
+{
+    struct log_line_reader reader = {0};
+    struct log_record record;
+    char line[300];
+
+    snprintf(line, sizeof line,
+             "{\"ts\":\"%s-01-01T00:00:00Z\",\"node\":\"node%u\",\"machine\":\"m%u\",\"event\":\"%s\","
+             "\"message_uuid\":\"u%u\",\"command_type\":\"SET\",\"key\":\"x\",\"value\":\"1\"}",
+             year, node, node, event, command);
+    assert_int_equal(log_line_read(&reader, text_of(line), &record), LOG_LINE_RECORD);
+    history_add(history, &record,
+                (struct line_place){.source = node, .number = (uint32_t)history->event_count + 1});
+    log_line_reader_free(&reader);
+}
+
+/* Each node delivers its predecessor's command thousands of years before the send, so the offsets add up along the
+ * chain. No message links the last two nodes to it. */
+static void the_uncertainty_of_clocks_never_overflows(void **state)
+{
+    const unsigned nodes = 60;
+    struct history history = {0};
+    int64_t sum;
+
+    (void)state;
+    for (unsigned node = 0; node < nodes; node++) {
+        add_line(&history, node, "1971", "start", 0);
+        if (node > 0 && node < nodes - 2) {
+            add_line(&history, node, "1971", "deliver", node - 1);
+        }
+        add_line(&history, node, "9999", "send", node);
+    }
+    history_complete(&history);
+    assert_int_equal(history.process_count, nodes);
+    for (uint32_t p = 1; p < nodes; p++) {
+        assert_true(history_slack(&history, p - 1, p) >= 0);
+        assert_false(__builtin_add_overflow(history_slack(&history, p - 1, p),
+                                            history_slack(&history, p, p - 1), &sum));
+        assert_true(history.processes[p].last_us > 0 && history.processes[p].last_us < INT64_MAX / 4);
+    }
+    history_free(&history);
+}
+
+UNIT_MAIN(cmocka_unit_test(the_uncertainty_of_clocks_never_overflows),
+          cmocka_unit_test(runs_that_one_file_holds_are_judged_as_each_was),
           cmocka_unit_test(no_verdict_contradicts_what_happened),
           cmocka_unit_test(whatever_becomes_of_its_logs_a_good_run_broke_nothing))

@@ -17,8 +17,8 @@
 #define TOLERATED_US 5000               /* smaller backward steps of a clock are ignored */
 #define REPORTED_US  100000             /* smaller offsets are not reported */
 #define UNBOUNDED_US (INT64_C(1) << 50) /* 35 years: a message may take any time */
-#define UNKNOWN      (INT64_MAX / 4)
-#define CLOCKS_MAX   512 /* `ahead_max` then takes 2 MiB */
+#define UNKNOWN      (INT64_C(1) << 59) /* later than any time in a log; eight of these can be added */
+#define CLOCKS_MAX   512                /* `ahead_max` then takes 2 MiB */
 
 struct clock {
     uint32_t first;      /* the first process that uses this clock */
@@ -197,7 +197,9 @@ static void link_clocks(struct machine_clocks *clocks, uint32_t reference)
                 offset.ahead += clocks->items[i].ahead;
                 offset.early += clocks->items[i].early;
                 offset.late += clocks->items[i].late;
-                if (next == HISTORY_NONE || offset.early + offset.late < best.early + best.late) {
+                bool bounded = llabs(offset.ahead) + offset.early + offset.late < UNKNOWN;
+                if (bounded &&
+                    (next == HISTORY_NONE || offset.early + offset.late < best.early + best.late)) {
                     best = offset;
                     next = j;
                 }

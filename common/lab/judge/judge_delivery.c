@@ -151,8 +151,8 @@ static bool may_have_joined_later(const struct delivery_check *check, uint32_t p
         return true;
     }
     if (log != NULL && log->life_count > 0 && log->starts > 0 &&
-        log->lives[0].start_us >
-            history->processes[process].ready_us + history_slack(history, process, sender)) {
+        log->lives[0].start_us - history_slack(history, process, sender) >
+            history->processes[process].ready_us) {
         return false;
     }
     return check->logs_sends || history->processes[process].delivery_count == 0;
