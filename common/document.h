@@ -1,4 +1,5 @@
-/* JSON documents: the output of --json, status pages, run.json. They are built and read with cJSON.
+/* JSON documents: the output of --json, status pages, run.json. They are built and read with cJSON. Only run.json and
+ * NET_FAULTS_FILE are read with json.h, because their seeds have 64 bits.
  *
  * cJSON stores numbers as doubles and strings as C strings. These functions add the values that it would change, as
  * raw items. Each adds a member to an object, or an element to an array if `name` is NULL.
