@@ -68,6 +68,14 @@ bool history_is_of(const struct history *history, const char *name)
 
 /* ---- events ---- */
 
+int64_t history_slack(const struct history *history, uint32_t earlier, uint32_t later)
+{
+    const struct process *first = &history->processes[earlier];
+    const struct process *second = &history->processes[later];
+
+    return first->clock == second->clock ? first->set_back_us : first->late_us + second->early_us;
+}
+
 bool history_is_before(const struct history *history, uint32_t earlier, uint32_t later)
 {
     const struct event *first = &history->events[earlier];

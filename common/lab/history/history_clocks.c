@@ -287,11 +287,3 @@ void history_set_clocks(struct history *history)
     free(clocks.ahead_max);
     free(clocks.items);
 }
-
-int64_t history_slack(const struct history *history, uint32_t earlier, uint32_t later)
-{
-    const struct process *first = &history->processes[earlier];
-    const struct process *second = &history->processes[later];
-
-    return first->clock == second->clock ? first->set_back_us : first->late_us + second->early_us;
-}
