@@ -301,6 +301,8 @@ static void await_end(struct dialogue *dialogue)
         exchange(dialogue, dialogue->is_collected ? 0 : 10);
     }
     kill_and_wait(dialogue);
+    dialogue->exit_status = WEXITSTATUS(dialogue->wait_status);
+    dialogue->end_signal = WIFSIGNALED(dialogue->wait_status) ? WTERMSIG(dialogue->wait_status) : 0;
 }
 
 enum dialogue_status dialogue_read(struct dialogue *dialogue, struct text *line)

@@ -10,7 +10,7 @@
 
 enum dialogue_status {
     DIALOGUE_ANSWERED,
-    DIALOGUE_ENDED,    /* see `wait_status` */
+    DIALOGUE_ENDED,    /* see `exit_status` and `end_signal` */
     DIALOGUE_COMPUTES, /* it used up its processor time for one answer */
     DIALOGUE_WAITS,    /* it neither answers nor computes */
     DIALOGUE_TOO_LONG,
@@ -21,9 +21,11 @@ struct dialogue {
     pid_t pid;               /* 0 if it does not run */
     struct buffer questions; /* the caller appends whole lines, and dialogue_read sends them */
     struct buffer errors;    /* the end of its standard error */
-    int wait_status;
+    int exit_status;
+    int end_signal; /* 0 if no signal ended it */
 
     /* The other fields are private. */
+    int wait_status;
     int input, output, error_output; /* the pipes, named as the child sees them */
     size_t sent;                     /* bytes of `questions` */
     bool is_collected;               /* it has ended, and waitpid has returned it */

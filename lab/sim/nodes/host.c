@@ -8,7 +8,6 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 
 /* The work of one exchange with the program, of each event in it, and of their bytes. */
 #define WORK_OF_EXCHANGE   18
@@ -101,14 +100,13 @@ static void refuse_loop(struct host *host, const struct symbol *place)
 static void refuse_end(struct host *host, const struct dialogue *program)
 {
     struct error *error = trouble_blame(host->trouble, BLAME_STUDENT);
-    int status = program->wait_status;
 
-    if (WIFSIGNALED(status)) {
+    if (program->end_signal != 0) {
         error_set(error, ERROR_PROCESS, "%.100s was ended by the signal %d (%s)", host->solution->main,
-                  WTERMSIG(status), strsignal(WTERMSIG(status)));
+                  program->end_signal, strsignal(program->end_signal));
     } else {
         error_set(error, ERROR_PROCESS, "%.100s ended with the exit status %d, and did not answer",
-                  host->solution->main, WEXITSTATUS(status));
+                  host->solution->main, program->exit_status);
     }
     trouble_quote(host->trouble, buffer_text(&program->errors));
 }

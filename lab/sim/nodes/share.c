@@ -1,17 +1,6 @@
 #include "lab/sim/nodes/share.h"
 
-#include "common/file.h"
 #include "common/random.h"
-
-#include <errno.h>
-#include <fcntl.h>
-#include <stdlib.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
-#define CHUNK (64 * 1024)
-
-static volatile sig_atomic_t is_cancelled;
 
 /* A level with more kinds of faults has more runs to try. Its runs include those of the easier levels. */
 static unsigned weigh_level(const struct exercise_level *level)
@@ -35,7 +24,7 @@ void share_search(const struct share *share, struct testbed *testbed, struct lev
             .seed = random_mix(share->seed, (uint64_t)level),
             .work = share->work * weigh_level(&exercise->levels[level]) / total,
             .wanted = share->is_complete ? 0 : ~0U,
-            .is_stopped = &is_cancelled,
+            .is_stopped = share->is_stopped,
             .atlas = &share->atlases[level],
         };
         if (has_bit(share->levels, level)) {
@@ -47,7 +36,7 @@ void share_search(const struct share *share, struct testbed *testbed, struct lev
     }
 }
 
-/* ---- in a process of its own ---- */
+/* ---- on a testbed of its own ---- */
 
 /* The child sends this struct before the details of its trouble and its failing runs. Both processes are the
  * same program, so it is sent as it is. The pointers in it mean nothing to the parent. */
@@ -56,12 +45,6 @@ struct report {
     struct trouble trouble;
     bool is_inconsistent;
 };
-
-static void cancel(int signal)
-{
-    (void)signal;
-    is_cancelled = true;
-}
 
 static void write_report(const struct report *report, const struct exercise *exercise, struct buffer *out)
 {
@@ -76,58 +59,23 @@ static void write_report(const struct report *report, const struct exercise *exe
     }
 }
 
-static _Noreturn void work(const struct share *share, const struct testbed *model, int results)
+void share_work(const struct share *share, const struct testbed *model, struct buffer *out)
 {
     struct testbed testbed;
     struct report report = {0};
-    struct buffer out = {0};
 
-    sigaction(SIGTERM, &(struct sigaction){.sa_handler = cancel}, NULL);
-    dialogue_die_with_parent();
     testbed_open(&testbed, model->exercise, model->host.solution, model->host.mode);
     share_search(share, &testbed, report.levels);
     report.trouble = testbed.trouble;
     report.is_inconsistent = testbed.host.is_inconsistent;
-    write_report(&report, model->exercise, &out);
+    write_report(&report, model->exercise, out);
     testbed_close(&testbed);
-    _exit(is_cancelled || file_write(results, buffer_text(&out)) != 0 ? EXIT_FAILURE : EXIT_SUCCESS);
+    for (int level = 0; level < LEVELS_MAX; level++) {
+        level_result_free(&report.levels[level]);
+    }
 }
 
-void share_start(struct share *share, struct testbed *testbed)
-{
-    int ends[2] = {-1, -1};
-
-    share->pid = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
-    if (share->pid == 0) {
-        close(ends[0]);
-        work(share, testbed, ends[1]);
-    }
-    if (share->pid < 0) {
-        error_set_errno(trouble_blame(&testbed->trouble, BLAME_MACHINE), ERROR_PROCESS, errno,
-                        "the search cannot start a process");
-        share->pid = 0;
-        close(ends[0]);
-    }
-    close(ends[1]);
-    share->results = ends[0];
-}
-
-/* Reads all that the process writes, and waits for its end. */
-static void collect(struct share *share, struct buffer *out)
-{
-    for (ssize_t count; (count = read(share->results, buffer_reserve(out, CHUNK), CHUNK)) != 0;) {
-        if (count < 0 && errno != EINTR) {
-            break;
-        }
-        out->length += count > 0 ? (size_t)count : 0;
-    }
-    close(share->results);
-    while (waitpid(share->pid, NULL, 0) < 0 && errno == EINTR) {
-    }
-    share->pid = 0;
-}
-
-static bool read_report(struct text text, struct testbed *testbed, struct level_result levels[LEVELS_MAX])
+bool share_read_report(struct text text, struct testbed *testbed, struct level_result levels[LEVELS_MAX])
 {
     const struct exercise *exercise = testbed->exercise;
     struct report report;
@@ -159,27 +107,4 @@ static bool read_report(struct text text, struct testbed *testbed, struct level_
         level_result_free(result);
     }
     return is_valid;
-}
-
-void share_finish(struct share *share, struct testbed *testbed, struct level_result levels[LEVELS_MAX])
-{
-    struct buffer out = {0};
-
-    collect(share, &out);
-    if (!read_report(buffer_text(&out), testbed, levels)) {
-        error_set(trouble_blame(&testbed->trouble, BLAME_MACHINE), ERROR_PROCESS,
-                  "a process of the search ended without a result; is the machine out of memory?");
-    }
-    buffer_free(&out);
-}
-
-void share_cancel(struct share *share)
-{
-    struct buffer out = {0};
-
-    if (share->pid != 0) {
-        kill(share->pid, SIGTERM);
-        collect(share, &out);
-    }
-    buffer_free(&out);
 }

@@ -6,8 +6,6 @@
 #include "lab/sim/nodes/shrink.h"
 
 #include <assert.h>
-#include <sched.h>
-#include <unistd.h>
 
 /* The work of a survey, for an exercise with `work 100`. Most mistakes show in the first share. */
 #define FIRST_SHARE_WORK 1200000
@@ -95,18 +93,6 @@ static void verify_sample(struct testbed *testbed, uint64_t seed)
 
 /* ---- the search ---- */
 
-static int count_processors(void)
-{
-#ifdef CPU_COUNT
-    cpu_set_t allowed;
-
-    if (sched_getaffinity(0, sizeof allowed, &allowed) == 0) {
-        return CPU_COUNT(&allowed);
-    }
-#endif
-    return (int)sysconf(_SC_NPROCESSORS_ONLN);
-}
-
 static bool is_decided(const struct survey *survey, const struct survey_options *options)
 {
     return testbed_has_trouble(&survey->testbed) || (!options->is_complete && !survey_passes(survey));
@@ -117,7 +103,7 @@ static bool is_decided(const struct survey *survey, const struct survey_options 
 static bool search_shares(struct survey *survey, const struct survey_options *options, unsigned levels)
 {
     uint64_t percent = (uint64_t)survey->testbed.exercise->work_percent;
-    int processors = options->processors > 0 ? options->processors : count_processors();
+    int processors = options->processors > 0 ? options->processors : share_count_processors();
     struct atlas atlases[LEVELS_MAX] = {0};
     struct share first = {random_mix(options->seed, 0), FIRST_SHARE_WORK * percent / 100, levels,
                           options->is_complete, atlases};
