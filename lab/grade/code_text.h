@@ -2,8 +2,8 @@
 #ifndef ORDEM_CODE_TEXT_H
 #define ORDEM_CODE_TEXT_H
 
+#include "lab/engine/program/solution.h"
 #include "lab/grade/bundle.h"
-#include "lab/sim/nodes/solution.h"
 
 /* The interface that a solution implements. */
 enum interface {

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-#define ENGINE_LIST "lab/try/handout/sources.txt"
+#define ENGINE_LIST "lab/engine/sources.txt"
 #define CATALOGUE   "locale/pt_BR/LC_MESSAGES/ordem.mo"
 
 /* Only known kinds of files are copied: an editor's backup file may contain the solution. */

@@ -2,9 +2,9 @@
 #ifndef ORDEM_RESULT_H
 #define ORDEM_RESULT_H
 
+#include "lab/engine/program/solution.h"
 #include "lab/grade/rubric.h"
 #include "lab/grade/submissions.h"
-#include "lab/sim/nodes/solution.h"
 
 enum grade_state {
     GRADE_PENDING, /* not graded: interrupted, or the grader failed */

@@ -2,7 +2,7 @@
 #ifndef ORDEM_RUBRIC_H
 #define ORDEM_RUBRIC_H
 
-#include "lab/sim/nodes/exercise.h"
+#include "lab/engine/exercise/exercise.h"
 #include "lab/try/try_build.h"
 
 #define CRITERIA_MAX (LEVELS_MAX * GUARANTEES_MAX)

@@ -4,11 +4,11 @@
 #include "common/directory.h"
 #include "common/document.h"
 #include "common/words.h"
+#include "lab/engine/search/survey.h"
+#include "lab/engine/world/tale.h"
 #include "lab/grade/code_copy.h"
 #include "lab/grade/files.h"
 #include "lab/grade/kit.h"
-#include "lab/sim/nodes/survey.h"
-#include "lab/sim/nodes/tale.h"
 
 #include <assert.h>
 #include <inttypes.h>

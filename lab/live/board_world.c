@@ -2,7 +2,7 @@
 
 #include "common/memory.h"
 #include "common/words.h"
-#include "lab/sim/nodes/body.h"
+#include "lab/engine/base/body.h"
 
 #define OUTPUTS_SHOWN   30 /* on each card; older ones are removed */
 #define VARIABLES_SHOWN 4

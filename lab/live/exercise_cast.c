@@ -1,12 +1,12 @@
 /* The cast of an exercise: a student's program, in one process for each node. The lab is their network, their
- * clock and their disk (lab/sim/nodes/world.h), so every action has its effect at once. */
+ * clock and their disk (lab/engine/world/world.h), so every action has its effect at once. */
 #include "common/json.h"
 #include "common/memory.h"
 #include "common/words.h"
+#include "lab/engine/base/body.h"
+#include "lab/engine/world/calm.h"
 #include "lab/live/board_world.h"
 #include "lab/live/cast.h"
-#include "lab/sim/nodes/body.h"
-#include "lab/sim/nodes/calm.h"
 
 #include <stdlib.h>
 

@@ -2,8 +2,8 @@
 
 #include "common/file.h"
 #include "common/memory.h"
+#include "lab/engine/exercise/exercise.h"
 #include "lab/plan/run_programs.h"
-#include "lab/sim/nodes/exercise.h"
 
 #include <dirent.h>
 #include <fnmatch.h>

@@ -4,8 +4,8 @@
 #include "common/rule_program.h"
 #include "common/uuid.h"
 #include "common/words.h"
-#include "lab/sim/nodes/body.h"
-#include "lab/sim/nodes/exercise.h"
+#include "lab/engine/base/body.h"
+#include "lab/engine/exercise/exercise.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
 #include "common/clock.h"
 #include "common/directory.h"
 #include "common/file.h"
-#include "lab/sim/nodes/body.h"
-#include "lab/sim/nodes/replay.h"
+#include "lab/engine/base/body.h"
+#include "lab/engine/world/replay.h"
 #include "lab/try/rule_node.h"
 
 #define STEPS_FILE_MAX (16 * 1024 * 1024)

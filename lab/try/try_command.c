@@ -3,9 +3,9 @@
 #include "common/config.h"
 #include "common/encoding.h"
 #include "common/words.h"
-#include "lab/sim/nodes/exercise.h"
-#include "lab/sim/nodes/solution.h"
-#include "lab/try/exercise_command.h"
+#include "lab/engine/command/try_exercise.h"
+#include "lab/engine/exercise/exercise.h"
+#include "lab/engine/program/solution.h"
 #include "lab/try/try.h"
 #include "lab/try/try_program.h"
 

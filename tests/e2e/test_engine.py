@@ -436,7 +436,7 @@ def test_the_judge_decides_linearizability_without_a_checker():
 
 
 def test_a_handout_builds_with_the_c_library_alone():
-    with open(os.path.join(ROOT, "lab/try/handout/sources.txt"), encoding="utf-8") as file:
+    with open(os.path.join(ROOT, "lab/engine/sources.txt"), encoding="utf-8") as file:
         sources = [os.path.join(ROOT, name) for name in file.read().split()]
     with new_desk() as desk:
         status, headers, err = desk.run("cc", "-M", "-I", ROOT, "-D_GNU_SOURCE", *sources)

@@ -1,7 +1,7 @@
 /* The inputs of the engine of the exercises: a teacher's settings, a program's answer, and a saved run. */
-#include "lab/sim/nodes/body.h"
-#include "lab/sim/nodes/course.h"
-#include "lab/sim/nodes/reaction.h"
+#include "lab/engine/base/body.h"
+#include "lab/engine/program/reaction.h"
+#include "lab/engine/world/course.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <stdlib.h>

@@ -1,10 +1,10 @@
-/* lab/sim/nodes: the parts of the exercises' engine that need no student's program. */
+/* lab/engine: the parts of the exercises' engine that need no student's program. */
 #include "common/random.h"
+#include "lab/engine/base/body.h"
+#include "lab/engine/exercise/orders.h"
+#include "lab/engine/program/reaction.h"
+#include "lab/engine/world/course.h"
 #include "lab/judge/judge.h"
-#include "lab/sim/nodes/body.h"
-#include "lab/sim/nodes/course.h"
-#include "lab/sim/nodes/orders.h"
-#include "lab/sim/nodes/reaction.h"
 #include "tests/unit/unit.h"
 
 #include <stdlib.h>

@@ -1,0 +1,289 @@
+#include "lab/engine/command/answer.h"
+
+#include "common/json.h"
+#include "common/words.h"
+
+#include <stdio.h>
+
+static void print_wrapped(const char *head, const char *text)
+{
+    struct buffer out = {0};
+
+    tale_wrap(&out, head, text);
+    fputs(buffer_string(&out), stdout);
+    buffer_free(&out);
+}
+
+static void print_buffer(struct buffer *out)
+{
+    puts(buffer_string(out));
+    buffer_free(out);
+}
+
+struct totals {
+    uint64_t runs, steps;
+};
+
+static struct totals add_up(const struct survey *survey)
+{
+    struct totals totals = {0};
+
+    for (int level = 0; level < LEVELS_MAX; level++) {
+        totals.runs += survey->levels[level].runs;
+        totals.steps += survey->levels[level].steps;
+    }
+    return totals;
+}
+
+/* ---- text ---- */
+
+static void print_level(const struct survey *survey, int index, int key_width)
+{
+    static const char *const signs[] = {
+        [LEVEL_NOT_TRIED] = "·", [LEVEL_PASSES] = "✓", [LEVEL_PASSES_SO_FAR] = "✓", [LEVEL_FAILS] = "✗"};
+    static const char *const remarks[] = {[LEVEL_NOT_TRIED] = N_(" (not tried yet)"),
+                                          [LEVEL_PASSES_SO_FAR] = N_(" (so far)"),
+                                          [LEVEL_FAILS] = NULL};
+    const struct exercise *exercise = survey->testbed.exercise;
+    const struct exercise_level *level = &exercise->levels[index];
+    enum level_outcome outcome = survey->outcomes[index];
+    const char *kind = level->is_challenge ? _("challenge: ") : "";
+    const char *remark = remarks[outcome] != NULL ? _(remarks[outcome]) : "";
+
+    print_wrapped(STRING_OF("  %s %-*s  ", signs[outcome], key_width, level->key),
+                  STRING_OF("%s%s%s", kind, wording_choose(level->title), remark));
+    for (int i = 0; i < exercise->guarantee_count; i++) {
+        if (has_bit(survey->levels[index].broken, i)) {
+            print_wrapped(STRING_OF("    %*s  ✗ ", key_width, ""),
+                          wording_choose(exercise->guarantees[i].title));
+        }
+    }
+}
+
+void exercise_print_levels(const struct survey *survey)
+{
+    const struct exercise *exercise = survey->testbed.exercise;
+    int key_width = 0;
+
+    for (int i = 0; i < exercise->level_count; i++) {
+        int width = (int)strlen(exercise->levels[i].key);
+        key_width = width > key_width ? width : key_width;
+    }
+    for (int i = 0; i < exercise->level_count; i++) {
+        print_level(survey, i, key_width);
+    }
+}
+
+static void print_costs(const struct costs *costs)
+{
+    struct buffer text = {0};
+    char number[WORDS_NUMBER_MAX];
+
+    if (costs->count == 0) {
+        return;
+    }
+    buffer_add_format(&text, _("Messages for each request, with %d nodes:"), costs->nodes);
+    for (int i = 0; i < costs->count; i++) {
+        double messages = costs->items[i].messages;
+        int decimals = messages == (int)messages ? 0 : 1;
+        buffer_add_format(&text, "%s %s %s", i > 0 ? ";" : "", costs->items[i].request,
+                          words_number(number, messages, decimals));
+    }
+    buffer_add_format(&text, ". %s", costs->never_rests ? _("The nodes also send without a request.") : "");
+    print_wrapped("", buffer_string(&text));
+    buffer_free(&text);
+}
+
+void exercise_print_tale(const struct tale *tale)
+{
+    print_wrapped(tale->is_broken ? "✗ " : "✓ ", tale->headline.bytes);
+    printf("\n%s", tale->lines.bytes);
+}
+
+static void print_failure(const struct exercise_answer *answer)
+{
+    const struct exercise_level *level = &answer->survey->testbed.exercise->levels[answer->level];
+    const struct course *course = &answer->survey->levels[answer->level].findings[answer->guarantee].course;
+
+    print_wrapped("",
+                  STRING_OF(level->is_challenge ? _("The next step is the challenge %s. A run with %d nodes:")
+                                                : _("A run at the level %s, with %d nodes:"),
+                            level->key, course->size));
+    exercise_print_tale(&answer->tale);
+    putchar('\n');
+    if (answer->diagram != NULL) {
+        printf(_("The diagram: %s\nEvery step:  %s --again\n"), answer->diagram, answer->command);
+    }
+    if (answer->scene != NULL) {
+        printf(_("For lab live: %s\n"), answer->scene);
+    }
+}
+
+static void print_pass(const struct exercise_answer *answer)
+{
+    const struct survey *survey = answer->survey;
+    struct totals totals = {0};
+
+    for (int level = 0; level < LEVELS_MAX; level++) {
+        if (survey->outcomes[level] == LEVEL_PASSES) {
+            totals.runs += survey->levels[level].runs;
+            totals.steps += survey->levels[level].steps;
+        }
+    }
+    print_wrapped("✓ ", STRING_OF(_("%s passes: nothing failed in %lu runs with %lu steps. That is no proof; "
+                                    "--seed %lu tries other runs."),
+                                  answer->solution->main, (unsigned long)totals.runs,
+                                  (unsigned long)totals.steps, (unsigned long)(answer->seed + 1)));
+}
+
+void exercise_answer_print(const struct exercise_answer *answer)
+{
+    const struct survey *survey = answer->survey;
+
+    printf("%s: %s\n\n", wording_choose(survey->testbed.exercise->title), answer->solution->main);
+    exercise_print_levels(survey);
+    putchar('\n');
+    if (answer->level >= 0) {
+        print_failure(answer);
+    }
+    if (survey_first_failure(survey) != 0) {
+        print_costs(&survey->costs);
+    }
+    if (answer->passes) {
+        print_pass(answer);
+    }
+}
+
+/* ---- JSON ---- */
+
+static void add_flag(struct buffer *out, const char *before, bool flag)
+{
+    json_add_value(out, before, text_of(flag ? "true" : "false"));
+}
+
+/* A file's name may have any bytes. */
+static void add_name(struct buffer *out, const char *before, const char *name)
+{
+    char *copy = STRING_OF("%s", name);
+
+    text_make_printable(copy);
+    json_add_string(out, before, text_of(copy));
+}
+
+static void add_guarantees(struct buffer *out, const struct survey *survey, int level)
+{
+    const struct exercise *exercise = survey->testbed.exercise;
+    const struct level_result *result = &survey->levels[level];
+    const char *comma = "";
+
+    for (int i = 0; i < exercise->guarantee_count; i++) {
+        uint64_t runs = exercise->guarantees[i].is_progress ? result->calm_runs : result->runs;
+        uint64_t broken = result->findings[i].runs;
+        const char *outcome = runs > 0 ? "holds" : "unknown";
+        if (!has_bit(exercise->levels[level].demanded, i)) {
+            continue;
+        }
+        json_add_string(out, comma, text_of(exercise->guarantees[i].key));
+        json_add_string(out, ":{\"outcome\":", text_of(broken > 0 ? "violated" : outcome));
+        json_add_int(out, ",\"held\":", (int64_t)(runs - broken));
+        json_add_int(out, ",\"broken\":", (int64_t)broken);
+        buffer_add_char(out, '}');
+        comma = ",";
+    }
+}
+
+static void add_levels(struct buffer *out, const struct survey *survey)
+{
+    static const char *const outcomes[] = {[LEVEL_NOT_TRIED] = "unknown",
+                                           [LEVEL_PASSES] = "holds",
+                                           [LEVEL_PASSES_SO_FAR] = "holds_so_far",
+                                           [LEVEL_FAILS] = "violated"};
+    const struct exercise *exercise = survey->testbed.exercise;
+
+    for (int i = 0; i < exercise->level_count; i++) {
+        json_add_string(out, i > 0 ? "," : ",\"levels\":{", text_of(exercise->levels[i].key));
+        json_add_string(out, ":{\"outcome\":", text_of(outcomes[survey->outcomes[i]]));
+        add_flag(out, ",\"challenge\":", exercise->levels[i].is_challenge);
+        json_add_int(out, ",\"runs\":", (int64_t)survey->levels[i].runs);
+        buffer_add_string(out, ",\"guarantees\":{");
+        add_guarantees(out, survey, i);
+        buffer_add_string(out, "}}");
+    }
+    buffer_add_char(out, '}');
+}
+
+static void add_costs(struct buffer *out, const struct costs *costs)
+{
+    json_add_int(out, ",\"messages\":{\"nodes\":", costs->nodes);
+    add_flag(out, ",\"never_rests\":", costs->never_rests);
+    buffer_add_string(out, ",\"per_request\":{");
+    for (int i = 0; i < costs->count; i++) {
+        json_add_string(out, i > 0 ? "," : "", text_of(costs->items[i].request));
+        buffer_add_char(out, ':');
+        json_write_double(out, costs->items[i].messages);
+    }
+    buffer_add_string(out, "}}");
+}
+
+static void add_failure(struct buffer *out, const struct exercise_answer *answer)
+{
+    const struct exercise *exercise = answer->survey->testbed.exercise;
+    const struct course *course = &answer->survey->levels[answer->level].findings[answer->guarantee].course;
+
+    json_add_string(out, ",\"failure\":{\"level\":", text_of(exercise->levels[answer->level].key));
+    json_add_string(out, ",\"guarantee\":", text_of(exercise->guarantees[answer->guarantee].key));
+    json_add_string(out, ",\"why\":", text_of(answer->tale.why));
+    json_add_int(out, ",\"nodes\":", course->size);
+    json_add_int(out, ",\"steps\":", (int64_t)answer->tale.steps);
+    json_add_string(out, ",\"story\":", buffer_text(&answer->tale.lines));
+    if (answer->diagram != NULL) {
+        add_name(out, ",\"diagram\":", answer->diagram);
+    }
+    if (answer->scene != NULL) {
+        add_name(out, ",\"scene\":", answer->scene);
+    }
+    buffer_add_char(out, '}');
+}
+
+void exercise_answer_print_json(const struct exercise_answer *answer)
+{
+    const struct survey *survey = answer->survey;
+    struct totals totals = add_up(survey);
+    struct buffer out = {0};
+
+    json_add_string(&out, "{\"outcome\":", text_of(answer->passes ? "holds" : "violated"));
+    add_name(&out, ",\"exercise\":", survey->testbed.exercise->name);
+    add_name(&out, ",\"file\":", answer->solution->main);
+    json_add_string(&out, ",\"language\":", text_of(language_folder(answer->solution->language)));
+    json_add_int(&out, ",\"seed\":", (int64_t)answer->seed);
+    json_add_int(&out, ",\"runs\":", (int64_t)totals.runs);
+    json_add_int(&out, ",\"steps\":", (int64_t)totals.steps);
+    add_levels(&out, survey);
+    add_costs(&out, &survey->costs);
+    if (answer->level >= 0) {
+        add_failure(&out, answer);
+    }
+    buffer_add_char(&out, '}');
+    print_buffer(&out);
+}
+
+void exercise_print_trouble(const struct trouble *trouble, bool is_json)
+{
+    static const char *const causes[] = {[BLAME_STUDENT] = "solution",
+                                         [BLAME_WAITING] = "waiting",
+                                         [BLAME_MACHINE] = "machine",
+                                         [BLAME_EXERCISE] = "exercise"};
+    struct text details = buffer_text(&trouble->details);
+    struct buffer out = {0};
+
+    fflush(stdout);
+    fprintf(stderr, "lab: %s\n%.*s", trouble->error.words, (int)details.length,
+            details.length > 0 ? details.bytes : "");
+    if (is_json) {
+        json_add_string(&out, "{\"outcome\":\"unknown\",\"cause\":", text_of(causes[trouble->blame]));
+        json_add_string(&out, ",\"error\":", text_of(trouble->error.text));
+        json_add_string(&out, ",\"details\":", details.length > 0 ? details : text_of(""));
+        buffer_add_char(&out, '}');
+        print_buffer(&out);
+    }
+}

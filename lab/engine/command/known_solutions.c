@@ -1,0 +1,205 @@
+#include "lab/engine/command/known_solutions.h"
+
+#include "common/file.h"
+#include "common/memory.h"
+#include "common/words.h"
+#include "lab/engine/base/source_text.h"
+#include "lab/engine/command/answer.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define LIST_MAX  (256 * 1024)
+#define FILES_MAX 16 /* in one line */
+
+/* A line of the list:  right|wrong [at LEVEL] [breaks GUARANTEE]: FILE… */
+struct claim {
+    const char *line;
+    bool is_right;
+    int level, guarantee; /* -1 if the line names none */
+    const char *files[FILES_MAX + 1];
+};
+
+/* ---- reading the list ---- */
+
+static bool read_head(const struct exercise *exercise, struct text head, struct claim *claim)
+{
+    struct text kind = source_take_word(&head);
+
+    claim->is_right = text_is(kind, "right");
+    if (source_take_if(&head, "at")) {
+        claim->level = exercise_find_level(exercise, source_take_word(&head));
+        if (claim->level < 0) {
+            return false;
+        }
+    }
+    if (!claim->is_right && source_take_if(&head, "breaks")) {
+        claim->guarantee = exercise_find_guarantee(exercise, source_take_word(&head));
+        if (claim->guarantee < 0) {
+            return false;
+        }
+    }
+    return head.length == 0 && (claim->is_right || text_is(kind, "wrong"));
+}
+
+static bool read_claim(const struct exercise *exercise, const char *list, struct text line,
+                       struct claim *claim)
+{
+    const char *slash = strrchr(list, '/');
+    int folder_length = slash != NULL ? (int)(slash + 1 - list) : 0;
+    size_t count = 0;
+
+    *claim = (struct claim){symbol_of(line)->string, .level = -1, .guarantee = -1};
+    if (!read_head(exercise, text_take(&line, ':'), claim)) {
+        return false;
+    }
+    for (line = text_trim(line); line.length > 0 && count < FILES_MAX; count++) {
+        const char *file = symbol_of(source_take_word(&line))->string;
+        claim->files[count] =
+            symbol_of_string(PATH_OF("%.*s%s", file[0] == '/' ? 0 : folder_length, list, file))->string;
+    }
+    return count > 0 && line.length == 0;
+}
+
+/* The caller frees `*claims`. ERROR_CONFIG. */
+static int read_list(const struct exercise *exercise, const char *list, struct claim **claims, size_t *count,
+                     struct error *error)
+{
+    struct buffer content = {0};
+    size_t capacity = 0;
+    int number = source_read(list, LIST_MAX, &content);
+    int code = number != 0 ? error_set_errno(error, ERROR_CONFIG, number, "%s cannot be read", list) : 0;
+    struct text rest = buffer_text(&content);
+
+    for (int line_number = 1; code == 0 && rest.length > 0; line_number++) {
+        struct text line = text_take(&rest, '\n');
+        line = text_trim(text_take(&line, '#'));
+        if (line.length > 0 && !read_claim(exercise, list, line, memory_add(*claims, *count, capacity))) {
+            code =
+                error_set(error, ERROR_CONFIG,
+                          "%.150s:%d: this line must look like: right|wrong [at LEVEL] [breaks GUARANTEE]: "
+                          "FILE, with names that exercise.txt defines",
+                          list, line_number);
+        }
+    }
+    if (code == 0 && *count == 0) {
+        code = error_set(error, ERROR_CONFIG, "%.200s lists no solution", list);
+    }
+    buffer_free(&content);
+    return code;
+}
+
+/* ---- checking ---- */
+
+/* The levels that decide a claim: up to the one that it names, or else all but the challenges. */
+static unsigned levels_of(const struct exercise *exercise, const struct claim *claim)
+{
+    unsigned levels = 0;
+
+    for (int i = 0; i < exercise->level_count; i++) {
+        bool decides = claim->level >= 0 ? i <= claim->level : !exercise->levels[i].is_challenge;
+        if (decides) {
+            levels |= BIT_OF(i);
+        }
+    }
+    return levels;
+}
+
+static bool is_true(const struct claim *claim, const struct survey *survey)
+{
+    int level = survey_first_failure(survey);
+
+    if (claim->is_right || level < 0) {
+        return claim->is_right == (level < 0);
+    }
+    return (claim->level < 0 || claim->level == level) &&
+           (claim->guarantee < 0 || has_bit(survey->levels[level].broken, claim->guarantee));
+}
+
+static void print_outcome(struct survey *survey)
+{
+    int level = survey_first_failure(survey);
+    struct buffer out = {0};
+    struct tale tale = {0};
+
+    if (level < 0) {
+        tale_wrap(&out, "    ", _("It passes."));
+    } else {
+        int guarantee = survey_first_guarantee(survey, level);
+        const struct exercise *exercise = survey->testbed.exercise;
+        tale_tell(&survey->testbed, &survey->levels[level].findings[guarantee].course, guarantee, TALE_SHORT,
+                  &tale);
+        tale_wrap(&out, "    ",
+                  STRING_OF(_("It breaks %s at the level %s: %s"), exercise->guarantees[guarantee].key,
+                            exercise->levels[level].key, tale.why));
+    }
+    fputs(buffer_string(&out), stdout);
+    buffer_free(&out);
+    tale_free(&tale);
+}
+
+/* A survey that ends at the first failure may not have reached the failure that the claim names. */
+static void survey_claim(struct survey *survey, const struct exercise *exercise,
+                         const struct solution *solution, const struct claim *claim, uint64_t seed)
+{
+    struct survey_options options = {seed, .levels = levels_of(exercise, claim)};
+
+    survey_run(survey, exercise, solution, &options);
+    if (!claim->is_right && survey_first_failure(survey) >= 0 && !is_true(claim, survey)) {
+        survey_close(survey);
+        options.is_complete = true;
+        survey_run(survey, exercise, solution, &options);
+    }
+}
+
+static enum exercise_status check(const struct exercise *exercise, const struct claim *claim, uint64_t seed)
+{
+    struct survey *survey = memory_new_zeroed(1, sizeof *survey);
+    struct solution solution;
+    enum exercise_status status = EXERCISE_NO_VERDICT;
+
+    if (solution_build(&solution, &(struct solution_options){exercise->home, claim->files},
+                       &survey->testbed.trouble)) {
+        survey_claim(survey, exercise, &solution, claim, seed);
+    }
+    if (testbed_has_trouble(&survey->testbed)) {
+        printf("? %s\n", claim->line);
+        exercise_print_trouble(&survey->testbed.trouble, false);
+    } else if (is_true(claim, survey)) {
+        printf("✓ %s\n", claim->line);
+        status = EXERCISE_PASSES;
+    } else {
+        printf("✗ %s\n", claim->line);
+        print_outcome(survey);
+        status = EXERCISE_FAILS;
+    }
+    fflush(stdout);
+    survey_close(survey);
+    free(survey);
+    solution_free(&solution);
+    return status;
+}
+
+enum exercise_status exercise_check_solutions(const struct exercise *exercise, const char *list,
+                                              uint64_t seed)
+{
+    size_t counts[EXERCISE_NO_VERDICT + 1] = {0};
+    struct claim *claims = NULL;
+    size_t count = 0;
+    struct error error;
+
+    if (read_list(exercise, list, &claims, &count, &error) != 0) {
+        fprintf(stderr, "lab: %s\n", error.words);
+        free(claims);
+        return EXERCISE_NO_VERDICT;
+    }
+    for (size_t i = 0; i < count; i++) {
+        counts[check(exercise, &claims[i], seed)]++;
+    }
+    printf(_("\nAs the list says: %zu of %zu.\n"), counts[EXERCISE_PASSES], count);
+    free(claims);
+    if (counts[EXERCISE_FAILS] > 0) {
+        return EXERCISE_FAILS;
+    }
+    return counts[EXERCISE_NO_VERDICT] > 0 ? EXERCISE_NO_VERDICT : EXERCISE_PASSES;
+}

@@ -1,0 +1,12 @@
+/* `lab try EXERCISE --solutions`: checks an exercise against a list of right and wrong solutions. */
+#ifndef ORDEM_EXERCISE_SOLUTIONS_H
+#define ORDEM_EXERCISE_SOLUTIONS_H
+
+#include "lab/engine/command/try_exercise.h"
+#include "lab/engine/exercise/exercise.h"
+
+/* Prints a line for each solution. The exercise passes if each of them is what the list says. */
+enum exercise_status exercise_check_solutions(const struct exercise *exercise, const char *list,
+                                              uint64_t seed);
+
+#endif

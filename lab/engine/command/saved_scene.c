@@ -1,0 +1,237 @@
+#include "lab/engine/command/saved_scene.h"
+
+#include "common/directory.h"
+#include "common/file.h"
+#include "common/words.h"
+#include "lab/engine/base/body.h"
+#include "lab/engine/world/replay.h"
+
+#define PROGRAM_FOLDER  "program"
+#define CAPTION_COLUMNS 95 /* at four bytes each, they fit into a scene's text */
+#define KIND_MAX        31 /* bytes of a message's type in a scene */
+
+/* ---- texts ---- */
+
+/* In a scene, "|" separates two languages. */
+static void add_caption(struct buffer *out, const char *keyword, struct text caption)
+{
+    buffer_add_format(out, "%s ", keyword);
+    size_t start = out->length;
+    body_show_text(out, caption, CAPTION_COLUMNS);
+    for (char *c = out->bytes + start; c < out->bytes + out->length; c++) {
+        if (*c == '|') {
+            *c = '/';
+        }
+    }
+    buffer_add_char(out, '\n');
+}
+
+static const char *shown(const struct symbol *json)
+{
+    struct buffer text = {0};
+
+    body_show(&text, symbol_text(json));
+    return symbol_take(&text)->string;
+}
+
+/* ---- steps ---- */
+
+/* True if a scene's line can name this type without mistaking it for something else. */
+static bool is_plain_type(const struct symbol *type)
+{
+    return type != NULL && text_is_name(symbol_text(type), KIND_MAX, "_-") &&
+           strcasecmp(type->string, "all") != 0 && strcasecmp(type->string, "from") != 0 &&
+           strcasecmp(type->string, "to") != 0 && strncasecmp(type->string, "node", strlen("node")) != 0;
+}
+
+/* A scene selects a message by its type, sender and receiver, and by its rank among such messages. */
+static void add_delivery(struct buffer *out, const struct world *world, const struct packet *packet)
+{
+    bool names_type = is_plain_type(packet->type);
+    unsigned rank = 1;
+
+    for (const struct packet *older = world->packets; older < packet; older++) {
+        bool has_same_way = older->from == packet->from && older->to == packet->to;
+        bool has_same_type = !names_type || older->type == packet->type;
+        if (has_same_way && has_same_type && older->was_delivered == packet->was_delivered) {
+            rank++;
+        }
+    }
+    buffer_add_string(out, packet->was_delivered ? "  repeat" : "  let");
+    if (names_type) {
+        buffer_add_format(out, " %s", packet->type->string);
+    }
+    buffer_add_format(out, " from %s to %s", node_name(packet->from), node_name(packet->to));
+    if (rank > 1) {
+        buffer_add_format(out, " @%u", rank);
+    }
+    buffer_add_char(out, '\n');
+}
+
+static void describe_delivery(struct buffer *caption, const struct world *world, const struct packet *packet)
+{
+    const char *from = node_name(packet->from);
+    const char *to = node_name(packet->to);
+
+    if (!world->nodes[packet->to].is_up) {
+        buffer_add_format(caption, _("%s is down, and misses a message from %s: %s"), to, from,
+                          shown(packet->body));
+    } else if (packet->was_delivered) {
+        buffer_add_format(caption, _("%s gets a message from %s again: %s"), to, from, shown(packet->body));
+    } else {
+        buffer_add_format(caption, _("%s gets a message from %s: %s"), to, from, shown(packet->body));
+    }
+}
+
+static const char *timer_of(const struct world *world, const struct move *move)
+{
+    const struct node_timer *timer = world->nodes[move->node].timers;
+
+    while (timer->name->hash != move->name) {
+        timer++;
+    }
+    return timer->name->string;
+}
+
+static const char *request_of(const struct world *world, const struct move *move)
+{
+    const struct request_form *form = &world->level->finally;
+
+    if (move->kind == MOVE_REQUEST) {
+        int at = world->nodes[move->node].script_at[move->client];
+        form = &world->level->clients[move->client].script[at].request;
+    }
+    return shown(world_make_request(world, form, move->peer));
+}
+
+/* Describes a step before the world takes it. */
+static void describe_move(const struct world *world, const struct move *move, struct buffer *caption,
+                          struct buffer *lines)
+{
+    const char *node = node_name(move->node);
+
+    if (move->cut > 0) {
+        buffer_add_format(caption, _("%s crashes in the middle of this step. "), node);
+        buffer_add_format(lines, "  kill %s after %u\n", node, move->cut);
+    }
+    switch (move->kind) {
+    case MOVE_DELIVER:
+        describe_delivery(caption, world, world_find_packet(world, move->message));
+        add_delivery(lines, world, world_find_packet(world, move->message));
+        break;
+    case MOVE_TIMER:
+        buffer_add_format(caption, _("The timer \"%s\" of %s fires."), timer_of(world, move), node);
+        buffer_add_format(lines, "  time %s %s\n", node, timer_of(world, move));
+        break;
+    case MOVE_REQUEST:
+    case MOVE_FINALLY:
+        buffer_add_format(caption, _("%s gets a request: %s"), node, request_of(world, move));
+        buffer_add_format(lines, "  %s %s\n", node,
+                          move->kind == MOVE_FINALLY ? "finally" : request_of(world, move));
+        break;
+    case MOVE_CRASH:
+        buffer_add_format(caption, _("%s crashes."), node);
+        buffer_add_format(lines, "  kill %s\n", node);
+        break;
+    case MOVE_START:
+        buffer_add_format(caption, _("%s restarts with its disk."), node);
+        buffer_add_format(lines, "  start %s\n", node);
+        break;
+    default:
+        buffer_add_string(caption, _("Time passes."));
+        buffer_add_string(lines, "  wait\n");
+    }
+}
+
+/* `taken` has the steps as a world took them, so each is possible. */
+static void add_steps(struct buffer *out, struct testbed *testbed, const struct course *taken)
+{
+    struct world world = {0};
+    struct buffer caption = {0};
+    struct buffer lines = {0};
+
+    world_begin(&world, testbed, taken);
+    for (size_t i = 0; i < taken->count && !world_has_stopped(&world); i++) {
+        buffer_clear(&caption);
+        buffer_clear(&lines);
+        describe_move(&world, &taken->moves[i], &caption, &lines);
+        add_caption(out, "step", buffer_text(&caption));
+        buffer_add_text(out, buffer_text(&lines));
+        world_take(&world, taken->moves[i]);
+    }
+    if (taken->ends_calmly && !world_has_stopped(&world)) {
+        add_caption(out, "step", text_of(_("From now on nothing fails, and time passes.")));
+        buffer_add_string(out, "  calm\n");
+    }
+    buffer_free(&caption);
+    buffer_free(&lines);
+    world_free(&world);
+}
+
+/* ---- the file ---- */
+
+static void add_head(struct buffer *out, const struct exercise *exercise, const struct course *course,
+                     int guarantee)
+{
+    const struct exercise_level *level = &exercise->levels[course->level];
+    bool is_ours = strcmp(exercise->folder, PATH_OF("%s/%s", exercise->home, exercise->name)) == 0;
+
+    add_caption(out, "title",
+                text_of(STRING_OF("✗ %s", wording_choose(exercise->guarantees[guarantee].title))));
+    buffer_add_format(out, "exercise %s %d\n", is_ours ? exercise->name : exercise->folder, course->size);
+    buffer_add_format(out, "level %s\n", level->key);
+    for (int node = 0; level->given_count > 0 && node < course->size; node++) {
+        buffer_add_format(out, "given %s %s\n", node_name(node), shown(level->givens[course->givens[node]]));
+    }
+}
+
+static bool copy_file(const char *from, const char *to)
+{
+    struct buffer content = {0};
+    bool is_copied = directory_make(PATH_OF("%.*s", (int)(basename(to) - to), to), "", NULL) == 0 &&
+                     file_read(from, 4 * SOLUTION_FILE_MAX, &content) == 0 &&
+                     file_replace(to, buffer_text(&content), 0666) == 0;
+
+    buffer_free(&content);
+    return is_copied;
+}
+
+/* Copies the files that were built, and names the main one first. */
+static bool add_program(struct buffer *out, const struct solution *solution, const char *folder)
+{
+    bool is_copied = directory_remove(PATH_OF("%s/" PROGRAM_FOLDER, folder), NULL) == 0;
+
+    buffer_add_format(out, "program %s/%s\n", PROGRAM_FOLDER, solution->main);
+    for (size_t i = 0; is_copied && i < solution->file_count; i++) {
+        const char *name = solution->files[i].name;
+        is_copied = copy_file(PATH_OF("%s/%s", solution->folder, name),
+                              PATH_OF("%s/" PROGRAM_FOLDER "/%s", folder, name));
+        if (strcmp(name, solution->main) != 0) {
+            buffer_add_format(out, "program %s/%s\n", PROGRAM_FOLDER, name);
+        }
+    }
+    return is_copied;
+}
+
+bool exercise_scene_save(struct testbed *testbed, const struct solution *solution,
+                         const struct course *course, int guarantee, const char *folder)
+{
+    struct world world = {0};
+    struct course taken = {0};
+    struct buffer scene = {0};
+
+    replay_course(&world, testbed, course, PATIENCE_NONE);
+    replay_record(&world, &taken);
+    world_free(&world);
+
+    add_head(&scene, testbed->exercise, course, guarantee);
+    bool is_saved = add_program(&scene, solution, folder);
+    add_caption(&scene, "\nstep", text_of(_("The nodes start.")));
+    add_steps(&scene, testbed, &taken);
+    buffer_add_format(&scene, "  expect violated %s\n", testbed->exercise->guarantees[guarantee].key);
+    is_saved = is_saved && !testbed_has_trouble(testbed) &&
+               file_replace(PATH_OF("%s/" EXERCISE_SCENE_FILE, folder), buffer_text(&scene), 0666) == 0;
+    course_free(&taken);
+    buffer_free(&scene);
+    return is_saved;
+}

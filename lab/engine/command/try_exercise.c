@@ -1,0 +1,416 @@
+#include "lab/engine/command/try_exercise.h"
+
+#include "common/directory.h"
+#include "common/file.h"
+#include "common/memory.h"
+#include "common/words.h"
+#include "lab/engine/base/source_text.h"
+#include "lab/engine/command/answer.h"
+#include "lab/engine/command/known_solutions.h"
+#include "lab/engine/command/saved_scene.h"
+
+#include <errno.h>
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define DEFAULT_SEED  1
+#define SAVED_RUN_MAX (16 * 1024 * 1024)
+
+struct request {
+    const char *exercise;
+    const char *const *files; /* ends with NULL */
+    const char *level, *guarantee;
+    int64_t seed;
+    bool is_again, is_complete, checks_solutions, is_json, wants_help;
+};
+
+/* The state of one command. */
+struct job {
+    struct request request;
+    struct exercise exercise;
+    int level, guarantee; /* of the options; -1 if not given */
+    struct solution solution;
+    struct survey survey;
+    const char *folder; /* of the saved run and the diagram */
+};
+
+void exercise_print_help(void)
+{
+    char home[PATH_MAX];
+    struct buffer names = {0};
+    struct buffer lines = {0};
+
+    if (exercise_find_home(home, NULL) == 0) {
+        exercise_list(home, &names);
+    }
+    tale_wrap(&lines, "  ", buffer_string(&names));
+    printf(_("usage: lab try EXERCISE FILE… [options]\n"
+             "Tries your node on a simulated network, and shows the smallest run that fails.\n"
+             "\n"
+             "FILE is in Python, Java, JavaScript or C, or is a folder with such files.\n"
+             "EXERCISE is the path of a folder with an exercise.txt, or one of these:\n"
+             "%s"
+             "\n"
+             "  --again            repeat the last failing run, with every step\n"
+             "  --seed N           try other runs (default: 1)\n"
+             "  --level NAME       try only this level\n"
+             "  --all              go on after a failure, as lab grade does\n"
+             "  --guarantee NAME   as --all; show a run that breaks it, at --level if given\n"
+             "  --solutions        check the exercise against the list of right and wrong\n"
+             "                     solutions in FILE (default: its solutions.txt)\n"
+             "  --json             print the result as JSON\n"
+             "\n"
+             "Exit status: 0 it passes, 1 a guarantee is broken, 2 no verdict (it does not\n"
+             "compile or start, has an endless loop, or does not do the same twice).\n"),
+           buffer_string(&lines));
+    buffer_free(&names);
+    buffer_free(&lines);
+}
+
+/* ---- arguments ---- */
+
+static int read_option(struct request *request, int letter, const char *word, struct error *error)
+{
+    switch (letter) {
+    case 'a':
+        request->is_again = true;
+        return 0;
+    case 'c':
+        request->is_complete = true;
+        return 0;
+    case 'g':
+        request->guarantee = optarg;
+        request->is_complete = true;
+        return 0;
+    case 'h':
+        request->wants_help = true;
+        return 0;
+    case 'j':
+        request->is_json = true;
+        return 0;
+    case 'l':
+        request->level = optarg;
+        return 0;
+    case 'o':
+        request->checks_solutions = true;
+        return 0;
+    case 's':
+        if (!text_to_int(text_of(optarg), 0, INT64_MAX, &request->seed)) {
+            return error_set(error, ERROR_CONFIG, "--seed must be a whole number, not \"%.40s\"", optarg);
+        }
+        return 0;
+    default:
+        return error_set(error, ERROR_CONFIG, "unknown option or missing value: %.60s; see lab try --help",
+                         word);
+    }
+}
+
+static int read_arguments(struct request *request, int argc, char **argv, struct error *error)
+{
+    static const struct option known[] = {
+        {"again", no_argument, NULL, 'a'},
+        {"all", no_argument, NULL, 'c'},
+        {"guarantee", required_argument, NULL, 'g'},
+        {"help", no_argument, NULL, 'h'},
+        {"json", no_argument, NULL, 'j'},
+        {"level", required_argument, NULL, 'l'},
+        {"solutions", no_argument, NULL, 'o'},
+        {"seed", required_argument, NULL, 's'},
+        {NULL},
+    };
+
+    *request = (struct request){.seed = DEFAULT_SEED};
+    optind = opterr = 0;
+    for (int letter; (letter = getopt_long(argc, argv, "h", known, NULL)) != -1;) {
+        if (read_option(request, letter, argv[optind - 1], error) != 0) {
+            return ERROR_CONFIG;
+        }
+    }
+    if (request->wants_help) {
+        return 0;
+    }
+    int files = argc - optind - 1;
+    bool has_right_files = request->checks_solutions ? files <= 1 : files >= 1;
+    if (files < 0 || !has_right_files) {
+        return error_set(error, ERROR_CONFIG,
+                         "give an exercise and your file, as in: lab try %.60s solution.py",
+                         files < 0 ? "mutual-exclusion" : argv[optind]);
+    }
+    if (request->is_json && (request->is_again || request->checks_solutions)) {
+        return error_set(error, ERROR_CONFIG, "--json does not work with --again or --solutions");
+    }
+    request->exercise = argv[optind];
+    request->files = (const char *const *)&argv[optind + 1];
+    return 0;
+}
+
+static int refuse_name(const char *option, const char *name, struct buffer *names, struct error *error)
+{
+    error_set(error, ERROR_CONFIG, "%s is \"%.40s\", but the exercise has: %s", option, name,
+              buffer_string(names));
+    buffer_free(names);
+    return ERROR_CONFIG;
+}
+
+static int find_names(struct job *job, struct error *error)
+{
+    const struct exercise *exercise = &job->exercise;
+    const struct request *request = &job->request;
+    struct buffer names = {0};
+
+    job->level = exercise_find_level(exercise, text_of(request->level));
+    job->guarantee = exercise_find_guarantee(exercise, text_of(request->guarantee));
+    if (request->level != NULL && job->level < 0) {
+        for (int i = 0; i < exercise->level_count; i++) {
+            buffer_add_format(&names, "%s%s", i > 0 ? ", " : "", exercise->levels[i].key);
+        }
+        return refuse_name("--level", request->level, &names, error);
+    }
+    if (request->guarantee != NULL && job->guarantee < 0) {
+        for (int i = 0; i < exercise->guarantee_count; i++) {
+            buffer_add_format(&names, "%s%s", i > 0 ? ", " : "", exercise->guarantees[i].key);
+        }
+        return refuse_name("--guarantee", request->guarantee, &names, error);
+    }
+    return 0;
+}
+
+/* Appends a word as a user must type it into a shell. */
+static void add_argument(struct buffer *out, const char *word)
+{
+    const char *quote = strpbrk(word, " \t\n'\"\\$`&;|<>()*?[#~!{") != NULL ? "'" : "";
+
+    buffer_add_format(out, "%s%s", out->length > 0 ? " " : "", quote);
+    for (; *word != '\0'; word++) {
+        if (*word == '\'') {
+            buffer_add_string(out, "'\\''");
+        } else {
+            buffer_add_char(out, *word);
+        }
+    }
+    buffer_add_string(out, quote);
+}
+
+/* The command without its options. */
+static const char *repeat_command(const struct request *request)
+{
+    const char *own = getenv(EXERCISE_COMMAND_VARIABLE);
+    struct buffer out = {0};
+
+    if (own != NULL) {
+        buffer_add_string(&out, own);
+    } else {
+        add_argument(&out, program_invocation_name);
+        add_argument(&out, "try");
+        add_argument(&out, request->exercise);
+    }
+    for (const char *const *file = request->files; *file != NULL; file++) {
+        add_argument(&out, *file);
+    }
+    return symbol_take(&out)->string;
+}
+
+/* ---- the saved run ---- */
+
+/* In Ordem's sources, all results are below build/. */
+static const char *find_runs_folder(void)
+{
+    bool is_in_sources = access("lab/engine/command/try_exercise.c", F_OK) == 0 && access("build", W_OK) == 0;
+
+    return is_in_sources ? "build/runs" : "runs";
+}
+
+/* Returns the path, or NULL after a warning. */
+static const char *save(const struct job *job, const char *name, struct buffer *content)
+{
+    const char *path = symbol_of_string(PATH_OF("%s/%s", job->folder, name))->string;
+    struct error error;
+    int code = directory_make(job->folder, "cd", &error);
+    int number = code == 0 ? file_replace(path, buffer_text(content), 0666) : 0;
+
+    buffer_free(content);
+    if (number != 0) {
+        code = error_set_errno(&error, ERROR_FILE, number, "%s cannot be written", path);
+    }
+    if (code != 0) {
+        fprintf(stderr, "lab: %s\n", error.words);
+    }
+    return code == 0 ? path : NULL;
+}
+
+static const char *save_diagram(const struct job *job, const struct tale *tale)
+{
+    struct buffer page = {0};
+
+    diagram_write_page(&tale->diagram, wording_choose(job->exercise.title), tale->headline.bytes, &page);
+    return save(job, "diagram.html", &page);
+}
+
+/* The file `run` has the guarantee's key in its first line, and then the course. */
+static void save_failure(struct job *job, struct exercise_answer *answer)
+{
+    const struct course *course = &job->survey.levels[answer->level].findings[answer->guarantee].course;
+    struct buffer run = {0};
+
+    buffer_add_format(&run, "%s\n", job->exercise.guarantees[answer->guarantee].key);
+    course_write(course, &job->exercise, &run);
+    if (save(job, "run", &run) == NULL) {
+        return;
+    }
+    answer->diagram = save_diagram(job, &answer->tale);
+    if (exercise_scene_save(&job->survey.testbed, &job->solution, course, answer->guarantee, job->folder)) {
+        answer->scene = symbol_of_string(PATH_OF("%s/" EXERCISE_SCENE_FILE, job->folder))->string;
+    }
+}
+
+/* Returns the guarantee, or -1 after a trouble. */
+static int load_failure(struct job *job, struct course *course)
+{
+    struct buffer content = {0};
+
+    source_read(PATH_OF("%s/run", job->folder), SAVED_RUN_MAX, &content);
+    struct text text = text_of(buffer_string(&content));
+    int guarantee = exercise_find_guarantee(&job->exercise, text_take(&text, '\n'));
+    if (guarantee < 0 || !course_read(course, &job->exercise, &text)) {
+        error_set(trouble_blame(&job->survey.testbed.trouble, BLAME_EXERCISE), ERROR_FILE,
+                  "%.200s has no failing run of this exercise: first run the command without --again",
+                  job->folder);
+        guarantee = -1;
+    }
+    buffer_free(&content);
+    return guarantee;
+}
+
+/* ---- the two ways to try a solution ---- */
+
+/* The student may have changed the solution since. The run then takes the steps that are still possible. */
+static enum exercise_status try_again(struct job *job)
+{
+    struct testbed *testbed = &job->survey.testbed;
+    struct course course = {0};
+    struct tale tale = {0};
+
+    testbed_open(testbed, &job->exercise, &job->solution, HOST_REPEATING);
+    int guarantee = load_failure(job, &course);
+    if (guarantee >= 0) {
+        tale_tell(testbed, &course, guarantee, TALE_FULL, &tale);
+    }
+    if (tale.broken != 0 && !tale.is_broken) { /* the run now breaks other guarantees: show the first */
+        guarantee = __builtin_ctz(tale.broken);
+        tale_free(&tale);
+        tale_tell(testbed, &course, guarantee, TALE_FULL, &tale);
+    }
+    if (!testbed_has_trouble(testbed)) {
+        exercise_print_tale(&tale);
+        const char *diagram = save_diagram(job, &tale);
+        putchar('\n');
+        if (diagram != NULL) {
+            printf(_("The diagram: %s\n"), diagram);
+        }
+        if (!tale.is_broken) {
+            printf(_("This run does not fail any more. To try all runs again:\n  %s\n"),
+                   repeat_command(&job->request));
+        }
+    }
+    enum exercise_status status = tale.is_broken ? EXERCISE_FAILS : EXERCISE_PASSES;
+    tale_free(&tale);
+    course_free(&course);
+    return status;
+}
+
+/* The options may ask for another story than that of the first failure. */
+static void choose_failure(const struct job *job, struct exercise_answer *answer)
+{
+    unsigned wanted = job->guarantee >= 0 ? BIT_OF(job->guarantee) : ~0U;
+
+    answer->level = -1;
+    for (int level = job->exercise.level_count - 1; level >= 0; level--) {
+        if ((job->level < 0 || job->level == level) && (job->survey.levels[level].broken & wanted) != 0) {
+            answer->level = level;
+        }
+    }
+    if (answer->level >= 0) {
+        answer->guarantee =
+            job->guarantee >= 0 ? job->guarantee : survey_first_guarantee(&job->survey, answer->level);
+    }
+}
+
+static enum exercise_status try_all_runs(struct job *job)
+{
+    const struct request *request = &job->request;
+    struct survey *survey = &job->survey;
+    struct survey_options options = {(uint64_t)request->seed, request->is_complete};
+    struct exercise_answer answer = {survey, &job->solution, options.seed, repeat_command(request)};
+
+    if (job->level >= 0 && job->guarantee < 0) {
+        options.levels = BIT_OF(job->level);
+    }
+    survey_run(survey, &job->exercise, &job->solution, &options);
+    choose_failure(job, &answer);
+    if (answer.level >= 0 && !testbed_has_trouble(&survey->testbed)) {
+        tale_tell(&survey->testbed, &survey->levels[answer.level].findings[answer.guarantee].course,
+                  answer.guarantee, TALE_SHORT, &answer.tale);
+    }
+    answer.passes = options.levels != 0 ? answer.level < 0 : survey_passes(survey);
+    if (!testbed_has_trouble(&survey->testbed)) {
+        if (answer.level >= 0) {
+            save_failure(job, &answer);
+        }
+        if (request->is_json) {
+            exercise_answer_print_json(&answer);
+        } else {
+            exercise_answer_print(&answer);
+        }
+    }
+    tale_free(&answer.tale);
+    return answer.passes ? EXERCISE_PASSES : EXERCISE_FAILS;
+}
+
+static enum exercise_status run_job(struct job *job)
+{
+    const struct request *request = &job->request;
+    struct trouble *trouble = &job->survey.testbed.trouble;
+
+    if (exercise_open(&job->exercise, request->exercise, &trouble->error) != 0 ||
+        find_names(job, &trouble->error) != 0) {
+        trouble->blame = BLAME_EXERCISE;
+        return EXERCISE_NO_VERDICT;
+    }
+    if (request->checks_solutions) {
+        const char *own = PATH_OF("%s/solutions.txt", job->exercise.folder);
+        return exercise_check_solutions(&job->exercise, request->files[0] != NULL ? request->files[0] : own,
+                                        (uint64_t)request->seed);
+    }
+    job->folder = symbol_of_string(PATH_OF("%s/try-%s-node", find_runs_folder(), job->exercise.name))->string;
+    if (!solution_build(&job->solution, &(struct solution_options){job->exercise.home, request->files},
+                        trouble)) {
+        return EXERCISE_NO_VERDICT;
+    }
+    return request->is_again ? try_again(job) : try_all_runs(job);
+}
+
+int exercise_command(int argc, char **argv)
+{
+    struct job *job = memory_new_zeroed(1, sizeof *job);
+    enum exercise_status status = EXERCISE_NO_VERDICT;
+    struct error error;
+
+    if (read_arguments(&job->request, argc, argv, &error) != 0) {
+        fprintf(stderr, "lab: %s\n", error.words);
+    } else if (job->request.wants_help) {
+        exercise_print_help();
+        status = EXERCISE_PASSES;
+    } else {
+        status = run_job(job);
+    }
+    if (testbed_has_trouble(&job->survey.testbed)) {
+        exercise_print_trouble(&job->survey.testbed.trouble, job->request.is_json);
+        status = EXERCISE_NO_VERDICT;
+    }
+    survey_close(&job->survey);
+    solution_free(&job->solution);
+    free(job);
+    return status;
+}

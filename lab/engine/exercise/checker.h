@@ -1,0 +1,58 @@
+/* Decides which guarantees a run breaks. It sees what clients can observe, and no messages or variables. It
+ * asks the exercise's checker, and the orders of orders.h. */
+#ifndef ORDEM_NODES_CHECKER_H
+#define ORDEM_NODES_CHECKER_H
+
+#include "lab/engine/base/table.h"
+#include "lab/engine/base/trouble.h"
+#include "lab/engine/exercise/exercise.h"
+#include "lab/engine/system/dialogue.h"
+
+struct observation {
+    enum observation_kind {
+        OBSERVED_LEVEL,
+        OBSERVED_START,
+        OBSERVED_REQUEST,
+        OBSERVED_FINALLY,
+        OBSERVED_OUTPUT,
+        OBSERVED_CRASH,
+        OBSERVED_END,
+    } kind;
+    int node;                  /* -1 for the level and the end */
+    const struct symbol *type; /* of a request or an output */
+    const struct symbol *body;
+};
+
+struct observations {
+    struct observation *items;
+    size_t count, capacity;
+    uint64_t hash; /* of all items */
+};
+
+void observations_add(struct observations *observations, struct observation item);
+
+struct ruling {
+    unsigned broken;                    /* a set of guarantees */
+    struct wording why[GUARANTEES_MAX]; /* for each broken one */
+};
+
+/* Set the first two fields, and the others to zero. */
+struct checker {
+    const struct exercise *exercise;
+    struct trouble *trouble;
+    uint64_t work; /* see testbed.h */
+
+    /* The other fields are private. */
+    struct dialogue program;
+    struct table broken_sets;
+};
+
+/* The set of broken guarantees; empty after a trouble. Equal observations are judged once. */
+unsigned checker_judge(struct checker *checker, const struct observations *observations);
+
+/* Also gives the reasons. Those of orders.h are in the user's language only. */
+void checker_explain(struct checker *checker, const struct observations *observations, struct ruling *ruling);
+
+void checker_close(struct checker *checker);
+
+#endif

@@ -1,0 +1,279 @@
+/* Finds exercises, and answers questions about them. settings.c reads exercise.txt. */
+#include "lab/engine/exercise/exercise.h"
+
+#include "common/file.h"
+#include "common/json.h"
+#include "lab/engine/base/source_text.h"
+
+#include <assert.h>
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define SETTINGS_MAX (64 * 1024)
+#define LETTERS      26
+#define POWERS       26 /* sums of so many powers of two fit into a Java int */
+
+/* ---- finding ---- */
+
+static bool is_home(const char *folder, char home[PATH_MAX])
+{
+    return access(PATH_OF("%s/lib/checker", folder), R_OK) == 0 && realpath(folder, home) != NULL;
+}
+
+/* Shortens `path` until `exercises` is beside it. */
+static bool find_above(char *path, char home[PATH_MAX])
+{
+    for (char *slash; (slash = strrchr(path, '/')) != NULL;) {
+        *slash = '\0';
+        if (is_home(PATH_OF("%s/exercises", path), home) ||
+            is_home(PATH_OF("%s/lib/ordem/exercises", path), home)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int exercise_find_home(char home[PATH_MAX], struct error *error)
+{
+    const char *chosen = getenv(EXERCISES_VARIABLE);
+    char path[PATH_MAX];
+
+    if (chosen != NULL && chosen[0] != '\0') {
+        if (!is_home(chosen, home)) {
+            return error_set(error, ERROR_CONFIG, "%s is \"%.150s\", but the libraries are not in its lib/",
+                             EXERCISES_VARIABLE, chosen);
+        }
+        return 0;
+    }
+    if ((realpath("/proc/self/exe", path) != NULL && find_above(path, home)) ||
+        (getcwd(path, sizeof path) != NULL && find_above(PATH_OF("%s/", path), home))) {
+        return 0;
+    }
+    return error_set(error, ERROR_CONFIG,
+                     "Ordem's files were not found: run this in its sources, or after make install");
+}
+
+static bool has_settings(const char *folder)
+{
+    return access(PATH_OF("%s/exercise.txt", folder), F_OK) == 0;
+}
+
+void exercise_list(const char *home, struct buffer *out)
+{
+    struct dirent **entries = NULL;
+    int count = scandir(home, &entries, NULL, alphasort);
+    const char *comma = "";
+
+    for (int i = 0; i < count; i++) {
+        if (has_settings(PATH_OF("%s/%s", home, entries[i]->d_name))) {
+            buffer_add_format(out, "%s%s", comma, entries[i]->d_name);
+            comma = ", ";
+        }
+        free(entries[i]);
+    }
+    free(entries);
+}
+
+/* A bare name means the lab's exercise, even if the working directory has a folder of that name. */
+static bool find_folder(const char *home, const char *name, char folder[PATH_MAX])
+{
+    const char *own = PATH_OF("%s/%s", home, name);
+
+    if (strchr(name, '/') == NULL && has_settings(own)) {
+        return realpath(own, folder) != NULL;
+    }
+    return has_settings(name) && realpath(name, folder) != NULL;
+}
+
+bool exercise_exists(const char *name)
+{
+    char home[PATH_MAX];
+    char folder[PATH_MAX];
+
+    return exercise_find_home(home, NULL) == 0 && find_folder(home, name, folder);
+}
+
+static int refuse_name(const char *home, const char *name, struct error *error)
+{
+    struct buffer names = {0};
+
+    if (strchr(name, '/') != NULL) {
+        return error_set(error, ERROR_CONFIG, "%.200s is no folder with an exercise.txt", name);
+    }
+    exercise_list(home, &names);
+    error_set(error, ERROR_CONFIG, "%.40s is no exercise: use the path of a folder, or one of %s", name,
+              buffer_string(&names));
+    buffer_free(&names);
+    return ERROR_CONFIG;
+}
+
+int exercise_open(struct exercise *exercise, const char *name, struct error *error)
+{
+    char home[PATH_MAX];
+    char folder[PATH_MAX];
+    struct buffer settings = {0};
+
+    if (exercise_find_home(home, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    if (!find_folder(home, name, folder)) {
+        return refuse_name(home, name, error);
+    }
+    const char *shown = PATH_OF("%s%sexercise.txt", name, name[strlen(name) - 1] == '/' ? "" : "/");
+    int number = source_read(PATH_OF("%s/exercise.txt", folder), SETTINGS_MAX, &settings);
+    if (number != 0) {
+        buffer_free(&settings);
+        return error_set_errno(error, ERROR_CONFIG, number, "%s cannot be read", shown);
+    }
+    int code = exercise_parse(exercise, buffer_text(&settings), shown, error);
+    buffer_free(&settings);
+    if (code != 0) {
+        return code;
+    }
+    exercise->home = symbol_of_string(home)->string;
+    exercise->folder = symbol_of_string(folder)->string;
+    exercise->name = strrchr(exercise->folder, '/') + 1;
+    if (exercise->title.english == NULL) {
+        exercise->title = (struct wording){exercise->name, exercise->name};
+    }
+    return 0;
+}
+
+/* ---- questions ---- */
+
+int exercise_find_level(const struct exercise *exercise, struct text key)
+{
+    for (int i = 0; i < exercise->level_count; i++) {
+        if (text_is(key, exercise->levels[i].key)) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+int exercise_find_guarantee(const struct exercise *exercise, struct text key)
+{
+    for (int i = 0; i < exercise->guarantee_count; i++) {
+        if (text_is(key, exercise->guarantees[i].key)) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+const struct exercise_output *exercise_find_output(const struct exercise *exercise, const struct symbol *type)
+{
+    for (int i = 0; i < exercise->output_count; i++) {
+        if (exercise->outputs[i].type == type) {
+            return &exercise->outputs[i];
+        }
+    }
+    return NULL;
+}
+
+bool exercise_is_optional(const struct exercise *exercise, const struct symbol *type)
+{
+    const struct exercise_output *form = exercise_find_output(exercise, type);
+
+    return form != NULL && form->is_optional;
+}
+
+unsigned exercise_progress(const struct exercise *exercise)
+{
+    unsigned progress = 0;
+
+    for (int i = 0; i < exercise->guarantee_count; i++) {
+        if (exercise->guarantees[i].is_progress) {
+            progress |= BIT_OF(i);
+        }
+    }
+    return progress;
+}
+
+/* ---- requests and nodes ---- */
+
+/* a, b, …, z, aa, ab, … */
+static void add_letters(struct buffer *out, unsigned number)
+{
+    if (number >= LETTERS) {
+        add_letters(out, number / LETTERS - 1);
+    }
+    buffer_add_char(out, (char)('a' + number % LETTERS));
+}
+
+static void add_nodes(struct buffer *out, unsigned nodes)
+{
+    const char *comma = "";
+
+    buffer_add_char(out, '[');
+    for (int node = 0; node < NODES_MAX; node++) {
+        if (has_bit(nodes, node)) {
+            json_add_string(out, comma, text_of(node_name(node)));
+            comma = ",";
+        }
+    }
+    buffer_add_char(out, ']');
+}
+
+static void add_value(struct buffer *out, const struct request_field *field, unsigned number, int other,
+                      unsigned running)
+{
+    switch (field->kind) {
+    case FIELD_LITERAL:
+        buffer_add_string(out, field->literal);
+        break;
+    case FIELD_UNIQUE:
+        buffer_add_char(out, '"');
+        add_letters(out, number);
+        buffer_add_char(out, '"');
+        break;
+    case FIELD_NUMBER:
+        buffer_add_int(out, number + 1);
+        break;
+    case FIELD_POWER:
+        buffer_add_int(out, 1 << (number % POWERS));
+        break;
+    case FIELD_OTHER:
+        json_write_string(out, text_of(node_name(other)));
+        break;
+    case FIELD_RUNNING:
+        add_nodes(out, running);
+        break;
+    }
+}
+
+const struct symbol *request_make(const struct request_form *form, unsigned number, int other,
+                                  unsigned running)
+{
+    struct buffer body = {0};
+
+    json_add_string(&body, "{\"type\":", symbol_text(form->type));
+    for (int i = 0; i < form->field_count; i++) {
+        json_add_string(&body, ",", text_of(form->fields[i].name));
+        buffer_add_char(&body, ':');
+        add_value(&body, &form->fields[i], number, other, running);
+    }
+    buffer_add_char(&body, '}');
+    return symbol_take(&body);
+}
+
+const char *node_name(int node)
+{
+    static const char *const names[NODES_MAX] = {"node1", "node2", "node3", "node4",
+                                                 "node5", "node6", "node7"};
+
+    assert(node >= 0 && node < NODES_MAX);
+    return names[node];
+}
+
+int node_find(struct text name)
+{
+    for (int node = 0; node < NODES_MAX; node++) {
+        if (text_is(name, node_name(node))) {
+            return node;
+        }
+    }
+    return -1;
+}

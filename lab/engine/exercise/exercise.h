@@ -1,0 +1,152 @@
+/* An exercise: the settings in a folder's exercise.txt. docs/exercises/writing.md describes them. */
+#ifndef ORDEM_NODES_EXERCISE_H
+#define ORDEM_NODES_EXERCISE_H
+
+#include "common/error.h"
+#include "lab/engine/base/symbol.h"
+
+#include <limits.h>
+
+#define NODES_MAX      7
+#define LEVELS_MAX     6
+#define GUARANTEES_MAX 13 /* with no-error */
+#define CLIENTS_MAX    6
+#define SCRIPT_MAX     8 /* requests and awaited outputs of one client */
+#define FIELDS_MAX     8
+#define GIVENS_MAX     12
+#define OUTPUTS_MAX    16
+#define CHECK_MAX      16 /* words of the checker's command */
+
+#define NO_ERROR 0 /* the index of the guarantee that the engine adds to each exercise */
+#define ANY_NODE (-1)
+
+/* Sets of nodes, guarantees and levels have a bit for each index. */
+#define BIT_OF(index) (1U << (index))
+
+static inline bool has_bit(unsigned set, int index)
+{
+    return (set & BIT_OF(index)) != 0;
+}
+
+/* The component that decides whether a run keeps a guarantee. */
+enum decider { BY_CHECKER, BY_ENGINE, BY_FIFO, BY_CAUSAL, BY_TOTAL, BY_LINEARIZABLE };
+
+struct exercise_guarantee {
+    const char *key;
+    struct wording title;
+    bool is_progress; /* only a calm ending can break it; a program that does nothing keeps all others */
+    enum decider decider;
+};
+
+/* A request as the settings write it: "transfer to=$other". */
+struct request_form {
+    const struct symbol *type; /* NULL if there is no such request */
+    struct request_field {
+        const char *name;
+        enum { FIELD_LITERAL, FIELD_UNIQUE, FIELD_NUMBER, FIELD_POWER, FIELD_OTHER, FIELD_RUNNING } kind;
+        const char *literal; /* JSON */
+    } fields[FIELDS_MAX];
+    int field_count;
+    bool names_other; /* a field is FIELD_OTHER */
+};
+
+/* A client runs its script at one node, item by item. */
+struct exercise_client {
+    int times;     /* how often a run may begin the script */
+    bool is_exact; /* the calm ending begins it as often as the run has not */
+    int node;      /* or ANY_NODE */
+    struct script_item {
+        struct request_form request;
+        const struct symbol *awaited; /* the type of an output, instead of a request; or NULL */
+    } script[SCRIPT_MAX];
+    int length;
+};
+
+struct exercise_level {
+    const char *key;
+    struct wording title;
+    bool is_challenge; /* a solution passes without it */
+    unsigned demanded; /* the guarantees that count */
+
+    int sizes[NODES_MAX], size_count; /* numbers of nodes, ascending */
+    bool is_fifo, loses, duplicates;
+    int within_ms; /* the longest delay of a message; 0 if there is no bound */
+
+    int crashes; /* the most in one run */
+    bool may_restart, must_restart;
+    unsigned spared; /* nodes that never crash */
+
+    const struct symbol *givens[GIVENS_MAX]; /* JSON objects; each node gets one */
+    int given_count;
+    struct exercise_client clients[CLIENTS_MAX];
+    int client_count;
+    struct request_form finally;
+    int steps, calm_ms;
+};
+
+struct exercise_output {
+    const struct symbol *type;
+    const char *fields[FIELDS_MAX];
+    int field_count;
+    bool is_optional;
+};
+
+/* All strings belong to symbols, so there is nothing to free. */
+struct exercise {
+    const char *name;   /* the last part of `folder` */
+    const char *folder; /* absolute */
+    const char *home;   /* the folder `exercises`, which has the libraries in lib/ */
+    struct wording title;
+    struct exercise_guarantee guarantees[GUARANTEES_MAX];
+    int guarantee_count;
+    struct exercise_level levels[LEVELS_MAX];
+    int level_count;
+    struct exercise_output outputs[OUTPUTS_MAX];
+    int output_count;
+    const char *check[CHECK_MAX + 1]; /* ends with NULL; empty without a checker */
+    int work_percent;
+};
+
+/* This variable names the folder `exercises`, if it is not where the program would look. */
+#define EXERCISES_VARIABLE "ORDEM_EXERCISES"
+
+/* Finds the folder `exercises`: above the program, in its installation, or above the working directory.
+ * ERROR_CONFIG. */
+int exercise_find_home(char home[PATH_MAX], struct error *error);
+
+/* Appends the names of the exercises in `home`, sorted and separated by ", ". */
+void exercise_list(const char *home, struct buffer *out);
+
+/* True if `name` is one of the lab's exercises, or a folder with exercise.txt. */
+bool exercise_exists(const char *name);
+
+/* Reads an exercise by its name, or by the path of its folder. ERROR_CONFIG names the line of a mistake. */
+int exercise_open(struct exercise *exercise, const char *name, struct error *error);
+
+/* Reads the content of an exercise.txt; `path` is its name in messages. It sets neither name nor folders. */
+int exercise_parse(struct exercise *exercise, struct text settings, const char *path, struct error *error);
+
+/* These return an index, or -1. */
+int exercise_find_level(const struct exercise *exercise, struct text key);
+int exercise_find_guarantee(const struct exercise *exercise, struct text key);
+
+/* NULL if the exercise does not declare this type. */
+const struct exercise_output *exercise_find_output(const struct exercise *exercise,
+                                                   const struct symbol *type);
+
+/* True for the type of an output that a node need not give. */
+bool exercise_is_optional(const struct exercise *exercise, const struct symbol *type);
+
+/* The set of its progress guarantees. */
+unsigned exercise_progress(const struct exercise *exercise);
+
+/* The body of a run's request with this number, from 0. `other` is the node for $other, and `running`
+ * the set of nodes for $running. */
+const struct symbol *request_make(const struct request_form *form, unsigned number, int other,
+                                  unsigned running);
+
+/* "node1" for 0; and the reverse, which returns -1 for any other text. */
+const char *node_name(int node);
+int node_find(struct text name);
+
+#endif

@@ -1,0 +1,269 @@
+#include "lab/engine/exercise/orders.h"
+
+#include "common/memory.h"
+#include "common/words.h"
+#include "lab/engine/base/body.h"
+#include "lab/judge/linearizability.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+/* The search for a linearization stops after so many configurations. The run then counts as right. */
+#define CONFIGURATIONS_MAX 20000
+
+static bool is_request(const struct observation *item, const char *type)
+{
+    bool is_asked = item->kind == OBSERVED_REQUEST || item->kind == OBSERVED_FINALLY;
+
+    return is_asked && item->type != NULL && strcmp(item->type->string, type) == 0;
+}
+
+static bool is_output(const struct observation *item, const char *type)
+{
+    return item->kind == OBSERVED_OUTPUT && strcmp(item->type->string, type) == 0;
+}
+
+/* A member of the body, as a story shows it; "null" if it is absent. */
+static const struct symbol *member_of(const struct observation *item, const char *name)
+{
+    struct text json = body_member(symbol_text(item->body), name);
+    struct buffer shown = {0};
+
+    body_show(&shown, json.bytes != NULL ? json : text_of("null"));
+    return symbol_take(&shown);
+}
+
+/* ---- FIFO, causal and total order ---- */
+
+struct broadcast {
+    const struct symbol *value;
+    int sender;
+
+    /* For each sender, the number of its broadcasts up to this one in causal order. */
+    unsigned clock[NODES_MAX];
+};
+
+struct delivery {
+    const struct broadcast *broadcast;
+    int node;
+    size_t life; /* a node's time from a start to a crash, named by the index of the start's observation */
+};
+
+/* Both arrays have room for all observations. */
+struct deliveries {
+    struct broadcast *broadcasts;
+    struct delivery *items; /* without repeated ones, and without values that were not broadcast */
+    size_t broadcast_count, count;
+};
+
+static const struct broadcast *find_broadcast(const struct deliveries *all, const struct symbol *value)
+{
+    for (size_t i = 0; i < all->broadcast_count; i++) {
+        if (all->broadcasts[i].value == value) {
+            return &all->broadcasts[i];
+        }
+    }
+    return NULL;
+}
+
+static const struct delivery *find_delivery(const struct deliveries *all, size_t life,
+                                            const struct broadcast *broadcast)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (all->items[i].life == life && all->items[i].broadcast == broadcast) {
+            return &all->items[i];
+        }
+    }
+    return NULL;
+}
+
+/* Rebuilds happened-before with vector clocks. A restart erases what a node knew of the others. */
+static void collect(struct deliveries *all, const struct observations *observations)
+{
+    unsigned clocks[NODES_MAX][NODES_MAX] = {0};
+    size_t lives[NODES_MAX] = {0};
+
+    for (size_t i = 0; i < observations->count; i++) {
+        const struct observation *item = &observations->items[i];
+        int node = item->node;
+        if (item->kind == OBSERVED_START) {
+            unsigned own = clocks[node][node];
+            memset(clocks[node], 0, sizeof clocks[node]);
+            clocks[node][node] = own;
+            lives[node] = i;
+        } else if (is_request(item, "broadcast")) {
+            struct broadcast *broadcast = &all->broadcasts[all->broadcast_count++];
+            *broadcast = (struct broadcast){member_of(item, "value"), node};
+            clocks[node][node]++;
+            memcpy(broadcast->clock, clocks[node], sizeof broadcast->clock);
+        } else if (is_output(item, "deliver")) {
+            const struct broadcast *broadcast = find_broadcast(all, member_of(item, "value"));
+            if (broadcast == NULL || find_delivery(all, lives[node], broadcast) != NULL) {
+                continue;
+            }
+            all->items[all->count++] = (struct delivery){broadcast, node, lives[node]};
+            for (int other = 0; other < NODES_MAX; other++) {
+                if (clocks[node][other] < broadcast->clock[other]) {
+                    clocks[node][other] = broadcast->clock[other];
+                }
+            }
+        }
+    }
+}
+
+/* One life delivers `first`, and later `second`. Returns true if the order forbids that. */
+static bool is_inverted(enum decider order, const struct deliveries *all, const struct delivery *first,
+                        const struct delivery *second, struct buffer *why)
+{
+    const struct broadcast *a = second->broadcast;
+    const struct broadcast *b = first->broadcast;
+    const char *node = node_name(first->node);
+    bool a_precedes_b = a->clock[a->sender] <= b->clock[a->sender];
+
+    if (order != BY_TOTAL && a_precedes_b && a->sender == b->sender) {
+        buffer_add_format(why, _("%s broadcasts %s before %s, but %s delivers them the other way round"),
+                          node_name(a->sender), a->value->string, b->value->string, node);
+        return true;
+    }
+    if (order == BY_CAUSAL && a_precedes_b) {
+        buffer_add_format(why,
+                          _("%s happened before %s broadcast %s, but %s delivers them the other way round"),
+                          a->value->string, node_name(b->sender), b->value->string, node);
+        return true;
+    }
+    for (const struct delivery *other = all->items; order == BY_TOTAL && other < all->items + all->count;
+         other++) {
+        const struct delivery *later = other->broadcast == a ? find_delivery(all, other->life, b) : NULL;
+        if (later != NULL && later > other) {
+            buffer_add_format(why, _("%s delivers %s before %s, but %s delivers them the other way round"),
+                              node, b->value->string, a->value->string, node_name(other->node));
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool judge_deliveries(enum decider order, const struct observations *observations, struct buffer *why)
+{
+    struct deliveries all = {memory_new(observations->count * sizeof *all.broadcasts),
+                             memory_new(observations->count * sizeof *all.items)};
+    bool holds = true;
+
+    collect(&all, observations);
+    for (const struct delivery *second = all.items; holds && second < all.items + all.count; second++) {
+        for (const struct delivery *first = all.items; holds && first < second; first++) {
+            holds = first->life != second->life || !is_inverted(order, &all, first, second, why);
+        }
+    }
+    free(all.broadcasts);
+    free(all.items);
+    return holds;
+}
+
+/* ---- linearizability ---- */
+
+struct call {
+    int node;
+    const struct symbol *key, *value;
+    bool is_open; /* its node may still answer it */
+    struct register_operation operation;
+};
+
+/* Returns the number of calls. The time of an observation is its index. */
+static size_t collect_calls(struct call *calls, const struct observations *observations)
+{
+    size_t count = 0;
+
+    for (uint32_t time = 0; time < observations->count; time++) {
+        const struct observation *item = &observations->items[time];
+        bool is_write = is_request(item, "write");
+        if (is_write || is_request(item, "read")) {
+            calls[count++] =
+                (struct call){.node = item->node,
+                              .key = member_of(item, "key"),
+                              .value = member_of(item, "value"),
+                              .is_open = true,
+                              .operation = {time, REGISTER_NEVER, REGISTER_NO_SEQ, .is_write = is_write}};
+        }
+        for (struct call *call = calls; call < calls + count; call++) {
+            if (!call->is_open || call->node != item->node) {
+                continue;
+            }
+            call->is_open = item->kind != OBSERVED_CRASH && !is_output(item, "answer");
+            if (is_output(item, "answer")) {
+                call->operation.completed = time;
+                call->value = call->operation.is_write ? call->value : member_of(item, "value");
+                break;
+            }
+        }
+    }
+    return count;
+}
+
+/* Equal values get equal numbers; null, the initial value, gets 0. */
+static uint32_t number_of(const struct call *calls, const struct symbol *value)
+{
+    uint32_t index = 0;
+
+    while (calls[index].value != value) {
+        index++;
+    }
+    return strcmp(value->string, "null") == 0 ? 0 : index + 1;
+}
+
+static bool judge_key(const struct call *calls, size_t count, const struct symbol *key, struct buffer *why)
+{
+    struct register_operation *operations = memory_new(count * sizeof *operations);
+    size_t *origins = memory_new(count * sizeof *origins);
+    struct register_verdict verdict;
+    size_t used = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct register_operation *operation = &calls[i].operation;
+        if (calls[i].key == key && (operation->is_write || operation->completed != REGISTER_NEVER)) {
+            origins[used] = i;
+            operations[used] = *operation;
+            operations[used++].value = number_of(calls, calls[i].value);
+        }
+    }
+    register_judge(operations, used, 0, CONFIGURATIONS_MAX, &verdict);
+    if (verdict.outcome == REGISTER_NOT_LINEARIZABLE) {
+        assert(verdict.read < used);
+        const struct call *read = &calls[origins[verdict.read]];
+        if (verdict.newer_ended != REGISTER_NONE) {
+            buffer_add_format(why, _("%s reads %s, although %s had replaced it before the read began"),
+                              node_name(read->node), read->value->string,
+                              calls[origins[verdict.newer_ended]].value->string);
+        } else {
+            buffer_add_format(why, _("%s reads %s, which fits no order of the operations"),
+                              node_name(read->node), read->value->string);
+        }
+    }
+    free(operations);
+    free(origins);
+    return verdict.outcome != REGISTER_NOT_LINEARIZABLE;
+}
+
+static bool judge_calls(const struct observations *observations, struct buffer *why)
+{
+    struct call *calls = memory_new(observations->count * sizeof *calls);
+    size_t count = collect_calls(calls, observations);
+    bool holds = true;
+
+    for (size_t i = 0; holds && i < count; i++) {
+        size_t first = 0;
+        while (calls[first].key != calls[i].key) {
+            first++;
+        }
+        holds = first < i || judge_key(calls, count, calls[i].key, why);
+    }
+    free(calls);
+    return holds;
+}
+
+bool orders_judge(enum decider order, const struct observations *observations, struct buffer *why)
+{
+    assert(order != BY_CHECKER && order != BY_ENGINE);
+    return order == BY_LINEARIZABLE ? judge_calls(observations, why)
+                                    : judge_deliveries(order, observations, why);
+}

@@ -1,0 +1,18 @@
+/* Judges orders of delivery and linearizability, for exercises that ask for them instead of a checker.
+ *
+ * The definitions are those of lab/judge. Its search for a linearization is used here as it is. Its orders
+ * need the readers of logs, with their libraries, so this file has them again for short runs, and
+ * a unit test compares the two. */
+#ifndef ORDEM_NODES_ORDERS_H
+#define ORDEM_NODES_ORDERS_H
+
+#include "lab/engine/exercise/checker.h"
+
+/* Returns false if the run breaks the order, and appends why, in the user's language.
+ *
+ * The three orders read requests `broadcast` and outputs `deliver`, each with a `value`. They allow gaps, and
+ * hold within one life of a node. Linearizability reads requests `write` (with `value`) and `read`, which may
+ * have a `key`. A node's outputs `answer` complete its requests in their order. */
+bool orders_judge(enum decider order, const struct observations *observations, struct buffer *why);
+
+#endif

@@ -1,0 +1,616 @@
+/* Reads exercise.txt. Each setting has a function here, which gets the rest of its line. */
+#include "lab/engine/exercise/exercise.h"
+
+#include "common/json.h"
+#include "lab/engine/base/source_text.h"
+
+#define KEY_MAX         40
+#define DEFAULT_STEPS   60
+#define DEFAULT_CALM_MS 2000
+
+struct reader {
+    struct exercise *exercise;
+    struct exercise_level defaults;
+    struct exercise_level *level; /* the one that is being read; `defaults` before the first */
+    bool has_own_clients;         /* the level has replaced the default clients */
+    struct error *error;
+};
+
+/* ---- words ---- */
+
+/* A copy that lives as long as the exercise. */
+static const char *string_of(struct text text)
+{
+    return symbol_of(text)->string;
+}
+
+/* A word for a message. */
+static const char *quote(struct text word)
+{
+    return string_of(text_cut(word, KEY_MAX));
+}
+
+static int read_number(struct reader *reader, struct text word, int least, int most, int *number)
+{
+    int64_t value;
+
+    if (!text_to_int(word, least, most, &value)) {
+        return error_set(reader->error, ERROR_CONFIG, "\"%s\" is not a number from %d to %d", quote(word),
+                         least, most);
+    }
+    *number = (int)value;
+    return 0;
+}
+
+static int refuse_form(struct reader *reader, const char *example)
+{
+    return error_set(reader->error, ERROR_CONFIG, "this line must look like: %s", example);
+}
+
+static int refuse_more(struct reader *reader, int most)
+{
+    return error_set(reader->error, ERROR_CONFIG, "there are too many of these: at most %d", most);
+}
+
+static int check_key(struct reader *reader, struct text key, bool is_known)
+{
+    if (!text_is_name(key, KEY_MAX, "-_")) {
+        return error_set(reader->error, ERROR_CONFIG,
+                         "\"%s\" is no name: use letters without accents, digits and hyphens", quote(key));
+    }
+    if (is_known) {
+        return error_set(reader->error, ERROR_CONFIG, "%s is defined twice", quote(key));
+    }
+    return 0;
+}
+
+/* "English | Português" */
+static struct wording read_wording(struct text text, struct text fallback)
+{
+    struct text english = text_trim(text_take(&text, '|'));
+    struct text portuguese = text_trim(text);
+
+    if (english.length == 0) {
+        english = fallback;
+    }
+    return (struct wording){string_of(english), string_of(portuguese.length > 0 ? portuguese : english)};
+}
+
+/* Numbers, true, false and null stand for themselves, and all other words are strings. */
+static void add_literal(struct buffer *out, struct text word)
+{
+    int64_t number;
+
+    if (text_to_int(word, INT32_MIN, INT32_MAX, &number)) {
+        buffer_add_int(out, number);
+    } else if (text_is_one_of(word, "true false null")) {
+        buffer_add_text(out, word);
+    } else {
+        json_write_string(out, word);
+    }
+}
+
+/* ---- requests ---- */
+
+static int read_field(struct reader *reader, struct text word, struct request_field *field)
+{
+    static const char *const variables[] = {[FIELD_UNIQUE] = "$unique",
+                                            [FIELD_NUMBER] = "$number",
+                                            [FIELD_POWER] = "$power",
+                                            [FIELD_OTHER] = "$other",
+                                            [FIELD_RUNNING] = "$running"};
+    struct text value = word;
+    struct text name = text_take(&value, '=');
+    struct buffer literal = {0};
+
+    if (name.length == 0 || value.length == 0) {
+        return error_set(reader->error, ERROR_CONFIG, "\"%s\" must be NAME=VALUE", quote(word));
+    }
+    field->name = string_of(name);
+    for (size_t kind = FIELD_UNIQUE; kind < COUNT_OF(variables); kind++) {
+        if (text_is(value, variables[kind])) {
+            field->kind = kind;
+            return 0;
+        }
+    }
+    if (value.bytes[0] == '$') {
+        return error_set(reader->error, ERROR_CONFIG,
+                         "%s is unknown: use $unique, $number, $power, $other or $running", quote(value));
+    }
+    add_literal(&literal, value);
+    field->literal = symbol_take(&literal)->string;
+    return 0;
+}
+
+static int read_request(struct reader *reader, struct text rest, struct request_form *form)
+{
+    struct text type = source_take_word(&rest);
+
+    if (check_key(reader, type, false) != 0) {
+        return ERROR_CONFIG;
+    }
+    *form = (struct request_form){.type = symbol_of(type)};
+    while (rest.length > 0) {
+        if (form->field_count == FIELDS_MAX) {
+            return refuse_more(reader, FIELDS_MAX);
+        }
+        struct request_field *field = &form->fields[form->field_count++];
+        if (read_field(reader, source_take_word(&rest), field) != 0) {
+            return ERROR_CONFIG;
+        }
+        form->names_other = form->names_other || field->kind == FIELD_OTHER;
+    }
+    return 0;
+}
+
+static int read_script(struct reader *reader, struct text rest, struct exercise_client *client)
+{
+    while (rest.length > 0) {
+        struct text words = text_take(&rest, ',');
+        if (client->length == SCRIPT_MAX) {
+            return refuse_more(reader, SCRIPT_MAX);
+        }
+        struct script_item *item = &client->script[client->length++];
+        if (source_take_if(&words, "await")) {
+            item->awaited = symbol_of(words);
+            if (check_key(reader, words, false) != 0) {
+                return ERROR_CONFIG;
+            }
+        } else if (read_request(reader, words, &item->request) != 0) {
+            return ERROR_CONFIG;
+        }
+    }
+    if (client->script[0].request.type == NULL) {
+        return error_set(reader->error, ERROR_CONFIG, "a client must begin with a request");
+    }
+    return 0;
+}
+
+/* ---- the settings of the whole exercise ---- */
+
+static int read_title(struct reader *reader, struct text rest)
+{
+    reader->exercise->title = read_wording(rest, rest);
+    return 0;
+}
+
+/* Returns BY_CHECKER for a word that names no order. */
+static enum decider find_order(struct text word)
+{
+    static const char *const names[] = {
+        [BY_FIFO] = "fifo", [BY_CAUSAL] = "causal", [BY_TOTAL] = "total", [BY_LINEARIZABLE] = "linearizable"};
+
+    for (size_t decider = BY_FIFO; decider < COUNT_OF(names); decider++) {
+        if (text_is(word, names[decider])) {
+            return decider;
+        }
+    }
+    return BY_CHECKER;
+}
+
+/* NAME safety|progress [judge ORDER]: English | Português */
+static int read_guarantee(struct reader *reader, struct text rest)
+{
+    struct exercise *exercise = reader->exercise;
+    struct text head = text_take(&rest, ':');
+    struct text key = source_take_word(&head);
+    struct exercise_guarantee guarantee = {string_of(key), read_wording(rest, key),
+                                           source_take_if(&head, "progress")};
+
+    if (check_key(reader, key, exercise_find_guarantee(exercise, key) >= 0) != 0) {
+        return ERROR_CONFIG;
+    }
+    bool has_kind = guarantee.is_progress || source_take_if(&head, "safety");
+    if (source_take_if(&head, "judge")) {
+        guarantee.decider = find_order(source_take_word(&head));
+        if (guarantee.decider == BY_CHECKER) {
+            return error_set(reader->error, ERROR_CONFIG,
+                             "the judge knows fifo, causal, total and linearizable");
+        }
+    }
+    if (!has_kind || head.length > 0) {
+        return refuse_form(reader, "guarantee NAME safety|progress: English | Português");
+    }
+    if (exercise->guarantee_count == GUARANTEES_MAX) {
+        return refuse_more(reader, GUARANTEES_MAX - 1);
+    }
+    exercise->guarantees[exercise->guarantee_count++] = guarantee;
+    return 0;
+}
+
+static int add_output(struct reader *reader, struct text rest, bool is_optional)
+{
+    struct exercise *exercise = reader->exercise;
+    struct text type = source_take_word(&rest);
+    struct exercise_output output = {.type = symbol_of(type), .is_optional = is_optional};
+
+    if (check_key(reader, type, exercise_find_output(exercise, output.type) != NULL) != 0) {
+        return ERROR_CONFIG;
+    }
+    while (rest.length > 0) {
+        struct text field = source_take_word(&rest);
+        if (check_key(reader, field, false) != 0) {
+            return ERROR_CONFIG;
+        }
+        if (output.field_count == FIELDS_MAX) {
+            return refuse_more(reader, FIELDS_MAX);
+        }
+        output.fields[output.field_count++] = string_of(field);
+    }
+    if (exercise->output_count == OUTPUTS_MAX) {
+        return refuse_more(reader, OUTPUTS_MAX);
+    }
+    exercise->outputs[exercise->output_count++] = output;
+    return 0;
+}
+
+static int read_output(struct reader *reader, struct text rest)
+{
+    return add_output(reader, rest, false);
+}
+
+static int read_optional(struct reader *reader, struct text rest)
+{
+    return add_output(reader, rest, true);
+}
+
+static int read_check(struct reader *reader, struct text rest)
+{
+    int count = 0;
+
+    for (; rest.length > 0; count++) {
+        if (count == CHECK_MAX) {
+            return refuse_more(reader, CHECK_MAX);
+        }
+        reader->exercise->check[count] = string_of(source_take_word(&rest));
+    }
+    reader->exercise->check[count] = NULL;
+    return 0;
+}
+
+static int read_work(struct reader *reader, struct text rest)
+{
+    return read_number(reader, rest, 1, 1000, &reader->exercise->work_percent);
+}
+
+/* ---- the settings of a level ---- */
+
+/* NAME [challenge]: English | Português */
+static int read_level(struct reader *reader, struct text rest)
+{
+    struct exercise *exercise = reader->exercise;
+    struct text head = text_take(&rest, ':');
+    struct text key = source_take_word(&head);
+    bool is_challenge = source_take_if(&head, "challenge");
+    bool opens_with_challenge = is_challenge && exercise->level_count == 0;
+    bool follows_challenge = !is_challenge && reader->level->is_challenge;
+
+    if (check_key(reader, key, exercise_find_level(exercise, key) >= 0) != 0) {
+        return ERROR_CONFIG;
+    }
+    if (head.length > 0) {
+        return refuse_form(reader, "level NAME [challenge]: English | Português");
+    }
+    if (opens_with_challenge || follows_challenge) {
+        return error_set(reader->error, ERROR_CONFIG, "challenges must come after the other levels");
+    }
+    if (exercise->level_count == LEVELS_MAX) {
+        return refuse_more(reader, LEVELS_MAX);
+    }
+    reader->level = &exercise->levels[exercise->level_count++];
+    *reader->level = reader->defaults;
+    reader->level->key = string_of(key);
+    reader->level->title = read_wording(rest, key);
+    reader->level->is_challenge = is_challenge;
+    reader->has_own_clients = false;
+    return 0;
+}
+
+static int read_nodes(struct reader *reader, struct text rest)
+{
+    struct exercise_level *level = reader->level;
+
+    for (level->size_count = 0; rest.length > 0; level->size_count++) {
+        int size = 0;
+        if (read_number(reader, source_take_word(&rest), 2, NODES_MAX, &size) != 0) {
+            return ERROR_CONFIG;
+        }
+        if (level->size_count > 0 && size <= level->sizes[level->size_count - 1]) {
+            return error_set(reader->error, ERROR_CONFIG, "the numbers of nodes must ascend");
+        }
+        level->sizes[level->size_count] = size;
+    }
+    return 0;
+}
+
+static int read_network(struct reader *reader, struct text rest)
+{
+    struct exercise_level *level = reader->level;
+    bool reorders = false;
+
+    level->is_fifo = level->loses = level->duplicates = false;
+    level->within_ms = 0;
+    while (rest.length > 0) {
+        struct text word = source_take_word(&rest);
+        if (text_is(word, "fifo")) {
+            level->is_fifo = true;
+        } else if (text_is(word, "reorders")) {
+            reorders = true;
+        } else if (text_is(word, "loses")) {
+            level->loses = true;
+        } else if (text_is(word, "duplicates")) {
+            level->duplicates = true;
+        } else if (!text_skip(&word, "within=")) {
+            return error_set(reader->error, ERROR_CONFIG,
+                             "%s is unknown: use fifo, reorders, loses, duplicates or within=MS",
+                             quote(word));
+        } else if (read_number(reader, word, 1, 60000, &level->within_ms) != 0) {
+            return ERROR_CONFIG;
+        }
+    }
+    if (level->is_fifo && (reorders || level->loses)) {
+        return error_set(reader->error, ERROR_CONFIG, "fifo excludes reorders and loses");
+    }
+    return 0;
+}
+
+/* COUNT stop|restart|stop or restart [except NODE…] */
+static int read_crashes(struct reader *reader, struct text rest)
+{
+    static const char *const example = "crashes 2 stop|restart|stop or restart [except node1]";
+    struct exercise_level *level = reader->level;
+
+    if (read_number(reader, source_take_word(&rest), 0, 20, &level->crashes) != 0) {
+        return ERROR_CONFIG;
+    }
+    bool may_stop = source_take_if(&rest, "stop");
+    bool has_or = may_stop && source_take_if(&rest, "or");
+    level->may_restart = source_take_if(&rest, "restart");
+    level->must_restart = level->may_restart && !may_stop;
+    level->spared = 0;
+    bool is_joined_wrongly = has_or != (may_stop && level->may_restart);
+    bool lacks_kind = level->crashes > 0 && !may_stop && !level->may_restart;
+    if (is_joined_wrongly || lacks_kind) {
+        return refuse_form(reader, example);
+    }
+    bool has_exceptions = source_take_if(&rest, "except");
+    while (rest.length > 0) {
+        int node = node_find(source_take_word(&rest));
+        if (!has_exceptions || node < 0) {
+            return refuse_form(reader, example);
+        }
+        level->spared |= BIT_OF(node);
+    }
+    return 0;
+}
+
+/* NAME VALUE… */
+static int read_given(struct reader *reader, struct text rest)
+{
+    struct exercise_level *level = reader->level;
+    struct text name = source_take_word(&rest);
+
+    if (rest.length == 0) {
+        return refuse_form(reader, "given vote yes no");
+    }
+    for (level->given_count = 0; rest.length > 0; level->given_count++) {
+        struct buffer object = {0};
+        if (level->given_count == GIVENS_MAX) {
+            return refuse_more(reader, GIVENS_MAX);
+        }
+        json_add_string(&object, "{", name);
+        buffer_add_char(&object, ':');
+        add_literal(&object, source_take_word(&rest));
+        buffer_add_char(&object, '}');
+        level->givens[level->given_count] = symbol_take(&object);
+    }
+    return 0;
+}
+
+/* [exactly] COUNT at any|NODE: REQUEST, await OUTPUT, … */
+static int read_client(struct reader *reader, struct text rest)
+{
+    struct exercise_level *level = reader->level;
+    struct text head = text_take(&rest, ':');
+    struct exercise_client client = {.is_exact = source_take_if(&head, "exactly")};
+
+    if (read_number(reader, source_take_word(&head), 1, 100, &client.times) != 0) {
+        return ERROR_CONFIG;
+    }
+    bool has_place = source_take_if(&head, "at");
+    client.node = node_find(head);
+    if (!has_place || (client.node == ANY_NODE && !text_is(head, "any"))) {
+        return refuse_form(reader, "client 6 at any|node1: acquire, await enter, release");
+    }
+    if (!reader->has_own_clients) {
+        reader->has_own_clients = true;
+        level->client_count = 0;
+    }
+    if (level->client_count == CLIENTS_MAX) {
+        return refuse_more(reader, CLIENTS_MAX);
+    }
+    int code = read_script(reader, text_trim(rest), &client);
+    level->clients[level->client_count++] = client;
+    return code;
+}
+
+static int read_finally(struct reader *reader, struct text rest)
+{
+    return read_request(reader, rest, &reader->level->finally);
+}
+
+static int read_steps(struct reader *reader, struct text rest)
+{
+    return read_number(reader, rest, 4, 400, &reader->level->steps);
+}
+
+static int read_calm(struct reader *reader, struct text rest)
+{
+    return read_number(reader, rest, 10, 600000, &reader->level->calm_ms);
+}
+
+static int read_skip(struct reader *reader, struct text rest)
+{
+    while (rest.length > 0) {
+        struct text key = source_take_word(&rest);
+        int guarantee = exercise_find_guarantee(reader->exercise, key);
+        if (guarantee <= NO_ERROR) {
+            return error_set(reader->error, ERROR_CONFIG, "no guarantee line above defines %s", quote(key));
+        }
+        reader->level->demanded &= ~BIT_OF(guarantee);
+    }
+    return 0;
+}
+
+/* ---- the file ---- */
+
+static const struct setting {
+    const char *name;
+    int (*read)(struct reader *, struct text);
+    bool is_for_all_levels;
+} settings[] = {
+    {"title", read_title, true},   {"guarantee", read_guarantee, true},
+    {"output", read_output, true}, {"optional", read_optional, true},
+    {"check", read_check, true},   {"work", read_work, true},
+    {"level", read_level},         {"nodes", read_nodes},
+    {"network", read_network},     {"crashes", read_crashes},
+    {"given", read_given},         {"client", read_client},
+    {"finally", read_finally},     {"steps", read_steps},
+    {"calm", read_calm},           {"skip", read_skip},
+};
+
+static int refuse_setting(struct reader *reader, struct text name)
+{
+    struct buffer names = {0};
+
+    for (size_t i = 0; i < COUNT_OF(settings); i++) {
+        buffer_add_format(&names, "%s%s", i > 0 ? ", " : "", settings[i].name);
+    }
+    error_set(reader->error, ERROR_CONFIG, "%s is no setting: use one of %s", quote(name),
+              buffer_string(&names));
+    buffer_free(&names);
+    return ERROR_CONFIG;
+}
+
+static int read_line(struct reader *reader, struct text line)
+{
+    if (!text_is_utf8(line)) {
+        return error_set(reader->error, ERROR_CONFIG, "this line is not text");
+    }
+    struct text rest = text_take(&line, '#');
+    struct text name = source_take_word(&rest);
+
+    if (name.length == 0) {
+        return 0;
+    }
+    for (struct text others = rest; others.length > 0;) {
+        if (text_has_control(source_take_word(&others))) {
+            return error_set(reader->error, ERROR_CONFIG, "this line is not text");
+        }
+    }
+    for (const struct setting *setting = settings; setting < settings + COUNT_OF(settings); setting++) {
+        if (!text_is(name, setting->name)) {
+            continue;
+        }
+        if (rest.length == 0) {
+            return error_set(reader->error, ERROR_CONFIG, "%s needs a value", setting->name);
+        }
+        if (setting->is_for_all_levels && reader->level != &reader->defaults) {
+            return error_set(reader->error, ERROR_CONFIG, "%s must come before the first level",
+                             setting->name);
+        }
+        return setting->read(reader, rest);
+    }
+    return refuse_setting(reader, name);
+}
+
+static int finish_level(const struct exercise *exercise, struct exercise_level *level, struct error *error)
+{
+    level->demanded &= BIT_OF(exercise->guarantee_count) - 1;
+    if (level->size_count == 0) {
+        return error_set(error, ERROR_CONFIG, "the level %s needs a line such as: nodes 3", level->key);
+    }
+    for (const struct exercise_client *client = level->clients; client < level->clients + level->client_count;
+         client++) {
+        if (client->node >= level->sizes[0]) {
+            return error_set(error, ERROR_CONFIG, "the level %s has a client at %s, but a run with %d nodes",
+                             level->key, node_name(client->node), level->sizes[0]);
+        }
+        for (int i = 0; i < client->length; i++) {
+            const struct symbol *awaited = client->script[i].awaited;
+            if (awaited != NULL && exercise->output_count > 0 && !exercise_find_output(exercise, awaited)) {
+                return error_set(error, ERROR_CONFIG, "a client awaits %s, which no output line defines",
+                                 awaited->string);
+            }
+        }
+    }
+    return 0;
+}
+
+/* Checks what no single line decides. Returns the error's line in `*line`, if it has one. */
+static int finish(struct reader *reader, const int *level_lines, int *line)
+{
+    struct exercise *exercise = reader->exercise;
+
+    *line = 0;
+    if (exercise->guarantee_count == 1) {
+        return error_set(reader->error, ERROR_CONFIG, "an exercise needs a guarantee line");
+    }
+    for (int i = 0; i < exercise->guarantee_count; i++) {
+        if (exercise->guarantees[i].decider == BY_CHECKER && exercise->check[0] == NULL) {
+            return error_set(reader->error, ERROR_CONFIG,
+                             "the guarantee %s needs a checker, in a line such as: check check.py",
+                             exercise->guarantees[i].key);
+        }
+    }
+    if (exercise->level_count == 0) {
+        exercise->levels[exercise->level_count++] = reader->defaults;
+    }
+    for (int i = 0; i < exercise->level_count; i++) {
+        *line = level_lines[i];
+        if (finish_level(exercise, &exercise->levels[i], reader->error) != 0) {
+            return ERROR_CONFIG;
+        }
+    }
+    return 0;
+}
+
+int exercise_parse(struct exercise *exercise, struct text content, const char *path, struct error *error)
+{
+    struct error cause;
+    struct reader reader = {
+        .exercise = exercise,
+        .defaults = {"main",
+                     {"all runs", "todas as execuções"},
+                     .demanded = ~0U,
+                     .steps = DEFAULT_STEPS,
+                     .calm_ms = DEFAULT_CALM_MS},
+        .level = &reader.defaults,
+        .error = &cause,
+    };
+    int level_lines[LEVELS_MAX] = {0};
+    int line = 0;
+    int code = 0;
+
+    *exercise = (struct exercise){
+        .guarantees = {{"no-error",
+                        {"the program runs without an error", "o programa roda sem erros"},
+                        .decider = BY_ENGINE}},
+        .guarantee_count = 1,
+        .work_percent = 100,
+    };
+    while (code == 0 && content.length > 0) {
+        int levels = exercise->level_count;
+        line++;
+        code = read_line(&reader, text_take(&content, '\n'));
+        if (exercise->level_count > levels) {
+            level_lines[levels] = line;
+        }
+    }
+    if (code == 0 && finish(&reader, level_lines, &line) == 0) {
+        return 0;
+    }
+    error_set(error, ERROR_CONFIG, "%.120s%s", path, line > 0 ? STRING_OF(":%d", line) : "");
+    error_because_of(error, &cause);
+    return ERROR_CONFIG;
+}

@@ -1,0 +1,60 @@
+/* Runs the student's program, which hosts the nodes.
+ *
+ * A node is a function: the same state and the same event give the same reaction. So the host asks the
+ * program once, and remembers the answer. To ask for a new reaction, it first brings the program's node into
+ * the state: by the state's number, if the library gives numbers, or else by repeating the node's events. */
+#ifndef ORDEM_NODES_HOST_H
+#define ORDEM_NODES_HOST_H
+
+#include "lab/engine/base/table.h"
+#include "lab/engine/exercise/exercise.h"
+#include "lab/engine/program/reaction.h"
+#include "lab/engine/program/solution.h"
+#include "lab/engine/system/dialogue.h"
+
+struct node_event {
+    enum node_event_kind { ON_START, ON_MESSAGE, ON_TIMER, ON_REQUEST } kind;
+    int sender;
+    const struct symbol *content; /* JSON: a body, a timer's name, or the members of a start */
+};
+
+struct node_state; /* NULL is a node that has not started */
+
+enum host_mode {
+    HOST_NUMBERED,  /* one process; it uses state numbers */
+    HOST_REPEATING, /* one process; it ignores state numbers */
+    HOST_APART,     /* a process for each node, which gets every event and is killed in a crash */
+};
+
+/* Set the first three fields, and the others to zero. Programs start when they are needed. */
+struct host {
+    const struct solution *solution;
+    struct trouble *trouble;
+    enum host_mode mode;
+
+    bool is_verifying;    /* asks again for known reactions, and compares; change it only between runs */
+    bool has_numbers;     /* the program has given a state number */
+    bool is_inconsistent; /* the trouble is that a node did not do the same twice */
+    uint64_t work;        /* see testbed.h */
+
+    /* The other fields are private. */
+    struct dialogue programs[NODES_MAX];
+    const struct node_state *current[NODES_MAX]; /* of the nodes in the program */
+    struct table transitions, numbered_states, reactions;
+    struct buffer answer;
+    const struct node_state **path; /* the events that are being repeated, the last one first */
+    size_t path_length, path_capacity;
+};
+
+/* Gives the node an event, and advances `*state`. After a trouble, the reaction is empty. */
+const struct reaction *host_react(struct host *host, int node, const struct node_state **state,
+                                  struct node_event event);
+
+void host_crash(struct host *host, int node);
+
+/* Reports a trouble: a node did not do the same twice. */
+void host_refuse_inconsistency(struct host *host);
+
+void host_close(struct host *host);
+
+#endif

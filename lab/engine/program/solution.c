@@ -1,0 +1,379 @@
+/* Knows how each language is compiled and started. */
+#include "lab/engine/program/solution.h"
+
+#include "common/directory.h"
+#include "common/file.h"
+#include "common/memory.h"
+#include "common/subprocess.h"
+#include "lab/engine/base/symbol.h"
+#include "lab/engine/base/table.h"
+#include "lab/engine/program/source_files.h"
+#include "lab/engine/system/cache.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define COMPILER_OUTPUT_MAX (16 * 1024)
+#define C_PROGRAM           "./ordem-node"
+
+/* A virtual machine that starts fast, and reserves little memory: a sandbox may limit the address space. */
+#define JAVA_FLAGS(prefix)                                                                                   \
+    prefix "-XX:+UseSerialGC", prefix "-XX:TieredStopAtLevel=1", prefix "-XX:-UsePerfData",                  \
+        prefix "-Xms16m", prefix "-Xmx128m", prefix "-XX:CompressedClassSpaceSize=32m",                      \
+        prefix "-XX:ReservedCodeCacheSize=32m", prefix "-Dfile.encoding=UTF-8"
+
+/* Gives all plain objects and enums one hash code, so that a HashSet of them has the same order each time. */
+#define JAVA_REPEATABLE_HASHES "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2"
+
+static const struct {
+    const char *title, *folder, *endings;
+    const char *programs[3]; /* that must be installed */
+    const char *package;     /* of Debian and Ubuntu */
+} languages[] = {
+    [LANGUAGE_PYTHON] = {"Python", "python", "py", {"python3"}, "python3"},
+    [LANGUAGE_JAVA] = {"Java", "java", "java", {"javac", "java"}, "default-jdk-headless"},
+    [LANGUAGE_JAVASCRIPT] = {"JavaScript", "javascript", "js cjs", {"node"}, "nodejs"},
+    [LANGUAGE_C] = {"C", "c", "c h", {"cc"}, "gcc"},
+    [LANGUAGE_UNKNOWN] = {"?", "other"},
+};
+
+enum language language_of(const char *path)
+{
+    const char *point = strrchr(path, '.');
+
+    for (size_t language = 0; point != NULL && language < LANGUAGE_UNKNOWN; language++) {
+        if (text_is_one_of(text_of(point + 1), languages[language].endings)) {
+            return language;
+        }
+    }
+    return LANGUAGE_UNKNOWN;
+}
+
+const char *language_title(enum language language)
+{
+    return languages[language].title;
+}
+
+const char *language_folder(enum language language)
+{
+    return languages[language].folder;
+}
+
+static bool is_on_path(const char *program)
+{
+    const char *path = getenv("PATH");
+
+    for (struct text rest = text_of(path != NULL ? path : "/usr/bin:/bin"); rest.length > 0;) {
+        struct text folder = text_take(&rest, ':');
+        if (access(PATH_OF("%.*s/%s", (int)folder.length, folder.bytes, program), X_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_installed(enum language language, struct trouble *trouble)
+{
+    for (const char *const *program = languages[language].programs; *program != NULL; program++) {
+        if (!is_on_path(*program)) {
+            error_set(trouble_blame(trouble, BLAME_MACHINE), ERROR_PROCESS,
+                      "a solution in %s needs the program %s, which is not installed; on Debian and Ubuntu: "
+                      "sudo apt install %s",
+                      languages[language].title, *program, languages[language].package);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- commands ---- */
+
+struct words {
+    const char **items; /* symbols' strings; ends with NULL */
+    size_t count, capacity;
+};
+
+static void add_words(struct words *words, const char *const *more)
+{
+    for (; more != NULL && *more != NULL; more++) {
+        words->items = memory_grow(words->items, &words->capacity, words->count + 2, sizeof *words->items);
+        words->items[words->count++] = symbol_of_string(*more)->string;
+        words->items[words->count] = NULL;
+    }
+}
+
+/* A compiler must not take a file's name for an option. */
+static void add_file(struct words *words, const char *name)
+{
+    add_words(words, LIST_OF(PATH_OF("%s%s", name[0] == '-' || name[0] == '@' ? "./" : "", name)));
+}
+
+struct builder {
+    struct solution *solution;
+    const struct solution_options *options;
+    struct trouble *trouble;
+    const struct source_files *sources;
+    const char *library;        /* the sources of the language's library */
+    struct words library_files; /* those that a compiler gets */
+    uint64_t library_version;
+    const char *library_classes;
+};
+
+static bool is_compiled(const char *path)
+{
+    const char *point = strrchr(path, '.');
+
+    return point != NULL && text_is_one_of(text_of(point), ".c .java");
+}
+
+static void visit_library(void *context, const char *path, const char *name)
+{
+    struct builder *builder = context;
+    struct buffer content = {0};
+
+    (void)name;
+    file_read(path, SOLUTION_FILE_MAX, &content);
+    builder->library_version = hash_add(builder->library_version, symbol_hash_of(buffer_text(&content)));
+    if (is_compiled(path)) {
+        add_file(&builder->library_files, path);
+    }
+    buffer_free(&content);
+}
+
+/* Runs a compiler, and frees the words. `what` is the file that a message names. */
+static bool compile(struct builder *builder, struct words *words, const char *folder, const char *what,
+                    enum blame blame)
+{
+    struct buffer output = {0};
+    int status = subprocess_run(&(struct subprocess){
+        .arguments = words->items,
+        .environment = LIST_OF("MALLOC_ARENA_MAX=1", "LC_ALL=C.UTF-8", "JAVA_TOOL_OPTIONS", "CLASSPATH"),
+        .folder = folder,
+        .output = STREAM_CAPTURED,
+        .errors = STREAM_CAPTURED,
+        .captured = &output,
+        .captured_max = COMPILER_OUTPUT_MAX,
+    });
+
+    if (status < 0) {
+        error_set_errno(trouble_blame(builder->trouble, BLAME_MACHINE), ERROR_PROCESS, -status,
+                        "%.200s cannot be started", words->items[0]);
+    } else if (status != 0) {
+        error_set(trouble_blame(builder->trouble, blame), ERROR_PROCESS, "%.200s does not compile", what);
+        trouble_quote(builder->trouble, buffer_text(&output));
+    }
+    buffer_free(&output);
+    free(words->items);
+    return status == 0;
+}
+
+static void add_javac(struct words *words, const char *classes)
+{
+    add_words(words, LIST_OF("javac", JAVA_FLAGS("-J"), "-encoding", "UTF-8", "-g", "-proc:none", "-nowarn",
+                             "-Xmaxerrs", "5", "-d", classes));
+}
+
+static bool compile_java_library(struct builder *builder)
+{
+    const struct solution_options *options = builder->options;
+    struct cache_entry entry;
+    struct words words = {0};
+
+    if (options->library_folder != NULL) {
+        builder->library_classes = options->library_folder;
+    } else if (options->build_folder != NULL) {
+        builder->library_classes =
+            symbol_of_string(PATH_OF("%s/ordem-library", options->build_folder))->string;
+    } else {
+        builder->library_classes = cache_folder(builder->library_version);
+    }
+    bool is_complete = cache_enter(&entry, builder->library_classes, builder->library_version);
+    if (!is_complete) {
+        add_javac(&words, builder->library_classes);
+        add_words(&words, builder->library_files.items);
+        is_complete = compile(builder, &words, builder->library, builder->library, BLAME_MACHINE);
+    }
+    cache_leave(&entry, is_complete);
+    return is_complete;
+}
+
+static bool compile_sources(struct builder *builder)
+{
+    const struct solution *solution = builder->solution;
+    struct words words = {0};
+
+    if (solution->language != LANGUAGE_JAVA && solution->language != LANGUAGE_C) {
+        return true;
+    }
+    add_words(&words, builder->options->prefix);
+    if (solution->language == LANGUAGE_JAVA) {
+        directory_make(PATH_OF("%s/classes", solution->folder), "HOME", NULL);
+        add_javac(&words, "classes");
+        add_words(&words, LIST_OF("-cp", builder->library_classes));
+    } else {
+        add_words(&words,
+                  LIST_OF("cc", "-std=gnu11", "-O1", "-g", "-fno-optimize-sibling-calls",
+                          "-Werror=implicit-function-declaration", "-I", builder->library, "-o", C_PROGRAM));
+    }
+    for (size_t i = 0; i < solution->file_count; i++) {
+        if (is_compiled(solution->files[i].name)) {
+            add_file(&words, solution->files[i].name);
+        }
+    }
+    if (solution->language == LANGUAGE_C) {
+        add_words(&words, builder->library_files.items);
+        add_words(&words, LIST_OF("-lm"));
+    }
+    return compile(builder, &words, solution->folder, solution->main, BLAME_STUDENT);
+}
+
+static void set_command(struct builder *builder)
+{
+    struct solution *solution = builder->solution;
+    struct words words = {0};
+
+    add_words(&words, builder->options->prefix);
+    if (solution->language == LANGUAGE_PYTHON) {
+        add_words(&words, LIST_OF("python3", "-S", "-B", PATH_OF("%s/ordem.py", builder->library)));
+    } else if (solution->language == LANGUAGE_JAVASCRIPT) {
+        add_words(&words, LIST_OF("node", PATH_OF("%s/ordem.js", builder->library)));
+    } else if (solution->language == LANGUAGE_JAVA) {
+        add_words(&words, LIST_OF("java", JAVA_FLAGS(""), JAVA_REPEATABLE_HASHES, "-cp",
+                                  PATH_OF("%s:classes", builder->library_classes), "ordem.Host", "classes"));
+    }
+    add_words(&words, LIST_OF(solution->language == LANGUAGE_C ? C_PROGRAM : solution->main));
+    solution->command = words.items;
+}
+
+/* ---- the build folder ---- */
+
+static int write_copy(const char *path, struct text content)
+{
+    directory_make(dirname(PATH_OF("%s", path)), "HOME", NULL);
+    int descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+    if (descriptor < 0) {
+        return errno;
+    }
+    int number = file_write(descriptor, content);
+    close(descriptor);
+    return number;
+}
+
+static bool fill_folder(struct builder *builder)
+{
+    const struct source_files *sources = builder->sources;
+
+    for (const struct source *source = sources->items; source < sources->items + sources->count; source++) {
+        const char *path = PATH_OF("%s/%s", builder->solution->folder, source->file.name);
+        int number = write_copy(path, buffer_text(&source->content));
+        if (number != 0) {
+            error_set_errno(trouble_blame(builder->trouble, BLAME_MACHINE), ERROR_FILE, number,
+                            "%s cannot be written", path);
+            return false;
+        }
+    }
+    return compile_sources(builder);
+}
+
+/* Each main file has one folder in the cache, which each change replaces. */
+static bool fill_cache(struct builder *builder)
+{
+    const struct source_files *sources = builder->sources;
+    uint64_t version = builder->library_version;
+    char path[PATH_MAX] = "";
+    struct cache_entry entry;
+
+    for (const struct source *source = sources->items; source < sources->items + sources->count; source++) {
+        version = hash_add(version, symbol_hash_of(text_of(source->file.name)));
+        version = hash_add(version, symbol_hash_of(buffer_text(&source->content)));
+    }
+    (void)!realpath(sources->main->file.path, path);
+    builder->solution->folder = cache_folder(symbol_hash_of(text_of(path)));
+    bool is_complete = cache_enter(&entry, builder->solution->folder, version) || fill_folder(builder);
+    cache_leave(&entry, is_complete);
+    return is_complete;
+}
+
+static bool build(struct builder *builder)
+{
+    struct solution *solution = builder->solution;
+    const struct source_files *sources = builder->sources;
+
+    solution->language = sources->main->language;
+    solution->main = sources->main->file.name;
+    solution->folder = builder->options->build_folder;
+    for (; solution->file_count < sources->count; solution->file_count++) {
+        solution->files[solution->file_count] = sources->items[solution->file_count].file;
+    }
+    if (!is_installed(solution->language, builder->trouble)) {
+        return false;
+    }
+    builder->library =
+        symbol_of_string(PATH_OF("%s/lib/%s", builder->options->home, language_folder(solution->language)))
+            ->string;
+    source_files_walk(builder->library, visit_library, builder);
+    if (solution->language == LANGUAGE_JAVA && !compile_java_library(builder)) {
+        return false;
+    }
+    set_command(builder);
+    return solution->folder != NULL ? fill_folder(builder) : fill_cache(builder);
+}
+
+/* On a disk of Windows every file is executable, so this also reads its first bytes. */
+static bool is_program(const char *path)
+{
+    char start[4] = "";
+    int descriptor = access(path, X_OK) == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+
+    if (descriptor >= 0) {
+        (void)!read(descriptor, start, sizeof start);
+        close(descriptor);
+    }
+    return memcmp(start, "#!", 2) == 0 || memcmp(start, "\177ELF", sizeof start) == 0;
+}
+
+/* An executable file in another language runs where it is. A sandbox gets only sources. */
+static bool use_executable(struct solution *solution, const struct solution_options *options)
+{
+    const char *file = options->files[0];
+    char path[PATH_MAX];
+    struct stat status;
+    struct words words = {0};
+
+    if (options->files[1] != NULL || options->prefix != NULL || language_of(file) != LANGUAGE_UNKNOWN ||
+        realpath(file, path) == NULL || stat(path, &status) != 0 || !S_ISREG(status.st_mode) ||
+        !is_program(path)) {
+        return false;
+    }
+    add_words(&words, LIST_OF(path));
+    solution->command = words.items;
+    solution->main = strrchr(words.items[0], '/') + 1;
+    solution->folder = symbol_of_string(dirname(path))->string;
+    solution->files[solution->file_count++] = (struct solution_file){words.items[0], solution->main};
+    return true;
+}
+
+bool solution_build(struct solution *solution, const struct solution_options *options,
+                    struct trouble *trouble)
+{
+    struct source_files *sources = memory_new_zeroed(1, sizeof *sources);
+    struct builder builder = {solution, options, trouble, sources};
+
+    *solution = (struct solution){.language = LANGUAGE_UNKNOWN};
+    bool is_built = use_executable(solution, options) ||
+                    (source_files_collect(sources, options, trouble) && build(&builder));
+    free(builder.library_files.items);
+    source_files_free(sources);
+    free(sources);
+    return is_built;
+}
+
+void solution_free(struct solution *solution)
+{
+    free(solution->command);
+    solution->command = NULL;
+}

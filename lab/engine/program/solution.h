@@ -1,0 +1,60 @@
+/* A student's solution: its language, its files, and the command that starts it. */
+#ifndef ORDEM_NODES_SOLUTION_H
+#define ORDEM_NODES_SOLUTION_H
+
+#include "lab/engine/base/trouble.h"
+
+#include <limits.h>
+
+#define SOLUTION_FILES_MAX 200
+#define SOLUTION_FILE_MAX  (1024 * 1024) /* bytes */
+
+/* A solution in an unknown language is one executable file that speaks the protocol itself. */
+enum language { LANGUAGE_PYTHON, LANGUAGE_JAVA, LANGUAGE_JAVASCRIPT, LANGUAGE_C, LANGUAGE_UNKNOWN };
+
+/* By the ending of a file's name. A header is C. */
+enum language language_of(const char *path);
+
+/* "Java"; and "java", its folder in exercises/lib. */
+const char *language_title(enum language language);
+const char *language_folder(enum language language);
+
+struct solution_options {
+    const char *home;         /* the folder `exercises` */
+    const char *const *files; /* ends with NULL; a folder stands for all sources in it and below it */
+
+    /* An absolute path for the copies and the compiler's results. With NULL they go into the user's cache,
+     * and are made again only after a change. */
+    const char *build_folder;
+
+    /* Words before every command that compiles or runs the student's code, such as a sandbox; or NULL. The
+     * commands name files in `home` by their absolute paths, and all others relative to the build folder,
+     * which is their working directory. The words must pass on the environment. */
+    const char *const *prefix;
+
+    /* An absolute path where the Java library is compiled, without `prefix`, and kept for other solutions.
+     * The commands name it, too. With NULL it is below the build folder, or in the user's cache. */
+    const char *library_folder;
+};
+
+/* The strings belong to symbols. */
+struct solution {
+    enum language language;
+    const char *main;   /* the file that defines the node, relative to `folder` */
+    const char *folder; /* the working directory, with a copy of each source */
+    struct solution_file {
+        const char *path; /* where it was read */
+        const char *name; /* relative to `folder` */
+    } files[SOLUTION_FILES_MAX];
+    size_t file_count;
+    const char **command; /* ends with NULL; owned */
+};
+
+/* Copies the files as UTF-8, with the neighbours that they import, and compiles them. Returns false after a
+ * trouble. The caller frees the solution in both cases. */
+bool solution_build(struct solution *solution, const struct solution_options *options,
+                    struct trouble *trouble);
+
+void solution_free(struct solution *solution);
+
+#endif

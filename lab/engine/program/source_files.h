@@ -1,0 +1,24 @@
+/* Collects the files of a solution, and finds the one that defines the node. */
+#ifndef ORDEM_NODES_SOURCE_FILES_H
+#define ORDEM_NODES_SOURCE_FILES_H
+
+#include "lab/engine/program/source_code.h"
+
+struct source_files {
+    struct source items[SOLUTION_FILES_MAX];
+    size_t count;
+    const struct source *main; /* all items are in its language */
+};
+
+/* Fills zeroed `sources`. Returns false after a trouble. */
+bool source_files_collect(struct source_files *sources, const struct solution_options *options,
+                          struct trouble *trouble);
+
+/* Calls `visit` for each file in a folder and below it, in the order of their names. `name` is the file's
+ * path below `folder`. It leaves out hidden folders, and those that build tools write. */
+void source_files_walk(const char *folder, void (*visit)(void *context, const char *path, const char *name),
+                       void *context);
+
+void source_files_free(struct source_files *sources);
+
+#endif

@@ -1,0 +1,56 @@
+/* How likely each kind of step and fault is. Each run draws its own mix, so that some runs have much of one
+ * fault and none of the others (swarm testing; Groce et al. 2012). */
+#ifndef ORDEM_NODES_MIX_H
+#define ORDEM_NODES_MIX_H
+
+#include "common/random.h"
+#include "lab/engine/exercise/exercise.h"
+
+/* Offers are chosen by class first, so that many old messages do not crowd out one timer. */
+enum offer_class {
+    CLASS_FRESH, /* a message that was sent in this phase */
+    CLASS_OLD,
+    CLASS_AGAIN,
+    CLASS_TIMER,
+    CLASS_REQUEST,
+    CLASS_CRASH,
+    CLASS_RESTART,
+    CLASS_WAIT,
+    CLASS_COUNT
+};
+
+/* A round is a step in which a node sends to all others. The fields after `is_duel` are probabilities. */
+struct mix {
+    double weights[CLASS_COUNT];
+    bool prefers_newest;
+    bool prefers_requests; /* an idle driver gets requests as well as time-outs, so that values compete */
+
+    /* For each sender, the receivers that its messages reach as late as the level's bound allows. */
+    unsigned slow_links[NODES_MAX];
+    bool has_slow_links;
+
+    bool is_duel; /* two drivers take turns, with majorities that share one node: the witness */
+
+    double whole;     /* a phase's group has all nodes */
+    double change;    /* any step ends the phase */
+    double ambush;    /* a node that outputs something is cut off, often after a last request */
+    double eager;     /* a node that outputs something gets a request */
+    double jam;       /* a round reaches no node, and the phase ends */
+    double narrow;    /* a round reaches at most a bare majority, and the phase ends before the answers */
+    double regroup;   /* a round goes to another majority than the one before */
+    double echo;      /* a round gets the answers to an earlier one first */
+    double stutter;   /* a message arrives twice in a row */
+    double amnesia;   /* a node of the group crashes between two phases */
+    double revival;   /* a node that is down restarts just after a step of another */
+    double cut;       /* a node crashes anywhere in its step */
+    double late_save; /* a node that sends before it saves crashes between the two */
+};
+
+void mix_draw(struct mix *mix, struct random *random, const struct exercise_level *level, int size);
+
+static inline bool random_chance(struct random *random, double probability)
+{
+    return probability > 0 && random_unit(random) < probability;
+}
+
+#endif

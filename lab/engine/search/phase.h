@@ -1,0 +1,44 @@
+/* A run goes through phases. In a phase one group of nodes acts, usually a bare majority, and all other
+ * messages are late. The group's driver gets most of the time-outs and requests. */
+#ifndef ORDEM_NODES_PHASE_H
+#define ORDEM_NODES_PHASE_H
+
+#include "lab/engine/search/mix.h"
+#include "lab/engine/world/world.h"
+
+/* Initialise it with zeros. */
+struct phase {
+    struct random *random;
+    struct mix mix;
+
+    unsigned group, rival_group;
+    int driver, rival, witness;
+    int last_speaker;        /* the node of the last output, or -1 */
+    bool is_lonely;          /* the driver talks with all others, but its messages to itself are late */
+    uint32_t packets_before; /* messages up to this number are old */
+    unsigned number;         /* counts the phases of a run */
+
+    double *weights; /* for each offer; owned */
+    size_t weight_capacity;
+};
+
+/* Draws a mix, and the first phase of a run or of its continuation. */
+void phase_first(struct phase *phase, struct random *random, const struct world *world);
+
+void phase_next(struct phase *phase, const struct world *world);
+
+/* Gives the next phase to this driver. */
+void phase_give(struct phase *phase, const struct world *world, int driver);
+
+/* Replaces the group by another majority, which includes the node. */
+void phase_regroup(struct phase *phase, const struct world *world, int node);
+
+int phase_draw_member(struct phase *phase, const struct world *world);
+
+/* Chooses one of the world's offers by the weights of the mix. If the group has nothing to do, other phases
+ * follow. Returns NULL if no node has. */
+const struct move *phase_choose(struct phase *phase, const struct world *world);
+
+void phase_free(struct phase *phase);
+
+#endif

@@ -1,0 +1,282 @@
+/* The shrinker changes a copy of the run, the plan, and repeats it. It keeps the result if that breaks the
+ * same guarantee and weighs less (delta debugging; Zeller and Hildebrandt 2002). */
+#include "lab/engine/search/shrink.h"
+
+#include "common/random.h"
+#include "lab/engine/world/replay.h"
+
+#define WEIGHT_OF_STEP  10
+#define WEIGHT_OF_AGAIN 3
+#define WEIGHT_OF_CUT   12
+#define WEIGHT_OF_NODE  8
+#define WEIGHT_OF_CALM  10000
+
+#define SHORT_STRETCH  4 /* steps; the shrinker tries such stretches at every position */
+#define RENAMINGS      40
+#define CALM_STEPS_MAX 600 /* that may become ordinary steps */
+
+struct shrinker {
+    struct testbed *testbed;
+    int guarantee;
+    enum patience patience;
+    uint64_t work_limit;
+    struct course *best;
+    struct course plan, result;
+    struct world world;
+    struct random random;
+};
+
+size_t shrink_weight(const struct course *course)
+{
+    size_t weight = WEIGHT_OF_NODE * (size_t)course->size + (course->ends_calmly ? WEIGHT_OF_CALM : 0);
+
+    for (int node = 0; node < course->size; node++) {
+        weight += course->givens[node] > 0;
+    }
+    for (const struct move *move = course->moves; move < course->moves + course->count; move++) {
+        weight += WEIGHT_OF_STEP + WEIGHT_OF_AGAIN * move->is_again + WEIGHT_OF_CUT * (move->cut > 0);
+    }
+    return weight;
+}
+
+static bool has_work(const struct shrinker *shrinker)
+{
+    return testbed_work(shrinker->testbed) < shrinker->work_limit && !testbed_has_trouble(shrinker->testbed);
+}
+
+static struct course *new_plan(struct shrinker *shrinker)
+{
+    course_copy(&shrinker->plan, shrinker->best);
+    return &shrinker->plan;
+}
+
+static bool breaks(struct shrinker *shrinker, const struct course *course, enum patience patience)
+{
+    return has_bit(replay_course(&shrinker->world, shrinker->testbed, course, patience), shrinker->guarantee);
+}
+
+/* Keeps the run that the plan leads to, if it fails and weighs less than the best run plus `slack`. */
+static bool attempt_within(struct shrinker *shrinker, size_t slack)
+{
+    if (!has_work(shrinker) || !breaks(shrinker, &shrinker->plan, shrinker->patience)) {
+        return false;
+    }
+    replay_record(&shrinker->world, &shrinker->result);
+    if (shrink_weight(&shrinker->result) >= shrink_weight(shrinker->best) + slack) {
+        return false;
+    }
+    course_copy(shrinker->best, &shrinker->result);
+    return true;
+}
+
+static bool attempt(struct shrinker *shrinker)
+{
+    return attempt_within(shrinker, 0);
+}
+
+/* ---- fewer steps ---- */
+
+/* A failure of safety is told without a calm ending, whose steps become ordinary ones if it needs them. */
+static void drop_calm(struct shrinker *shrinker)
+{
+    if (!shrinker->best->ends_calmly ||
+        shrinker->testbed->exercise->guarantees[shrinker->guarantee].is_progress) {
+        return;
+    }
+    new_plan(shrinker)->ends_calmly = false;
+    if (attempt(shrinker)) {
+        return;
+    }
+    bool fails_again = breaks(shrinker, shrinker->best, shrinker->patience); /* fills the world's course */
+    if (fails_again && shrinker->world.course.count <= CALM_STEPS_MAX) {
+        course_copy(&shrinker->plan, &shrinker->world.course);
+        shrinker->plan.ends_calmly = false;
+        attempt(shrinker);
+    }
+}
+
+/* Tries to remove each stretch of `length` steps, from the end: removing late steps changes little. */
+static bool remove_stretches(struct shrinker *shrinker, size_t length)
+{
+    size_t stride = length > SHORT_STRETCH ? length : 1;
+    bool is_better = false;
+
+    for (size_t end = shrinker->best->count; end >= length && has_work(shrinker);) {
+        course_remove(new_plan(shrinker), end - length, length);
+        is_better = attempt(shrinker) || is_better;
+        end -= stride;
+        if (end > shrinker->best->count) { /* the replay has also dropped steps that became impossible */
+            end = shrinker->best->count;
+        }
+    }
+    return is_better;
+}
+
+static bool remove_steps(struct shrinker *shrinker)
+{
+    bool is_better = false;
+
+    for (size_t length = shrinker->best->count; length > 0;) {
+        is_better = remove_stretches(shrinker, length) || is_better;
+        length = length > SHORT_STRETCH ? length / 2 : length - 1;
+    }
+    return is_better;
+}
+
+static bool remove_pairs(struct shrinker *shrinker)
+{
+    for (size_t first = 0; first < shrinker->best->count; first++) {
+        for (size_t second = first + 2; second < shrinker->best->count && has_work(shrinker); second++) {
+            course_remove(new_plan(shrinker), second, 1);
+            course_remove(&shrinker->plan, first, 1);
+            if (attempt(shrinker)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* ---- simpler steps ---- */
+
+/* A crash after a step is easier to follow than one within it. */
+static bool remove_cuts(struct shrinker *shrinker)
+{
+    for (size_t i = 0; i < shrinker->best->count; i++) {
+        if (shrinker->best->moves[i].cut == 0) {
+            continue;
+        }
+        new_plan(shrinker)->moves[i].cut = 0;
+        if (attempt(shrinker)) {
+            return true;
+        }
+        course_insert(&shrinker->plan, i + 1, (struct move){MOVE_CRASH, shrinker->plan.moves[i].node});
+        if (attempt(shrinker)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool reset_givens(struct shrinker *shrinker)
+{
+    bool is_better = false;
+
+    for (int node = 0; node < shrinker->best->size; node++) {
+        if (shrinker->best->givens[node] > 0) {
+            new_plan(shrinker)->givens[node] = 0;
+            is_better = attempt(shrinker) || is_better;
+        }
+    }
+    return is_better;
+}
+
+static void rename_nodes(struct shrinker *shrinker, struct course *plan)
+{
+    int8_t names[NODES_MAX] = {0};
+
+    for (int node = 0; node < plan->size; node++) {
+        size_t other = random_below(&shrinker->random, (uint64_t)node + 1);
+        names[node] = names[other];
+        names[other] = (int8_t)node;
+    }
+    for (int node = 0; node < plan->size; node++) {
+        plan->givens[names[node]] = shrinker->best->givens[node];
+    }
+    for (struct move *move = plan->moves; move < plan->moves + plan->count; move++) {
+        if (move->kind == MOVE_DELIVER || move->kind == MOVE_REQUEST || move->kind == MOVE_FINALLY) {
+            move->peer = names[move->peer];
+        }
+        if (move->kind != MOVE_WAIT) {
+            move->node = names[move->node];
+        }
+    }
+}
+
+/* A smaller run loses the nodes with the highest names, so this function also tries other names. */
+static bool remove_nodes(struct shrinker *shrinker)
+{
+    const struct exercise_level *level = &shrinker->testbed->exercise->levels[shrinker->best->level];
+
+    for (int i = 0; i < level->size_count && level->sizes[i] < shrinker->best->size; i++) {
+        for (int renaming = 0; renaming < RENAMINGS; renaming++) {
+            struct course *plan = new_plan(shrinker);
+            if (renaming > 0) {
+                rename_nodes(shrinker, plan);
+            }
+            plan->size = level->sizes[i];
+            if (attempt(shrinker)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* ---- a natural order ---- */
+
+/* The earliest place for a delivery or a restart: after its cause, and after its node's earlier steps. */
+static size_t find_earliest(const struct course *course, size_t at)
+{
+    const struct move *move = &course->moves[at];
+
+    if (move->kind != MOVE_DELIVER && move->kind != MOVE_START) {
+        return at;
+    }
+    for (; at > 0; at--) {
+        const struct move *before = &course->moves[at - 1];
+        bool is_cause = move->kind == MOVE_DELIVER && before->label == move->origin;
+        bool is_sibling = move->kind == MOVE_DELIVER && before->origin == move->origin;
+        if (before->node == move->node || before->kind == MOVE_WAIT || is_cause || is_sibling) {
+            break;
+        }
+    }
+    return at;
+}
+
+/* For the reader, each message arrives as soon after its sending as the failure allows. */
+static void tidy(struct shrinker *shrinker)
+{
+    for (size_t at = 1; at < shrinker->best->count; at++) {
+        struct move move = shrinker->best->moves[at];
+        size_t earliest = find_earliest(shrinker->best, at);
+        if (earliest < at) {
+            course_remove(new_plan(shrinker), at, 1);
+            course_insert(&shrinker->plan, earliest, move);
+            attempt_within(shrinker, 1);
+        }
+    }
+}
+
+static void shrink_with(struct shrinker *shrinker, enum patience patience, uint64_t work)
+{
+    shrinker->patience = patience;
+    shrinker->work_limit = testbed_work(shrinker->testbed) + work;
+    drop_calm(shrinker);
+    while (remove_steps(shrinker) || remove_cuts(shrinker) || reset_givens(shrinker) ||
+           remove_nodes(shrinker) || remove_pairs(shrinker)) {
+        drop_calm(shrinker);
+    }
+    shrinker->work_limit = testbed_work(shrinker->testbed) + work / 8;
+    tidy(shrinker);
+    remove_stretches(shrinker, 1);
+}
+
+/* A long calm ending for each attempt would use up the work. So the shrinker first uses a short one, which
+ * may lead to a run in which the nodes are only slow. */
+void shrink_course(struct testbed *testbed, struct course *course, int guarantee, uint64_t work)
+{
+    struct course original = {0};
+    struct shrinker shrinker = {testbed, guarantee, .best = course};
+
+    course_copy(&original, course);
+    shrink_with(&shrinker, PATIENCE_SHORT, work);
+    if (!breaks(&shrinker, course, PATIENCE_FULL)) {
+        course_copy(course, &original);
+        shrink_with(&shrinker, PATIENCE_FULL, work);
+    }
+    course_free(&original);
+    course_free(&shrinker.plan);
+    course_free(&shrinker.result);
+    world_free(&shrinker.world);
+}

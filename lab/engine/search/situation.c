@@ -1,0 +1,271 @@
+#include "lab/engine/search/situation.h"
+
+#include "common/json_scan.h"
+
+/* ---- facts ---- */
+
+static const struct outline *outline_of_body(struct situations *situations, const struct node_action *action)
+{
+    return outline_of(&situations->outlines, symbol_text(action->body), action->body->hash);
+}
+
+static void outdate_all(struct situations *situations)
+{
+    situations->outdated = BIT_OF(situations->fact_count) - 1;
+}
+
+static void set_fact(struct situations *situations, uint64_t name, int node, const struct outline *value)
+{
+    int at = 0;
+
+    while (at < situations->fact_count && situations->facts[at].name != name) {
+        at++;
+    }
+    if (at == FACTS_MAX) {
+        return;
+    }
+    if (at == situations->fact_count) {
+        situations->facts[situations->fact_count++] = (struct fact){name};
+    }
+    if (situations->facts[at].values[node] != value) {
+        situations->facts[at].values[node] = value;
+        situations->outdated |= BIT_OF(at);
+    }
+}
+
+/* Many solutions save one object with all their variables. Each of its members is a fact. */
+static void follow_save(struct situations *situations, int node, const struct node_action *save)
+{
+    struct json_scan scan = json_scan_of(symbol_text(save->body));
+    struct text name;
+    struct text value;
+
+    situations->has_disks = true;
+    if (save->body->string[0] != '{') {
+        set_fact(situations, save->name->hash, node, outline_of_body(situations, save));
+        return;
+    }
+    json_scan_enter(&scan, '{');
+    while (json_scan_member(&scan, &name) && json_scan_skip(&scan, &value)) {
+        set_fact(situations, hash_add(save->name->hash, symbol_hash_of(name)), node,
+                 outline_of(&situations->outlines, value, symbol_hash_of(value)));
+    }
+}
+
+static void follow_output(struct situations *situations, const struct world *world, int node,
+                          const struct node_action *output)
+{
+    if (!exercise_is_optional(world->testbed->exercise, output->name)) {
+        situations->outputs[node] = outline_of_body(situations, output);
+        outdate_all(situations);
+        situations->output_requests |= outline_requests(situations->outputs[node]);
+        situations->has_spoken = true;
+    }
+}
+
+/* `send` is one of the messages that the node sends to all others in this step. */
+static void follow_round(struct situations *situations, int node, const struct node_action *send)
+{
+    const struct outline *outline = outline_of_body(situations, send);
+
+    if (outline_requests(outline) != 0 && situations->proposals.values[node] != outline) {
+        situations->proposals.values[node] = outline;
+        outdate_all(situations);
+    }
+}
+
+void situations_begin(struct situations *situations)
+{
+    situations->fact_count = 0;
+    situations->proposals = (struct fact){0};
+    situations->output_requests = 0;
+    situations->has_amnesia = false;
+    situations->outdated = 0;
+    memset(situations->outputs, 0, sizeof situations->outputs);
+}
+
+/* Of a solution without a disk, the last message of each type is a fact. */
+void situations_follow(struct situations *situations, const struct world *world)
+{
+    const struct move *move = &world->course.moves[world->course.count - 1];
+    unsigned visible = 0;
+    int sends = 0;
+
+    situations->has_spoken = false;
+    for (size_t i = 0; world->reaction != NULL && i < world->reaction->count; i++) {
+        const struct node_action *action = &world->reaction->actions[i];
+        visible += node_action_is_visible(action);
+        if (move->cut > 0 && visible > move->cut) {
+            return;
+        }
+        if (action->kind == NODE_SAVES) {
+            follow_save(situations, move->node, action);
+        } else if (action->kind == NODE_OUTPUTS) {
+            follow_output(situations, world, move->node, action);
+        } else if (action->kind == NODE_SENDS && !situations->has_disks) {
+            set_fact(situations, symbol_hash(action->name), move->node, outline_of_body(situations, action));
+        } else if (action->kind == NODE_SENDS) {
+            sends++;
+            if (sends == world->course.size - 1) {
+                follow_round(situations, move->node, action);
+            }
+        }
+    }
+}
+
+void situations_mark_amnesia(struct situations *situations)
+{
+    situations->has_amnesia = true;
+    outdate_all(situations);
+}
+
+/* ---- conflicts ---- */
+
+/* The set of requests whose values compete for one position of a fact. */
+static unsigned find_contested(const struct fact *fact, int size)
+{
+    unsigned requests[TOKENS_MAX] = {0}; /* for each position, those whose value a node has there */
+    unsigned contested = 0;
+
+    for (int node = 0; node < size; node++) {
+        const struct outline *outline = fact->values[node];
+        for (int i = 0; outline != NULL && i < outline->count; i++) {
+            requests[i] |= token_requests(outline->tokens[i]);
+            if (__builtin_popcount(requests[i]) > 1) {
+                contested |= requests[i];
+            }
+        }
+    }
+    return contested;
+}
+
+static enum conflict find_conflict(const struct situations *situations, int size)
+{
+    unsigned contested = 0;
+
+    for (int at = 0; at < situations->fact_count; at++) {
+        contested |= find_contested(&situations->facts[at], size);
+    }
+    if ((contested & situations->output_requests) != 0) {
+        return CONFLICT_OUTPUT;
+    }
+    if (contested != 0) {
+        return CONFLICT_SAVED;
+    }
+    return find_contested(&situations->proposals, size) != 0 ? CONFLICT_SENT : CONFLICT_NONE;
+}
+
+/* ---- situations ---- */
+
+/* The distinct tokens of a situation. */
+struct scale {
+    struct token tokens[(FACTS_MAX + 2 * NODES_MAX) * TOKENS_MAX];
+    int count;
+};
+
+static void add_to_scale(struct scale *scale, const struct outline *outline, bool with_numbers)
+{
+    for (int i = 0; outline != NULL && i < outline->count; i++) {
+        const struct token *token = &outline->tokens[i];
+        bool is_known = token->is_number && !with_numbers;
+        for (int at = 0; !is_known && at < scale->count; at++) {
+            is_known =
+                scale->tokens[at].is_number == token->is_number && scale->tokens[at].value == token->value;
+        }
+        if (!is_known) {
+            scale->tokens[scale->count++] = *token;
+        }
+    }
+}
+
+/* Hashes an outline with the rank of each token among those of its kind. */
+static uint64_t hash_ranks(const struct scale *scale, const struct outline *outline, bool with_numbers)
+{
+    uint64_t hash = outline != NULL ? outline->shape : 0;
+
+    for (int i = 0; outline != NULL && i < outline->count; i++) {
+        const struct token *token = &outline->tokens[i];
+        unsigned rank = 0;
+        for (int at = 0; (with_numbers || !token->is_number) && at < scale->count; at++) {
+            rank += scale->tokens[at].is_number == token->is_number && scale->tokens[at].value < token->value;
+        }
+        hash = hash_add(hash, rank);
+    }
+    return hash;
+}
+
+/* Describes one fact of all nodes. A sum does not depend on the order of the nodes. The numbers in outputs do
+ * not count, because they would multiply the situations. */
+static struct situation describe(const struct situations *situations, const struct fact *fact, int size)
+{
+    struct situation situation = {0};
+    struct scale scale;
+
+    scale.count = 0;
+    for (int node = 0; node < size; node++) {
+        add_to_scale(&scale, fact->values[node], true);
+        add_to_scale(&scale, situations->outputs[node], false);
+    }
+    for (int node = 0; node < size; node++) {
+        situation.hash += hash_add(hash_ranks(&scale, fact->values[node], true),
+                                   hash_ranks(&scale, situations->outputs[node], false));
+    }
+    situation.hash = hash_add(situation.hash, fact->name);
+    situation.size = (unsigned)scale.count;
+    return situation;
+}
+
+/* Describes all facts of one node. Of the outputs, only the number of nodes that have given one counts. */
+static struct situation describe_node(const struct situations *situations, int node, int size)
+{
+    struct situation situation = {0};
+    struct scale scale;
+
+    scale.count = 0;
+    for (int at = 0; at < situations->fact_count; at++) {
+        add_to_scale(&scale, situations->facts[at].values[node], true);
+    }
+    for (const struct fact *fact = situations->facts; fact < situations->facts + situations->fact_count;
+         fact++) {
+        if (fact->values[node] != NULL) {
+            situation.hash += hash_add(fact->name, hash_ranks(&scale, fact->values[node], true));
+        }
+    }
+    for (int other = 0; other < size; other++) {
+        situation.hash += situations->outputs[other] != NULL;
+    }
+    situation.size = (unsigned)scale.count;
+    return situation;
+}
+
+static void add_changed(struct situations *situations, struct situation situation, enum conflict conflict)
+{
+    situation.has_amnesia = situations->has_amnesia;
+    situation.conflict = conflict;
+    situation.hash = hash_add(hash_add(situation.hash, situation.has_amnesia), conflict);
+    situations->changed[situations->changed_count++] = situation;
+}
+
+void situations_update(struct situations *situations, const struct world *world)
+{
+    int size = world->course.size;
+
+    situations->changed_count = 0;
+    if (situations->outdated == 0) {
+        return;
+    }
+    enum conflict conflict = find_conflict(situations, size);
+    for (int at = 0; at < situations->fact_count; at++) {
+        if (has_bit(situations->outdated, at)) {
+            add_changed(situations, describe(situations, &situations->facts[at], size), conflict);
+        }
+    }
+    int last_node = (unsigned char)world->course.moves[world->course.count - 1].node;
+    add_changed(situations, describe_node(situations, last_node, size), conflict);
+    situations->outdated = 0;
+}
+
+void situations_free(struct situations *situations)
+{
+    table_free(&situations->outlines);
+}

@@ -1,0 +1,68 @@
+/* Describes the state of a world so roughly that a search meets each description many times.
+ *
+ * The engine cannot see a node's variables, but it sees what the node saves: its term, its log, its accepted
+ * value. A situation is one such fact of all nodes, with their last outputs. It keeps only how the numbers
+ * and the values compare, and not which node has which. For a Paxos acceptor's key "accepted", one situation
+ * is: two nodes have one value, the third has another from a ballot between theirs, and no node has decided.
+ * Another kind of situation is all facts of one node: it has accepted a higher ballot than it has promised.
+ */
+#ifndef ORDEM_NODES_SITUATION_H
+#define ORDEM_NODES_SITUATION_H
+
+#include "lab/engine/search/outline.h"
+#include "lab/engine/world/world.h"
+
+#define FACTS_MAX 12
+
+/* Before two nodes output different values, the values of two requests must compete for one position: a Paxos
+ * decision, or an index of Raft's log. Few random runs get that far, so the atlas favours those that do. */
+enum conflict {
+    CONFLICT_NONE,
+    CONFLICT_SENT,   /* two nodes have sent different values to all others */
+    CONFLICT_SAVED,  /* two nodes have saved different values in the same position of a fact */
+    CONFLICT_OUTPUT, /* and a node has output one of these values */
+};
+
+struct situation {
+    uint64_t hash;
+    unsigned size;    /* the numbers and values in it */
+    bool has_amnesia; /* a node has lost knowledge in a crash */
+    enum conflict conflict;
+};
+
+/* Follows one run at a time. Initialise it with zeros. */
+struct situations {
+    struct situation changed[FACTS_MAX + 1]; /* by the last step */
+    int changed_count;
+    bool has_spoken; /* the last step had an output that is not optional */
+    bool has_amnesia;
+
+    /* The other fields are private. */
+    struct fact {
+        uint64_t name;
+        const struct outline *values[NODES_MAX];
+    } facts[FACTS_MAX];
+    int fact_count;
+    const struct outline *outputs[NODES_MAX];
+    unsigned output_requests; /* the set of requests whose value a node has output */
+    struct fact proposals;    /* the last message with such a value that each node has sent to all others */
+    unsigned outdated;        /* the facts whose situation has changed */
+    bool has_disks;           /* a node has saved something, in any run */
+    struct table outlines;
+};
+
+/* Call it after world_begin. */
+void situations_begin(struct situations *situations);
+
+/* Call it after each step. */
+void situations_follow(struct situations *situations, const struct world *world);
+
+/* Records that a node has lost knowledge in a crash (amnesia.h). This changes all later situations. */
+void situations_mark_amnesia(struct situations *situations);
+
+/* Fills `changed` with the situations that differ since the last call. */
+void situations_update(struct situations *situations, const struct world *world);
+
+void situations_free(struct situations *situations);
+
+#endif

@@ -1,0 +1,323 @@
+#include "lab/engine/search/tactics.h"
+
+#define TICKS_MAX       20
+#define IDLE_TIMERS_MAX 3 /* in a phase of a duel */
+
+/* A continuation goes on with the last messages of its run, or begins with a crash. */
+#define CHANCE_OF_GOING_ON 0.5
+#define CHANCE_OF_CRASH    0.25
+
+#define CHANCE_OF_LAST_REQUEST 0.6 /* in an ambush */
+#define CHANCE_OF_COMEBACK     0.5 /* a node that has restarted drives the next phase */
+
+static bool chance(struct tactics *tactics, double probability)
+{
+    return random_chance(tactics->phase.random, probability);
+}
+
+static int draw(struct tactics *tactics, int bound)
+{
+    return (int)random_below(tactics->phase.random, (uint64_t)bound);
+}
+
+static void begin_echo(struct tactics *tactics, int node, uint64_t question, uint32_t packets_before)
+{
+    if (chance(tactics, tactics->phase.mix.echo)) {
+        tactics->echo = (struct echo){~0U, node, question, packets_before};
+    }
+}
+
+static void go_on(struct tactics *tactics, const struct world *world)
+{
+    const struct move *last = &world->course.moves[world->course.count - 1];
+    uint32_t recent = 2 * (uint32_t)world->course.size;
+
+    tactics->previous = *last;
+    tactics->phase.packets_before = world->packets_sent > recent ? world->packets_sent - recent : 0;
+    if (last->kind == MOVE_DELIVER) {
+        begin_echo(tactics, last->peer, last->name, world->packets_sent);
+    }
+}
+
+void tactics_begin(struct tactics *tactics, struct random *random, const struct world *world)
+{
+    *tactics =
+        (struct tactics){tactics->phase, .previous.kind = MOVE_WAIT, .observed = world->observations.count};
+    phase_first(&tactics->phase, random, world);
+    tactics->seen_phase = tactics->phase.number;
+    if (world->course.count == 0) {
+        tactics->phase.packets_before = 0; /* the messages of the first starts are fresh */
+    } else if (chance(tactics, CHANCE_OF_GOING_ON)) {
+        go_on(tactics, world);
+    } else if (chance(tactics, CHANCE_OF_CRASH)) {
+        tactics->must_crash = true;
+        tactics->phase.mix.weights[CLASS_RESTART] = 100;
+    }
+}
+
+void tactics_free(struct tactics *tactics)
+{
+    phase_free(&tactics->phase);
+}
+
+/* ---- finding offers ---- */
+
+/* One of the offers of this kind at this node, or NULL. */
+static const struct move *find_offer(struct tactics *tactics, const struct world *world, enum move_kind kind,
+                                     int node)
+{
+    const struct move *found = NULL;
+    int count = 0;
+
+    for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
+        if (offer->kind == kind && offer->node == node && draw(tactics, ++count) == 0) {
+            found = offer;
+        }
+    }
+    return found;
+}
+
+/* The offer that repeats the previous timer or message, or NULL. */
+static const struct move *find_repetition(const struct tactics *tactics, const struct world *world)
+{
+    const struct move *previous = &tactics->previous;
+
+    for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
+        if (offer->kind == previous->kind && offer->node == previous->node && offer->name == previous->name &&
+            offer->message == previous->message) {
+            return offer;
+        }
+    }
+    return NULL;
+}
+
+/* True if the message was sent in reaction to a message of this type from its receiver. */
+static bool is_answer(const struct world *world, const struct move *delivery, uint64_t question)
+{
+    const struct packet *packet = world_find_packet(world, delivery->message);
+
+    if (packet->step == 0) {
+        return false;
+    }
+    const struct move *cause = &world->course.moves[packet->step - 1];
+    return cause->kind == MOVE_DELIVER && cause->peer == delivery->node && cause->name == question;
+}
+
+/* ---- patterns: each returns the next step, or NULL ---- */
+
+/* Some programs have one periodic timer, and count its ticks. Such a timer fires until the node acts. */
+static const struct move *continue_ticks(struct tactics *tactics, const struct world *world)
+{
+    bool counts =
+        tactics->previous.kind == MOVE_TIMER && world_was_silent(world) && tactics->ticks < TICKS_MAX;
+    const struct move *offer = counts ? find_repetition(tactics, world) : NULL;
+
+    tactics->ticks = offer != NULL ? tactics->ticks + 1 : 0;
+    return offer;
+}
+
+static const struct move *continue_echo(struct tactics *tactics, const struct world *world)
+{
+    struct echo *echo = &tactics->echo;
+    const struct move *found = NULL;
+    int count = 0;
+
+    for (size_t i = 0; echo->senders != 0 && i < world->offer_count; i++) {
+        const struct move *offer = &world->offers[i];
+        bool is_old = offer->kind == MOVE_DELIVER && offer->message <= echo->packets_before;
+        if (is_old && offer->node == echo->node && has_bit(echo->senders, offer->peer) &&
+            is_answer(world, offer, echo->question) && draw(tactics, ++count) == 0) {
+            found = offer;
+        }
+    }
+    echo->senders = found != NULL ? echo->senders & ~BIT_OF(found->peer) : 0;
+    return found;
+}
+
+/* The node that has output something since the last call, or -1. */
+static int find_speaker(struct tactics *tactics, const struct world *world)
+{
+    int speaker = -1;
+
+    for (; tactics->observed < world->observations.count; tactics->observed++) {
+        const struct observation *item = &world->observations.items[tactics->observed];
+        if (item->kind == OBSERVED_OUTPUT && !exercise_is_optional(world->testbed->exercise, item->type)) {
+            speaker = item->node;
+        }
+    }
+    return speaker;
+}
+
+static const struct move *answer_output(struct tactics *tactics, const struct world *world)
+{
+    int speaker = find_speaker(tactics, world);
+
+    if (speaker < 0) {
+        return NULL;
+    }
+    bool is_ambush = chance(tactics, tactics->phase.mix.ambush);
+    const struct move *request = find_offer(tactics, world, MOVE_REQUEST, speaker);
+    tactics->phase.last_speaker = speaker;
+    tactics->idle_timers = 0;
+    if (request != NULL && chance(tactics, is_ambush ? CHANCE_OF_LAST_REQUEST : tactics->phase.mix.eager)) {
+        tactics->steps_left = is_ambush ? 1 : 0;
+        return request;
+    }
+    if (is_ambush) {
+        phase_next(&tactics->phase, world);
+    }
+    return NULL;
+}
+
+static const struct move *crash_between_phases(struct tactics *tactics, const struct world *world)
+{
+    struct phase *phase = &tactics->phase;
+    bool is_new_phase = phase->number != tactics->seen_phase && tactics->previous.kind != MOVE_START;
+
+    if (!tactics->must_crash && !(is_new_phase && chance(tactics, phase->mix.amnesia))) {
+        return NULL;
+    }
+    bool hits_witness = phase->mix.is_duel && chance(tactics, 0.5);
+    tactics->must_crash = false;
+    return find_offer(tactics, world, MOVE_CRASH,
+                      hits_witness ? phase->witness : phase_draw_member(phase, world));
+}
+
+static const struct move *revive(struct tactics *tactics, const struct world *world)
+{
+    bool is_due = chance(tactics, tactics->phase.mix.revival) && tactics->previous.kind != MOVE_CRASH;
+
+    for (size_t i = 0; is_due && i < world->offer_count; i++) {
+        if (world->offers[i].kind == MOVE_START) {
+            return &world->offers[i];
+        }
+    }
+    return NULL;
+}
+
+static const struct move *stutter(struct tactics *tactics, const struct world *world)
+{
+    bool may_repeat = tactics->previous.kind == MOVE_DELIVER && !tactics->previous.is_again;
+
+    return may_repeat && chance(tactics, tactics->phase.mix.stutter) ? find_repetition(tactics, world) : NULL;
+}
+
+/* ---- the course of the phases ---- */
+
+/* The messages of the previous step, if it sent to all other nodes; else 0. */
+static uint32_t count_round(const struct tactics *tactics, const struct world *world)
+{
+    size_t first = world->packet_count;
+
+    while (first > 0 && world->packets[first - 1].step == world->course.count) {
+        first--;
+    }
+    uint32_t sent = (uint32_t)(world->packet_count - first);
+    return tactics->previous.kind != MOVE_WAIT && sent + 1 >= (uint32_t)world->course.size ? sent : 0;
+}
+
+/* Decides how far a new round gets. A round that a message causes is the next stage of an algorithm. */
+static void steer_round(struct tactics *tactics, const struct world *world, uint32_t sent)
+{
+    struct phase *phase = &tactics->phase;
+    const struct move *previous = &tactics->previous;
+    const struct packet *last = &world->packets[world->packet_count - 1];
+    uint32_t packets_before = world->packets_sent - sent;
+
+    begin_echo(tactics, previous->node, symbol_hash(last->type), packets_before);
+    if (previous->kind != MOVE_TIMER && chance(tactics, phase->mix.regroup)) {
+        phase->packets_before = packets_before;
+        phase_regroup(phase, world, previous->node);
+    }
+    if (previous->kind == MOVE_DELIVER && chance(tactics, phase->mix.jam)) {
+        phase_next(phase, world);
+    } else if (previous->kind == MOVE_DELIVER && chance(tactics, phase->mix.narrow)) {
+        phase->packets_before = packets_before;
+        tactics->steps_left = 1 + draw(tactics, world->course.size / 2 + 1);
+    }
+}
+
+static void steer(struct tactics *tactics, const struct world *world)
+{
+    struct phase *phase = &tactics->phase;
+    bool is_over = tactics->steps_left > 0 && --tactics->steps_left == 0;
+    bool is_idle = phase->mix.is_duel && tactics->idle_timers > IDLE_TIMERS_MAX;
+    uint32_t round = count_round(tactics, world);
+
+    if (tactics->previous.kind == MOVE_START && chance(tactics, CHANCE_OF_COMEBACK)) {
+        phase_give(phase, world, tactics->previous.node);
+    } else if (is_over || is_idle || chance(tactics, phase->mix.change)) {
+        phase_next(phase, world);
+    } else if (round > 0) {
+        steer_round(tactics, world, round);
+    }
+}
+
+static const struct move *choose_offer(struct tactics *tactics, const struct world *world)
+{
+    static const struct {
+        const struct move *(*choose)(struct tactics *, const struct world *);
+    } patterns[] = {{continue_echo}, {answer_output}, {crash_between_phases}, {revive}, {stutter}};
+    const struct move *offer = continue_ticks(tactics, world);
+
+    if (offer == NULL) {
+        steer(tactics, world);
+    }
+    for (size_t i = 0; offer == NULL && i < COUNT_OF(patterns); i++) {
+        offer = patterns[i].choose(tactics, world);
+    }
+    return offer != NULL ? offer : phase_choose(&tactics->phase, world);
+}
+
+/* ---- crashes within a step ---- */
+
+/* The number of visible actions before the first save that follows a send or an output; 0 without one. */
+static uint16_t find_late_save(const struct reaction *reaction, uint16_t *visible)
+{
+    uint16_t late = 0;
+    bool has_sent = false; /* a message or an output */
+
+    *visible = 0;
+    for (size_t i = 0; i < reaction->count && i < ACTIONS_MAX; i++) {
+        const struct node_action *action = &reaction->actions[i];
+        if (late == 0 && has_sent && action->kind == NODE_SAVES) {
+            late = *visible;
+        }
+        has_sent = has_sent || action->kind == NODE_SENDS || action->kind == NODE_OUTPUTS;
+        *visible += node_action_is_visible(action);
+    }
+    return late;
+}
+
+static uint16_t choose_cut(struct tactics *tactics, struct world *world, struct move move)
+{
+    const struct mix *mix = &tactics->phase.mix;
+    uint16_t visible;
+
+    if (!move_may_be_cut(&move) || !world_may_crash(world, move.node)) {
+        return 0;
+    }
+    uint16_t late = find_late_save(world_foresee(world, move), &visible);
+    if (late > 0 && chance(tactics, mix->late_save)) {
+        return late;
+    }
+    return visible > 1 && chance(tactics, mix->cut) ? (uint16_t)(1 + draw(tactics, visible - 1)) : 0;
+}
+
+bool tactics_choose(struct tactics *tactics, struct world *world, struct move *move)
+{
+    const struct move *offer = world_offer(world) > 0 ? choose_offer(tactics, world) : NULL;
+
+    if (offer == NULL) {
+        return false;
+    }
+    if (tactics->phase.number != tactics->seen_phase) {
+        tactics->seen_phase = tactics->phase.number;
+        tactics->idle_timers = 0;
+    }
+    *move = *offer;
+    move->cut = choose_cut(tactics, world, *move);
+    tactics->idle_timers += move->kind == MOVE_TIMER && tactics->ticks == 0;
+    tactics->previous = *move;
+    return true;
+}

@@ -1,0 +1,36 @@
+/* Chooses the steps of a run. It knows no algorithm, only the patterns in which distributed algorithms fail:
+ * mix.h lists them. Where no pattern applies, the phase chooses by weights. */
+#ifndef ORDEM_NODES_TACTICS_H
+#define ORDEM_NODES_TACTICS_H
+
+#include "lab/engine/search/phase.h"
+
+/* Initialise it with zeros. */
+struct tactics {
+    struct phase phase;
+    struct move previous;
+    size_t observed;     /* the observations that it has looked at */
+    unsigned seen_phase; /* the number of the phase in which it chose the previous step */
+    int ticks;           /* timers in a row that did nothing visible */
+    int idle_timers;     /* in this phase, since the last output */
+    int steps_left;      /* until the phase ends; 0 if that is open */
+    bool must_crash;     /* a node crashes before the next step */
+
+    /* Old answers to a kind of message, one from each sender. */
+    struct echo {
+        unsigned senders; /* whose answer is still to come */
+        int node;
+        uint64_t question; /* the hash of a type */
+        uint32_t packets_before;
+    } echo;
+};
+
+/* Draws a new mix for the rest of the run, which may have steps already. */
+void tactics_begin(struct tactics *tactics, struct random *random, const struct world *world);
+
+/* Chooses one of the world's offers. Returns false if there is none. */
+bool tactics_choose(struct tactics *tactics, struct world *world, struct move *move);
+
+void tactics_free(struct tactics *tactics);
+
+#endif

@@ -1,0 +1,165 @@
+/* A round of the calm ending has two halves, and each running node gets the request `finally` between them.
+ * A half ends after a time or after a number of steps, because nodes need not come to rest. */
+#include "lab/engine/world/calm.h"
+
+#include <assert.h>
+
+#define FIRST_HALF_STEPS 120
+#define LATENCY_MAX_MS   10 /* in later rounds; in the first, each message takes 1 ms */
+
+/* A timer that does nothing visible may be counting towards a long time-out. So many count as one step. */
+#define TICKS_PER_STEP 8
+
+/* A half of a later round lasts at least so many times the longest timer that a node has set. */
+#define TIMERS_PER_HALF 2
+
+/* After this round, more requests do not help nodes that have come to rest. */
+#define LAST_ROUND_AT_REST 2
+
+/* A client goes on with its script, or begins one that each run must have. */
+static bool find_request(const struct world *world, struct move *move)
+{
+    for (int client = 0; client < world->level->client_count; client++) {
+        const struct exercise_client *settings = &world->level->clients[client];
+        for (int node = 0; node < world->course.size; node++) {
+            int at = world->nodes[node].script_at[client];
+            if ((at > 0 || settings->is_exact) && world_client_is_ready(world, client, node)) {
+                int other = settings->script[at].request.names_other ? (node + 1) % world->course.size : node;
+                *move = (struct move){MOVE_REQUEST, (int8_t)node, (int8_t)other, (int8_t)client};
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Gives new messages their time of arrival. They arrive in the order in which they were sent. */
+static void set_arrivals(struct world *world, int latency_max_ms)
+{
+    size_t first_new = world->packet_count;
+
+    while (first_new > 0 && world->packets[first_new - 1].due_ms < 0) {
+        first_new--;
+    }
+    for (struct packet *packet = world->packets + first_new; packet < world->packets + world->packet_count;
+         packet++) {
+        packet->due_ms =
+            packet->sent_ms + 1 + (int64_t)(hash_add(packet->number, 0) % (uint64_t)latency_max_ms);
+        if (packet > world->packets && packet->due_ms < packet[-1].due_ms) {
+            packet->due_ms = packet[-1].due_ms;
+        }
+    }
+}
+
+/* The next arrival or timer, and its time; INT64_MAX if the nodes are at rest. */
+static int64_t find_earliest(const struct world *world, struct move *move)
+{
+    int64_t earliest_ms = INT64_MAX;
+
+    if (world->packet_count > 0) {
+        earliest_ms = world->packets[0].due_ms;
+        *move = world_delivery(&world->packets[0]);
+    }
+    for (int index = 0; index < world->course.size; index++) {
+        const struct world_node *node = &world->nodes[index];
+        for (const struct node_timer *timer = node->timers; timer < node->timers + node->timer_count;
+             timer++) {
+            if (timer->low_ms < earliest_ms) {
+                earliest_ms = timer->low_ms;
+                *move = world_timeout(index, timer);
+            }
+        }
+    }
+    return earliest_ms;
+}
+
+bool calm_advance(struct world *world, int64_t until_ms, int latency_max_ms)
+{
+    struct move move = {0};
+
+    assert(world->is_calm);
+    if (world_has_stopped(world)) {
+        return false;
+    }
+    if (!find_request(world, &move)) {
+        set_arrivals(world, latency_max_ms);
+        int64_t time_ms = find_earliest(world, &move);
+        if (time_ms > until_ms) {
+            return false;
+        }
+        assert(time_ms >= world->clock_ms);
+        world->clock_ms = time_ms;
+    }
+    world_take(world, move);
+    return true;
+}
+
+static bool is_at_rest(const struct world *world)
+{
+    struct move move = {0};
+
+    return find_earliest(world, &move) == INT64_MAX;
+}
+
+static void play_half(struct world *world, int round)
+{
+    const struct exercise_level *level = world->level;
+    int64_t length_ms = level->calm_ms / 2;
+    int latency_max_ms = round == 0 ? 1 : LATENCY_MAX_MS;
+
+    if (round > 0 && length_ms < (int64_t)TIMERS_PER_HALF * world->longest_timer_ms) {
+        length_ms = (int64_t)TIMERS_PER_HALF * world->longest_timer_ms;
+    }
+    if (level->within_ms > 0 && level->within_ms < latency_max_ms) {
+        latency_max_ms = level->within_ms;
+    }
+    int64_t until_ms = world->clock_ms + (length_ms << round);
+    int ticks_left = FIRST_HALF_STEPS * TICKS_PER_STEP << round;
+    while (ticks_left > 0 && calm_advance(world, until_ms, latency_max_ms)) {
+        bool is_tick =
+            world->course.moves[world->course.count - 1].kind == MOVE_TIMER && world_was_silent(world);
+        ticks_left -= is_tick ? 1 : TICKS_PER_STEP;
+    }
+}
+
+static void ask_finally(struct world *world)
+{
+    const struct request_form *form = &world->level->finally;
+
+    for (int node = 0; form->type != NULL && node < world->course.size && !world_has_stopped(world); node++) {
+        if (world->nodes[node].is_up) {
+            int other = form->names_other ? (node + 1) % world->course.size : node;
+            world_take(world, (struct move){MOVE_FINALLY, (int8_t)node, (int8_t)other});
+        }
+    }
+}
+
+static bool may_go_on(const struct world *world, int round)
+{
+    bool has_requests = world->level->finally.type != NULL && round < LAST_ROUND_AT_REST;
+
+    return (has_requests || !is_at_rest(world)) && world->observations.count < OBSERVATIONS_MAX / 4;
+}
+
+unsigned calm_play(struct world *world, enum patience patience)
+{
+    unsigned progress = exercise_progress(world->testbed->exercise);
+    unsigned broken = 0;
+
+    world_become_calm(world);
+    for (int node = 0; world->level->must_restart && node < world->course.size; node++) {
+        if (!world->nodes[node].is_up && !world_has_stopped(world)) {
+            world_take(world, (struct move){MOVE_START, (int8_t)node});
+        }
+    }
+    for (int round = 0; round < (int)patience; round++) {
+        play_half(world, round);
+        ask_finally(world);
+        play_half(world, round);
+        broken = world_judge(world);
+        if ((broken & progress) == 0 || !may_go_on(world, round)) {
+            break;
+        }
+    }
+    return broken;
+}

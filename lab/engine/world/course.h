@@ -1,0 +1,61 @@
+/* The course of a run: its settings and its steps. They suffice to repeat the run, in any process. */
+#ifndef ORDEM_NODES_COURSE_H
+#define ORDEM_NODES_COURSE_H
+
+#include "lab/engine/exercise/exercise.h"
+
+enum move_kind {
+    MOVE_DELIVER,
+    MOVE_TIMER,
+    MOVE_REQUEST, /* the next request of a client's script */
+    MOVE_FINALLY, /* the request of the calm ending */
+    MOVE_CRASH,
+    MOVE_START, /* the first start of a node, or a restart */
+    MOVE_WAIT,  /* time passes, where delays have a bound */
+    MOVE_KINDS
+};
+
+/* A step of a run. It describes its message in several ways, so that it keeps its meaning when the shrinker
+ * removes other steps. */
+struct move {
+    enum move_kind kind;
+    int8_t node;
+    int8_t peer;   /* a message's sender, or a request's $other */
+    int8_t client; /* of a request */
+    bool is_again; /* the message was delivered before */
+    uint16_t cut;  /* if not 0, the node crashes after so many visible actions of this step */
+
+    uint32_t label;      /* identifies the step, also in shrunk copies of the run; 0 until it is taken */
+    uint32_t origin;     /* the label of the step that sent the message */
+    uint32_t message;    /* its number in this run */
+    uint64_t name, body; /* hashes of the message's type and body, or of the timer's name */
+};
+
+/* True for a step in the middle of which the search lets a node crash. */
+static inline bool move_may_be_cut(const struct move *move)
+{
+    return move->kind == MOVE_DELIVER || move->kind == MOVE_TIMER || move->kind == MOVE_REQUEST;
+}
+
+struct course {
+    int level, size;
+    uint8_t givens[NODES_MAX]; /* indexes into the level's */
+    bool ends_calmly;   /* a calm ending follows the steps; it needs no steps of its own to be repeated */
+    struct move *moves; /* owned; without the first starts */
+    size_t count, capacity;
+};
+
+/* `to` is zeroed, or is another course, whose memory is reused. */
+void course_copy(struct course *to, const struct course *from);
+
+void course_insert(struct course *course, size_t at, struct move move);
+void course_remove(struct course *course, size_t at, size_t count);
+
+/* Appends the course as lines of text. course_read takes them from `text`, and returns false if they are no
+ * course of this exercise. */
+void course_write(const struct course *course, const struct exercise *exercise, struct buffer *out);
+bool course_read(struct course *course, const struct exercise *exercise, struct text *text);
+
+void course_free(struct course *course);
+
+#endif

@@ -1,0 +1,76 @@
+#include "lab/engine/world/replay.h"
+
+/* How well an offer fits a planned step; 0 if not at all. The body of a message changes when an earlier step
+ * is removed, and then the step that sent it identifies it. */
+static int fit(const struct move *offer, const struct move *planned)
+{
+    if (offer->kind != planned->kind || offer->node != planned->node || offer->peer != planned->peer ||
+        offer->client != planned->client || offer->name != planned->name) {
+        return 0;
+    }
+    bool is_usable = !offer->is_again || planned->is_again;
+    bool has_body = is_usable && offer->body == planned->body;
+    bool has_origin = is_usable && offer->origin == planned->origin;
+    return 1 + (offer->is_again == planned->is_again) + 2 * has_origin + 4 * has_body;
+}
+
+/* The calm ending's requests are no offers. A run that needs no calm ending keeps them as ordinary steps. */
+static bool replay_finally(struct world *world, const struct move *planned)
+{
+    bool is_possible = world->level->finally.type != NULL && planned->node < world->course.size &&
+                       planned->peer < world->course.size && world->nodes[planned->node].is_up &&
+                       planned->cut == 0 && !world_has_stopped(world);
+
+    if (is_possible) {
+        world_take(world, *planned);
+    }
+    return is_possible;
+}
+
+bool replay_move(struct world *world, const struct move *planned)
+{
+    const struct move *best = NULL;
+    int best_fit = 1;
+
+    if (planned->kind == MOVE_FINALLY) {
+        return replay_finally(world, planned);
+    }
+    world_offer(world);
+    for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
+        if (fit(offer, planned) >= best_fit) { /* of equal ones, the newest */
+            best = offer;
+            best_fit = fit(offer, planned);
+        }
+    }
+    if (best == NULL) {
+        return false;
+    }
+    struct move move = *best;
+    move.label = planned->label;
+    move.cut = move_may_be_cut(&move) && world_may_crash(world, move.node) ? planned->cut : 0;
+    world_take(world, move);
+    return true;
+}
+
+unsigned replay_course(struct world *world, struct testbed *testbed, const struct course *course,
+                       enum patience patience)
+{
+    world_begin(world, testbed, course);
+    for (size_t i = 0; i < course->count; i++) {
+        replay_move(world, &course->moves[i]);
+    }
+    if (course->ends_calmly && !world_has_stopped(world)) {
+        return calm_play(world, patience);
+    }
+    return world_judge(world);
+}
+
+void replay_record(const struct world *world, struct course *course)
+{
+    struct course before_calm = world->course;
+
+    if (world->is_calm) {
+        before_calm.count = world->calm_from;
+    }
+    course_copy(course, &before_calm);
+}

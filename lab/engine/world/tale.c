@@ -1,0 +1,602 @@
+/* The story comes from the world's journal. An episode is one step with its actions, or a loss. */
+#include "lab/engine/world/tale.h"
+
+#include "common/memory.h"
+#include "common/words.h"
+#include "lab/engine/base/body.h"
+#include "lab/engine/world/replay.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define COLUMNS       80
+#define BODY_COLUMNS  160 /* in a short story */
+#define PRINTS_MAX    10  /* of one step, in a short story */
+#define LOSSES_MAX    6   /* in a row, in a short story */
+#define ROUND_MAX     60  /* steps of a round that repeats */
+#define FOLDED_MIN    3   /* fewer steps are not worth a line that says that they repeat */
+#define CALM_SHORT    24  /* lines of a calm ending that does not help; then only news follow */
+#define CALM_FULL     300
+#define CALM_NEWS_MAX 12
+#define NOT_DRAWN     SIZE_MAX
+
+struct episode {
+    const struct happening *first, *end;
+    size_t number;  /* in the story; 0 for the first starts and for losses */
+    uint64_t shape; /* equal for steps that repeat each other */
+    bool is_calm;
+    bool has_news; /* an output that differs from the node's last one */
+};
+
+struct teller {
+    struct tale *tale;
+    struct world world;
+    bool is_full;
+    bool shows_times;
+    int64_t shown_ms;
+    struct episode *episodes;
+    size_t count, capacity;
+    size_t *arrows; /* by packet number: its number in the diagram, or NOT_DRAWN */
+};
+
+/* ---- lines ---- */
+
+/* Appends `head`, and then `text`, which breaks at spaces and continues below itself. */
+static void add_wrapped(struct buffer *out, const char *head, struct text text)
+{
+    size_t indent = text_width(text_of(head));
+
+    buffer_add_string(out, head);
+    for (;;) {
+        struct text line = text_of_width(text, COLUMNS - indent);
+        if (line.length < text.length) {
+            const char *space = memrchr(text.bytes, ' ', line.length + 1);
+            line.length = space != NULL && space > text.bytes ? (size_t)(space - text.bytes) : line.length;
+        }
+        text = text_trim((struct text){text.bytes + line.length, text.length - line.length});
+        while (line.length > 0 && line.bytes[line.length - 1] == ' ') {
+            line.length--;
+        }
+        buffer_add_text(out, line);
+        buffer_add_char(out, '\n');
+        if (text.length == 0) {
+            return;
+        }
+        buffer_add_format(out, "%*s", (int)indent, "");
+    }
+}
+
+void tale_wrap(struct buffer *out, const char *head, const char *text)
+{
+    add_wrapped(out, head, text_of(text));
+}
+
+static void add_remark(struct teller *teller, const char *text)
+{
+    tale_wrap(&teller->tale->lines, "      ", text);
+}
+
+static const char *show_text(const struct teller *teller, struct text text)
+{
+    struct buffer shown = {0};
+
+    body_show_text(&shown, text, teller->is_full ? SIZE_MAX : BODY_COLUMNS);
+    return symbol_take(&shown)->string;
+}
+
+static const char *show(const struct teller *teller, const struct symbol *json)
+{
+    struct buffer whole = {0};
+
+    body_show(&whole, symbol_text(json));
+    return show_text(teller, symbol_text(symbol_take(&whole)));
+}
+
+/* ---- episodes ---- */
+
+static bool is_action(const struct happening *happening, enum node_action_kind kind)
+{
+    return happening->kind == HAPPENED_ACTION && happening->action->kind == kind;
+}
+
+static bool is_first_start(const struct happening *happening)
+{
+    return happening->kind == HAPPENED_MOVE && happening->move.kind == MOVE_START &&
+           happening->move.label <= NODES_MAX && happening->move.label > 0;
+}
+
+/* Computes `shape` and `has_news`. In a calm ending, rounds repeat each other even if their numbers grow. */
+static void describe(const struct teller *teller, struct episode *episode, const struct symbol **last_outputs)
+{
+    const struct exercise *exercise = teller->world.testbed->exercise;
+    const struct move *move = &episode->first->move;
+
+    episode->shape =
+        hash_add(move->name, (uint64_t)move->kind << 16 | (uint64_t)move->node << 8 | move->peer);
+    episode->shape = hash_add(episode->shape, episode->is_calm ? 0 : symbol_hash(episode->first->content));
+    for (const struct happening *at = episode->first; at < episode->end; at++) {
+        bool is_output = is_action(at, NODE_OUTPUTS);
+        bool is_routine = is_output && episode->is_calm && exercise_is_optional(exercise, at->action->name);
+        if (is_output && !is_routine) {
+            episode->shape = hash_add(episode->shape, at->action->body->hash);
+            episode->has_news = episode->has_news || last_outputs[at->node] != at->action->body;
+            last_outputs[at->node] = at->action->body;
+        } else if (is_action(at, NODE_PRINTS) && !episode->is_calm) {
+            episode->shape = hash_add(episode->shape, at->action->name->hash);
+        } else if (at->kind == HAPPENED_CUT || episode->number == 0) {
+            /* The position in the journal makes the shape unique, so the story never folds this episode. */
+            episode->shape = hash_add(episode->shape, (uint64_t)(at - teller->world.journal));
+        }
+    }
+}
+
+/* True if a happening belongs to the step before it. A full network loses an old message in the middle of a
+ * step, so an action follows such a loss. */
+static bool continues_step(const struct happening *at, const struct happening *end)
+{
+    if (at->kind == HAPPENED_LOSS) {
+        return at + 1 < end && at[1].kind == HAPPENED_ACTION;
+    }
+    return at->kind == HAPPENED_ACTION || at->kind == HAPPENED_CUT;
+}
+
+static void find_episodes(struct teller *teller)
+{
+    const struct happening *end = teller->world.journal + teller->world.journal_count;
+    const struct symbol *last_outputs[NODES_MAX] = {0};
+    size_t number = 0;
+    bool is_calm = false;
+
+    for (const struct happening *at = teller->world.journal; at < end;) {
+        struct episode episode = {at++};
+        bool is_move = episode.first->kind == HAPPENED_MOVE;
+        while (is_move && at < end && continues_step(at, end)) {
+            at++;
+        }
+        is_calm = is_calm || episode.first->kind == HAPPENED_CALM;
+        if (is_move && episode.first->move.kind == MOVE_WAIT) {
+            continue; /* the times of the other steps show it */
+        }
+        episode.end = at;
+        episode.is_calm = is_calm;
+        episode.number = is_move && !is_first_start(episode.first) ? ++number : 0;
+        teller->tale->steps += episode.number > 0 && !is_calm;
+        describe(teller, &episode, last_outputs);
+        *memory_add(teller->episodes, teller->count, teller->capacity) = episode;
+    }
+}
+
+/* ---- the diagram ---- */
+
+static size_t arrow_of(struct teller *teller, const struct packet *packet)
+{
+    size_t *arrow = &teller->arrows[packet->number];
+
+    if (*arrow == NOT_DRAWN) {
+        *arrow = diagram_send(&teller->tale->diagram, node_name(packet->from), node_name(packet->to),
+                              show(teller, packet->body));
+    }
+    return *arrow;
+}
+
+static void draw_arrival(struct teller *teller, const struct happening *happening)
+{
+    size_t arrow = arrow_of(teller, &happening->packet);
+
+    if (happening->kind == HAPPENED_LOSS || happening->is_missed) {
+        diagram_lose(&teller->tale->diagram, arrow);
+    } else {
+        diagram_arrive(&teller->tale->diagram, arrow);
+    }
+}
+
+static bool is_arrival(const struct happening *happening)
+{
+    return happening->kind == HAPPENED_LOSS ||
+           (happening->kind == HAPPENED_MOVE && happening->move.kind == MOVE_DELIVER);
+}
+
+/* `event` is the text of the step. */
+static void draw(struct teller *teller, const struct episode *episode, const char *event)
+{
+    struct diagram *diagram = &teller->tale->diagram;
+    const struct happening *first = episode->first;
+    const char *node = node_name(first->node);
+
+    if (is_arrival(first)) {
+        arrow_of(teller, &first->packet);
+    }
+    if (episode->number > 0) {
+        diagram_set_margin(diagram, STRING_OF("%zu", episode->number));
+    }
+    if (first->move.kind == MOVE_CRASH) {
+        diagram_mark(diagram, node, DIAGRAM_CRASH, event);
+    } else if (!is_arrival(first)) {
+        bool is_restart = first->move.kind == MOVE_START && episode->number > 0;
+        diagram_mark(diagram, node, is_restart ? DIAGRAM_RESTART : DIAGRAM_EVENT, event);
+    }
+    for (const struct happening *at = first; at < episode->end; at++) {
+        if (is_arrival(at)) {
+            draw_arrival(teller, at);
+        } else if (is_action(at, NODE_SENDS)) {
+            arrow_of(teller, &at->packet);
+        } else if (is_action(at, NODE_OUTPUTS)) {
+            bool is_last = teller->tale->is_broken && !episode->is_calm && at->node == first->node &&
+                           episode == &teller->episodes[teller->count - 1];
+            diagram_mark(diagram, node, is_last ? DIAGRAM_VIOLATION : DIAGRAM_EVENT,
+                         STRING_OF("⇒ %s", show(teller, at->action->body)));
+        } else if (at->kind == HAPPENED_CUT) {
+            diagram_mark(diagram, node, DIAGRAM_CRASH, _("CRASHES"));
+        }
+    }
+}
+
+/* A message that was drawn must not seem to be under way, only because its arrival has no line. */
+static void draw_omitted(struct teller *teller, size_t from, size_t to, const char *text)
+{
+    for (size_t i = from; i < to; i++) {
+        const struct happening *first = teller->episodes[i].first;
+        if (is_arrival(first) && teller->arrows[first->packet.number] != NOT_DRAWN) {
+            draw_arrival(teller, first);
+        }
+    }
+    diagram_mark(&teller->tale->diagram, NULL, DIAGRAM_EVENT, text);
+}
+
+/* ---- one step ---- */
+
+static void word_start(const struct teller *teller, const struct happening *start, struct buffer *out)
+{
+    const struct world *world = &teller->world;
+
+    if (is_first_start(start) && world->level->given_count > 0) {
+        buffer_add_format(out, _("starts with %s"),
+                          show(teller, world->level->givens[world->course.givens[start->node]]));
+    } else if (is_first_start(start)) {
+        buffer_add_string(out, _("starts"));
+    } else if (text_is(symbol_text(start->content), "{}")) {
+        buffer_add_string(out, _("restarts with an empty disk"));
+    } else {
+        buffer_add_format(out, _("restarts with %s"), show(teller, start->content));
+    }
+}
+
+static const char *word_event(const struct teller *teller, const struct happening *first)
+{
+    const struct move *move = &first->move;
+    struct buffer out = {0};
+
+    if (move->kind == MOVE_DELIVER) {
+        const char *body = show(teller, first->content);
+        if (first->is_missed) {
+            buffer_add_format(&out, _("is down, and misses %s from %s"), body, node_name(move->peer));
+        } else if (move->is_again) {
+            buffer_add_format(&out, _("gets %s from %s AGAIN"), body, node_name(move->peer));
+        } else {
+            buffer_add_format(&out, _("gets %s from %s"), body, node_name(move->peer));
+        }
+    } else if (move->kind == MOVE_TIMER) {
+        buffer_add_format(&out, _("timer %s"), show(teller, first->content));
+    } else if (move->kind == MOVE_CRASH) {
+        buffer_add_string(&out, _("CRASHES"));
+    } else if (move->kind == MOVE_START) {
+        word_start(teller, first, &out);
+    } else {
+        buffer_add_format(&out, _("is asked: %s"), show(teller, first->content));
+    }
+    return symbol_take(&out)->string;
+}
+
+/* Appends nothing for an action that is no send, save or timer. */
+static void word_action(const struct teller *teller, const struct node_action *action, struct buffer *out)
+{
+    const char *name = action->name != NULL ? show_text(teller, symbol_text(action->name)) : "";
+
+    if (action->kind == NODE_SENDS) {
+        buffer_add_format(out, _("sends %s to %s"), show(teller, action->body), node_name(action->to));
+    } else if (action->kind == NODE_SAVES) {
+        buffer_add_format(out, _("saves %s=%s"), name, show(teller, action->body));
+    } else if (action->kind == NODE_SETS_TIMER && action->low_ms == action->high_ms) {
+        buffer_add_format(out, _("sets the timer %s to %d ms"), name, action->low_ms);
+    } else if (action->kind == NODE_SETS_TIMER) {
+        buffer_add_format(out, _("sets the timer %s to between %d and %d ms"), name, action->low_ms,
+                          action->high_ms);
+    } else if (action->kind == NODE_CANCELS_TIMER) {
+        buffer_add_format(out, _("cancels the timer %s"), name);
+    }
+}
+
+/* `count` is the number of lines that the step has printed, with this one. A short story omits later lines.
+ */
+static void word_print(const struct teller *teller, const struct node_action *print, int count,
+                       struct buffer *out)
+{
+    if (teller->is_full || count <= PRINTS_MAX) {
+        buffer_add_format(out, "| %s", show_text(teller, symbol_text(print->name)));
+    } else if (count == PRINTS_MAX + 1) {
+        buffer_add_string(out, "| …");
+    }
+}
+
+/* A short story shows what a node sends and saves only if it crashes in the middle of the step. */
+static void add_details(struct teller *teller, const struct episode *episode, const char *head)
+{
+    bool is_cut = episode->end[-1].kind == HAPPENED_CUT;
+    struct buffer *out = &teller->tale->lines;
+    struct buffer text = {0};
+    int prints = 0;
+
+    for (const struct happening *at = episode->first + 1; at < episode->end; at++) {
+        buffer_clear(&text);
+        if (at->kind == HAPPENED_CUT) {
+            buffer_add_string(&text, _("CRASHES, before the rest of this step"));
+        } else if (is_action(at, NODE_PRINTS)) {
+            prints++;
+            word_print(teller, at->action, prints, &text);
+        } else if (is_action(at, NODE_OUTPUTS) && (teller->is_full || is_cut)) {
+            buffer_add_format(&text, "⇒ %s", show(teller, at->action->body));
+        } else if (at->kind == HAPPENED_ACTION &&
+                   (teller->is_full || (is_cut && node_action_is_visible(at->action)))) {
+            word_action(teller, at->action, &text);
+        }
+        if (text.length > 0) {
+            add_wrapped(out, head, buffer_text(&text));
+        }
+    }
+    buffer_free(&text);
+}
+
+static void add_step(struct teller *teller, const struct episode *episode)
+{
+    const struct happening *first = episode->first;
+    const char *event = word_event(teller, first);
+    bool lists_outputs = !teller->is_full && episode->end[-1].kind != HAPPENED_CUT;
+    struct buffer head = {0};
+    struct buffer text = {0};
+
+    buffer_add_format(&head, "%4s  ", episode->number > 0 ? STRING_OF("%zu", episode->number) : "");
+    if (teller->shows_times && first->time_ms >= 0) {
+        bool is_new = first->time_ms != teller->shown_ms;
+        buffer_add_format(&head, "%8s  ", is_new ? STRING_OF("%" PRId64 " ms", first->time_ms) : "");
+        teller->shown_ms = first->time_ms;
+    }
+    buffer_add_format(&head, "%s  ", node_name(first->node));
+    buffer_add_string(&text, event);
+    for (const struct happening *at = first; lists_outputs && at < episode->end; at++) {
+        if (is_action(at, NODE_OUTPUTS)) {
+            buffer_add_format(&text, "  ⇒ %s", show(teller, at->action->body));
+        }
+    }
+    add_wrapped(&teller->tale->lines, buffer_string(&head), buffer_text(&text));
+    add_details(teller, episode, STRING_OF("%*s", (int)head.length + 2, ""));
+    draw(teller, episode, event);
+    buffer_free(&head);
+    buffer_free(&text);
+}
+
+/* A first start has a line if the node gets a given, sends, prints, or gives an output that is not optional.
+ */
+static bool is_worth_a_line(const struct teller *teller, const struct episode *start)
+{
+    bool is_worth = teller->is_full || teller->world.level->given_count > 0;
+
+    for (const struct happening *at = start->first; at < start->end; at++) {
+        bool is_result = is_action(at, NODE_OUTPUTS) &&
+                         !exercise_is_optional(teller->world.testbed->exercise, at->action->name);
+        is_worth = is_worth || is_result || is_action(at, NODE_SENDS) || is_action(at, NODE_PRINTS);
+    }
+    return is_worth;
+}
+
+/* Adds the losses from `at` on, and returns the episode after them. */
+static size_t add_losses(struct teller *teller, size_t at)
+{
+    size_t count = 0;
+
+    for (; at < teller->count && teller->episodes[at].first->kind == HAPPENED_LOSS; at++) {
+        const struct packet *packet = &teller->episodes[at].first->packet;
+        count++;
+        if (count <= LOSSES_MAX || teller->is_full) {
+            add_remark(teller, STRING_OF(_("Lost: %s, from %s to %s."), show(teller, packet->body),
+                                         node_name(packet->from), node_name(packet->to)));
+        }
+        draw_arrival(teller, teller->episodes[at].first);
+    }
+    if (count > LOSSES_MAX && !teller->is_full) {
+        add_remark(teller, STRING_OF(_("Other lost messages: %zu."), count - LOSSES_MAX));
+    }
+    return at;
+}
+
+/* ---- many steps ---- */
+
+/* Finds the longest stretch from `at` on that repeats the round just before it. Returns its length. */
+static size_t find_repetition(const struct teller *teller, size_t at, size_t with_lines, size_t *round)
+{
+    size_t longest = 0;
+
+    for (size_t period = 1; period <= ROUND_MAX && period <= with_lines; period++) {
+        size_t length = 0;
+        while (at + length < teller->count - 1 &&
+               teller->episodes[at + length].shape == teller->episodes[at + length - period].shape) {
+            length++;
+        }
+        length -= length % period;
+        if (length > longest) {
+            longest = length;
+            *round = period;
+        }
+    }
+    return longest >= FOLDED_MIN ? longest : 0;
+}
+
+static void add_omission(struct teller *teller, size_t from, size_t to, const char *text)
+{
+    size_t first = teller->episodes[from].number;
+    size_t last = teller->episodes[to - 1].number;
+    const char *range = first == last ? STRING_OF("%zu", first) : STRING_OF("%zu–%zu", first, last);
+    int padding = first < 1000 ? 4 - (int)strcspn(range, "–") : 0; /* aligns `first` with the other numbers */
+
+    tale_wrap(&teller->tale->lines, STRING_OF("%*s%s  ", padding, "", range), text);
+    draw_omitted(teller, from, to, STRING_OF("%s: %s", range, text));
+}
+
+static void add_repetition(struct teller *teller, size_t at, size_t length, size_t round)
+{
+    size_t last = teller->episodes[at - 1].number;
+    const char *like_step = STRING_OF(_("like step %zu"), last);
+    const char *like_round =
+        STRING_OF(_("like steps %zu to %zu; rounds: %zu"), last - round + 1, last, length / round);
+
+    add_omission(teller, at, at + length, round == 1 ? like_step : like_round);
+}
+
+/* The rest of a calm ending that does not help. Only new outputs get a line. */
+static void add_news(struct teller *teller, size_t at)
+{
+    int news = 0;
+
+    while (at < teller->count) {
+        size_t next = at;
+        while (next < teller->count && !(teller->episodes[next].has_news && news < CALM_NEWS_MAX)) {
+            next++;
+        }
+        if (next > at) {
+            add_omission(teller, at, next, news < CALM_NEWS_MAX ? _("no new output") : _("more of the same"));
+        }
+        if (next < teller->count) {
+            add_step(teller, &teller->episodes[next++]);
+            news++;
+        }
+        at = next;
+    }
+}
+
+static void add_episodes(struct teller *teller, bool lacks_progress)
+{
+    size_t calm_lines = 0;
+    size_t with_lines = 0; /* how many episodes in a row before `at` have a line of their own */
+
+    for (size_t at = 0; at < teller->count;) {
+        const struct episode *episode = &teller->episodes[at];
+        size_t round = 1;
+        size_t repeated = teller->is_full ? 0 : find_repetition(teller, at, with_lines, &round);
+        if (episode->first->kind == HAPPENED_LOSS) {
+            at = add_losses(teller, at);
+        } else if (episode->first->kind == HAPPENED_CALM) {
+            add_remark(teller, _("From here on, nothing fails and every message arrives."));
+            diagram_mark(&teller->tale->diagram, NULL, DIAGRAM_EVENT, _("from here on, nothing fails"));
+            at++;
+        } else if (repeated > 0) {
+            add_repetition(teller, at, repeated, round);
+            at += repeated;
+        } else if (lacks_progress && calm_lines >= (teller->is_full ? CALM_FULL : CALM_SHORT)) {
+            add_news(teller, at);
+            at = teller->count;
+        } else {
+            if (episode->number > 0 || is_worth_a_line(teller, episode)) {
+                add_step(teller, episode);
+            }
+            calm_lines += episode->is_calm;
+            at++;
+        }
+        with_lines = episode->number > 0 && repeated == 0 ? with_lines + 1 : 0;
+    }
+}
+
+/* ---- the end ---- */
+
+static void add_pending_timers(struct teller *teller)
+{
+    const struct world *world = &teller->world;
+
+    for (int index = 0; index < world->course.size; index++) {
+        const struct world_node *node = &world->nodes[index];
+        for (const struct node_timer *timer = node->timers; timer < node->timers + node->timer_count;
+             timer++) {
+            add_remark(teller, STRING_OF(_("Still set: the timer %s of %s, which fires in %ld ms."),
+                                         show(teller, timer->json), node_name(index),
+                                         (long)(timer->low_ms - world->clock_ms)));
+        }
+    }
+}
+
+static void add_ending(struct teller *teller, bool lacks_progress)
+{
+    const struct world *world = &teller->world;
+    bool has_timers = false;
+    bool has_packets = false;
+
+    for (int node = 0; node < world->course.size; node++) {
+        has_timers = has_timers || world->nodes[node].timer_count > 0;
+    }
+    for (size_t i = 0; i < world->packet_count; i++) {
+        has_packets = has_packets || !world->packets[i].was_delivered;
+    }
+    if (lacks_progress && !has_timers && !has_packets) {
+        add_remark(teller, _("Then nothing happens: no message is under way, and no timer is set."));
+    } else if (lacks_progress) {
+        char seconds[WORDS_NUMBER_MAX];
+        add_remark(teller, STRING_OF(_("The lab stops waiting after %s s."),
+                                     words_number(seconds, (double)world->clock_ms / 1000, 1)));
+        add_pending_timers(teller);
+    } else if (has_packets) {
+        add_remark(teller, world->level->loses ? _("All other messages are late or lost.")
+                                               : _("All other messages are still under way."));
+    }
+}
+
+static void set_headline(struct teller *teller, int guarantee)
+{
+    const struct exercise_guarantee *settings = &teller->world.testbed->exercise->guarantees[guarantee];
+    struct tale *tale = teller->tale;
+    struct ruling ruling;
+
+    world_explain(&teller->world, &ruling);
+    tale->is_broken = has_bit(ruling.broken, guarantee);
+    tale->why = tale->is_broken ? wording_choose(ruling.why[guarantee]) : "";
+    if (tale->is_broken && guarantee == NO_ERROR) {
+        buffer_add_format(&tale->headline, _("error: %s"), tale->why);
+    } else if (tale->is_broken) {
+        buffer_add_format(&tale->headline, "%s: %s", wording_choose(settings->title), tale->why);
+    } else {
+        buffer_add_string(&tale->headline, wording_choose(settings->title));
+    }
+    tale->broken = ruling.broken;
+    buffer_string(&tale->headline);
+}
+
+void tale_tell(struct testbed *testbed, const struct course *course, int guarantee, enum tale_detail detail,
+               struct tale *tale)
+{
+    struct teller teller = {tale, .world.keeps_journal = true, .is_full = detail == TALE_FULL,
+                            .shown_ms = -1};
+    const struct world *world = &teller.world;
+
+    replay_course(&teller.world, testbed, course, PATIENCE_FULL);
+    set_headline(&teller, guarantee);
+    teller.shows_times = world->longest_timer_ms > 0;
+    teller.arrows = memory_new((world->packets_sent + 1) * sizeof *teller.arrows);
+    for (uint32_t i = 0; i <= world->packets_sent; i++) {
+        teller.arrows[i] = NOT_DRAWN;
+    }
+    for (int node = 0; node < course->size; node++) {
+        diagram_add_process(&tale->diagram, node_name(node));
+    }
+    bool is_progress = testbed->exercise->guarantees[guarantee].is_progress;
+    find_episodes(&teller);
+    add_episodes(&teller, is_progress);
+    add_ending(&teller, is_progress && tale->is_broken);
+    buffer_string(&tale->lines);
+    free(teller.arrows);
+    free(teller.episodes);
+    world_free(&teller.world);
+}
+
+void tale_free(struct tale *tale)
+{
+    buffer_free(&tale->headline);
+    buffer_free(&tale->lines);
+    diagram_free(&tale->diagram);
+    *tale = (struct tale){0};
+}

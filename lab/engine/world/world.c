@@ -1,0 +1,676 @@
+/* The steps of a run, and what a node's actions do to the world. */
+#include "lab/engine/world/world.h"
+
+#include "common/json.h"
+#include "common/memory.h"
+#include "lab/engine/base/body.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+/* Above so many messages, the network forgets the oldest that it is allowed to. */
+#define PACKETS_KEPT 250
+
+static bool has_common_clock(const struct world *world)
+{
+    return world->is_calm || world->level->within_ms > 0;
+}
+
+int64_t world_clock(const struct world *world, int node)
+{
+    return has_common_clock(world) ? world->clock_ms : world->nodes[node].clock_ms;
+}
+
+bool world_has_stopped(const struct world *world)
+{
+    return world->fault.kind != FAULT_NONE || testbed_has_trouble(world->testbed);
+}
+
+static void write_journal(struct world *world, struct happening happening)
+{
+    happening.time_ms = has_common_clock(world) ? world->clock_ms : -1;
+    *memory_add(world->journal, world->journal_count, world->journal_capacity) = happening;
+}
+
+/* A search keeps no journal, and must not pay for building its entries. */
+#define NOTE(world, ...)                                                                                     \
+    do {                                                                                                     \
+        if ((world)->keeps_journal) {                                                                        \
+            write_journal(world, (struct happening){__VA_ARGS__});                                           \
+        }                                                                                                    \
+    } while (false)
+
+static void observe(struct world *world, enum observation_kind kind, int node, const struct symbol *type,
+                    const struct symbol *body)
+{
+    observations_add(&world->observations, (struct observation){kind, node, type, body});
+}
+
+static void fail(struct world *world, enum node_fault_kind kind, int node, const struct node_action *action)
+{
+    assert(world->fault.kind == FAULT_NONE);
+    world->fault = (struct node_fault){kind, node, action};
+}
+
+/* ---- the network ---- */
+
+static size_t index_of(const struct world *world, uint32_t number)
+{
+    size_t low = 0;
+    size_t high = world->packet_count;
+
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (world->packets[middle].number < number) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+const struct packet *world_find_packet(const struct world *world, uint32_t number)
+{
+    size_t at = index_of(world, number);
+
+    return at < world->packet_count && world->packets[at].number == number ? &world->packets[at] : NULL;
+}
+
+static void remove_packet(struct world *world, size_t at)
+{
+    assert(at < world->packet_count);
+    world->packet_count--;
+    memmove(&world->packets[at], &world->packets[at + 1],
+            (world->packet_count - at) * sizeof *world->packets);
+}
+
+/* Dropping a message that has arrived before is no loss. */
+static void drop_packet(struct world *world, size_t at)
+{
+    const struct packet *packet = &world->packets[at];
+
+    if (!packet->was_delivered) {
+        world->is_troubled = true;
+        NOTE(world, HAPPENED_LOSS, packet->to, .packet = *packet);
+    }
+    remove_packet(world, at);
+}
+
+void world_lose(struct world *world, uint32_t number)
+{
+    assert(world_find_packet(world, number) != NULL);
+    drop_packet(world, index_of(world, number));
+}
+
+static const struct packet *add_packet(struct world *world, struct packet packet)
+{
+    packet.number = ++world->packets_sent;
+    packet.was_delivered = false;
+    packet.due_ms = -1;
+    *memory_add(world->packets, world->packet_count, world->packet_capacity) = packet;
+    return &world->packets[world->packet_count - 1];
+}
+
+void world_duplicate(struct world *world, uint32_t number)
+{
+    const struct packet *packet = world_find_packet(world, number);
+
+    assert(packet != NULL);
+    add_packet(world, *packet);
+}
+
+static void make_room(struct world *world)
+{
+    for (size_t at = 0; world->packet_count >= PACKETS_KEPT && at < world->packet_count; at++) {
+        if (world->level->loses || world->packets[at].was_delivered) {
+            drop_packet(world, at);
+            return;
+        }
+    }
+}
+
+/* ---- actions ---- */
+
+static void send(struct world *world, const struct move *move, const struct node_action *action)
+{
+    if (action->to < 0 || action->to >= world->course.size) {
+        fail(world, FAULT_NO_RECEIVER, move->node, action);
+        return;
+    }
+    if (world->packet_count >= PACKETS_MAX) {
+        fail(world, FAULT_PACKETS, move->node, action);
+        return;
+    }
+    if (!world->is_calm) {
+        make_room(world);
+    }
+    const struct packet *packet = add_packet(world, (struct packet){.origin = move->label,
+                                                                    .step = (uint32_t)world->course.count,
+                                                                    .from = move->node,
+                                                                    .to = (int8_t)action->to,
+                                                                    .sent_ms = world->clock_ms,
+                                                                    .type = action->name,
+                                                                    .body = action->body});
+    world->messages += action->to != move->node;
+    NOTE(world, HAPPENED_ACTION, move->node, .action = action, .packet = *packet);
+}
+
+static void save(struct world *world, int index, const struct node_action *action)
+{
+    struct world_node *node = &world->nodes[index];
+    int at = 0;
+
+    while (at < node->key_count && node->disk[at].name != action->name) {
+        at++;
+    }
+    if (at == KEYS_MAX) {
+        fail(world, FAULT_KEYS, index, action);
+        return;
+    }
+    if (at == node->key_count) {
+        node->disk[node->key_count++] = (struct node_key){action->name};
+    }
+    world->has_saved = world->has_saved || node->disk[at].value != action->body;
+    node->disk[at].value = action->body;
+}
+
+static bool is_well_formed(struct world *world, int node, const struct node_action *action)
+{
+    const struct exercise *exercise = world->testbed->exercise;
+    const struct exercise_output *form = exercise_find_output(exercise, action->name);
+
+    if (action->name == NULL) {
+        fail(world, FAULT_NO_TYPE, node, action);
+        return false;
+    }
+    if (form == NULL && exercise->output_count > 0) {
+        fail(world, FAULT_UNKNOWN_OUTPUT, node, action);
+        return false;
+    }
+    for (int i = 0; form != NULL && i < form->field_count; i++) {
+        if (body_member(symbol_text(action->body), form->fields[i]).bytes == NULL) {
+            fail(world, FAULT_MISSING_FIELD, node, action);
+            world->fault.field = form->fields[i];
+            return false;
+        }
+    }
+    return true;
+}
+
+static void advance_script(struct world *world, int client, int node)
+{
+    int *at = &world->nodes[node].script_at[client];
+
+    *at = (*at + 1) % world->level->clients[client].length;
+}
+
+static void output(struct world *world, int node, const struct node_action *action)
+{
+    if (world->observations.count >= OBSERVATIONS_MAX) {
+        fail(world, FAULT_OUTPUTS, node, action);
+        return;
+    }
+    if (!is_well_formed(world, node, action)) {
+        return;
+    }
+    observe(world, OBSERVED_OUTPUT, node, action->name, action->body);
+    for (int client = 0; client < world->level->client_count; client++) {
+        if (world->level->clients[client].script[world->nodes[node].script_at[client]].awaited ==
+            action->name) {
+            advance_script(world, client, node);
+        }
+    }
+}
+
+static int find_timer(const struct world_node *node, uint64_t name)
+{
+    for (int at = 0; at < node->timer_count; at++) {
+        if (node->timers[at].name->hash == name) {
+            return at;
+        }
+    }
+    return -1;
+}
+
+static void cancel_timer(struct world_node *node, uint64_t name)
+{
+    int at = find_timer(node, name);
+
+    if (at >= 0) {
+        node->timer_count--;
+        memmove(&node->timers[at], &node->timers[at + 1],
+                (size_t)(node->timer_count - at) * sizeof *node->timers);
+    }
+}
+
+/* The calm ending makes no choices, so a hash picks the moment in a timer's interval. */
+static void fix_timer(const struct world *world, int node, struct node_timer *timer)
+{
+    uint64_t hash =
+        hash_add(hash_add(world->course.count - world->calm_from, (uint64_t)node), timer->name->hash);
+
+    timer->low_ms += (int64_t)(hash % (uint64_t)(timer->high_ms - timer->low_ms + 1));
+    timer->high_ms = timer->low_ms;
+}
+
+static void set_timer(struct world *world, int index, const struct node_action *action)
+{
+    struct world_node *node = &world->nodes[index];
+    int64_t now_ms = world_clock(world, index);
+
+    cancel_timer(node, action->name->hash);
+    if (node->timer_count == TIMERS_MAX) {
+        fail(world, FAULT_TIMERS, index, action);
+        return;
+    }
+    struct node_timer *timer = &node->timers[node->timer_count++];
+    *timer =
+        (struct node_timer){action->name, action->body, now_ms + action->low_ms, now_ms + action->high_ms};
+    if (world->is_calm) {
+        fix_timer(world, index, timer);
+    }
+    if (action->high_ms > world->longest_timer_ms) {
+        world->longest_timer_ms = action->high_ms;
+    }
+}
+
+static void act(struct world *world, const struct move *move, const struct node_action *action)
+{
+    switch (action->kind) {
+    case NODE_SENDS:
+        send(world, move, action); /* its entry in the journal has the packet */
+        return;
+    case NODE_SAVES:
+        save(world, move->node, action);
+        break;
+    case NODE_OUTPUTS:
+        output(world, move->node, action);
+        break;
+    case NODE_SETS_TIMER:
+        set_timer(world, move->node, action);
+        break;
+    case NODE_CANCELS_TIMER:
+        cancel_timer(&world->nodes[move->node], action->name->hash);
+        break;
+    case NODE_PRINTS:
+        break;
+    default:
+        fail(world, FAULT_REPORTED, move->node, action);
+    }
+    NOTE(world, HAPPENED_ACTION, move->node, .action = action);
+}
+
+/* ---- steps ---- */
+
+static void crash(struct world *world, int index)
+{
+    struct world_node *node = &world->nodes[index];
+
+    assert(node->is_up);
+    node->is_up = false;
+    node->state = NULL;
+    node->timer_count = 0;
+    memset(node->script_at, 0, sizeof node->script_at);
+    world->is_troubled = true;
+    world->crashes++;
+    observe(world, OBSERVED_CRASH, index, NULL, NULL);
+    host_crash(&world->testbed->host, index);
+}
+
+static void react(struct world *world, const struct move *move, struct node_event event)
+{
+    struct world_node *node = &world->nodes[move->node];
+    const struct reaction *reaction = host_react(&world->testbed->host, move->node, &node->state, event);
+    unsigned visible = 0;
+
+    world->reaction = reaction;
+    if (reaction->count > ACTIONS_MAX) {
+        fail(world, FAULT_ACTIONS, move->node, NULL);
+    }
+    for (size_t i = 0; i < reaction->count && world->fault.kind == FAULT_NONE; i++) {
+        if (move->cut > 0 && visible == move->cut) {
+            break;
+        }
+        act(world, move, &reaction->actions[i]);
+        visible += node_action_is_visible(&reaction->actions[i]);
+    }
+    if (move->cut > 0 && !world_has_stopped(world)) {
+        NOTE(world, HAPPENED_CUT, move->node);
+        crash(world, move->node);
+    }
+}
+
+static const struct symbol *given_of(const struct world *world, int node)
+{
+    return world->level->given_count > 0 ? world->level->givens[world->course.givens[node]] : NULL;
+}
+
+static void add_disk(struct buffer *out, const struct world_node *node)
+{
+    buffer_add_char(out, '{');
+    for (int i = 0; i < node->key_count; i++) {
+        json_add_string(out, i > 0 ? "," : "", symbol_text(node->disk[i].name));
+        json_add_value(out, ":", symbol_text(node->disk[i].value));
+    }
+    buffer_add_char(out, '}');
+}
+
+static const struct symbol *disk_of(struct world *world, int node)
+{
+    buffer_clear(&world->scratch);
+    add_disk(&world->scratch, &world->nodes[node]);
+    return symbol_of(buffer_text(&world->scratch));
+}
+
+struct node_event world_start_event(struct world *world, int node)
+{
+    const struct symbol *given = given_of(world, node);
+    struct buffer *out = &world->scratch;
+
+    buffer_clear(out);
+    for (int i = 0; i < world->course.size; i++) {
+        json_add_string(out, i == 0 ? "\"nodes\":[" : ",", text_of(node_name(i)));
+    }
+    json_add_value(out, "],\"restarted\":", text_of(world->nodes[node].has_started ? "true" : "false"));
+    json_add_value(out, ",\"given\":", given != NULL ? symbol_text(given) : text_of("{}"));
+    buffer_add_string(out, ",\"disk\":");
+    add_disk(out, &world->nodes[node]);
+    return (struct node_event){ON_START, .content = symbol_of(buffer_text(out))};
+}
+
+static const struct request_form *form_of(const struct world *world, const struct move *move)
+{
+    if (move->kind == MOVE_FINALLY) {
+        return &world->level->finally;
+    }
+    int at = world->nodes[move->node].script_at[move->client];
+    return &world->level->clients[move->client].script[at].request;
+}
+
+const struct symbol *world_make_request(const struct world *world, const struct request_form *form, int other)
+{
+    unsigned running = 0;
+
+    for (int node = 0; node < world->course.size; node++) {
+        running |= world->nodes[node].is_up ? BIT_OF(node) : 0;
+    }
+    return request_make(form, world->requests, other, running);
+}
+
+/* The event that a step gives its node. It has no content if the node gets none. */
+static struct node_event event_of(struct world *world, const struct move *move)
+{
+    const struct world_node *node = &world->nodes[move->node];
+
+    switch (move->kind) {
+    case MOVE_DELIVER: {
+        const struct packet *packet = world_find_packet(world, move->message);
+        assert(packet != NULL && packet->to == move->node);
+        return (struct node_event){ON_MESSAGE, packet->from, node->is_up ? packet->body : NULL};
+    }
+    case MOVE_TIMER:
+        assert(find_timer(node, move->name) >= 0);
+        return (struct node_event){ON_TIMER, .content = node->timers[find_timer(node, move->name)].json};
+    case MOVE_REQUEST:
+    case MOVE_FINALLY:
+        assert(node->is_up && form_of(world, move)->type != NULL);
+        return (struct node_event){ON_REQUEST,
+                                   .content = world_make_request(world, form_of(world, move), move->peer)};
+    case MOVE_START:
+        assert(!node->is_up);
+        return world_start_event(world, move->node);
+    default:
+        return (struct node_event){0};
+    }
+}
+
+bool world_is_possible(const struct world *world, struct move move)
+{
+    const struct world_node *node = &world->nodes[move.node];
+    const struct packet *packet = move.kind == MOVE_DELIVER ? world_find_packet(world, move.message) : NULL;
+
+    if (world_has_stopped(world)) {
+        return false;
+    }
+    switch (move.kind) {
+    case MOVE_DELIVER:
+        return packet != NULL && packet->to == move.node;
+    case MOVE_TIMER:
+        return find_timer(node, move.name) >= 0;
+    case MOVE_REQUEST:
+    case MOVE_FINALLY:
+        return node->is_up && form_of(world, &move)->type != NULL;
+    case MOVE_CRASH:
+        return node->is_up;
+    case MOVE_START:
+        return !node->is_up;
+    default:
+        return world->level->within_ms > 0 && world_horizon(world, 0) < INT64_MAX;
+    }
+}
+
+const struct reaction *world_foresee(struct world *world, struct move move)
+{
+    const struct node_state *state = world->nodes[move.node].state;
+    struct node_event event = event_of(world, &move);
+
+    assert(world->testbed->host.mode != HOST_APART);
+    return event.content != NULL ? host_react(&world->testbed->host, move.node, &state, event) : NULL;
+}
+
+bool world_was_silent(const struct world *world)
+{
+    for (size_t i = 0; world->reaction != NULL && i < world->reaction->count; i++) {
+        enum node_action_kind kind = world->reaction->actions[i].kind;
+        if (kind == NODE_SENDS || kind == NODE_OUTPUTS) {
+            return false;
+        }
+    }
+    return !world->has_saved;
+}
+
+static void deliver(struct world *world, const struct move *move)
+{
+    size_t at = index_of(world, move->message);
+    struct packet *packet = &world->packets[at];
+
+    NOTE(world, HAPPENED_MOVE, move->node, .move = *move, .content = packet->body, .packet = *packet,
+         .is_missed = !world->nodes[move->node].is_up);
+    if (world->level->duplicates && !world->is_calm) {
+        packet->was_delivered = true;
+    } else {
+        remove_packet(world, at);
+    }
+}
+
+static void fire(struct world *world, const struct move *move)
+{
+    struct world_node *node = &world->nodes[move->node];
+    int64_t *clock_ms = has_common_clock(world) ? &world->clock_ms : &node->clock_ms;
+    int64_t low_ms = node->timers[find_timer(node, move->name)].low_ms;
+
+    if (*clock_ms < low_ms) {
+        *clock_ms = low_ms;
+    }
+    cancel_timer(node, move->name);
+    world->is_troubled = world->is_troubled || !world->is_calm;
+}
+
+static void request(struct world *world, const struct move *move, const struct symbol *body)
+{
+    bool is_final = move->kind == MOVE_FINALLY;
+
+    observe(world, is_final ? OBSERVED_FINALLY : OBSERVED_REQUEST, move->node, form_of(world, move)->type,
+            body);
+    world->requests++;
+    if (!is_final) {
+        world->scripts_begun[move->client] += world->nodes[move->node].script_at[move->client] == 0;
+        advance_script(world, move->client, move->node);
+    }
+}
+
+static void begin_step(struct world *world)
+{
+    world->reaction = NULL;
+    world->has_saved = false;
+    world->testbed->steps++;
+    world->testbed->world_work++;
+}
+
+static void perform(struct world *world, const struct move *move)
+{
+    struct node_event event = event_of(world, move);
+    const struct symbol *content = event.content;
+
+    begin_step(world);
+    if (move->kind == MOVE_DELIVER) {
+        deliver(world, move);
+    } else if (move->kind == MOVE_TIMER) {
+        fire(world, move);
+    } else if (move->kind == MOVE_REQUEST || move->kind == MOVE_FINALLY) {
+        request(world, move, event.content);
+    } else if (move->kind == MOVE_START) {
+        world->nodes[move->node].is_up = world->nodes[move->node].has_started = true;
+        observe(world, OBSERVED_START, move->node, NULL, given_of(world, move->node));
+        content = world->keeps_journal ? disk_of(world, move->node) : NULL;
+    } else if (move->kind == MOVE_CRASH) {
+        crash(world, move->node);
+    } else {
+        world->clock_ms = world_horizon(world, 0);
+    }
+    if (move->kind != MOVE_DELIVER) {
+        NOTE(world, HAPPENED_MOVE, move->node, .move = *move, .content = content);
+    }
+    if (event.content != NULL) {
+        react(world, move, event);
+    }
+}
+
+void world_take(struct world *world, struct move move)
+{
+    struct course *course = &world->course;
+
+    assert(world->fault.kind == FAULT_NONE && move.node < course->size);
+    if (move.label == 0) {
+        move.label = (uint32_t)(NODES_MAX + course->count + 1); /* the first starts have the labels below */
+    }
+    *memory_add(course->moves, course->count, course->capacity) = move;
+    perform(world, &move);
+}
+
+void world_request(struct world *world, int node, const struct symbol *body)
+{
+    struct move move = {MOVE_REQUEST, (int8_t)node};
+
+    assert(world->fault.kind == FAULT_NONE && world->nodes[node].is_up);
+    begin_step(world);
+    observe(world, OBSERVED_REQUEST, node, body_string(body_member(symbol_text(body), "type")), body);
+    world->requests++;
+    NOTE(world, HAPPENED_MOVE, node, .move = move, .content = body);
+    react(world, &move, (struct node_event){ON_REQUEST, .content = body});
+}
+
+struct move world_delivery(const struct packet *packet)
+{
+    return (struct move){MOVE_DELIVER,
+                         packet->to,
+                         packet->from,
+                         .is_again = packet->was_delivered,
+                         .origin = packet->origin,
+                         .message = packet->number,
+                         .name = symbol_hash(packet->type),
+                         .body = packet->body->hash};
+}
+
+struct move world_timeout(int node, const struct node_timer *timer)
+{
+    return (struct move){MOVE_TIMER, (int8_t)node, .name = timer->name->hash};
+}
+
+/* ---- the beginning and the end ---- */
+
+/* Keeps the memory of the arrays. */
+static void reset(struct world *world)
+{
+    world->journal_count = world->packet_count = world->offer_count = world->course.count = 0;
+    world->observations.count = 0;
+    world->observations.hash = 0;
+    world->course.ends_calmly = world->is_calm = world->is_troubled = false;
+    world->calm_from = 0;
+    world->clock_ms = 0;
+    world->longest_timer_ms = world->crashes = 0;
+    world->requests = world->packets_sent = world->messages = 0;
+    world->fault = (struct node_fault){0};
+    memset(world->scripts_begun, 0, sizeof world->scripts_begun);
+    for (int node = 0; node < NODES_MAX; node++) {
+        memset(&world->nodes[node], 0, offsetof(struct world_node, timers));
+    }
+}
+
+void world_begin(struct world *world, struct testbed *testbed, const struct course *settings)
+{
+    assert(settings->level < testbed->exercise->level_count && settings->size <= NODES_MAX);
+    reset(world);
+    world->testbed = testbed;
+    world->level = &testbed->exercise->levels[settings->level];
+    world->course.level = settings->level;
+    world->course.size = settings->size;
+    memmove(world->course.givens, settings->givens, sizeof settings->givens);
+
+    buffer_clear(&world->scratch);
+    json_add_string(&world->scratch, "{\"name\":", text_of(world->level->key));
+    buffer_add_char(&world->scratch, '}');
+    observe(world, OBSERVED_LEVEL, -1, NULL, symbol_of(buffer_text(&world->scratch)));
+    for (int node = 0; node < settings->size && !world_has_stopped(world); node++) {
+        perform(world, &(struct move){MOVE_START, (int8_t)node, .label = (uint32_t)node + 1});
+    }
+}
+
+/* Each timer keeps the time that it has left. */
+static void move_timers_to_common_clock(struct world *world, int index)
+{
+    struct world_node *node = &world->nodes[index];
+    int64_t shift_ms = world->clock_ms - world_clock(world, index);
+
+    for (struct node_timer *timer = node->timers; timer < node->timers + node->timer_count; timer++) {
+        timer->low_ms += shift_ms;
+        timer->high_ms += shift_ms;
+        if (timer->low_ms < world->clock_ms) {
+            timer->low_ms = world->clock_ms;
+        }
+        if (timer->high_ms < timer->low_ms) {
+            timer->high_ms = timer->low_ms;
+        }
+        fix_timer(world, index, timer);
+    }
+}
+
+void world_become_calm(struct world *world)
+{
+    assert(!world->is_calm);
+    for (size_t at = 0; at < world->packet_count;) {
+        if (world->level->loses || world->packets[at].was_delivered) {
+            drop_packet(world, at);
+        } else {
+            world->packets[at++].due_ms = world->clock_ms;
+        }
+    }
+    world->calm_from = world->course.count;
+    for (int node = 0; node < world->course.size; node++) {
+        move_timers_to_common_clock(world, node);
+    }
+    world->is_calm = world->course.ends_calmly = true;
+    NOTE(world, HAPPENED_CALM, -1);
+}
+
+void world_free(struct world *world)
+{
+    free(world->journal);
+    free(world->packets);
+    free(world->observations.items);
+    free(world->offers);
+    course_free(&world->course);
+    buffer_free(&world->scratch);
+    memset(world, 0, sizeof *world);
+}

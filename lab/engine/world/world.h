@@ -1,0 +1,188 @@
+/* One run: the nodes with their timers and disks, the network, and the clients.
+ *
+ *     struct world world = {0};
+ *     world_begin(&world, &testbed, &(struct course){.level = 0, .size = 3});
+ *     while (world_offer(&world) > 0) {
+ *         world_take(&world, world.offers[…]);
+ *     }
+ *     unsigned broken = world_judge(&world);
+ *     world_free(&world);
+ *
+ * The world makes no choices. A caller may read all fields. */
+#ifndef ORDEM_NODES_WORLD_H
+#define ORDEM_NODES_WORLD_H
+
+#include "lab/engine/world/course.h"
+#include "lab/engine/world/testbed.h"
+
+#define TIMERS_MAX       32
+#define KEYS_MAX         64
+#define PACKETS_MAX      2000  /* messages under way */
+#define OBSERVATIONS_MAX 10000 /* in one run */
+
+/* A message in the network. */
+struct packet {
+    uint32_t number; /* from 1, in the order of sending */
+    uint32_t origin; /* the label of the step that sent it */
+    uint32_t step;   /* the number of steps, with that one, when it was sent */
+    int8_t from, to;
+    bool was_delivered; /* a network that duplicates keeps it */
+    int64_t sent_ms;
+    int64_t due_ms; /* in the calm ending; -1 until it is set */
+    const struct symbol *type, *body;
+};
+
+struct world_node {
+    const struct node_state *state;
+    bool is_up, has_started;
+    int64_t clock_ms; /* its own time, if the world has no common clock */
+    int script_at[CLIENTS_MAX];
+    int timer_count, key_count;
+    struct node_timer {
+        const struct symbol *name, *json; /* the name, and the same as the node wrote it */
+        int64_t low_ms, high_ms;          /* it fires in this interval */
+    } timers[TIMERS_MAX];
+    struct node_key {
+        const struct symbol *name, *value; /* the value is JSON */
+    } disk[KEYS_MAX];
+};
+
+/* A node's mistake that breaks no-error. It ends the run. */
+struct node_fault {
+    enum node_fault_kind {
+        FAULT_NONE,
+        FAULT_REPORTED, /* by the library: NODE_FAILS or NODE_FORBIDDEN */
+        FAULT_NO_RECEIVER,
+        FAULT_NO_TYPE,
+        FAULT_UNKNOWN_OUTPUT,
+        FAULT_MISSING_FIELD,
+        FAULT_ACTIONS,
+        FAULT_PACKETS,
+        FAULT_TIMERS,
+        FAULT_KEYS,
+        FAULT_OUTPUTS,
+    } kind;
+    int node;
+    const struct node_action *action;
+    const char *field;
+};
+
+/* An entry of the journal, from which stories are told. */
+struct happening {
+    enum happening_kind {
+        HAPPENED_MOVE,   /* its actions follow */
+        HAPPENED_ACTION, /* only those that took effect before a crash */
+        HAPPENED_CUT,    /* the node crashed in the middle of the step */
+        HAPPENED_LOSS,
+        HAPPENED_CALM, /* the calm ending begins */
+    } kind;
+    int node;
+    int64_t time_ms; /* -1 without a common clock */
+    struct move move;
+    const struct symbol *content; /* JSON, of a move: a body, a timer's name, or the disk at a start */
+    bool is_missed;               /* the receiver is down */
+    const struct node_action *action;
+    struct packet packet; /* that is sent, delivered or lost */
+};
+
+/* Initialise it with zeros. It may be begun many times. */
+struct world {
+    bool keeps_journal; /* set it before world_begin */
+    struct happening *journal;
+    size_t journal_count, journal_capacity;
+
+    struct testbed *testbed;
+    const struct exercise_level *level;
+    struct course course; /* the steps so far, also those of the calm ending */
+    size_t calm_from;     /* the first step of the calm ending */
+    bool is_calm;
+    bool is_troubled; /* a crash, a loss, or a timer before the calm ending */
+    int64_t clock_ms; /* if delays have a bound, and in the calm ending */
+    int longest_timer_ms;
+    int crashes;
+    unsigned requests;
+    int scripts_begun[CLIENTS_MAX];
+    uint32_t packets_sent;
+    uint32_t messages;               /* sent to another node */
+    const struct reaction *reaction; /* to the last step; NULL if no node reacted */
+    bool has_saved;                  /* the last step changed a disk */
+    struct node_fault fault;
+
+    struct packet *packets; /* oldest first */
+    size_t packet_count, packet_capacity;
+    struct observations observations;
+    struct move *offers;
+    size_t offer_count, offer_capacity;
+    struct world_node nodes[NODES_MAX];
+    struct buffer scratch;
+};
+
+/* Starts the nodes. It uses the level, the size and the givens of `settings`. */
+void world_begin(struct world *world, struct testbed *testbed, const struct course *settings);
+
+/* Fills `offers` with the steps that the level allows now, and returns their number. (world_offer.c) */
+size_t world_offer(struct world *world);
+
+/* Takes a step. It need not be an offer, but it must be possible: the packet or the timer exists, and the
+ * node is up (down for MOVE_START; a message to a node that is down is dropped). */
+void world_take(struct world *world, struct move move);
+
+/* True if world_take may take the step. */
+bool world_is_possible(const struct world *world, struct move move);
+
+/* Returns the node's reaction to such a step, without taking it; NULL if no node reacts. */
+const struct reaction *world_foresee(struct world *world, struct move move);
+
+/* True if the last step sent, saved and output nothing. */
+bool world_was_silent(const struct world *world);
+
+/* The event with which the node would start now, from its disk. */
+struct node_event world_start_event(struct world *world, int node);
+
+/* True if the level allows this node to crash now. */
+bool world_may_crash(const struct world *world, int node);
+
+/* Steps, for a caller that chooses without offers. */
+struct move world_delivery(const struct packet *packet);
+struct move world_timeout(int node, const struct node_timer *timer);
+
+/* True if the client's next item at this node is a request that it may make now. */
+bool world_client_is_ready(const struct world *world, int client, int node);
+
+/* The request that a form gives now. `other` is the node for $other. */
+const struct symbol *world_make_request(const struct world *world, const struct request_form *form,
+                                        int other);
+
+/* Gives a node any request, a JSON object. No script moves on, and the course does not record it. */
+void world_request(struct world *world, int node, const struct symbol *body);
+
+/* NULL if it is not in the network. */
+const struct packet *world_find_packet(const struct world *world, uint32_t number);
+
+/* These take the number of a packet in the network. The copy gets the next number. */
+void world_lose(struct world *world, uint32_t number);
+void world_duplicate(struct world *world, uint32_t number);
+
+/* Ends the faults: a network that loses drops all messages, and all nodes get a common clock. See calm.h. */
+void world_become_calm(struct world *world);
+
+/* True after a fault or a trouble. No step may follow. */
+bool world_has_stopped(const struct world *world);
+
+/* The clock by which a node's timers fire. Without a bound on delays each node has its own, so a timer may
+ * fire at any moment. */
+int64_t world_clock(const struct world *world, int node);
+
+/* The latest time that this clock may reach before a timer must fire or a message must arrive. */
+int64_t world_horizon(const struct world *world, int node);
+
+/* The guarantees of the level that the run has broken so far. Progress counts only in a calm world.
+ * (world_judge.c) */
+unsigned world_judge(struct world *world);
+
+/* The same with reasons, in the user's language. */
+void world_explain(struct world *world, struct ruling *ruling);
+
+void world_free(struct world *world);
+
+#endif

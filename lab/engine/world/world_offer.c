@@ -1,0 +1,134 @@
+/* The steps that a level allows: this file defines what its network and its crashes may do. */
+#include "lab/engine/world/world.h"
+
+#include "common/memory.h"
+
+#define OFFERS_PER_WORK 40
+
+static void offer(struct world *world, struct move move)
+{
+    *memory_add(world->offers, world->offer_count, world->offer_capacity) = move;
+}
+
+int64_t world_horizon(const struct world *world, int node)
+{
+    const struct exercise_level *level = world->level;
+    int64_t horizon_ms = INT64_MAX;
+
+    for (int other = 0; other < world->course.size; other++) {
+        const struct world_node *owner = &world->nodes[other];
+        for (int i = 0; (other == node || level->within_ms > 0) && i < owner->timer_count; i++) {
+            if (owner->timers[i].high_ms < horizon_ms) {
+                horizon_ms = owner->timers[i].high_ms;
+            }
+        }
+    }
+    for (size_t i = 0; level->within_ms > 0 && i < world->packet_count; i++) {
+        int64_t deadline_ms = world->packets[i].sent_ms + level->within_ms;
+        bool is_lost = level->loses && deadline_ms <= world->clock_ms; /* if time passes now */
+        if (!world->packets[i].was_delivered && !is_lost && deadline_ms < horizon_ms) {
+            horizon_ms = deadline_ms;
+        }
+    }
+    return horizon_ms;
+}
+
+static void offer_deliveries(struct world *world)
+{
+    const struct exercise_level *level = world->level;
+    unsigned busy[NODES_MAX] = {0}; /* for each sender, the receivers that have an older message from it */
+
+    for (const struct packet *packet = world->packets; packet < world->packets + world->packet_count;
+         packet++) {
+        bool must_wait = level->is_fifo && !packet->was_delivered && has_bit(busy[packet->from], packet->to);
+        bool is_too_old = level->within_ms > 0 && packet->sent_ms + level->within_ms < world->clock_ms;
+
+        /* A message that may be lost anyway needs no step in which it misses its receiver. */
+        bool is_pointless = !world->nodes[packet->to].is_up && (level->loses || packet->was_delivered);
+        if (!must_wait && !is_too_old && !is_pointless) {
+            offer(world, world_delivery(packet));
+        }
+        if (!packet->was_delivered) {
+            busy[packet->from] |= BIT_OF(packet->to);
+        }
+    }
+}
+
+bool world_client_is_ready(const struct world *world, int client, int node)
+{
+    const struct exercise_client *settings = &world->level->clients[client];
+    int at = world->nodes[node].script_at[client];
+
+    if (!world->nodes[node].is_up || settings->script[at].request.type == NULL) {
+        return false;
+    }
+    bool is_its_node = settings->node == ANY_NODE || settings->node == node;
+    return at > 0 || (is_its_node && world->scripts_begun[client] < settings->times);
+}
+
+static void offer_requests(struct world *world, int node)
+{
+    for (int client = 0; client < world->level->client_count; client++) {
+        if (!world_client_is_ready(world, client, node)) {
+            continue;
+        }
+        int at = world->nodes[node].script_at[client];
+        bool names_other = world->level->clients[client].script[at].request.names_other;
+        for (int other = 0; other < world->course.size; other++) {
+            if (names_other == (other != node)) {
+                offer(world, (struct move){MOVE_REQUEST, (int8_t)node, (int8_t)other, (int8_t)client});
+            }
+        }
+    }
+}
+
+static void offer_timers(struct world *world, int index)
+{
+    const struct world_node *node = &world->nodes[index];
+    int64_t horizon_ms = world_horizon(world, index);
+
+    for (const struct node_timer *timer = node->timers; timer < node->timers + node->timer_count; timer++) {
+        if (timer->low_ms <= horizon_ms) {
+            offer(world, world_timeout(index, timer));
+        }
+    }
+}
+
+bool world_may_crash(const struct world *world, int node)
+{
+    int others_up = 0;
+
+    for (int other = 0; other < world->course.size; other++) {
+        others_up += other != node && world->nodes[other].is_up;
+    }
+    return world->nodes[node].is_up && others_up > 0 && world->crashes < world->level->crashes &&
+           !has_bit(world->level->spared, node);
+}
+
+size_t world_offer(struct world *world)
+{
+    world->offer_count = 0;
+    if (world_has_stopped(world)) {
+        return 0;
+    }
+    offer_deliveries(world);
+    if (world->level->within_ms > 0 && world->packet_count > 0) {
+        int64_t horizon_ms = world_horizon(world, 0);
+        if (horizon_ms > world->clock_ms && horizon_ms < INT64_MAX) {
+            offer(world, (struct move){MOVE_WAIT});
+        }
+    }
+    for (int node = 0; node < world->course.size; node++) {
+        if (world->nodes[node].is_up) {
+            offer_timers(world, node);
+            offer_requests(world, node);
+        } else if (world->level->may_restart) {
+            offer(world, (struct move){MOVE_START, (int8_t)node});
+        }
+        if (world_may_crash(world, node)) {
+            offer(world, (struct move){MOVE_CRASH, (int8_t)node});
+        }
+    }
+    world->testbed->world_work += world->offer_count / OFFERS_PER_WORK;
+    return world->offer_count;
+}
