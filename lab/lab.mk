@@ -1,6 +1,6 @@
 # The program `lab`, and the libraries from which `lab try` builds the simulation of a part.
 
-lab_sources := $(filter-out lab/engine/%,$(call sources_in,lab)) $(wildcard lab/engine/*/*.c)
+lab_sources := $(filter-out lab/engine/%,$(call sources_in,lab)) $(wildcard lab/engine/*/*.c lab/grade/*/*.c)
 lab_library := $(OUT)/liblab.a
 
 # The code of the chat that needs no network. The lab's clients use it to speak the chat's protocol.

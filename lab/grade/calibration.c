@@ -4,12 +4,12 @@
 #include "common/random.h"
 #include "common/uuid.h"
 #include "common/words.h"
-#include "lab/grade/files.h"
-#include "lab/grade/screen.h"
-#include "lab/grade/skeletons.h"
-#include "lab/grade/trial_node.h"
-#include "lab/grade/trial_rule.h"
-#include "lab/grade/workers.h"
+#include "lab/grade/base/files.h"
+#include "lab/grade/results/screen.h"
+#include "lab/grade/task/skeletons.h"
+#include "lab/grade/trial/trial_node.h"
+#include "lab/grade/trial/trial_rule.h"
+#include "lab/grade/trial/workers.h"
 
 #include <errno.h>
 #include <glob.h>

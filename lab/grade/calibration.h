@@ -3,7 +3,7 @@
 #ifndef ORDEM_CALIBRATION_H
 #define ORDEM_CALIBRATION_H
 
-#include "lab/grade/grading.h"
+#include "lab/grade/task/grading.h"
 
 /* Chooses the seed, opens the sandbox, completes the rubric, and prints both grades. */
 int calibrate(struct grading *grading, struct error *error);

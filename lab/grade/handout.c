@@ -2,11 +2,11 @@
 #include "lab/grade/grade.h"
 
 #include "common/words.h"
+#include "lab/grade/base/files.h"
 #include "lab/grade/calibration.h"
-#include "lab/grade/files.h"
-#include "lab/grade/handout_sources.h"
-#include "lab/grade/handout_templates.h"
-#include "lab/grade/skeletons.h"
+#include "lab/grade/handout/handout_sources.h"
+#include "lab/grade/handout/handout_templates.h"
+#include "lab/grade/task/skeletons.h"
 #include "lab/grade/task_choice.h"
 
 #include <getopt.h>

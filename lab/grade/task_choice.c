@@ -1,9 +1,9 @@
 #include "lab/grade/task_choice.h"
 
 #include "common/words.h"
-#include "lab/grade/class_record.h"
-#include "lab/grade/screen.h"
-#include "lab/grade/skeletons.h"
+#include "lab/grade/results/class_record.h"
+#include "lab/grade/results/screen.h"
+#include "lab/grade/task/skeletons.h"
 
 #define ARCHIVE_DEPTH 5
 

@@ -5,7 +5,7 @@
 #ifndef ORDEM_TASK_CHOICE_H
 #define ORDEM_TASK_CHOICE_H
 
-#include "lab/grade/grading.h"
+#include "lab/grade/task/grading.h"
 
 /* Sets the task, its interface, its criteria and its skeletons. ERROR_CONFIG. */
 int task_choose(struct grading *grading, const char *name, struct error *error);

@@ -1,0 +1,38 @@
+#include "lab/grade/base/arguments.h"
+
+#include "common/memory.h"
+
+#include <stdlib.h>
+
+void arguments_add(struct arguments *list, const char *const *more)
+{
+    for (; more != NULL && *more != NULL; more++) {
+        list->items = memory_grow(list->items, &list->capacity, list->count + 2, sizeof *list->items);
+        list->items[list->count++] = memory_copy_text(*more, strlen(*more));
+        list->items[list->count] = NULL;
+    }
+}
+
+void arguments_quote(const struct arguments *list, struct buffer *out)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        buffer_add_string(out, " '");
+        for (const char *at = list->items[i]; *at != '\0'; at++) {
+            if (*at == '\'') {
+                buffer_add_string(out, "'\\''");
+            } else {
+                buffer_add_char(out, *at);
+            }
+        }
+        buffer_add_char(out, '\'');
+    }
+}
+
+void arguments_free(struct arguments *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        free((char *)list->items[i]);
+    }
+    free(list->items);
+    *list = (struct arguments){0};
+}

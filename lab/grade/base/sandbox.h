@@ -1,0 +1,38 @@
+/* Confines untrusted programs. bubblewrap hides the network and all files outside /usr; prlimit limits
+ * memory, processes and processor time. No limit counts real time, so a busy machine changes no grade. */
+#ifndef ORDEM_SANDBOX_H
+#define ORDEM_SANDBOX_H
+
+#include "common/error.h"
+#include "lab/grade/base/arguments.h"
+
+#include <signal.h>
+
+#define SANDBOX_PATH        "/usr/bin:/usr/local/bin"
+#define SANDBOX_OUT_OF_TIME (SUBPROCESS_SIGNALLED + SIGXCPU) /* an exit status */
+
+struct sandbox {
+    bool is_off;        /* --unsafe: only the limits apply */
+    bool as_other_user; /* without a sandbox, root runs programs as the user 65534 */
+    bool has_proc;      /* Java needs /proc, but some containers cannot mount it */
+    struct arguments hidden;
+};
+
+/* The folders that a program may use besides /usr. */
+struct sandbox_access {
+    const char *const *readable; /* folders; NULL for none */
+    const char *writable;        /* a folder; NULL if the program writes no file at all */
+};
+
+/* Checks that programs start. `secrets` are folders that must stay hidden even if they lie below /usr.
+ * ERROR_PROCESS. */
+int sandbox_open(struct sandbox *sandbox, bool is_off, const char *const *secrets, struct error *error);
+void sandbox_close(struct sandbox *sandbox);
+
+/* Appends the arguments that must precede those of the program. */
+void sandbox_add_prefix(const struct sandbox *sandbox, struct sandbox_access access, struct arguments *out);
+
+/* As subprocess_run. In the sandbox the program inherits no variables. */
+int sandbox_run(const struct sandbox *sandbox, struct sandbox_access access, struct subprocess program);
+
+#endif

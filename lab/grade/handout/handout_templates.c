@@ -1,0 +1,236 @@
+#include "lab/grade/handout/handout_templates.h"
+
+#include "common/encoding.h"
+#include "lab/grade/base/files.h"
+#include "lab/grade/task/skeletons.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+struct replacement {
+    const char *from, *to;
+};
+
+bool handout_has_language(const struct grading *grading, enum language language)
+{
+    enum language wanted = grading->options.language;
+
+    return (wanted == LANGUAGE_UNKNOWN || wanted == language) &&
+           skeleton_in(&grading->skeletons, language) != NULL;
+}
+
+/* Appends the text, with each `from` replaced by its `to`. */
+static void add_replaced(struct buffer *out, struct text text, const struct replacement *replacements,
+                         size_t count)
+{
+    while (text.length > 0) {
+        size_t i = 0;
+        while (i < count && !text_skip(&text, replacements[i].from)) {
+            i++;
+        }
+        if (i < count) {
+            buffer_add_string(out, replacements[i].to);
+        } else {
+            buffer_add_char(out, text.bytes[0]);
+            text = (struct text){text.bytes + 1, text.length - 1};
+        }
+    }
+}
+
+/* ---- templates ---- */
+
+/* The language of the examples: C for a rule, as in earlier handouts, and Python for a node. */
+static enum language first_language(const struct grading *grading)
+{
+    if (grading->options.language != LANGUAGE_UNKNOWN) {
+        return grading->options.language;
+    }
+    return grading->interface == INTERFACE_RULE ? LANGUAGE_C : LANGUAGE_PYTHON;
+}
+
+/* Removes a mark such as @java@ from the line, and sets `language`. Returns false if the handout lacks that
+ * language. */
+static bool take_condition(const struct grading *grading, struct text *line, enum language *language)
+{
+    for (enum language marked = 0; marked < LANGUAGE_UNKNOWN; marked++) {
+        if (text_skip(line, STRING_OF("@%s@", language_folder(marked)))) {
+            *language = marked;
+            return handout_has_language(grading, marked);
+        }
+    }
+    return true;
+}
+
+static void add_template_line(struct buffer *out, const struct grading *grading, struct text line)
+{
+    const struct task *task = &grading->task;
+    enum language language = first_language(grading);
+    const char *library = task->library;
+    const char *folder = task->folder;
+    struct buffer languages = {0};
+
+    if (!take_condition(grading, &line, &language)) {
+        return;
+    }
+    if (grading->interface == INTERFACE_NODE) {
+        library = "libcore.a";
+        folder = "";
+    }
+    for (enum language each = 0; each < LANGUAGE_UNKNOWN; each++) {
+        if (handout_has_language(grading, each)) {
+            buffer_add_format(&languages, "%s%s", languages.length > 0 ? " " : "", language_folder(each));
+        }
+    }
+    const struct replacement replacements[] = {{"@TASK@", task->name},
+                                               {"@LANGUAGES@", buffer_string(&languages)},
+                                               {"@INTERFACE@", interface_name(grading->interface)},
+                                               {"@LANGUAGE@", language_folder(language)},
+                                               {"@FILE@", skeleton_name(grading, language)},
+                                               {"@LIBRARY@", library},
+                                               {"@FOLDER@", folder},
+                                               {"@SEED@", STRING_OF("%" PRId64, grading->options.seed)},
+                                               {"@MOST@", STRING_OF("%g", grading->rubric.total_points)}};
+    add_replaced(out, line, replacements, COUNT_OF(replacements));
+    buffer_add_char(out, '\n');
+    buffer_free(&languages);
+}
+
+static void add_template(struct bundle *out, const struct grading *grading, const char *path)
+{
+    const struct task *task = &grading->task;
+    char *text = NULL;
+    struct buffer filled = {0};
+
+    if (grading->interface == INTERFACE_NODE) {
+        text = utf8_from_file(skeleton_source_path(task, PATH_OF(TEMPLATES "/node-%s.in", basename(path))));
+    }
+    if (text == NULL) {
+        text = utf8_from_file(skeleton_source_path(task, PATH_OF(TEMPLATES "/%s.in", basename(path))));
+    }
+    for (struct text rest = text_of(text); rest.length > 0;) {
+        add_template_line(&filled, grading, text_take(&rest, '\n'));
+    }
+    bool is_script = strncmp(buffer_string(&filled), "#!", 2) == 0;
+    bundle_add(out, path, buffer_text(&filled))->executable = is_script;
+    buffer_free(&filled);
+    free(text);
+}
+
+void handout_add_templates(struct bundle *out, const struct grading *grading, const char *paths)
+{
+    for (struct text rest = text_of(paths); rest.length > 0;) {
+        struct text path = text_take(&rest, ' ');
+        add_template(out, grading, PATH_OF("%.*s", (int)path.length, path.bytes));
+    }
+}
+
+/* ---- pages ---- */
+
+static bool has_path(const struct bundle *files, const char *path)
+{
+    for (size_t i = 0; i < files->count; i++) {
+        if (strcmp(files->files[i].path, path) == 0 || path_is_below(files->files[i].path, path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Writes where a link leads in the handout. Returns false if the handout lacks that file. */
+static bool find_target(const struct bundle *files, const char *target, char found[PATH_MAX])
+{
+    static const struct replacement pages[] = {{"README.md", "TASK.md"},
+                                               {"README.pt-BR.md", "TASK.pt-BR.md"},
+                                               {"../README.md */exercises/README.md", "README.md"},
+                                               {"../README.pt-BR.md */exercises/README.pt-BR.md",
+                                                "README.pt-BR.md"},
+                                               {"node.md */node.md", "NODE.md"},
+                                               {"node.pt-BR.md */node.pt-BR.md", "NODE.pt-BR.md"},
+                                               {"skeleton skeleton/", "./"}};
+    const char *path = PATH_OF("%.*s", (int)strcspn(target, "#"), target);
+    const char *anchor = target + strlen(path);
+
+    for (size_t i = 0; i < COUNT_OF(pages); i++) {
+        if (path_matches(path, pages[i].from)) {
+            path_format(found, "%s%s", pages[i].to, anchor);
+            return true;
+        }
+    }
+    path_format(found, "%s", target);
+    if (path[0] == '\0' || strchr(path, ':') != NULL || has_path(files, path)) {
+        return true;
+    }
+    path_format(found, ".ordem/%s", path + strspn(path, "./"));
+    return has_path(files, found);
+}
+
+/* Appends the page with each [title](target) adjusted, or reduced to its title if the target is missing. */
+static void add_with_links(struct buffer *out, const struct bundle *files, const char *page)
+{
+    for (const char *middle; (middle = strstr(page, "](")) != NULL;) {
+        const char *start = memrchr(page, '[', (size_t)(middle - page));
+        const char *target = middle + strlen("](");
+        size_t length = strcspn(target, ") \n\"'");
+        char found[PATH_MAX];
+        if (start == NULL || target[length] != ')') {
+            buffer_add(out, page, (size_t)(target - page));
+            page = target;
+            continue;
+        }
+        if (find_target(files, PATH_OF("%.*s", (int)length, target), found)) {
+            buffer_add_format(out, "%.*s%s)", (int)(target - page), page, found);
+        } else {
+            buffer_add(out, page, (size_t)(start - page));
+            buffer_add(out, start + 1, (size_t)(middle - start - 1));
+        }
+        page = target + length + 1;
+    }
+    buffer_add_string(out, page);
+}
+
+/* The handout's script knows its task, so "build/lab try TASK" becomes "./lab try". */
+static void add_with_commands(struct buffer *out, const char *page)
+{
+    static const char command[] = "build/lab try ";
+
+    for (const char *found; (found = strstr(page, command)) != NULL;) {
+        const char *task = found + strlen(command);
+        buffer_add_format(out, "%.*s./lab try", (int)(found - page), page);
+        page = task + strcspn(task, " `\n");
+    }
+    buffer_add_string(out, page);
+}
+
+static void add_page(struct bundle *out, const char *text, const char *path)
+{
+    static const struct replacement titles[] = {{"[All exercises", "[How to run it"},
+                                                {"[Todos os exercícios", "[Como executar"},
+                                                {"[`skeleton/`]", "[`./`]"}};
+    struct buffer with_titles = {0};
+    struct buffer with_commands = {0};
+    struct buffer with_links = {0};
+
+    add_replaced(&with_titles, text_of(text), titles, COUNT_OF(titles));
+    add_with_commands(&with_commands, buffer_string(&with_titles));
+    add_with_links(&with_links, out, buffer_string(&with_commands));
+    bundle_add(out, path, text_of(buffer_string(&with_links)));
+    buffer_free(&with_titles);
+    buffer_free(&with_commands);
+    buffer_free(&with_links);
+}
+
+void handout_add_pages(struct bundle *out, const struct grading *grading, const char *source,
+                       const char *name)
+{
+    char *english = utf8_from_file(PATH_OF("%s.md", source));
+    char *portuguese = utf8_from_file(PATH_OF("%s.pt-BR.md", source));
+    const char *fallback = english != NULL ? english : portuguese; /* a teacher may write only one page */
+
+    if (fallback == NULL) {
+        fallback = symbol_of_string(STRING_OF("# %s\n", grading->task.name))->string;
+    }
+    add_page(out, fallback, PATH_OF("%s.md", name));
+    add_page(out, portuguese != NULL ? portuguese : fallback, PATH_OF("%s.pt-BR.md", name));
+    free(english);
+    free(portuguese);
+}

@@ -1,0 +1,32 @@
+/* OUT/class.json: the options of a class, stored for grading one submission again. */
+#ifndef ORDEM_CLASS_RECORD_H
+#define ORDEM_CLASS_RECORD_H
+
+#include "lab/grade/class/student_list.h"
+#include "lab/grade/task/grading.h"
+
+struct class_record {
+    cJSON *json;             /* NULL if there is none for this task */
+    bool has_other_task;     /* the results in OUT belong to another task */
+    const char *submissions; /* the folder or archive of the class; NULL for none */
+    bool files_were_copied;  /* their times are those of a copy, not those of the submissions */
+    char points[PATH_MAX];   /* the file with the points of the class */
+};
+
+/* The interface with which this task was graded into `out`; INTERFACES if it was not. */
+enum interface class_record_interface(const char *out, const char *task);
+
+void class_record_load(struct class_record *record, const struct grading *grading);
+void class_record_free(struct class_record *record);
+
+/* Fills in the options that the command line lacks. They point into the record. */
+void class_record_inherit(const struct class_record *record, struct grade_options *options);
+
+/* Loads the stored list, if there is one. ERROR_FILE. */
+int class_record_students(const struct class_record *record, struct student_list *list, struct error *error);
+
+/* Writes class.json and the file with the points. ERROR_FILE. */
+int class_record_save(const struct class_record *record, const struct grading *grading,
+                      const struct student_list *list, struct error *error);
+
+#endif

@@ -1,0 +1,34 @@
+/* The formats of a student's feedback. Any text may come from the student, so each format escapes it. */
+#ifndef ORDEM_FEEDBACK_FORMATS_H
+#define ORDEM_FEEDBACK_FORMATS_H
+
+#include "lab/grade/task/points.h"
+
+/* One criterion that is worth points. */
+struct feedback_item {
+    const struct criterion *criterion;
+    double points;
+    char result[400]; /* "broken in 12 of 2000 runs" */
+    char *story;      /* the smallest failing run and the command that repeats it; owned; NULL for none */
+    char *diagram;    /* of that run, as SVG; owned; NULL for none */
+    bool has_page;    /* CRITERION.html draws that run */
+};
+
+struct feedback {
+    const struct rubric *rubric;
+    const struct grade *grade;
+    struct buffer summary; /* the points and their reasons, one sentence on each line; ends with NUL */
+    char *details;         /* the output of the compiler or the simulation; owned */
+    struct feedback_item items[CRITERIA_MAX];
+    size_t count;
+};
+
+void feedback_as_html(const struct feedback *feedback, struct buffer *out);
+void feedback_as_text(const struct feedback *feedback, struct buffer *out);
+void feedback_for_gradescope(const struct feedback *feedback, struct buffer *out);
+void feedback_for_vpl(const struct feedback *feedback, struct buffer *out);
+
+/* The input of the action classroom-resources/autograding-grading-reporter, which released handouts use. */
+void feedback_for_classroom(const struct feedback *feedback, struct buffer *out);
+
+#endif

@@ -1,0 +1,36 @@
+/* grades.csv, in memory as a table of csv.h. It is also the record of earlier runs: grading one submission
+ * again replaces its rows. The other tables are derived from the whole gradebook. */
+#ifndef ORDEM_GRADEBOOK_H
+#define ORDEM_GRADEBOOK_H
+
+#include "lab/grade/task/points.h"
+
+#define MESSAGES_COLUMN "messages." /* followed by the type of a request */
+
+/* The caller deletes the table. A missing file is an empty gradebook. */
+cJSON *gradebook_new(void);
+cJSON *gradebook_read(const char *out);
+
+/* ERROR_FILE. */
+int gradebook_write(const cJSON *gradebook, const char *out, struct error *error);
+
+/* Adds a row to the roster for each row of the gradebook, and for each listed student who has none. */
+void gradebook_fill_roster(const cJSON *gradebook, const struct student_list *list, struct roster *roster);
+
+/* Returns the only row of this student, or NULL. */
+cJSON *gradebook_find(const cJSON *gradebook, const struct student *student);
+
+/* Returns the row that this grade replaces, or NULL. */
+cJSON *gradebook_find_earlier(const cJSON *gradebook, const struct roster_row *row);
+
+void gradebook_set(cJSON *gradebook, cJSON *line, const struct grading *grading, const struct grade *grade);
+
+/* Fills the column same_as with the first student who has the same code, and prints each such group. */
+void gradebook_mark_identical(cJSON *gradebook);
+
+enum grade_state gradebook_state(const cJSON *gradebook, const cJSON *line);
+
+/* 0 for none. */
+unsigned long gradebook_moodle_id(const cJSON *gradebook, const cJSON *line);
+
+#endif

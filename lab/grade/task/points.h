@@ -1,0 +1,31 @@
+/* From a row of the roster and the result of its submission to a student's grade. */
+#ifndef ORDEM_POINTS_H
+#define ORDEM_POINTS_H
+
+#include "lab/grade/class/roster.h"
+#include "lab/grade/task/grading.h"
+#include "lab/grade/task/result.h"
+
+struct grade {
+    const struct roster_row *row;
+    const struct result *result; /* an empty one if there is no submission */
+    enum grade_state state;
+    const char *reason; /* why it is not graded; "" for none */
+    time_t submitted;   /* 0: unknown */
+    bool is_late;
+    double points;
+};
+
+/* `result` may be NULL. */
+struct grade grade_of(const struct grading *grading, const struct roster_row *row,
+                      const struct result *result);
+
+/* Returns why a program earns no points even for the guarantees that held, as a sentence; or NULL. */
+const char *grade_forfeit(const struct grading *grading, const struct grade *grade);
+
+double grade_points_for(const struct grading *grading, const struct grade *grade, size_t criterion);
+
+/* Returns words such as "does not compile", or "" for GRADE_TRIED. */
+const char *grade_state_words(enum grade_state state);
+
+#endif

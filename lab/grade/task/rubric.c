@@ -1,0 +1,140 @@
+#include "lab/grade/task/rubric.h"
+
+#include "common/encoding.h"
+#include "common/words.h"
+#include "lab/grade/base/files.h"
+#include "lab/judge/judge.h"
+
+#include <errno.h>
+#include <fnmatch.h>
+#include <math.h>
+#include <stdlib.h>
+
+int rubric_init(struct rubric *rubric, const struct task *task, struct error *error)
+{
+    if (task->folder == NULL || task->rule_file == NULL) {
+        return error_set(
+            error, ERROR_CONFIG,
+            "unknown task \"%.60s\": use parte1 to parte4, an exercise, or the path of an exercise's folder",
+            task->name);
+    }
+    *rubric = (struct rubric){.count = task->cluster != NULL ? CLUSTER_PROPERTIES : GUARANTEE_STORE_END};
+    for (unsigned c = 0; c < rubric->count; c++) {
+        struct criterion *criterion = &rubric->criteria[c];
+        if (task->cluster != NULL) {
+            criterion->name = task->cluster->properties[c].name;
+            criterion->title = _(task->cluster->properties[c].title);
+            criterion->is_progress = c == PAXOS_LIVENESS;
+        } else {
+            criterion->name = guarantee_name(c);
+            criterion->title = guarantee_title(c);
+            criterion->is_progress =
+                c == GUARANTEE_DELIVERY || c == GUARANTEE_ENTRY || c == GUARANTEE_SAME_LEADER;
+        }
+    }
+    return 0;
+}
+
+void rubric_init_exercise(struct rubric *rubric, const struct exercise *exercise)
+{
+    *rubric = (struct rubric){0};
+    for (int l = 0; l < exercise->level_count; l++) {
+        const struct exercise_level *level = &exercise->levels[l];
+        for (int g = 0; g < exercise->guarantee_count; g++) {
+            const struct exercise_guarantee *guarantee = &exercise->guarantees[g];
+            if (g != NO_ERROR && !has_bit(level->demanded, g)) {
+                continue;
+            }
+            const char *name = STRING_OF("%s.%s", level->key, guarantee->key);
+            const char *title = STRING_OF("%s: %s", level->key, wording_choose(guarantee->title));
+            rubric->criteria[rubric->count++] = (struct criterion){.name = symbol_of_string(name)->string,
+                                                                   .title = symbol_of_string(title)->string,
+                                                                   .points = level->is_challenge ? 0 : 1,
+                                                                   .is_progress = guarantee->is_progress,
+                                                                   .level = l,
+                                                                   .guarantee = g};
+        }
+    }
+}
+
+/* ---- the file of --points ---- */
+
+static bool is_named(const struct criterion *criterion, struct text name)
+{
+    enum guarantee known = guarantee_find(name);
+    char pattern[128];
+
+    text_copy(pattern, sizeof pattern, name);
+    return fnmatch(pattern, criterion->name, 0) == 0 || text_is(name, criterion->title) ||
+           (known < GUARANTEE_COUNT && strcmp(guarantee_name(known), criterion->name) == 0);
+}
+
+/* The number is the last word; the name before it may contain spaces. */
+static bool read_points_line(struct rubric *rubric, struct text line)
+{
+    size_t start = line.length;
+    char *end;
+
+    while (start > 0 && strchr(" \t", line.bytes[start - 1]) == NULL) {
+        start--;
+    }
+    double points = strtod(line.bytes + start, &end);
+    struct text name = text_trim((struct text){line.bytes, start});
+    if (start == 0 || end != line.bytes + line.length || !isfinite(points)) {
+        return false;
+    }
+    if (text_is(name, "late")) {
+        rubric->late_penalty = fabs(points);
+        return true;
+    }
+    bool is_known = false;
+    for (size_t c = 0; c < rubric->count && points >= 0; c++) {
+        if (is_named(&rubric->criteria[c], name)) {
+            rubric->criteria[c].points = points;
+            is_known = true;
+        }
+    }
+    return is_known;
+}
+
+int rubric_read(struct rubric *rubric, const char *path, struct error *error)
+{
+    char *lines = utf8_from_file(path);
+    int code = 0;
+    struct text rest = text_of(lines);
+
+    if (lines == NULL) {
+        return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", path);
+    }
+    for (size_t c = 0; c < rubric->count; c++) {
+        rubric->criteria[c].points = 0;
+    }
+    for (unsigned number = 1; code == 0 && rest.length > 0; number++) {
+        struct text line = text_take(&rest, '\n');
+        line = text_trim(text_take(&line, '#'));
+        if (line.length > 0 && !read_points_line(rubric, line)) {
+            code = error_set(error, ERROR_CONFIG,
+                             "%s, line %u: expected a guarantee and its points, such as %s 2.5, or late -2",
+                             path, number, rubric->criteria[1].name);
+        }
+    }
+    free(lines);
+    return code;
+}
+
+int rubric_write(const struct rubric *rubric, const char *path, struct error *error)
+{
+    struct buffer lines = {0};
+
+    for (size_t c = 0; c < rubric->count; c++) {
+        if (rubric->criteria[c].points > 0) {
+            buffer_add_format(&lines, "%s %.15g\n", rubric->criteria[c].name, rubric->criteria[c].points);
+        }
+    }
+    if (rubric->late_penalty > 0) {
+        buffer_add_format(&lines, "late -%.15g\n", rubric->late_penalty);
+    }
+    int code = path_write(path, buffer_text(&lines), error);
+    buffer_free(&lines);
+    return code;
+}

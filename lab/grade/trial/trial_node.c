@@ -1,0 +1,283 @@
+#include "lab/grade/trial/trial_node.h"
+
+#include "common/config.h"
+#include "common/directory.h"
+#include "common/document.h"
+#include "common/words.h"
+#include "lab/engine/search/survey.h"
+#include "lab/engine/world/tale.h"
+#include "lab/grade/base/files.h"
+#include "lab/grade/task/kit.h"
+#include "lab/grade/trial/code_copy.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+int trial_node_prepare(const struct grading *grading, struct error *error)
+{
+    return kit_add(grading, grading->exercise.home, "lib", "", error);
+}
+
+/* ---- no verdict ---- */
+
+/* Appends a text without the scratch folder, which would make two gradings differ. */
+static void add_without_scratch(struct buffer *out, const char *text, const struct result *result)
+{
+    const char *folder = PATH_OF("%s/rule/", result->work);
+
+    for (const char *found; (found = strstr(text, folder)) != NULL; text = found + strlen(folder)) {
+        buffer_add(out, text, (size_t)(found - text));
+    }
+    buffer_add_string(out, text);
+}
+
+/* `if_student` is the state if the student is to blame. */
+static void take_trouble(struct result *result, struct trouble *trouble, enum grade_state if_student)
+{
+    const char *output = buffer_string(&trouble->details);
+    struct buffer details = {0};
+
+    add_without_scratch(&details, trouble->error.words, result);
+    buffer_add_char(&details, '\n');
+    add_without_scratch(&details, output, result);
+    path_write(PATH_OF("%s/details", result->work), buffer_text(&details), NULL);
+    buffer_free(&details);
+
+    if (trouble->blame == BLAME_WAITING) {
+        result->state = GRADE_SLOW;
+    } else if (trouble->blame != BLAME_STUDENT) {
+        result->state = GRADE_REFUSED;
+        text_copy(result->reason, sizeof result->reason, text_of(trouble->error.words));
+    } else if (output[0] != '\0' && kit_blames_machine(output + strspn(output, " "))) {
+        result->state = GRADE_PENDING;
+    } else {
+        result->state = if_student;
+    }
+    if (result->is_probe && output[0] != '\0') {
+        text_copy(result->reason, sizeof result->reason,
+                  text_cut(text_of(output), sizeof result->reason - 1));
+    }
+}
+
+/* ---- building ---- */
+
+/* The compiler may write to the build folder, but the node may not. Both prefixes have the same length. */
+static void forbid_writing(struct solution *solution, const struct arguments *for_compiler,
+                           const struct arguments *for_node)
+{
+    assert(for_compiler->count == for_node->count);
+    for (size_t i = 0; i < for_node->count; i++) {
+        solution->command[i] = symbol_of_string(for_node->items[i])->string;
+    }
+}
+
+static bool build(const struct grading *grading, struct result *result, struct solution *solution)
+{
+    const char *kit = symbol_of_string(KIT_OF(grading))->string;
+    const char *folder = symbol_of_string(PATH_OF("%s/build", result->work))->string;
+    struct arguments files = {0};
+    struct arguments for_compiler = {0};
+    struct arguments for_node = {0};
+    struct trouble trouble = {0};
+
+    directory_remove(folder, NULL);
+    directory_make(PATH_OF("%s/classes", folder), "--out", NULL);
+    kit_share_folder(grading, result, folder);
+    code_copy_list(result, PATH_OF("%s/rule", result->work), &files);
+    sandbox_add_prefix(&grading->sandbox, (struct sandbox_access){LIST_OF(kit), folder}, &for_compiler);
+    sandbox_add_prefix(&grading->sandbox, (struct sandbox_access){LIST_OF(kit, folder)}, &for_node);
+    const char *classes = symbol_of_string(PATH_OF("%s/classes", kit))->string;
+    struct solution_options options = {.home = kit,
+                                       .files = files.items,
+                                       .build_folder = folder,
+                                       .prefix = for_compiler.items,
+                                       .library_folder = classes};
+    bool is_built = solution_build(solution, &options, &trouble);
+    if (is_built) {
+        forbid_writing(solution, &for_compiler, &for_node);
+    } else {
+        take_trouble(result, &trouble, GRADE_NO_PROGRAM);
+    }
+    trouble_free(&trouble);
+    arguments_free(&for_node);
+    arguments_free(&for_compiler);
+    arguments_free(&files);
+    return is_built;
+}
+
+/* ---- the findings ---- */
+
+/* True for more than 90 %. */
+static bool is_nearly_all(uint64_t some, uint64_t all)
+{
+    return some * 10 > all * 9;
+}
+
+/* A node that does nothing keeps every safety guarantee, so such a level does not count. The limit is high
+ * because an honest deadlock shows in about half of the runs, and its points must not depend on the seed. */
+static bool is_idle_at(const struct exercise *exercise, const struct level_result *level)
+{
+    bool is_idle = level->outputs == 0 || is_nearly_all(level->findings[NO_ERROR].runs, level->runs);
+
+    for (int g = 0; g < exercise->guarantee_count; g++) {
+        if (exercise->guarantees[g].is_progress && is_nearly_all(level->findings[g].runs, level->calm_runs)) {
+            is_idle = true;
+        }
+    }
+    return is_idle;
+}
+
+/* `lab try` finds the neighbours of a file by itself, but not the other packages of a Java project. */
+static void add_own_files(struct buffer *out, const struct result *result)
+{
+    const char *name = strchr(result->main, '/') != NULL ? "src" : result->main;
+    struct arguments files = {0};
+
+    if (text_is_name(text_of(name), NAME_MAX, "._")) {
+        buffer_add_format(out, " %s", name);
+        return;
+    }
+    arguments_add(&files, LIST_OF(name));
+    arguments_quote(&files, out);
+    arguments_free(&files);
+}
+
+static void add_story(const struct grading *grading, const struct result *result, struct survey *survey,
+                      const struct criterion *criterion, cJSON *stories)
+{
+    const struct exercise *exercise = &grading->exercise;
+    const struct finding *finding = &survey->levels[criterion->level].findings[criterion->guarantee];
+    cJSON *found = cJSON_AddObjectToObject(stories, criterion->name);
+    struct tale tale = {0};
+    struct buffer text = {0};
+
+    tale_tell(&survey->testbed, &finding->course, criterion->guarantee, TALE_SHORT, &tale);
+    buffer_add_format(&text, "✗ %s\n\n%s\n", buffer_string(&tale.headline), buffer_string(&tale.lines));
+    buffer_add_format(&text, "%s\n  ./lab try", _("To repeat this run, in the folder of the handout:"));
+    add_own_files(&text, result);
+    buffer_add_format(&text, " --seed %" PRId64 " --level %s --guarantee %s\n", grading->options.seed,
+                      exercise->levels[criterion->level].key, exercise->guarantees[criterion->guarantee].key);
+    cJSON_AddStringToObject(found, "story", buffer_string(&text));
+    buffer_clear(&text);
+    diagram_write_svg(&tale.diagram, buffer_string(&tale.headline), &text);
+    cJSON_AddStringToObject(found, "diagram", buffer_string(&text));
+    buffer_free(&text);
+    tale_free(&tale);
+}
+
+static void take_costs(struct result *result, const struct costs *costs)
+{
+    result->cost_count = costs->count;
+    result->cost_nodes = costs->nodes;
+    for (int i = 0; i < costs->count; i++) {
+        text_copy(result->costs[i].request, sizeof result->costs[i].request,
+                  text_of(costs->items[i].request));
+        result->costs[i].messages = costs->items[i].messages;
+    }
+}
+
+/* Writes the stories to WORK/found. */
+static bool take_findings(const struct grading *grading, struct result *result, struct survey *survey)
+{
+    cJSON *findings = cJSON_CreateObject();
+    cJSON *stories = cJSON_AddObjectToObject(findings, "guarantees");
+    struct buffer text = {0};
+
+    for (size_t c = 0; c < grading->rubric.count; c++) {
+        const struct criterion *criterion = &grading->rubric.criteria[c];
+        const struct level_result *level = &survey->levels[criterion->level];
+        bool is_broken = has_bit(level->broken, criterion->guarantee);
+        if (criterion->points == 0) {
+            continue;
+        }
+        struct check *check = &result->checks[c];
+        *check = (struct check){.holds = !is_broken && level->runs > 0,
+                                .is_idle = is_idle_at(&grading->exercise, level),
+                                .runs = criterion->is_progress ? level->calm_runs : level->runs};
+        if (is_broken) {
+            check->broken = level->findings[criterion->guarantee].runs;
+            add_story(grading, result, survey, criterion, stories);
+        }
+    }
+    if (!is_idle_at(&grading->exercise, &survey->levels[0])) {
+        take_costs(result, &survey->costs);
+    }
+    document_write(&text, findings);
+    bool is_saved = path_write(PATH_OF("%s/found", result->work), buffer_text(&text), NULL) == 0;
+    buffer_free(&text);
+    return is_saved;
+}
+
+/* ---- trying ---- */
+
+static unsigned levels_with_points(const struct rubric *rubric)
+{
+    unsigned levels = 0;
+
+    for (size_t c = 0; c < rubric->count; c++) {
+        if (rubric->criteria[c].points > 0) {
+            levels |= BIT_OF(rubric->criteria[c].level);
+        }
+    }
+    return levels;
+}
+
+/* A submission gets the survey of `lab try --all`, so that this command repeats its runs. But an endless loop
+ * at a level without points must not cost the points of the others. A probe ends at its first failure. */
+static void run_survey(const struct grading *grading, const struct result *result,
+                       const struct solution *solution, struct survey *survey)
+{
+    const struct exercise *exercise = &grading->exercise;
+    struct survey_options options = {(uint64_t)grading->options.seed, .is_complete = !result->is_probe,
+                                     .processors = 1};
+
+    options.levels = result->is_probe ? BIT_OF(0) : BIT_OF(exercise->level_count) - 1;
+    survey_run(survey, exercise, solution, &options);
+
+    bool has_free_levels = (options.levels & ~levels_with_points(&grading->rubric)) != 0;
+    if (survey->testbed.trouble.blame == BLAME_STUDENT && has_free_levels && !result->is_probe) {
+        survey_close(survey);
+        options.levels = levels_with_points(&grading->rubric);
+        survey_run(survey, exercise, solution, &options);
+    }
+}
+
+static void try_solution(const struct grading *grading, struct result *result,
+                         const struct solution *solution)
+{
+    struct survey survey;
+
+    run_survey(grading, result, solution, &survey);
+    bool is_saved = false;
+    if (!testbed_has_trouble(&survey.testbed)) {
+        is_saved = take_findings(grading, result, &survey); /* repeats runs, so it may cause trouble too */
+    }
+    if (testbed_has_trouble(&survey.testbed)) {
+        take_trouble(result, &survey.testbed.trouble, GRADE_STOPPED);
+    } else if (result->is_probe && has_bit(survey.levels[0].broken, NO_ERROR)) {
+        result->state = GRADE_STOPPED; /* the library does not work with this version of the language */
+    } else if (is_saved) {
+        result->state = GRADE_TRIED;
+    }
+    survey_close(&survey);
+}
+
+void trial_node_run(const struct grading *grading, struct result *result)
+{
+    struct solution solution = {0};
+
+    /* The Java library is compiled outside the sandbox, and must be compiled for the Java inside. */
+    if (!grading->sandbox.is_off || grading->sandbox.as_other_user) {
+        struct buffer search_path = {0};
+        buffer_add_format(&search_path, SANDBOX_PATH ":%s", config_text("PATH", "/bin"));
+        setenv("PATH", buffer_string(&search_path), 1);
+        buffer_free(&search_path);
+    }
+    unlink(PATH_OF("%s/details", result->work));
+    if (build(grading, result, &solution)) {
+        try_solution(grading, result, &solution);
+    }
+    solution_free(&solution);
+}
