@@ -84,7 +84,7 @@ lessons: ## what changes in order.c from part to part; PART=parte3 shows one cha
 	@PART=$(PART) tools/lessons
 
 # The rules of the other folders. A handout or a Docker image has only some of these files.
--include lab/lab.mk tests/tests.mk $(wildcard lab/*/*.mk lab/sim/*/*.mk tools/*.mk)
+-include lab/lab.mk tests/tests.mk $(wildcard lab/*/*.mk lab/rules/*/*.mk tools/*.mk)
 
 # The headers that each object was compiled from.
 -include $(shell test -d $(OUT) && find $(OUT) -name '*.d')

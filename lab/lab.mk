@@ -1,6 +1,8 @@
 # The program `lab`, and the libraries from which `lab try` builds the simulation of a part.
 
-lab_sources := $(filter-out lab/engine/%,$(call sources_in,lab)) $(wildcard lab/engine/*/*.c lab/grade/*/*.c)
+# The other folders of lab/rules are linked with a student's rule. Only a handout builds lab/engine/*.c.
+lab_sources := $(filter-out lab/engine/%,$(call sources_in,lab))
+lab_sources += $(wildcard $(addsuffix /*.c,lab/engine/* lab/grade/* lab/live/* lab/rules/try lab/rules/adapter))
 lab_library := $(OUT)/liblab.a
 
 # The code of the chat that needs no network. The lab's clients use it to speak the chat's protocol.
@@ -16,12 +18,12 @@ $(lab_library): $(call objects,$(lab_sources)) $(filter $(OUT)/obj/lab/%,$(pages
 # ---- the simulation of parts 1 to 4 ----
 
 # The simulated environment, without the file that is linked into each simulated process.
-model_sources := $(filter-out %/inside.c,$(wildcard lab/sim/parts/*.c))
+model_sources := $(filter-out %/inside.c,$(wildcard lab/rules/parts/*.c))
 model_library := $(OUT)/libmodel.a
 $(model_library): $(call objects,$(model_sources)) lab/lab.mk
 	$(archive)
 
-# libtry-PART.a is a part's real program without its rule and its I/O. The script lab/sim/rule/compile links it
+# libtry-PART.a is a part's real program without its rule and its I/O. The script lab/rules/kit/compile links it
 # with a rule and the simulation.
 try_parts := parte1 parte2 parte3 parte4
 try_libraries := $(foreach part,$(try_parts),$(OUT)/libtry-$(part).a)
@@ -33,16 +35,16 @@ $(try_libraries): lab/lab.mk | $(model_library) $(lab_library) $(core_library)
 
 define simulation_rules
 $(OUT)/libtry-$(1).a: $(call objects,$(call simulated_sources,$(1))) \
-	$(addprefix $(OUT)/obj/$(1)/,rule/checks.o parts/inside.o)
+	$(addprefix $(OUT)/obj/$(1)/,kit/checks.o parts/inside.o)
 
 # A real node whose rule is another program.
 $(OUT)/$(1)-program: $(call objects,$(filter-out %/order.c,$(call sources_of,$(1)))) \
-		$(OUT)/obj/$(1)/rule/order_program.o $(net_library) $(core_library)
+		$(OUT)/obj/$(1)/kit/order_program.o $(net_library) $(core_library)
 	$$(link)
 
-# These files of lab/sim include "order.h", so they are compiled once for each part.
+# These files of lab/rules include "order.h", so they are compiled once for each part.
 $(OUT)/obj/$(1)/%.o: CPPFLAGS += -iquote $(call folder_of,$(1)) -DPARTE=$(1:parte%=%)
-$(OUT)/obj/$(1)/%.o: lab/sim/%.c $(compiler) | ready
+$(OUT)/obj/$(1)/%.o: lab/rules/%.c $(compiler) | ready
 	$$(compile)
 endef
 $(foreach part,$(try_parts),$(eval $(call simulation_rules,$(part))))

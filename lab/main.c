@@ -7,7 +7,7 @@
 #include "lab/options.h"
 #include "lab/run/child.h"
 #include "lab/run/keeper.h"
-#include "lab/try/try_command.h"
+#include "lab/try_command.h"
 
 #include <stdio.h>
 

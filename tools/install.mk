@@ -32,10 +32,10 @@ package: $(staged) ## a Debian package for this release of Debian or Ubuntu
 # $(call files_in,FOLDERS,EXTENSIONS)
 files_in = $(wildcard $(foreach folder,$(1),$(addprefix $(folder)/*.,$(2))))
 
-# The files with which `lab try` and `lab grade` compile a rule (lab/sim/rule/compile).
-try_files = $(wildcard common/*.h lab/sim/rule/* docs/exercises/*/*)
+# The files with which `lab try` and `lab grade` compile a rule (lab/rules/kit/compile).
+try_files = $(wildcard common/*.h lab/rules/kit/* docs/exercises/*/*)
 try_files += $(call files_in,$(foreach part,$(try_parts),$(call folder_of,$(part))),c h)
-try_files += $(wildcard lab/sim/cluster/compile lab/sim/cluster/cluster.h lab/try/try_cluster.h)
+try_files += $(wildcard lab/rules/cluster/compile lab/rules/cluster/cluster.h lab/rules/try/try_cluster.h)
 try_files += $(wildcard paxos/rules/* paxos/wire/*.h parte5-chat/rules/* parte5-chat/wire/*.h)
 
 # The libraries with which they link it.
@@ -48,7 +48,7 @@ exercise_files = $(shell test -d exercises && find exercises -type f ! -path '*/
 source_folders = common common/* common/*/* lab lab/* lab/*/* parte*-* parte*-*/* paxos paxos/*
 handout_patterns = po/*.po docs/scenes/*.* docs/languages/[Oo]rdem.*
 handout_patterns += docs/exercises/*/* docs/exercises/node*.md
-handout_patterns += lab/live/compile lab/sim/*/compile lab/try/handout/* lab/grade/handout/*
+handout_patterns += lab/live/compile lab/rules/*/compile lab/engine/sources.txt lab/grade/handout/templates/*
 handout_files = Makefile LICENSE tools/setup \
 	$(sort $(wildcard $(handout_patterns)) $(call files_in,$(source_folders),c h S mk js css html))
 

@@ -237,7 +237,7 @@ def long_each_documented_bug_is_found():
 
 def variants(header):
     """The number and the name of each known bug of a simulation."""
-    body = re.search(r"enum \w+_variant \{(.*?)\};", read(ROOT, f"lab/sim/cluster/{header}"), re.S).group(1)
+    body = re.search(r"enum \w+_variant \{(.*?)\};", read(ROOT, f"lab/rules/{header}"), re.S).group(1)
     return [
         (number, name)
         for number, name in enumerate(re.findall(r"^    (\w+),", body, re.M))
@@ -281,7 +281,7 @@ def long_every_seed_finds_each_bug():
                 search = compiled(folder, task, "--rule", edited(folder, solution, *edit))
                 missed[task, name] = surprising_seeds(search, 1)
 
-        for task, header in ("paxos", "paxos_world.h"), ("parte5", "chat_world.h"):
+        for task, header in ("paxos", "paxos/paxos_world.h"), ("parte5", "chat/chat_world.h"):
             search = compiled(folder, task)
             assert variants(header), header
             for number, name in variants(header):

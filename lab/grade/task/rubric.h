@@ -3,7 +3,7 @@
 #define ORDEM_RUBRIC_H
 
 #include "lab/engine/exercise/exercise.h"
-#include "lab/try/try_build.h"
+#include "lab/rules/try/try_build.h"
 
 #define CRITERIA_MAX (LEVELS_MAX * GUARANTEES_MAX)
 

@@ -17,10 +17,11 @@
 #define OUTPUT_MAX      (2 * 1024 * 1024) /* bytes of a compiler's messages, or of the findings */
 #define EXIT_NO_VERDICT 2                 /* of the simulation */
 
-#define KIT_FILES    "common/*.h lab/sim/rule/* build/libcore.a"
+#define KIT_FILES    "common/*.h lab/rules/kit/* build/libcore.a"
 #define KIT_OF_PARTS "parte[1-4]-*/*.h"
 #define KIT_OF_PAXOS                                                                                         \
-    "common/invariant.c paxos/rules/*.h lab/sim/cluster/c* lab/try/try_cluster.h build/librules-paxos.a"
+    "common/invariant.c paxos/rules/*.h lab/rules/cluster/c* lab/rules/try/try_cluster.h "                   \
+    "build/librules-paxos.a"
 
 /* A virtual machine that starts fast, and fits into the sandbox's address space. */
 #define JAVA_FLAGS(prefix)                                                                                   \
@@ -55,7 +56,7 @@ static void add_c_compiler(const struct grading *grading, const char *folder, st
     struct buffer source = {0};
 
     if (task->cluster == NULL) {
-        arguments_add(out, LIST_OF("sh", PATH_OF("%s/lab/sim/rule/compile", KIT_OF(grading))));
+        arguments_add(out, LIST_OF("sh", PATH_OF("%s/lab/rules/kit/compile", KIT_OF(grading))));
         arguments_add(out, LIST_OF("pipe", task->folder, task->rule_file, "rule"));
         return;
     }
@@ -63,7 +64,7 @@ static void add_c_compiler(const struct grading *grading, const char *folder, st
     unlink(PATH_OF("%s/rule.c", folder));
     path_write(PATH_OF("%s/rule.c", folder), buffer_text(&source), NULL);
     buffer_free(&source);
-    arguments_add(out, LIST_OF("sh", PATH_OF("%s/lab/sim/cluster/compile", KIT_OF(grading))));
+    arguments_add(out, LIST_OF("sh", PATH_OF("%s/lab/rules/cluster/compile", KIT_OF(grading))));
     arguments_add(out, LIST_OF(task->folder, "rule", task->rule_file, task->rule_file));
 }
 

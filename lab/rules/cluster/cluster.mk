@@ -1,0 +1,17 @@
+# The simulations of Paxos and the chat. The script `compile` makes a program of one of these libraries.
+cluster_objects = $(call objects,$(wildcard lab/rules/$(1)/*.c lab/diagram/*.c) lab/rules/cluster/trace.c)
+cluster_libraries := $(OUT)/librules-paxos.a $(OUT)/librules-parte5.a
+
+$(OUT)/librules-paxos.a $(paxos_sims): $(call cluster_objects,paxos)
+$(OUT)/librules-parte5.a $(chat_sims): $(call cluster_objects,chat)
+$(OUT)/librules-paxos.a: $(call objects,$(wildcard paxos/rules/*.c))
+$(OUT)/librules-parte5.a: $(call objects,$(wildcard parte5-chat/rules/*.c))
+$(cluster_libraries): $(call objects,lab/rules/try/cluster_tasks.c \
+		$(wildcard lab/rules/cluster/search*.c lab/judge/linearizability*.c)) | $(core_library)
+	$(call say,AR,$@)
+	$(Q)rm -f $@ && ar rcs $@ $^
+
+test test-long test-seeds: $(cluster_libraries)
+
+# The rule that an exercise completes declares its functions.
+build/lint/docs/exercises/paxos-%.ok build/lint/tests/exercises/paxos-%.ok: warnings += -Wno-missing-prototypes

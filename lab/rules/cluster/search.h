@@ -1,0 +1,49 @@
+/* Private to the search of Paxos and the chat: its results (search.c), and their output (search_answer.c). */
+#ifndef ORDEM_CLUSTER_SEARCH_H
+#define ORDEM_CLUSTER_SEARCH_H
+
+#include "lab/rules/cluster/cluster.h"
+#include "lab/rules/try/try.h"
+
+#define SHARES 4 /* the runs are divided among this many processes */
+
+struct property_result {
+    struct try_tally tally;
+    struct cluster_run smallest;
+    size_t length; /* of the smallest run's story, in lines */
+    char finding[sizeof trace.finding];
+    char story[TRACE_STORY_LINES * 160];
+};
+
+struct search_share {
+    struct cluster_run current;
+    bool finished;
+    uint64_t runs;
+    struct property_result of[CLUSTER_PROPERTIES];
+};
+
+struct cluster_search {
+    const struct cluster_engine *engine;
+    const struct cluster_task *task;
+    const char *program, *rule;
+    uint64_t seed;
+    unsigned variant;
+    bool stops_at_first;
+    _Atomic bool found;
+    struct search_share shares[SHARES];
+    struct search_share sum;
+};
+
+/* The path of a saved file. It is valid until the next call. */
+const char *cluster_saved_path(const struct cluster_search *search, const char *name, const char *extension);
+
+/* Returns why the smallest run has no scene, or NULL if it has one. */
+const char *cluster_scene_obstacle(const struct cluster_search *search, unsigned property);
+
+/* Chooses the violation to show. Returns CLUSTER_PROPERTIES if there is none. */
+unsigned cluster_find_shown(const struct cluster_search *search);
+
+void cluster_print_text(const struct cluster_search *search);
+void cluster_print_json(const struct cluster_search *search);
+
+#endif

@@ -1,0 +1,164 @@
+#include "lab/rules/try/try_build.h"
+
+#include "common/subprocess.h"
+#include "common/words.h"
+#include "lab/plan/run_options.h"
+#include "lab/plan/run_programs.h"
+#include "lab/rules/kit/exercise_main.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define SOURCE_MAX  (256 * 1024)
+#define NO_COMPILER 127 /* an exit status of the scripts */
+
+/* ---- finding ---- */
+
+static bool has_file(const char *folder, const char *name)
+{
+    return access(PATH_OF("%s/%s", folder, name), R_OK) == 0;
+}
+
+static bool find_installed(char top[PATH_MAX])
+{
+    return run_program_folder(top, PATH_MAX, NULL) == 0 &&
+           realpath(PATH_OF("%s/../lib/ordem", top), top) != NULL && has_file(top, "common/actions.h");
+}
+
+static const char *find_folder(const char *part)
+{
+    static const char *const folders[] = {"parte1-multicast", "parte2-multipub", "parte3-sequencer",
+                                          "parte4-leader"};
+
+    for (size_t i = 0; i < COUNT_OF(folders); i++) {
+        if (text_is((struct text){folders[i], strlen("parteN")}, part)) {
+            return folders[i];
+        }
+    }
+    return NULL;
+}
+
+/* Paxos, the chat, or an exercise about one of their rules. */
+static void describe_cluster_task(struct task *task)
+{
+    const struct cluster_task *cluster = task->cluster;
+
+    task->is_exercise = cluster->file != NULL;
+    task->folder = cluster->rules;
+    task->rule_file = cluster->file;
+    snprintf(task->library, sizeof task->library, "librules-%s.a", cluster->part);
+}
+
+/* One of parts 1 to 4, or an exercise whose solution is an order.c for Parte 2. */
+static void describe_order_task(struct task *task)
+{
+    const char *skeleton = PATH_OF("docs/exercises/%s/order.c", task->name);
+
+    task->is_exercise = strchr(task->name, '/') == NULL && has_file(task->top, skeleton);
+    const char *part = task->is_exercise ? "parte2" : task->name;
+    task->uses_engine = text_is_one_of(text_of(task->name), "election mutual-exclusion");
+    task->folder = find_folder(part);
+    task->rule_file = "order.c";
+    snprintf(task->library, sizeof task->library, "libtry-%.6s.a", part);
+}
+
+int task_find(struct task *task, const char *name, struct error *error)
+{
+    *task = (struct task){.name = name, .cluster = cluster_task_find(name)};
+    task->is_installed = !run_find_sources(task->top, sizeof task->top);
+    if (task->is_installed && !find_installed(task->top)) {
+        return error_set(error, ERROR_CONFIG,
+                         "Ordem's files were not found: run this in its sources, or after make install");
+    }
+    if (task->cluster != NULL) {
+        describe_cluster_task(task);
+    } else {
+        describe_order_task(task);
+    }
+    if (task->is_exercise) {
+        path_format(task->own_rule, "%s/docs/exercises/%s/%s", task->top, name, task->rule_file);
+    } else if (task->cluster == NULL && task->folder != NULL) {
+        path_format(task->own_rule, "%s/%s/order.c", task->top, task->folder);
+    }
+    return 0;
+}
+
+/* Parts 1 to 4 share one skeleton. Appends the lines that its `#if PARTE` conditions select for one part. */
+static void add_lines_of_part(struct buffer *out, const char *code, char part)
+{
+    bool selected = true;
+
+    for (struct text rest = text_of(code); rest.length > 0;) {
+        struct text line = text_take(&rest, '\n');
+        char relation; /* '=' in "#if PARTE == 3", '>' in "#elif PARTE >= 3" */
+        char number;
+        if (sscanf(line.bytes, "#%*[elif] PARTE %c= %c", &relation, &number) == 2) {
+            selected = part == number || (relation == '>' && part > number);
+        } else if (text_is(line, "#endif")) {
+            selected = true;
+        } else if (selected) {
+            buffer_add_format(out, "%.*s\n", (int)line.length, line.bytes);
+        }
+    }
+}
+
+void task_read_skeleton(const struct task *task, struct buffer *out)
+{
+    struct buffer all = {0};
+
+    if (task->is_exercise) {
+        file_read(task->own_rule, SOURCE_MAX, out);
+        return;
+    }
+    file_read(PATH_OF("%s/lab/rules/kit/skeleton.c", task->top), SOURCE_MAX, &all);
+    add_lines_of_part(out, strstr(buffer_string(&all), "#include"), task->name[strlen("parte")]);
+    buffer_free(&all);
+}
+
+/* ---- building ---- */
+
+int task_make(const struct task *task, struct error *error)
+{
+    if (!task->is_installed && !run_make(task->top, PATH_OF("build/%s", task->library))) {
+        return error_set(error, ERROR_PROCESS, "the simulation could not be built");
+    }
+    return 0;
+}
+
+int task_compile(const struct task *task, const char *how, const char *rule, const char *program,
+                 struct error *error)
+{
+    const char *const *for_cluster = LIST_OF("/bin/sh", PATH_OF("%s/lab/rules/cluster/compile", task->top),
+                                             task->folder, program, how, rule);
+    const char *const *for_part =
+        LIST_OF("/bin/sh", PATH_OF("%s/lab/rules/kit/compile", task->top), how, task->folder, rule, program);
+    char lab[PATH_MAX];
+
+    if (task_make(task, error) != 0) {
+        return ERROR_PROCESS;
+    }
+    if (realpath("/proc/self/exe", lab) != NULL) {
+        setenv(WORDS_PROGRAM_VARIABLE, lab, 1); /* for the compiled program */
+    }
+    const char *const *command = task->cluster != NULL ? for_cluster : for_part;
+    int status = subprocess_run(&(struct subprocess){.arguments = command, .output = STREAM_TO_ERRORS});
+    if (status == NO_COMPILER) {
+        return error_set(error, ERROR_PROCESS, "there is no C compiler here: sudo apt install gcc libc6-dev");
+    }
+    if (status != 0) {
+        return error_set(error, ERROR_PROCESS, "the rule does not compile");
+    }
+    return 0;
+}
+
+int task_compile_for_program(const struct task *task, const char *program, struct error *error)
+{
+    if (task->uses_engine) {
+        setenv(TRY_TOP_VARIABLE, task->top, 1); /* for the compiled program */
+        return task_compile(task, "engine", "", program, error);
+    }
+    return task_compile(task, "simulation", PATH_OF("%s/lab/rules/kit/order_program.c", task->top), program,
+                        error);
+}
