@@ -1,5 +1,5 @@
 /* `lab demo`: executes the planned runs as child processes, and adds each result to the matrix. */
-#include "lab/demo.h"
+#include "lab/demo/demo.h"
 
 #include "common/config.h"
 #include "common/container_of.h"

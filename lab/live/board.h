@@ -3,7 +3,7 @@
 #ifndef ORDEM_BOARD_H
 #define ORDEM_BOARD_H
 
-#include "lab/live/scene.h"
+#include "lab/live/scene/scene.h"
 #include "lab/report/log_message.h"
 
 enum item_place {

@@ -5,7 +5,7 @@
 
 #include "lab/live/player.h"
 #include "lab/live/recording.h"
-#include "lab/live/scene_list.h"
+#include "lab/live/scene/scene_list.h"
 
 /* How a session ends; also the exit status of `lab live`. */
 enum session_end { SESSION_DONE, SESSION_SCENE_FAILED, SESSION_CANNOT_PLAY, SESSION_INTERRUPTED = 130 };

@@ -2,7 +2,7 @@
 #ifndef ORDEM_CUE_H
 #define ORDEM_CUE_H
 
-#include "lab/live/scene.h"
+#include "lab/live/scene/scene.h"
 
 /* Removes the first word and the spaces after it from `rest`, and returns the word. */
 struct text cue_take_word(struct text *rest);

@@ -1,4 +1,4 @@
-#include "lab/live/scene_list.h"
+#include "lab/live/scene/scene_list.h"
 
 #include "common/file.h"
 #include "common/memory.h"

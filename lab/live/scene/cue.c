@@ -1,5 +1,5 @@
 /* Parses one action: a line of a scene, or a command of the teacher. */
-#include "lab/live/cue.h"
+#include "lab/live/scene/cue.h"
 
 #include "common/config.h"
 #include "common/faults.h"

@@ -1,4 +1,4 @@
-#include "lab/options.h"
+#include "lab/plan/options.h"
 
 #include "common/config.h"
 #include "common/group_folder.h"

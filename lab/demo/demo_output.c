@@ -1,5 +1,5 @@
 /* The output of `lab demo`: a table that is redrawn on a terminal, rows for a file or a pipe, or JSON. */
-#include "lab/demo.h"
+#include "lab/demo/demo.h"
 
 #include "common/container_of.h"
 #include "common/words.h"

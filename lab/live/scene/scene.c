@@ -1,5 +1,5 @@
 /* Parses a scene file: its head, and the order of its steps. cue.c parses each action. */
-#include "lab/live/cue.h"
+#include "lab/live/scene/cue.h"
 
 #include "common/file.h"
 #include "common/memory.h"

@@ -2,7 +2,7 @@
 #ifndef ORDEM_SCENE_LIST_H
 #define ORDEM_SCENE_LIST_H
 
-#include "lab/live/scene.h"
+#include "lab/live/scene/scene.h"
 
 /* Initialise it with zeros. */
 struct scene_list {

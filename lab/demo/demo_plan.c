@@ -1,5 +1,5 @@
 /* Chooses the runs of `lab demo`, and their order. */
-#include "lab/demo.h"
+#include "lab/demo/demo.h"
 
 #include "common/memory.h"
 
