@@ -2,7 +2,7 @@
 
 unit_tests := $(patsubst %.c,$(OUT)/%,$(wildcard tests/unit/test_*.c))
 sim_tests := $(patsubst %.c,$(OUT)/%,$(wildcard tests/sim/test_*.c))
-script_tests := $(wildcard tests/e2e/test_*.py tests/interop/test_*.py)
+script_tests := $(wildcard tests/e2e/*/test_*.py tests/interop/test_*.py)
 paxos_sims := $(filter %/test_paxos,$(sim_tests))
 chat_sims := $(filter $(OUT)/tests/sim/test_chat_%,$(sim_tests))
 tool_programs := $(patsubst %.c,$(OUT)/%,$(wildcard tests/tools/*.c))
@@ -13,7 +13,7 @@ fuzzers := $(patsubst tests/fuzz/%.c,build/fuzz/%,$(wildcard tests/fuzz/fuzz_*.c
 tests := $(script_tests) $(sim_tests) $(unit_tests)
 
 # A test file says in a comment if it needs ThreadSanitizer, or if the other sanitizers should skip it.
-marked = $(patsubst %.c,$(OUT)/%,$(shell grep -l ' $(1): ' $(wildcard tests/*/test_*.py tests/*/test_*.c)))
+marked = $(patsubst %.c,$(OUT)/%,$(shell grep -l ' $(1): ' $(wildcard $(script_tests) tests/*/test_*.c)))
 ifneq ($(filter thread,$(SANITIZE)),)
 tests := $(call marked,ThreadSanitizer)
 else ifdef SANITIZE
@@ -45,10 +45,10 @@ sim: ## Paxos under N=100000 random schedules; PART=parte5: the chat
 
 test-docker: setup_groups = build test
 test-docker: $(OUT)/lab ## the compositions, in real containers, one at a time (needs Docker and Compose)
-	@JOBS=1 tests/run $(wildcard tests/e2e/docker_*.py)
+	@JOBS=1 tests/run $(wildcard tests/e2e/docker/docker_*.py)
 
 test-seeds: ## 100 seeds for each part and exercise, 100 kills for Paxos and the chat (two hours)
-	@BUILD=$(OUT) tests/run tests/e2e/seeds.py tests/e2e/paxos_kills.py tests/e2e/chat_kills.py
+	@BUILD=$(OUT) tests/run tests/e2e/parts/seeds.py tests/e2e/paxos/paxos_kills.py tests/e2e/chat/chat_kills.py
 	@BUILD=$(OUT) ORDEM_LONG=yes SEEDS=100 tests/run $(shell grep -lw SEEDS $(script_tests))
 
 fuzz: setup_groups = build fuzz

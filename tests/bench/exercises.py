@@ -13,7 +13,7 @@ import time
 
 from harness import LIMIT, ROOT, Failure, Lab, Row, median, program, say
 
-sys.path.append(os.path.join(ROOT, "tests/e2e"))
+sys.path.append(os.path.join(ROOT, "tests/e2e/support"))
 from node_solutions import EXERCISES, folder_of, mistakes  # noqa: E402
 
 RIGHT = [

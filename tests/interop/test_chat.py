@@ -3,25 +3,21 @@
 msgpack, and follow only the published formats: they send no request id, no name of an encoding, and no
 optional field."""
 
-import os
-import sys
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-
 import json
+import sys
 import threading
 import time
 
 import msgpack
 import zmq
-
-from chat import Chat, addresses_of
 from chat_client import context
 from chat_process import Process
 from chat_prompt import run_client
-from ordem import LIMIT, TimeOut, wait_until
 from ports import hold_port
 from tap import main
+
+from chat import Chat, addresses_of
+from ordem import LIMIT, TimeOut, wait_until
 
 # No time-out may expire in these tests.
 PATIENT = {

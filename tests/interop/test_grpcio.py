@@ -1,16 +1,12 @@
 #!/usr/bin/python3
 """Tests gRPC against Python's grpcio: its clients call our server, and our client calls its servers."""
 
-import os
 import sys
 
 try:
     import grpc
 except ImportError:
     grpc = None
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-
 import json
 import subprocess
 import time
@@ -18,9 +14,10 @@ import uuid
 from concurrent import futures
 
 from kv import GET, KvServer, client, load
-from ordem import LIMIT, Skip, program, wait_until
 from ports import reserved_port
 from tap import main
+
+from ordem import LIMIT, Skip, program, wait_until
 
 LARGE = [("grpc.max_receive_message_length", -1), ("grpc.max_send_message_length", -1)]
 

@@ -1,19 +1,15 @@
 #!/usr/bin/python3
 """Tests parts 2 to 4 with a foreign client: Python's grpcio, with plain JSON as messages."""
 
-import os
+import json
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-
-import json
-
 import grpc
-
-from ordem import LIMIT, wait_until
 from rabbitmq import shared_broker
 from store import Store
 from tap import main
+
+from ordem import LIMIT, wait_until
 
 
 def check_replies(part, first, others):

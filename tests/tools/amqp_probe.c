@@ -1,5 +1,5 @@
-/* Runs one link (common/net/amqp/amqp_link.h) for tests/e2e/test_amqp*.py. It reads commands from standard
- * input, and prints the link's events.
+/* Runs one link (common/net/amqp/amqp_link.h) for tests/e2e/net/test_amqp*.py. It reads commands from
+ * standard input, and prints the link's events.
  *
  *     amqp_probe [quiet:COUNT] [forget] STEP...
  *

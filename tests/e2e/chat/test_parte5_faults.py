@@ -1,0 +1,186 @@
+#!/usr/bin/python3
+"""Parte 5: processes that die, pause or return, and files that a crash or an operator has damaged."""
+
+import json
+import os
+import random
+import signal
+import sys
+import time
+
+import chat_kills
+from chat_prompt import Prompt
+from chat_steps import create_ana_and_geral, post, posts_in
+from tap import main
+
+from chat import Chat
+from ordem import wait_until
+
+
+def test_kills_at_random_instants_lose_nothing():
+    chat_kills.run(0, 8)  # `make test-seeds` runs a hundred kills
+
+
+def pause(process):
+    process.process.send_signal(signal.SIGSTOP)
+
+
+def resume(process):
+    process.process.send_signal(signal.SIGCONT)
+
+
+def test_a_request_to_a_paused_server_takes_effect_once():
+    """The broker forwards requests to the paused server until its connection times out."""
+    with Chat() as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        for number in [*chat.servers]:
+            pause(chat.servers[number])
+            for i in range(6):  # the paused server had received some of them
+                post(client, f"{number} {i}")
+            resume(chat.servers[number])
+            chat.leader()
+            chat.same_data()  # the server has caught up
+
+        post(client, "end")
+        posts = posts_in(chat.same_data())
+        assert posts == [f"{number} {i}" for number in chat.servers for i in range(6)] + ["end"]
+
+
+def test_our_client_waits_for_a_paused_or_restarted_broker():
+    """It retries with the same request id, and its write takes effect once."""
+    with Chat() as chat, chat.client() as client, Prompt(chat, REQUEST_TIMEOUT_MS="1500") as prompt:
+        create_ana_and_geral(client)
+        prompt.expect("login ana", "OK")
+
+        pause(chat.broker)
+        prompt.type("pub geral during the pause")
+        time.sleep(4)  # the client retries several times
+        resume(chat.broker)
+        wait_until(lambda: len(prompt.shown) == 2, lambda: prompt.shown)
+
+        for i in range(3):
+            chat.restart("broker")
+            prompt.expect(f"pub geral {i}", "OK")
+
+        assert prompt.leave() == 0 and prompt.shown == ["OK"] * 5, prompt.shown
+        assert posts_in(chat.same_data()) == ["during the pause", "0", "1", "2"]
+
+
+def test_subscriptions_outlive_the_proxy():
+    with (
+        Chat() as chat,
+        chat.client() as client,
+        chat.subscriber("geral") as subscriber,
+        Prompt(chat) as prompt,
+    ):
+        create_ana_and_geral(client)
+        prompt.expect("login eva", "OK")
+        prompt.expect("join geral", "OK")
+
+        def reaches_both(text):
+            client.ask("publish", user="ana", channel="geral", message=text)
+            if not subscriber.socket.poll(50):
+                return False
+            _, body = subscriber.socket.recv_multipart()
+            return text.encode() in body and f"[geral] ana: {text}" in prompt.shown
+
+        for life in range(3):
+            wait_until(lambda: reaches_both(f"life {life}"), lambda: f"life {life}: {prompt.shown[-3:]}")
+            chat.restart("proxy")
+        assert prompt.leave() == 0
+
+
+# ---- files ----
+
+FILES = ("users", "channels", "publications", "messages")
+
+
+def path_of(chat, name):
+    return os.path.join(chat.folder, "data-server1", name)
+
+
+def read(path):
+    with open(path, "rb") as file:
+        return file.read()
+
+
+def write(path, content):
+    with open(path, "wb") as file:
+        file.write(content)
+
+
+def fill(client):
+    for name in ("ana", "rui"):
+        client.ask("login", user=name)
+    for name in ("geral", "redes"):
+        client.ask("channel", channel=name)
+    for i in range(3):
+        client.ask("publish", user="ana", channel="geral", message=str(i))
+        client.ask("message", src="rui", dst="ana", message=str(i))
+
+
+def damages(draw, content):
+    """Pairs of a description and a damaged file, for each kind of damage."""
+    lines = content.splitlines(keepends=True)
+    at = draw.randrange(len(lines))
+    inside = draw.randrange(len(lines[at]) - 1)
+    broken = lines[at][:inside] + bytes([lines[at][inside] ^ 0x80]) + lines[at][inside + 1 :]
+    yield "a bit", b"".join(lines[:at] + [broken] + lines[at + 1 :])
+    yield "zeros", b"".join(lines[:at] + [bytes(len(lines[at]) - 1) + b"\n"] + lines[at + 1 :])
+    yield "an empty line", b"".join(lines[:at] + [b"\n"] + lines[at:])
+    yield "a line twice", b"".join(lines[: at + 1] + lines[at:])
+    yield "another order", b"".join(lines[::-1])
+    yield "half a line", b"".join(lines[:at] + [lines[at][: len(lines[at]) // 2] + b"\n"] + lines[at + 1 :])
+    yield "nonsense", draw.randbytes(50).replace(b"\n", b"") + b"\n" + content
+    yield "nesting", b"[" * 100000 + b"\n" + content
+    yield "a long line", b"x" * 3_000_000 + b"\n" + content
+
+
+def test_damage_is_refused_with_file_and_line_and_left_alone():
+    draw = random.Random(7)
+    with Chat(servers=1) as chat, chat.client() as client:
+        fill(client)
+        chat.servers[1].stop()
+        for name in FILES:
+            path = path_of(chat, name + ".json")
+            content = read(path)
+            for what, damaged in damages(draw, content):
+                write(path, damaged)
+                chat.start("server", NODE_ID="server1").expect_refusal(f"{name}.json is damaged in line")
+                assert read(path) == damaged, (name, what)
+            write(path, content)
+
+        for content in (
+            b"",
+            b"{}",
+            b'{"epoch":-1}\n',
+            b'{"epoch":1e9}\n',
+            b"x" * 5000,
+            b'{"epoch":99999999999999999999}\n',
+        ):
+            write(path_of(chat, "epoch.json"), content)
+            chat.start("server", NODE_ID="server1").expect_refusal("epoch.json")
+            assert read(path_of(chat, "epoch.json")) == content
+
+
+def test_a_torn_end_is_dropped_with_a_warning_wherever_it_was_torn():
+    draw = random.Random(7)
+    with Chat(servers=1) as chat, chat.client() as client:
+        fill(client)
+        path = path_of(chat, "publications.json")
+        for _ in range(4):
+            chat.servers[1].kill()
+            before = chat.data(1)
+            tail = next(json.dumps(change).encode() for change in before if change["type"] == "publish")
+            torn = tail[: draw.randrange(1, len(tail))]
+            write(path, read(path) + torn)
+            chat.start_server(1)
+            assert any("the last line was cut" in str(event) for event in chat.servers[1].events("recover"))
+            assert chat.data(1)[: len(before)] == before
+
+            post(client, "after")
+            assert not read(path).count(torn + b"{")
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

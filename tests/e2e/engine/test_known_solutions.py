@@ -1,0 +1,81 @@
+#!/usr/bin/python3
+"""The exercises against their known solutions: the right ones pass, and each mistake is found."""
+
+import glob
+import json
+import os
+import re
+import sys
+import tempfile
+
+from node_solutions import EXERCISES, folder_of, lab_in, mistakes, read
+from tap import main
+
+from ordem import ROOT, Skip, lab
+
+SEEDS = range(1, min(int(os.environ.get("SEEDS", "1")), 20) + 1)
+
+
+def check_list(exercise, listed, seed):
+    """Returns what the lab said if a line of the list of solutions is not true; otherwise None."""
+    status, out, err = lab("try", exercise, "--solutions", listed, "--seed", str(seed))
+    assert status in (0, 1), out + err
+    return out if status == 1 else None
+
+
+def failure(exercise, file, *options):
+    """The failure that the lab finds."""
+    with tempfile.TemporaryDirectory() as folder:
+        status, out, err = lab_in(folder, "try", exercise, file, "--json", *options)
+    assert status in (0, 1) and "failure" in json.loads(out), (exercise, file, out + err)
+    return json.loads(out)["failure"]
+
+
+def test_each_exercise_has_at_least_four_mistakes():
+    for exercise in EXERCISES:
+        assert len(mistakes(exercise)) >= 4, exercise
+
+
+def test_a_skeleton_fails_the_first_level_by_doing_nothing():
+    """Only the skeletons in Python: tools/lint compiles the others."""
+    for exercise in EXERCISES:
+        settings = read("exercises", exercise, "exercise.txt")
+        (skeleton,) = glob.glob(os.path.join(ROOT, "exercises", exercise, "skeleton/*.py"))
+        found = failure(exercise, skeleton)
+        assert found["level"] == re.search(r"^level ([\w-]+)", settings, re.M)[1], found
+        assert f"guarantee  {found['guarantee']} progress" in settings, found
+
+
+def test_each_mistake_is_found_at_its_level():
+    with tempfile.TemporaryDirectory() as folder:
+        for exercise in EXERCISES:
+            for mistake in mistakes(exercise):
+                level = re.search(r" at (\S+)", mistake.claim)
+                options = ["--level", level[1]] if level else []
+                found = failure(exercise, mistake.write(os.path.join(folder, exercise)), *options)
+                assert found["guarantee"] != "no-error", (mistake.name, found)
+
+
+def long_the_listed_solutions_pass_their_levels():
+    for exercise in EXERCISES:
+        for seed in SEEDS:
+            said = check_list(exercise, os.path.join(folder_of(exercise), "solutions.txt"), seed)
+            assert not said, (exercise, seed, said)
+
+
+def long_each_mistake_is_found_as_listed_with_nine_of_ten_seeds():
+    if len(SEEDS) == 1:
+        raise Skip("make test-seeds runs it")
+    for exercise in EXERCISES:
+        for mistake in mistakes(exercise):
+            with tempfile.TemporaryDirectory() as folder:
+                listed = os.path.join(folder, "solutions.txt")
+                with open(listed, "w", encoding="utf-8") as file:
+                    file.write(f"{mistake.claim}: {mistake.write(folder)}\n")
+                misses = list(filter(None, (check_list(exercise, listed, seed) for seed in SEEDS)))
+                assert len(misses) <= len(SEEDS) // 10, (exercise, mistake.name, misses)
+
+
+# No sanitizer: most of the time goes into students' programs and simulations, which are built without one.
+if __name__ == "__main__":
+    main(sys.modules[__name__])

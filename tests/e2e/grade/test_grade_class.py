@@ -1,0 +1,360 @@
+#!/usr/bin/python3
+"""`lab grade` gives each student their own grade or a named refusal, in every layout of a class."""
+
+import csv
+import io
+import json
+import os
+import random
+import struct
+import subprocess
+import sys
+import tempfile
+import zipfile
+
+from clone import lab_of_clone
+from grading import DELIVER, column, grades_in, need_sandbox, read, rule, table, write, zipped
+from tap import main
+
+from ordem import lab
+
+TWICE = (DELIVER, DELIVER + DELIVER)
+COLUMNS = "Identifier,Full name,Status,Group,Grade,Maximum grade,Last modified (submission)\n"
+TIME = '"Monday, 30 November 2026, 9:51 PM"'
+
+
+def grade(folder, submissions, *options, students=None):
+    """Grades without the solution and with an empty skeleton, which saves most of the time."""
+    need_sandbox()
+    if students is not None:
+        options += ("--students", write(folder, "students.csv", students))
+    status, text, err = lab(
+        *("grade", "parte2", submissions, "--out", f"{folder}/out", "--seed", "7", "--solution", "none"),
+        *("--skeleton", write(folder, "skeleton.txt", "")),
+        *("--points", write(folder, "points", "delivery 3\nno_duplicates 1\nlate -2\n"), *options),
+    )
+    return status, " ".join((text + err).split()), grades_in(folder)
+
+
+def moodle_grades(folder):
+    return column(table(folder, "out/moodle.csv", "Full name"), "Grade")
+
+
+def test_the_members_of_a_moodle_group_share_its_grade_and_page():
+    with tempfile.TemporaryDirectory() as folder:
+        entries = {
+            "Dupla A_12_assignsubmission_file/order.c": rule(),
+            "Dupla B_13_assignsubmission_file/order.c": rule(TWICE),
+        }
+        archive = write(folder, "all.zip", zipped(entries))
+        members = (11, "Ana", "A"), (13, "Bia", "A"), (12, "Caio", "B"), (14, "Davi", "B")
+        sheet = COLUMNS + "".join(
+            f"Participant {n},{name},,Dupla {group},,10,{TIME}\n" for n, name, group in members
+        )
+        status, text, rows = grade(folder, archive, students=sheet)
+        assert status == 0 and "The same code" not in text, text
+        assert moodle_grades(folder) == {"Ana": "10.00", "Bia": "10.00", "Caio": "7.50", "Davi": "7.50"}
+
+        with zipfile.ZipFile(f"{folder}/out/moodle-feedback.zip") as feedback:
+            assert b"3 of 4" in feedback.read("Caio_12_assignsubmission_file_/index.html")
+
+        again = write(folder, "mail/dupla_b.c", rule())
+        assert grade(folder, again)[0] == 0 and set(moodle_grades(folder).values()) == {"10.00"}
+
+        status, text, rows = grade(folder, archive)
+        assert status == 2 and "the folders belong to groups" in text, text
+        assert set(column(rows, "moodle_id").values()) == {""}, "a group's number is no student's"
+
+
+def test_similar_names_do_not_take_each_others_grades():
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/ana_paula.c", rule())
+        write(folder, "class/grupo1-1.c", rule())
+        status, text, rows = grade(folder, f"{folder}/class", students="ana\nana_paula\ngrupo1-1\n")
+        expected = {"ana": "0", "ana_paula": "4", "grupo1-1": "4"}
+        assert status == 0 and column(rows, "points") == expected and "Submission" not in text, text
+        status, text, rows = grade(folder, write(folder, "late/grupo11.c", "wrong"))
+        assert column(rows, "points") == expected | {"grupo11": "0"} and "not on the list" in text, text
+
+
+def test_a_file_with_an_addition_in_its_name_reaches_moodle():
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/Ana Souza_final.c", rule())
+        sheet = COLUMNS + "Participant 1,Ana Souza,,,,10,\nParticipant 2,Caio Reis,,,,10,\n"
+        status, text, _ = grade(folder, f"{folder}/class", students=sheet)
+        assert status == 0 and "~ Ana Souza Ana Souza_final" in text, text
+        assert moodle_grades(folder) == {"Ana Souza": "10.00", "Caio Reis": "0.00"}
+
+
+def test_an_unclear_case_gets_no_grade_and_is_named():
+    with tempfile.TemporaryDirectory() as folder:
+        for name in "Ana Lima.pdf.zip", "Bia Reis.c", "Bia Reis.zip", "Caio Melo.c":
+            write(folder, f"class/{name}", "wrong")
+        students = (
+            ("Ana Lima", ""),
+            ("Bia Reis", ""),
+            ("Caio Melo", ""),
+            ("Caio Melo", ""),
+            ("Davi Luz", TIME),
+        )
+        sheet = COLUMNS + "".join(
+            f"Participant {n},{name},,,,10,{time}\n" for n, (name, time) in enumerate(students, 1)
+        )
+        status, text, rows = grade(folder, f"{folder}/class", students=sheet)
+        assert status == 2 and set(moodle_grades(folder).values()) == {""}, text
+
+        for name, reason in (
+            ("Ana Lima", '"Ana Lima.pdf.zip" may be this student\'s'),
+            ("Bia Reis", 'two submissions fit: "Bia Reis.c" and "Bia Reis.zip"'),
+            ("Caio Melo-2", '"Caio Melo.c" also fits Caio Melo'),
+            ("Davi Luz", "the worksheet has a time of submission, but no submission"),
+        ):
+            assert rows[name]["state"] == "not_graded" and reason in rows[name]["reason"], rows[name]
+            assert f"{name}: {reason}" in text, text
+
+        before = read(folder, "out/grades.csv")
+        status, text, _ = grade(folder, write(folder, "mail/Caio Melo.c", rule()))
+        assert status == 2 and "no grade was changed" in text, text
+        assert read(folder, "out/grades.csv") == before, text
+
+
+def test_vpls_download_is_a_class_and_the_newest_attempt_counts():
+    with tempfile.TemporaryDirectory() as folder:
+        entries = {
+            "Report.txt": "VPL",
+            "Lima Ana 101 alima/2026-11-28-10-00-00/order.c": rule(TWICE),
+            "Lima Ana 101 alima/2026-11-30-21-00-00/order.c": rule(),
+            "Lima Ana 101 alima/2026-11-30-21-00-00.ceg/grade.txt": "0",
+            "Reis Bia 103 breis/2026-12-03-20-00-00/order.c": rule(),
+        }
+        archive = write(folder, "vpl.zip", zipped(entries))
+        status, text, rows = grade(
+            folder, archive, "--due", "2026-12-01 23:59", students="Ana Lima\nBia Reis\n"
+        )
+        assert status == 0 and column(rows, "points") == {"Ana Lima": "4", "Bia Reis": "2"}, text
+
+
+def test_a_list_may_be_any_table_with_names():
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/Ana Lima.c", "")
+        for students in (
+            "Matrícula;Nome\n2026001;Ana Lima\n2026002;João Luz\n".encode("cp1252"),
+            "2026001\tAna Lima\r\n2026002\tJoão Luz\r\n".encode("utf-16"),
+            "sep=;\nNome;Sobrenome\nAna;Lima\nJoão;Luz\n",
+            "Sistemas Distribuídos,,\n\nName,ID,Email\nAna Lima,1,\nJoão Luz,2,\n,,\nTotal: 2,,\n",
+            "2026001,Ana Lima\n2026002,João Luz\n",
+            "Turma A\nAna Lima\nJoão Luz\n",
+            "Nome\nAna Lima\nJoão Luz\n",
+        ):
+            status, text, rows = grade(folder, f"{folder}/class", students=students)
+            context = (students, text)
+            assert column(rows, "state") == {"Ana Lima": "no_program", "João Luz": "missing"}, context
+
+        for students, cause in (
+            ("Ana Lima;Física\n", "column of names"),
+            (zipped({"a": ""}), "save it as CSV"),
+        ):
+            status, text, _ = grade(folder, f"{folder}/class", students=students)
+            assert status == 2 and cause in text, text
+
+
+def test_dates_and_extensions_decide_lateness_and_unreadable_dates_are_quoted():
+    with tempfile.TemporaryDirectory() as folder:
+        extension = "Submitted - Extension granted until: Saturday, 5 December 2026, 9:51 PM - Graded"
+        cases = {
+            "Ana": ("", "sábado, 5 de dezembro de 2026 às 21:51", "yes"),
+            "Bia": (extension, "Saturday, December 5, 2026, 9:51 PM", "no"),
+            "Caio": (extension, "2026-12-05T21:52:00", "yes"),
+            "Davi": ("Prorrogação concedida até: domingo, 6 dez. 2026, 08:00", "2026-12-05 21:51", "no"),
+            "Eva": ("", "30/11/2026 21:51", "no"),
+            "Fabio": ("", "01/12/2026 21:51", "01/12/2026 21:51"),
+            "Gil": ("Extension granted until: soon", "2026-12-05 21:51", "soon"),
+        }
+        sheet = COLUMNS
+
+        for number, (name, (state, time, _)) in enumerate(cases.items(), 1):
+            write(folder, f"class/{name}_{number}_assignsubmission_file/essay.pdf", "")
+            sheet += f'Participant {number},{name},"{state}",,,10,"{time}"\n'
+        status, text, rows = grade(folder, f"{folder}/class", "--due", "2026-12-01 23:59", students=sheet)
+        assert status == 2, text
+
+        for name, (_, _, answer) in cases.items():
+            if answer in ("yes", "no"):
+                assert (rows[name]["late"], rows[name]["points"]) == (answer, "0"), rows[name]
+            else:
+                assert rows[name]["points"] == "" and f'the date "{answer}" cannot be read' in text, text
+
+
+def with_deflate64(files):
+    """Marks all entries of a zip file with a method that libarchive lacks."""
+    data = bytearray(zipped(files))
+    for signature, offset in (b"PK\x03\x04", 8), (b"PK\x01\x02", 10):
+        at = data.find(signature)
+        while at >= 0:
+            struct.pack_into("<H", data, at + offset, 9)
+            at = data.find(signature, at + 1)
+    return bytes(data)
+
+
+def test_an_unreadable_or_ambiguous_submission_gets_no_grade_instead_of_zero():
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/ana.zip", with_deflate64({"order.c": rule()}))
+        write(folder, "class/bia/tp.arj", b"\x60\xea\0")
+        write(folder, "class/caio.zip", zipped({"old/order.c": rule(TWICE), "new/order.c": rule()}))
+        status, text, rows = grade(folder, f"{folder}/class")
+        assert status == 2 and set(column(rows, "points").values()) == {""}, text
+        assert "ana.zip/order.c has a password, an unknown format" in text and "Remove one" in text, text
+
+        archive = write(folder, "all.zip", with_deflate64({"Ana_1_assignsubmission_file/order.c": rule()}))
+        status, text, _ = grade(folder, archive)
+        assert status == 2 and "unpack it and grade the folder" in text, text
+
+
+def test_moodle_gets_no_number_for_a_scale():
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/Ana_1_assignsubmission_file/order.c", "<img src=x>")
+        sheet = 'Identifier,Full name,Grade,Scale\nParticipant 1,Ana,,"Fail\nPass"\n'
+        status, text, _ = grade(folder, f"{folder}/class", students=sheet)
+        assert status == 2 and "uses a scale" in text and moodle_grades(folder) == {"Ana": ""}, text
+
+        # Scripts for version 1.1.0 look in the folder that is named after the submission.
+        results = json.loads(read(folder, "out/pages/Ana_1_assignsubmission_file/results.json"))
+        assert results == json.loads(read(folder, "out/pages/Ana/results.json"))
+        assert "<img src=x>" in results["output"] and results["output_format"] == "text", results
+
+
+def test_lab_try_accepts_a_rule_in_utf16():
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "own.h", "/* ação */\n".encode("utf-16"))
+        code = write(folder, "order.c", ('#include "own.h"\n' + rule()).encode("utf-16"))
+        done = subprocess.run(
+            [lab_of_clone(folder), "try", "parte2", "--rule", code],
+            capture_output=True,
+            text=True,
+            env=os.environ | {"TRY_MAKE": "true"},
+        )
+        assert done.returncode == 0 and done.stderr == "", done
+
+
+# ---- random classes ----
+
+NAMES = (
+    *("Ana", "Ana Paula", "Ana Lima", "Ana Lima", "Ana Maria", "Maria Ana", "Mariana", "Ana Lima Reis"),
+    *("José Luz", "Jose Luz", "João D'Ávila", "aluno1-1", "aluno11", "aluno1", "Bia", "Caio Melo"),
+)
+GROUPS = "Grupo 1", "Grupo 11", "Grupo 1-1", "Ana", "Os Ordeiros"
+LAYOUTS = "files", "archive", "numbers", "moodle", "moodle groups", "old moodle groups", "vpl", "groups"
+
+
+def plain_entry(chance, name, others):
+    """Students respell their names, but do not write exactly the name of another student."""
+    spellings = name, name.lower().replace(" ", "_"), name.upper(), name + "_final", "tp1-" + name
+    spelt = chance.choice(spellings)
+    return name if spelt in others else spelt
+
+
+def entry_of(student, layout, chance, names):
+    """Returns the name of a student's folder in this layout."""
+    name, number, group = student["name"], student["id"], student["group"]
+    if layout == "vpl":
+        first, _, last = name.partition(" ")
+        return f"{last} {first} {number} login{number}".strip()
+
+    if layout == "moodle":
+        return name.replace("'", "") + f"_{number}_assignsubmission_file"
+    if layout == "moodle groups":  # the numbers of groups collide with those of students
+        return f"{group}_{10 + GROUPS.index(group)}_assignsubmission_file"
+
+    if layout == "old moodle groups":
+        return f"{group}-{name}_{number}_assignsubmission_file_"
+    if layout == "groups":
+        return group
+
+    if layout == "numbers":
+        return chance.choice([f"20260{number}", f"20260{number}_final"])
+    return plain_entry(chance, name, names)
+
+
+def random_class(chance, layout):
+    """Returns the students, and the submitted files. Each file names its owner, a student or a group."""
+    names = chance.sample(NAMES, 8)
+    students = [{"id": number, "name": name, "group": ""} for number, name in enumerate(names, 10)]
+    active = chance.sample(GROUPS, 3)
+    files = {}
+    for student in students:
+        student["owner"] = f"student{student['id']}" if chance.random() < 0.75 else None
+        if "groups" in layout:
+            student["group"] = group = chance.choice(GROUPS)
+            student["owner"] = f"group{GROUPS.index(group)}" if group in active else None
+
+        if student["owner"] is None:
+            continue
+        entry = entry_of(student, layout, chance, names)
+        if layout == "vpl":
+            files[f"{entry}/2026-11-28-10-00-00/older-attempt.c"] = ""
+            entry += "/2026-11-30-09-00-00"
+        elif layout in ("files", "archive") and any(path.startswith(entry + "/") for path in files):
+            entry += ".zip"  # another student has used this name
+
+        files[f"{entry}/{student['owner']}-only.py.pdf"] = ""
+        if layout == "archive":
+            files[f"{entry}/notes.py"] = ""
+    return students, files
+
+
+def worksheet_of(students):
+    text = io.StringIO()
+    rows = csv.writer(text)
+    rows.writerow(["Identifier", "Full name", "ID number", "Group", "Grade", "Last modified (submission)"])
+    for student in students:
+        number = student["id"]
+        time = "2026-11-30 21:51" if student["owner"] and number % 2 else "-"
+        rows.writerow(
+            [f"Participant {number}", student["name"], f"20260{number}", student["group"], "", time]
+        )
+    return text.getvalue()
+
+
+def check_random_class(seed):
+    """No submission has a rule, so nothing is compiled: a page lists the files, and thereby their owner."""
+    layout = LAYOUTS[seed % len(LAYOUTS)]
+    students, files = random_class(random.Random(seed), layout)
+    with tempfile.TemporaryDirectory() as folder:
+        for path, content in files.items():
+            write(folder, f"class/{path}", content)
+        has_several_entries = len({path.split("/")[0] for path in files}) > 1
+        is_packed = layout in ("archive", "moodle groups", "vpl") and has_several_entries
+        submissions = write(folder, "all.zip", zipped(files)) if is_packed else f"{folder}/class"
+        status, text, _ = grade(folder, submissions, students=worksheet_of(students))
+        rows = table(folder, key="moodle_id")
+        sheet = table(folder, "out/moodle.csv", "Identifier")
+
+        for student in students:
+            row = rows[str(student["id"])]
+            page = read(folder, f"out/pages/{row['name']}/feedback.txt")
+            context = seed, layout, student, row, page, text
+            assert (sheet[f"Participant {student['id']}"]["Grade"] == "") == (row["points"] == ""), context
+
+            if row["state"] == "not_graded":
+                assert status == 2 and f"{row['name']}: {row['reason']}" in text, context
+                assert layout in ("files", "archive", "vpl"), context  # numbers and groups are never unclear
+            elif student["owner"] is None:
+                assert row["state"] == "missing", context
+            else:
+                assert page.count("-only") == 1 and f"/{student['owner']}-only" in page, context
+                assert "older-attempt" not in page, context
+        return sum(row["state"] == "no_rule" for row in rows.values())
+
+
+def test_random_classes_give_no_student_the_grade_of_another():
+    assert sum(check_random_class(seed) for seed in range(16)) > 16 * 3, "most students get a grade"
+
+
+def long_many_random_classes_give_no_student_the_grade_of_another():
+    for seed in range(16, 16 + int(os.environ.get("SEEDS", "48"))):
+        check_random_class(seed)
+
+
+# No sanitizer: most of the time goes into students' programs and simulations, which are built without one.
+if __name__ == "__main__":
+    main(sys.modules[__name__])

@@ -1,0 +1,121 @@
+#!/usr/bin/python3
+"""`lab handout` for exercises: a student solves it with few tools, and each service returns the points."""
+
+import glob
+import json
+import os
+import pathlib
+import re
+import shutil
+import sys
+import tempfile
+
+from grading import read, write
+from node_solutions import EXERCISES
+from tap import main
+from test_grade_nodes import ALL_POINTS, BOTH_ENTER, JAVA, PYTHON, grade, need_languages, quick_exercise
+from test_handout import borrow_build, gradescope, shell, unpack
+
+from ordem import ROOT, lab
+
+
+def hand_out(folder, task, *options):
+    status, text, err = lab("handout", task, "--out", f"{folder}/handout", "--seed", "987654321", *options)
+    assert status == 0, text + err
+    name = os.path.basename(task)
+    unpack(f"{folder}/handout/{name}.zip", f"{folder}/student")
+    student = f"{folder}/student/{name}"
+
+    for page in glob.glob("*.md", root_dir=student):
+        text = read(student, page)
+        links = re.findall(r"\]\(([^)#:]+)(?:#[^)]*)?\)", text)
+        assert all(os.path.exists(f"{student}/{link}") for link in links), (page, links)
+        assert "build/lab try" not in text and not re.search("@[A-Za-z]+@", text), page
+    return student
+
+
+def contents_of(folder):
+    return {path.read_bytes() for path in pathlib.Path(folder).rglob("*") if path.is_file()}
+
+
+def test_a_teachers_exercise_is_handed_out_solved_and_graded():
+    need_languages()
+    with tempfile.TemporaryDirectory() as folder:
+        exercise = quick_exercise(folder)
+        write(exercise, "answer.py", PYTHON)
+        write(exercise, "solutions.txt", "right: answer.py\n")
+        student = hand_out(folder, exercise)
+        unpack(f"{folder}/handout/vpl/server.zip", folder)
+        unpack(f"{folder}/handout/gradescope.zip", f"{folder}/autograder/source")
+        classroom, server = f"{folder}/handout/classroom", f"{folder}/ordem-printer"
+        for public in student, classroom, server:
+            for text in contents_of(public):
+                assert b"asked_at" not in text and b"987654321" not in text, public
+
+        json.loads(read(student, ".devcontainer/devcontainer.json"))
+        shell(student, f"javac -Werror -Xlint:all -d {folder}/classes -sourcepath src src/Mutex.java")
+
+        # The student tries the skeleton, a wrong solution in Python, and a right one in Java.
+        assert "waits forever" in shell(student, "! sh lab try mutex.py")
+        write(student, "mutex.py", BOTH_ENTER)
+        text = shell(student, "chmod +x lab; ! ./lab try mutex.py", LC_ALL="pt_BR.UTF-8")
+        (again,) = re.findall(r"\./lab try mutex.py.*--again.*", text)
+        assert "seção crítica" in text and "✗" in shell(student, f"! {again}"), text
+
+        shutil.copy(f"{exercise}/skeleton/mutex.py", student)
+        write(student, "src/Mutex.java", JAVA.replace("RicartAgrawala", "Mutex"))
+        shell(student, "./lab try Mutex.java")
+
+        # The student returns the whole folder through Moodle.
+        os.makedirs(f"{folder}/class/Ana_7_assignsubmission_file")
+        shutil.make_archive(f"{folder}/class/Ana_7_assignsubmission_file/tp", "zip", f"{folder}/student")
+        status, text, rows = grade(folder, exercise, f"{folder}/class", "--points", f"{student}/points.txt")
+        assert status == 0 and (rows["Ana"]["points"], rows["Ana"]["language"]) == (ALL_POINTS, "java"), text
+
+        # Gradescope, VPL and GitHub Classroom grade single files.
+        for tree in classroom, server, f"{folder}/autograder/source":
+            borrow_build(tree)
+        assert gradescope(folder, "mutex.py", PYTHON)["score"] == 8
+
+        write(folder, "jail/mutex.py", BOTH_ENTER)
+        write(folder, "jail/vpl_environment.sh", "export VPL_GRADEMAX=10\n")
+        text = shell(
+            f"{folder}/jail", "bash ../handout/vpl/vpl_evaluate.sh; ./vpl_execution", ORDEM_HOME=server
+        )
+        assert text.endswith("\nGrade :=>> 7.5\n"), text
+
+        write(classroom, "mutex.py", BOTH_ENTER)
+        assert "✗ at most one client" in shell(classroom, "! bash .ordem/autograde . 1 feedback.txt")
+
+
+def test_no_handout_has_a_solution_or_another_language():
+    solutions = contents_of(f"{ROOT}/tests/exercises") | contents_of(
+        os.path.join(ROOT, "docs/scenes", "programs")
+    )
+    for exercise in EXERCISES:
+        with tempfile.TemporaryDirectory() as folder:
+            student = hand_out(folder, exercise, "--language", "java", "--solution", "none")
+            assert not solutions & contents_of(f"{folder}/handout"), exercise
+            assert not glob.glob("*.py", root_dir=student) and "| Python" not in read(student, "README.md")
+            assert len(read(student, "TASK.pt-BR.md")) > 1000 and len(read(student, "NODE.md")) > 1000
+
+
+def test_the_older_task_of_the_same_name_is_still_handed_out():
+    with tempfile.TemporaryDirectory() as folder:
+        student = hand_out(folder, "causal-order", "--interface", "rule")
+        assert '#include "order.h"' in read(student, "order.c") and "ordem.run" in read(student, "order.py")
+        status, _, err = lab("handout", "parte2", "--language", "javascript", "--out", f"{folder}/other")
+        assert status == 2 and "cannot be solved in JavaScript" in err, err
+
+
+def long_the_grader_of_an_exercise_builds_from_its_own_sources():
+    with tempfile.TemporaryDirectory() as folder:
+        hand_out(folder, quick_exercise(folder), "--language", "python")
+        unpack(f"{folder}/handout/gradescope.zip", f"{folder}/autograder/source")
+        shell(folder, "make -C autograder/source/.ordem -f autograde.mk build/grader", MAKEFLAGS="")
+        assert gradescope(folder, "mutex.py", PYTHON)["score"] == 8
+
+
+# No sanitizer: most of the time goes into students' programs and simulations, which are built without one.
+if __name__ == "__main__":
+    main(sys.modules[__name__])

@@ -1,0 +1,427 @@
+#!/usr/bin/python3
+"""Tests `lab compare` on logs that invite a wrong verdict or cause (tests/logs), and on foreign logs."""
+
+import glob
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+
+from tap import main
+
+from ordem import ROOT, lab, program
+
+LOGS = os.path.join(ROOT, "tests", "logs")
+
+
+def judge(*arguments, text=None):
+    """Returns the document of --json, with the exit status and with each verdict at the top level."""
+    if text:
+        status, out, err = lab("compare", "--json", *arguments, "-", input=text.encode())
+    else:
+        status, out, err = lab("compare", "--json", *arguments)
+    assert err == "", err
+    document = json.loads(out)
+    return document | document["verdicts"] | {"status": status}
+
+
+def outcomes(document):
+    return {verdict["outcome"] for verdict in document["verdicts"].values()} - {"not_applicable"}
+
+
+def records(script, part="parte2"):
+    """Yields the log records of "NODE EVENT [COMMAND] [NAME=JSON]; ...", one second apart.
+
+    The command a1 is SET x "a1", sent by node a."""
+    for second, step in enumerate(script.split(";")):
+        node, event, *rest = step.split()
+        record = {"ts": f"2026-01-01T10:00:{second:02}.000Z", "node": node, "event": event}
+        for word in rest:
+            name, _, value = word.partition("=")
+            if value:
+                record[name] = json.loads(value)
+            else:
+                record |= {
+                    "message_uuid": word,
+                    "sender_id": word[0],
+                    "command_type": "SET",
+                    "key": "x",
+                    "value": word,
+                }
+
+        if event == "start":
+            yield record | {"part": part}
+            yield record | {"event": "ready"}
+        else:
+            yield record
+
+
+def log(script, part="parte2"):
+    return "".join(json.dumps(record) + "\n" for record in records(script, part))
+
+
+def test_the_saved_cases_get_their_verdicts_and_causes():
+    for case, status, guarantee, outcome, words in [
+        ("slow-network", 0, "delivery", "holds", ""),
+        ("demo-slow", 0, "delivery", "holds", ""),
+        ("altered", 1, "convergence", "violated", '"v0" at node1 and as "z" at node2'),
+        ("altered", 1, "no_creation", "violated", 'node1 logged SET x="v0", and node2 logged SET x="z"'),
+        ("clients-only", 2, "delivery", "unknown", "no node's log"),
+        ("nothing-delivered", 2, "total_order", "unknown", "deliver event"),
+        ("killed-sender", 0, "delivery", "holds", "reliable delivery"),
+        ("still-running", 1, "delivery", "unknown", "in transit"),
+        ("installed-state", 2, "delivery", "unknown", ""),
+        ("read-without-value", 2, "linearizable_reads", "unknown", 'no "value"'),
+        ("one-and-one-point-zero", 0, "no_creation", "holds", ""),
+        ("lost-send-line", 1, "no_creation", "unknown", "no send line"),
+        ("two-runs", 1, "fifo", "violated", ""),
+        ("two-runs", 1, "no_duplicates", "violated", ""),
+        ("early-restart", 1, "convergence", "violated", "opposite orders"),
+        (
+            "delay-behind-loss",
+            1,
+            "causal_order",
+            "violated",
+            "lost GET k2 on the way to node1 and repeated it after 220 ms",
+        ),
+        ("causal-direct", 1, "causal_order", "violated", 'node1 had itself sent SET x="v2"'),
+        ("forms/pyrepr.txt", 1, "delivery", "holds", "all 6"),
+        ("forms/t-sheet-comma.txt", 1, "delivery", "holds", "all 6"),
+        ("forms/t-wrap80.txt", 1, "delivery", "holds", "all 6"),
+        ("forms/x-Event.jsonl", 0, "delivery", "holds", "all 4"),
+        ("forms/a-node1.log", 2, "delivery", "unknown", "node2"),
+    ]:
+        found = judge(f"{LOGS}/{case}")
+        verdict = found[guarantee]
+        assert (found["status"], verdict["outcome"]) == (status, outcome), (case, found)
+        assert words in verdict.get("story", verdict["finding"]), (case, verdict)
+        assert case == "installed-state" or not found["problems"], (case, found["problems"])
+    assert outcomes(judge(f"{LOGS}/nothing-delivered")) == {"unknown"}
+    assert judge(f"{LOGS}/altered")["differences"] == {"x": {"node1": "v0", "node2": "z"}}
+    assert "kill node2: too late" in lab("compare", f"{LOGS}/killed-sender")[1]
+    assert "too late" not in lab("compare", f"{LOGS}/installed-state")[1]
+
+
+def test_a_running_group_has_commands_in_transit():
+    held = "a start; b start; a send a1; a deliver a1; b connect"
+    found = judge(text=log(held))
+    assert found["running"] and found["status"] == 2 and not found["problems"], found
+    assert not found["differences"], found
+    for name in ("delivery", "convergence"):
+        assert found[name]["so_far"] and "in transit" in found[name]["finding"], found
+
+    status, out, _ = lab("compare", "-", input=log(held + "; b deliver a1").encode())
+    assert status == 0 and re.search(r"\(✓\) total order +so far: ", out) and " ✓" not in out, out
+    stopped = judge(text=log(held + "; a stop; b stop"))
+    assert stopped["status"] == 1 and not stopped["running"] and not stopped["fifo"]["so_far"]
+
+    # A broker may deliver a message again.
+    for part, outcome in ("parte1", "violated"), ("parte2", "unknown"):
+        found = judge(text=log(held + '; b fault a1 fault="loss"', part))
+        assert found["delivery"]["outcome"] == found["convergence"]["outcome"] == outcome, found
+
+    crossed = judge(text=log(held + "; b send b1; b deliver b1; b deliver a1; a deliver b1"))["convergence"]
+    assert crossed["outcome"] == "violated" and not crossed["so_far"]
+    assert judge(text=log("c start; c stop; " + held))["running"]
+
+
+def test_held_and_dropped_messages_are_causes():
+    held = 'a start; b start; a send a1; a deliver a1; b fault a1 fault="hold"'
+    dropped = held + '; b fault a1 fault="drop"'
+    for part in "parte1", "parte2":
+        assert "in transit" in judge(text=log(held, part))["delivery"]["finding"]
+        assert "network lost" in judge(text=log(dropped, part))["delivery"]["story"]
+    assert judge(text=log(dropped, "parte3"))["status"] == 2
+    assert "never released" in judge(text=log(held + "; a stop; b stop"))["delivery"]["story"]
+
+
+def test_a_node_that_is_still_joining_has_not_diverged():
+    text = log("a start; b start; a send a1; a deliver a1").replace(
+        '"b", "event": "ready"', '"b", "event": "connect"'
+    )
+    assert judge(text=text)["convergence"]["outcome"] == "unknown"
+
+
+def test_clients_whose_logs_compose_merged_are_ordered_by_time():
+    def outcome(script, machine='machine="m"'):
+        run = records(f"a start {machine}; b start {machine}; {script}", "paxos")
+        text = "".join(
+            json.dumps(record) + "\n"
+            for record in sorted(run, key=lambda record: "rawb".index(record["node"]))
+        )
+        return judge(text=text)["linearizable_reads"]["outcome"]
+
+    write = 'w invoke w1; a deliver w1; b deliver w1; w complete w1 status="ok"'
+    read = 'r invoke r1 command_type="GET"; r complete r1 status="ok" value='
+    assert outcome(f'{write}; {read}"w1"') == "holds"
+    assert outcome(f"{write}; {read}null") == "violated"
+    assert outcome(f"{write}; {read}null", machine="") == "unknown", "the clients may have different clocks"
+    assert outcome(f'a deliver w1; b deliver w1; {read}"w1"') == "holds", "the writer has no log"
+    assert outcome(f'{read}"w1"') == "unknown", "the write's lines may still come"
+
+
+def test_clients_may_repeat_commands_in_another_order_after_a_crash():
+    swapped = "b deliver a2; b deliver a1"
+    # The first attempts arrived.
+    for middle, outcome in [
+        (f"a start; a send a2; a send a1; {swapped}", "holds"),
+        ("a start; a send a2; a send a1; b deliver a1; b deliver a2", "holds"),
+        (f"a send a2; a send a1; {swapped}", "violated"),  # no crash
+        (f"a start; a send a2; {swapped}", "violated"),  # a1 was sent once
+        (f"{swapped}; a start; a send a2; a send a1", "violated"),
+    ]:
+        found = judge(text=log(f"a start; b start; a send a1; a send a2; {middle}; a stop; b stop"))
+        assert found["fifo"]["outcome"] == found["causal_order"]["outcome"] == outcome, (middle, found)
+
+    no_life_has_both = (
+        "a start; b start; a send a1; a send a2; a start; a send a2; b deliver a2 seq=1; b send b1; "
+        "a recover installed_seq=1; a deliver b1 seq=2; a send a1; a deliver a1 seq=3"
+    )
+    assert judge(text=log(no_life_has_both))["causal_order"]["outcome"] == "holds"
+
+
+def test_a_story_shows_every_link_and_no_unproven_cause():
+    def story(script, guarantee):
+        return judge(text=log(f"a start; b start; {script}; a stop; b stop"))[guarantee]["story"]
+
+    chain = story(
+        "c start; a send a1; b deliver a1; b send b1; c deliver b1; c send c1; a deliver c1; a deliver a1",
+        "causal_order",
+    )
+    links = 'b had delivered SET x="a1" when it sent SET x="b1"; c had delivered SET x="b1" when'
+    assert chain.startswith(links), chain
+
+    both = "a send a1; a send a2; a deliver a1; a deliver a2"
+    for delay, blamed in (11, False), (1500, True):
+        delayed = f'{both}; b fault a1 fault="delay" delay_ms={delay}; b deliver a2; b deliver a1'
+        assert ("held" in story(delayed, "fifo")) == blamed
+
+    repeated = f"{both}; b deliver a1; b deliver a2; b deliver a1"
+    assert 'b delivered SET x="a1" a second time' in story(repeated, "convergence")
+    lost_and_repeated = f'{both}; b deliver a1; b fault a2 fault="loss" delay_ms=200'
+    assert "no line says why" in story(lost_and_repeated, "delivery")
+
+
+SMALL_RUN = "a start; b start; a send a1; a deliver a1; b deliver a1; a stop; b stop"
+
+
+def test_numbers_are_compared_by_value():
+    for one, other, same in [
+        ("100", "1e2", True),
+        ("0.0000001", "1E-07", True),
+        ("[-2.50,0]", "[-2.5,0.0]", True),
+        ("1e+30", "1" + "0" * 30, True),
+        ("10", "1.0", False),
+        ('["1.0"]', '["1"]', False),
+        ("9007199254740993", "9007199254740992.0", False),
+        ("0.01", "0.1", False),
+        ("0", "-0.0", True),
+    ]:
+        text = (
+            log(SMALL_RUN)
+            .replace('"value": "a1"', f'"value": {one}', 2)
+            .replace('"value": "a1"', f'"value": {other}')
+        )
+        assert judge(text=text)["status"] == (0 if same else 1), (one, other)
+
+
+def without(record, name):
+    return {key: value for key, value in record.items() if key != name}
+
+
+# Each of the next functions writes a record as a common logging library does.
+
+
+def as_python_dict(record):
+    return str(record | {"leader": True, "seq": None})
+
+
+def as_python_dict_with_uuid(record):
+    return str(record).replace("uuid': 'a1'", "uuid': UUID('a1')")
+
+
+def as_python_logging(record):
+    return f"[{record['ts'][:19].replace('T', ' ')},000] INFO {json.dumps(without(record, 'ts'))}"
+
+
+def as_console_log(record):
+    members = [f"{name}: {value if name == 'ts' else repr(value)}" for name, value in record.items()]
+    if len(members) < 5:
+        return "{ " + ", ".join(members) + " }"
+    return "{\n  " + ",\n  ".join(members) + "\n}"
+
+
+def with_slog_names(record):
+    names = {"ts": "time", "event": "msg"}
+    return {names.get(name, name): value for name, value in record.items()}
+
+
+def as_slog_json(record):
+    return json.dumps(with_slog_names(record))
+
+
+def as_slog_text(record):
+    fields = with_slog_names(record).items()
+    return " ".join(f"{name}={json.dumps(value) if ' ' in value else value}" for name, value in fields)
+
+
+def as_slog_default(record):
+    fields = without(without(record, "ts"), "event").items()
+    head = f"2026/01/01 {record['ts'][11:19]} INFO {record['event']} "
+    return head + " ".join(f"{name}={json.dumps(value)}" for name, value in fields)
+
+
+def with_a_foreign_line(record):
+    return json.dumps(record) + f'\n{{"ts":"{record["ts"]}","node":"a","msg":"listening"}}'
+
+
+def in_the_past_tense(record):
+    past = {"deliver": "Delivered", "send": "SENT", "start": "started", "stop": "stopped", "ready": "Ready"}
+    return json.dumps(record | {"event": past[record["event"]]}).replace("SET", "set")
+
+
+FORMS = (
+    as_python_dict,
+    as_python_dict_with_uuid,
+    as_python_logging,
+    as_console_log,
+    as_slog_json,
+    as_slog_text,
+    as_slog_default,
+    with_a_foreign_line,
+    in_the_past_tense,
+)
+
+
+def test_the_log_formats_of_other_languages_are_read():
+    run = [record | {"value": "d'água {1}"} if "value" in record else record for record in records(SMALL_RUN)]
+    run[-3] |= {"value": 'a "b" \' c'}
+    expected = judge(text="\n".join(map(json.dumps, run)))
+    assert expected["differences"] == {"x": {"a": "d'água {1}", "b": 'a "b" \' c'}}
+
+    for form in FORMS:
+        text = "".join(form(record) + "\n" for record in run)
+        found = judge(text=text)
+        for key in ("differences", "delivery", "problems", "running"):
+            assert found[key] == expected[key], (text, found)
+
+
+def test_a_missing_field_is_named():
+    for name in "ts", "node", "event":
+        found = judge(text="".join(json.dumps(without(record, name)) + "\n" for record in records(SMALL_RUN)))
+        assert found["status"] == 2 and f'has no "{name}"' in found["problems"][-1], found
+
+    short_line = '01:57:04.543 node1   deliver SET x = "1" sender_id=node1 ordem_local=1\n'
+    assert "LOG_FILE" in judge(text=short_line)["problems"][0]
+
+
+def test_other_conventions_get_no_violation():
+    found = judge(text=log(SMALL_RUN).replace("deliver", "apply"))
+    assert found["status"] == 2 and "deliver event" in found["delivery"]["finding"], found
+
+    other_names = log(SMALL_RUN).replace("message_uuid", "id").replace("command_type", "op")
+    assert "message_uuid" in judge(text=other_names)["problems"][0]
+
+    counts_from_zero = log("a start; a deliver a1 seq=0; a deliver a2 seq=1")
+    assert judge(text=counts_from_zero)["gap_free_seq"]["outcome"] == "unknown"
+
+    own_counters = "\ufeffa sends x1 1\nb sends x2 1\na got x1 1\na got x2 1\nb got x1 1\nb got x2 1\n"
+    for name in "?<uuid>", "":
+        with tempfile.NamedTemporaryFile("w", encoding="utf-8-sig") as pattern:
+            print(
+                rf"^(?<node>\w) ((?<send>sends)|got) ({name}(?<key>x)(?<value>\d)) (?<seq>\d)",
+                file=pattern,
+                flush=True,
+            )
+            found = judge("--lines", f"@{pattern.name}", text=own_counters)
+        assert found["status"] == 0 and found["commands"] == 2, found
+
+
+def test_patterns_identify_commands_by_the_groups_that_all_lines_have():
+    found = judge("--lines", f"@{LOGS}/sender/patterns", f"{LOGS}/sender")
+    actual = (found["status"], found["commands"], found["deliveries"], found["delivery"]["outcome"])
+    assert actual == (2, 3, 9, "holds"), found
+
+    found = judge("--lines", f"@{LOGS}/numbers-of-senders/patterns", f"{LOGS}/numbers-of-senders")
+    actual = (found["gap_free_seq"]["outcome"], found["total_order"]["outcome"])
+    assert actual == ("not_applicable", "holds"), found
+
+    found = judge("--lines", r"(?<node>\w) (?<seq>\d) (?<sender>\w)", text="a 1 a\na 2 b\na 2 a\n")
+    assert found["gap_free_seq"]["outcome"] == "violated", "a global number that was used twice"
+    accent, space = sorted(glob.glob(f"{glob.escape(LOGS)}/node-names/*"))
+    for path in accent, space:
+        found = judge("--lines", r"\[(?<node>[\w ]+)\] Aplicado: (?<key>\w+)=(?<value>.*)", path)
+        assert found["nodes"] == 2, found
+        assert found["total_order"]["outcome"] == found["convergence"]["outcome"] == "holds", found
+
+
+def test_a_pattern_drops_no_line_silently():
+    quoted = r'(?<node>\w) set (?<key>\w+)="(?<value>([^"\\]|\\.)*)"'
+    long_lines = "".join(f'{node} set x="{"v" * 20000}"\n' for node in "ab")
+    assert judge("--lines", quoted, text=long_lines)["deliveries"] == 2
+
+    status, out, _ = lab(
+        "compare", "--lines", quoted, "-", input='a set x="1"\nb set x="ó"\na set y="1"\n'.encode("latin-1")
+    )
+    assert status == 2 and "line 2 is not UTF-8" in out, out
+
+    status, _, err = lab(
+        "compare", "--lines", r"^(?<value>(\w+\s?)+)$", "-", input=b"fine\n" + b"a" * 60 + b"!\n"
+    )
+    assert status == 2 and "line 2" in err and "match limit" in err, err
+
+    problem = judge("--lines", quoted, text='starting\na set x: "1"\n')["problems"][0]
+    assert 'line 2 stops matching at ": "1"", where the pattern expects "="' in problem, problem
+
+
+def long_the_judge_agrees_with_brute_force_on_many_histories():
+    subprocess.run(
+        [program("tests/sim/test_judge_differential")],
+        env=os.environ | {"HISTORIES": "200000"},
+        check=True,
+        stdout=subprocess.DEVNULL,
+    )
+
+
+def test_commands_with_only_an_id_are_named_by_it():
+    found = judge("--lines", r"got (?<sender>\d+) (?<seq>\d+)", f"{LOGS}/story-without-names")
+    assert found["total_order"]["story"].startswith("a delivered 1 7 before 2 7"), found
+
+
+def test_a_loss_is_found_in_logs_without_times():
+    folder = f"{LOGS}/loss-without-times"
+    found = judge("--lines", f"@{folder}/patterns", f"{folder}/a.log", f"{folder}/b.log")
+    assert found["delivery"].get("story", "").startswith("b never delivered m2, which a sent"), found
+    last_is_missing = "b | up\nb | got m1\nb | got m2\nb | down\n"  # b may have stopped before m3 was sent
+    found = judge("--lines", f"@{folder}/patterns", f"{folder}/a.log", text=last_is_missing)
+    assert found["delivery"]["outcome"] == "unknown", found
+    assert "add the group time" in found["delivery"]["finding"], found
+
+
+def test_brazilian_dates_and_lamport_times_damage_no_line():
+    for name in ("brazil.log", "lamport.log"):
+        found = judge(
+            "--lines", r"\[(?<time>[^]]+)\] (?<node>\w) got (?<uuid>\w+)", f"{LOGS}/time-forms/{name}"
+        )
+        assert (found["nodes"], found["deliveries"], found["problems"]) == (2, 2, []), found
+
+
+def test_deliveries_that_a_copied_store_replaced_are_counted():
+    sent = "a start; b start; a send a1; a deliver a1 seq=1; a send a2; a deliver a2 seq=2; "
+    found = judge(text=log(sent + "b recover installed_seq=2; a stop; b stop", "parte3"))
+    expected = "all 2 deliveries happened; copies of other nodes' stores replaced 2 more"
+    assert found["delivery"]["finding"] == expected, found
+
+
+def test_a_running_chat_server_that_is_behind_does_not_end_differently():
+    started = 'a start role="server"; b start role="server"; a deliver c1 seq=1; b deliver c1 seq=1; '
+    found = judge(text=log(started + "a deliver c2 seq=2", "parte5"))
+    assert not found["differences"] and "agree up to change 1" in found["identical_data"]["finding"], found
+    found = judge(text=log(started + "a deliver c2 seq=2; b deliver c3 seq=2", "parte5"))
+    assert found["differences"] == {"x": {"a": "c2", "b": "c3"}}, found
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

@@ -1,0 +1,289 @@
+#!/usr/bin/python3
+"""Tests `lab demo`: the cells of its matrix of guarantees, its page, and its table on a terminal."""
+
+import atexit
+import functools
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import uuid
+from pathlib import Path
+
+from browser import shared_browser
+from logs import read_log
+from rabbitmq import shared_broker
+from tap import main
+from terminal import Terminal
+
+from ordem import LIMIT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
+
+GUARANTEES = [
+    "delivery",
+    "no_duplicates",
+    "fifo",
+    "causal_order",
+    "total_order",
+    "convergence",
+    "linearizable_reads",
+]
+SURVIVAL = ["survives_node", "survives_coordinator"]
+
+# Promised (✓), not promised (✗) and not applicable (–), in the order of the columns.
+PROMISED = {
+    "parte1": "✗✗✗✗✗✗–✗–",
+    "parte2": "✓✓✓✗✗✗✗✗✗",
+    "parte3": "✓✓✓✓✓✓✗✓✗",
+    "parte4": "✓✓✓✓✓✓✗✓✗",
+    "paxos": "✓✓✓✓✓✓✓✓✓",
+}
+MARKS = {"holds": "✓", "violated": "✗", "unknown": "?", "not_applicable": "–"}
+# Every seed breaks these guarantees.
+ALWAYS_BROKEN = {("parte1", "delivery"), ("parte1", "total_order"), ("parte2", "total_order")}
+
+
+@functools.cache
+def folder():
+    path = tempfile.mkdtemp(prefix="ordem-test-")
+    atexit.register(shutil.rmtree, path, True)
+    return path
+
+
+@functools.cache
+def demonstrate():
+    """Runs one demo for all tests, and returns its rows by part.
+
+    This demo uses the shared broker. test_install.py tests a demo that starts its own RabbitMQ."""
+    status, out, err = lab(
+        "demo", "--quick", "--json", "--out", f"{folder()}/demo", AMQP_URL=shared_broker().url
+    )
+    demo = json.loads(out)
+    assert err == "" and demo["directory"] == f"{folder()}/demo", err
+    assert status == {"as_promised": 0, "not_as_promised": 1, "cannot_tell": 2}[demo["outcome"]]
+    return {row["part"]: row for row in demo["rows"]}
+
+
+def test_each_part_keeps_its_promises_and_the_weak_parts_show_violations():
+    for part, row in demonstrate().items():
+        for column, wanted in zip(GUARANTEES + SURVIVAL, PROMISED[part]):
+            cell = row["cells"][column]
+            mark = MARKS[cell["outcome"]]
+            context = (part, column, cell)
+            assert (mark == "–") == (wanted == "–"), context
+            if (part, column) in ALWAYS_BROKEN:
+                assert mark == "✗", context
+            if column in SURVIVAL and mark == "✓":
+                assert wanted == "✓", context
+
+            if mark == "✗" and wanted != "✗":
+                # On a slow machine, answers may be late. The part must still lose nothing.
+                assert column in SURVIVAL, context
+                assert "nothing acknowledged was missing" in cell["counterexample"]["story"], context
+
+
+def test_every_run_and_every_counterexample_is_where_the_matrix_says():
+    rows = demonstrate()
+    for row in rows.values():
+        for run in row["runs"]:
+            with open(f"{run}/run.json", encoding="utf-8") as file:
+                assert json.load(file)["part"] == row["part"] and run.startswith(folder())
+        for name, cell in row["cells"].items():
+            check_cell(name, cell)
+        price = row["price"]
+        assert 0 < price["p50_us"] <= price["p99_us"] and price["commands_per_second"] > 0, price
+
+    # The coordinator of parte2 is RabbitMQ. The lab starts one for this run, kills it, and restarts it.
+    (drill,) = (run for run in rows["parte2"]["runs"] if "coordinator" in run)
+    found = [(event["event"], event["target"]) for event in read_log(f"{drill}/lab.jsonl")]
+    assert found == [("kill", "broker"), ("restart", "broker")]
+
+    # Messages per command with three nodes. Parte 1: three datagrams. Parte 2: one to the broker, three from
+    # it. Parte 3: two more, to reach the sequencer. Parte 4: one to the broker, two to the followers.
+    # Paxos counts calls, answers and heartbeats.
+    messages = [rows[part]["price"]["messages_per_command"] for part in sorted(PROMISED)]
+    assert messages[:4] == [3, 4, 6, 3] and messages[4] > 3, messages
+
+
+def check_cell(name, cell):
+    """Checks that the counts match the outcome, and that the quoted lines match the logs."""
+    proof = cell["counterexample"]
+    is_violated = cell["outcome"] == "violated"
+    for sign in (cell["count"] > 0, cell["violated_runs"] > 0, proof is not None):
+        assert sign == is_violated, (name, cell)
+
+    held_in_all_runs = cell["runs"] > 0 and cell["violated_runs"] + cell["unknown_runs"] == 0
+    assert (cell["outcome"] == "holds") == held_in_all_runs, (name, cell)
+    if proof is not None:
+        assert len(proof["evidence"]) >= 2 and proof["story"], (name, cell)
+        for line in proof["evidence"]:
+            with open(f"{proof['run']}/{line['file']}", encoding="utf-8") as file:
+                assert file.read().split("\n")[line["line"] - 1] == line["text"]
+            assert "event" in json.loads(line["text"])
+        if name in SURVIVAL:
+            assert json.loads(proof["evidence"][0]["text"])["event"] == "kill"
+
+
+def test_the_matrix_leads_to_its_counterexamples():
+    rows = demonstrate()
+    browser = shared_browser()
+    browser.open(f"{folder()}/demo/report.html", width=1024, height=768)
+    for row in rows.values():
+        marks = [MARKS[cell["outcome"]] for cell in list(row["cells"].values())[:9]]
+        shown = browser.run(
+            "return [...document.querySelectorAll('.matrix tr')]"
+            ".find((r) => r.cells[0].innerText.startsWith(arguments[0]))"
+            ".querySelectorAll('.mark').values().map((m) => m.innerText).toArray()",
+            row["part"],
+        )
+        assert shown == marks, (row["part"], shown, marks)
+    assert browser.run("return document.querySelector('.matrix').scrollWidth <= innerWidth")
+
+    browser.picture("matrix-narrow")
+    count = browser.run("return document.querySelectorAll('.matrix button.cell').length")
+    assert count >= 3
+
+    for number in range(count):
+        browser.run("document.querySelectorAll('.matrix button.cell')[arguments[0]].click()", number)
+        browser.frame()
+    wait_until(
+        lambda: browser.run("return window.ordem.runs[0].name") != "parte1-seed42", "another run is shown"
+    )
+
+    browser.run("document.querySelector('.matrix button.cell').click()")
+    wait_until(
+        lambda: browser.run(
+            "return window.ordem.runs[0].name.startsWith('parte1') "
+            "&& window.ordem.runs[0].drawn.highlighted > 0"
+        ),
+        "the counterexample of the first cell",
+    )
+    assert browser.errors() == []
+
+    browser.resize(1920, 1080)
+    browser.scheme("dark")
+    browser.frame()
+    browser.picture("matrix-dark")
+
+
+def install_small_lab(path):
+    """Installs a lab with only parte1 and a mock parte3, which exits once the file "go" exists."""
+    for name in ("lab", "parte1"):
+        shutil.copy(program(name), f"{path}/{name}")
+    shutil.copytree(program("locale"), f"{path}/locale")
+    with open(f"{path}/parte3", "w", encoding="utf-8") as file:
+        file.write(f"#!/bin/sh\nuntil [ -e '{path}/go' ]; do sleep 0.1; done\nexit 7\n")
+    os.chmod(f"{path}/parte3", 0o755)
+
+
+def test_the_table_on_a_terminal_is_redrawn_in_place():
+    with scratch_folder() as path:
+        install_small_lab(path)
+        command = [f"{path}/lab", "demo", "--quick", "--out"]
+        settings = {"AMQP_URL": shared_broker().url, "LANG": "pt_BR.UTF-8"}
+        with (
+            Terminal(80, 24, *command, f"{path}/shown", **settings) as terminal,
+            subprocess.Popen(
+                [*command, f"{path}/piped"],
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+                text=True,
+                env=os.environ | {"AMQP_URL": shared_broker().url},
+            ) as piped,
+        ):
+            wait_until(
+                lambda: any(re.match("  parte1 .*[✓✗]", line) for line in terminal.screen()),
+                "the first cells",
+            )
+
+            for size in ((100, 30), (80, 12), (200, 60), (80, 24)):
+                terminal.resize(*size)
+                rows = 2 if size[0] < 125 else 1  # a narrow terminal has a second table for the prices
+                wait_until(
+                    lambda: sum("parte1" in line for line in terminal.screen()) >= rows, terminal.screen
+                )
+                assert sum("parte1 " in line and "✗" in line for line in terminal.all()) <= 1, terminal.all()
+
+            Path(path, "go").touch()
+            terminal.wait()
+            check_shown(terminal, path)
+
+            out, err = piped.communicate(timeout=LIMIT)
+            assert piped.returncode == 2, "a promise that was not measured must give status 2"
+            check_piped(out, err, path)
+
+
+def check_shown(terminal, path):
+    screen, everything = terminal.screen(), terminal.all()
+    assert max(map(len, everything)) <= 80 + len(path), "a line was too long for the terminal"
+    held = [line for line in everything if re.match(r"  parte1 +[✓✗]", line)]
+    price = [line for line in everything if re.match(r"  parte1  multicast UDP +\d", line)]
+    assert len(held) == len(price) == 1 and held[0] in screen and price[0] in screen, everything
+    rows = [line.split()[0] for line in screen if re.match(r"  (parte\d|paxos) ", line)]
+    assert rows == 2 * list(PROMISED), screen
+    assert any("✓ n:" in line and "✗ n:" in line for line in screen), "the legend is beside the table"
+    assert any(f"{path}/shown/report.html" in line for line in everything)
+
+
+def check_piped(out, err, path):
+    """The format that scripts rely on: a row for each part, and the reasons below it."""
+    assert err == "" and "\x1b" not in out, (err, out)
+    assert re.search(r"^  parte1  UDP multicast     ✗ \d+ +(✗ \d+ +){5}– +✗ \d+ +– +3\.0 ", out, re.M), out
+    assert "  parte2  many publishers   not built\n" in out, out
+    assert re.search(r"^  parte3  a sequencer       (\? +){9}·", out, re.M), out
+    assert re.search(r"\? total order: [^✗?]*ended before it was asked to", out), out
+    assert re.search(r"^    parte1-seed4\d: node\d\.jsonl:\d+", out, re.M), out
+    assert out.endswith(f"  The logs: {path}/piped\n  The report: {path}/piped/report.html\n\n"), out
+    assert os.path.getsize(f"{path}/piped/report.html") > 10000
+
+
+def test_without_rabbitmq_the_other_parts_run():
+    with scratch_folder() as path:
+        install_small_lab(path)
+        done = subprocess.run(
+            [f"{path}/lab", "demo", "--quick", "--out", f"{path}/demo"],
+            capture_output=True,
+            text=True,
+            timeout=LIMIT,
+            env=os.environ | {"AMQP_URL": "", "LAB_RABBITMQ": "/none"},
+        )
+        assert done.returncode == 0 and re.search("parte1  UDP multicast +✗", done.stdout), done
+        assert re.search("parte3  a sequencer +needs RabbitMQ", done.stdout)
+        assert "install rabbitmq-server" in done.stdout
+
+
+def test_ctrl_c_ends_all_runs_and_the_broker():
+    with scratch_folder() as folder:
+        marker = str(uuid.uuid4())
+        process = subprocess.Popen(
+            [program("lab"), "demo", "--out", folder],
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            env=os.environ | {"ORDEM_TEST": marker, "AMQP_URL": ""},
+        )
+        wait_until(lambda: any(name.startswith("parte1-") for name in os.listdir(folder)), "the first run")
+
+        process.send_signal(signal.SIGINT)
+        process.communicate(timeout=LIMIT)
+        assert process.returncode == 130
+
+        # The runs and RabbitMQ have exited. A helper process of RabbitMQ or Erlang may still be exiting.
+        wait_until(lambda: not alive(f"ORDEM_TEST={marker}"), "the end of the lab's processes")
+
+
+def test_bad_options_of_the_demo_are_refused():
+    for arguments, words in [
+        (["--seeds", "0"], '--seeds is "0"'),
+        (["--seeds", "99"], "--seeds"),
+        (["parte1"], 'takes no "parte1"'),
+        (["--out", "/proc/nowhere"], "--out"),
+    ]:
+        expect_usage_error(["demo", *arguments], words)
+
+
+# No sanitizer: other tests reach the same code in C.
+if __name__ == "__main__":
+    main(sys.modules[__name__])

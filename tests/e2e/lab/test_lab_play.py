@@ -1,0 +1,273 @@
+#!/usr/bin/python3
+"""Tests `lab play`, and the RabbitMQ that the lab keeps from one run to the next."""
+
+import contextlib
+import glob
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import threading
+
+import pika
+from ports import hold_port
+from rabbitmq import Broker, shared_broker
+from tap import main
+from terminal import Terminal
+
+from ordem import LIMIT, alive, lab, program, scratch_folder, succeeds, wait_until
+
+
+@contextlib.contextmanager
+def playing(part, *options, before=(), **settings):
+    """A session that has reached its prompt. No process that it started may outlive it."""
+    with (
+        scratch_folder() as folder,
+        subprocess.Popen(
+            [*before, program("lab"), "play", part, "--out", folder, *options],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            env=os.environ | settings,
+        ) as process,
+    ):
+        process.folder, process.lines = folder, []
+        reader = threading.Thread(target=lambda: process.lines.extend(process.stdout))
+        reader.start()
+        try:
+            expect(process, None, "is running")
+            yield process
+        finally:
+            process.stdin.close()
+            process.wait(LIMIT)
+            reader.join()
+        wait_until(lambda: not alive(folder), "the end of all members")
+
+
+def expect(process, line, pattern):
+    """Types a line, and waits for new output that matches. Without a line, all output counts."""
+    first = len(process.lines) if line else 0
+    if line:
+        print(line, file=process.stdin, flush=True)
+    return wait_until(
+        lambda: re.search(pattern, "".join(process.lines[first:])), lambda: (line, process.lines)
+    )
+
+
+def test_a_terminal_has_a_prompt_for_each_node_and_ctrl_c_stops_all():
+    with (
+        scratch_folder() as folder,
+        Terminal(80, 24, program("lab"), "play", "parte1", "--out", folder) as terminal,
+    ):
+
+        def shows(pattern):
+            wait_until(lambda: any(re.search(pattern, line) for line in terminal.screen()), terminal.screen)
+
+        shows("^node1>")
+        for line, answer in (
+            ("SET x olá", 'node3 +deliver SET x = "olá"'),
+            ("node3", "^node3>"),
+            ("GET x", '^x = "olá"'),
+            ("dance", "unknown command"),
+        ):
+            terminal.tmux("send-keys", line, "Enter")
+            shows(answer)
+        assert max(map(len, terminal.all())) <= 80, terminal.all()
+
+        terminal.tmux("send-keys", "C-c")
+        terminal.wait()
+        assert not alive(folder)
+        assert lab("compare", folder, "--expect", "no_creation")[0] == 0
+
+
+def test_members_are_killed_paused_and_cut_off_and_mistakes_are_explained():
+    with playing("parte3", "--wait", AMQP_URL=shared_broker().url) as play:
+        for line, answer in (
+            ("kill node9", 'no member "node9"'),
+            ("kill", "name a member"),
+            ("restart node2", "node2 is running"),
+            ("heal", "not partitioned"),
+            ("kill node2", "kill node2"),
+            ("node2 GET x", "node2 is down"),
+            ("SET x 1", "node3 +deliver"),
+            ("start node2", "node2 +ready"),
+            ("node2 GET x", 'node2: x = "1"'),
+            ("partition node3", r"side 1: node3\n +side 2: node1 node2 sequencer\n"),
+            ("heal", "heal node3"),
+            ("pause node3", "pause node3"),
+            ("partition ,", "name a member"),
+            ("partition node1, node2", "partition node1,node2"),
+            ("members", r"(?s)node3 [^\n]* paused.*side 1: node1 node2\n"),
+            ("cut node1 node3", "partition node1,node3"),
+            ("kill node1 node2", "one member at a time"),
+            ("kill sequencer", "kill sequencer"),
+            ("SET x 2", "no node applies this command until you type restart sequencer"),
+        ):
+            expect(play, line, answer)
+        assert "settings" not in "".join(play.lines)
+    assert play.returncode == 0
+
+
+def test_parte3_says_that_a_command_is_only_queued():
+    with playing("parte3", AMQP_URL=shared_broker().url) as play:
+        expect(play, "SET x 1", "ok: queued for the sequencer")
+
+
+def test_paxos_shows_its_phases_and_its_majority_but_no_noise():
+    with playing("paxos") as play:
+        expect(play, "SET x 1", "learner-. +deliver")
+        expect(play, None, r"proposer-. accept +instance=1 ")
+        expect(play, None, r"acceptor-. accepted instance=1 ")
+        expect(play, "kill acceptor-2", "Acceptors that answer: 2 of 3. A decision needs 2.")
+        expect(play, "cut acceptor-2 learner-3", "0 on side 1, 2 on side 2")
+
+        def is_logged(text):
+            return subprocess.run(["grep", "-rqF", "--include=*.jsonl", text, play.folder]).returncode == 0
+
+        wait_until(lambda: is_logged('"circuit":"open"') and is_logged('"fault":"partition"'), "the noise")
+        expect(play, "SET x 2", 'deliver SET x = "2"')
+        assert not re.search("circuit|fault", "".join(play.lines)), play.lines
+
+
+def test_paxos_elects_another_leader():
+    with playing("paxos") as play:
+        expect(play, "SET x 1", "learner-. +deliver")
+        expect(play, "kill leader", r"(?s)kill proposer-\d.* elect ")
+
+
+def test_two_users_of_the_chat_share_one_prompt():
+    with playing("parte5") as play:
+        expect(play, "login ana", r"(?m)^OK")
+        expect(play, "channels", "no channels yet")
+        expect(play, "client2 login bia", "client2: OK")
+        expect(play, "msg bia bom dia", r"server\d +deliver.*bom dia")
+        expect(play, "client2 history", "client2: .*bom dia")
+
+
+def test_the_chat_asks_for_passwords_and_never_shows_them():
+    with (
+        scratch_folder() as folder,
+        Terminal(
+            80, 24, program("lab"), "play", "parte5-ha", "--out", folder, ACCOUNTS="passwords"
+        ) as terminal,
+    ):
+        for line, answer in (
+            ("", "client1>"),
+            ("register Ana Lu", "type only the name"),
+            ('register "Ana Lu"', r"password:\s*\Z"),
+            ("kill the lights", r"\nOK"),
+            ('client2 login "Ana Lu"', r"password:\s*\Z"),
+            ("kill the lights", "client2: OK"),
+        ):
+            if line:
+                terminal.tmux("send-keys", line, "Enter")
+            wait_until(lambda: re.search(answer, "\n".join(terminal.all())), terminal.screen)
+
+        terminal.tmux("send-keys", "C-c")
+        terminal.wait()
+        assert "lights" not in "".join(terminal.all())
+        assert subprocess.run(["grep", "-r", "lights", folder]).returncode == 1
+
+
+def test_an_option_of_another_command_has_no_effect():
+    with playing("parte1", "--kill", "node9@1s") as play:
+        expect(play, None, "--kill has no effect on lab play")
+
+
+def test_nohup_protects_the_lab():
+    with playing("parte1", before=["nohup"]) as play:
+        play.send_signal(signal.SIGHUP)
+        for value in "12":
+            expect(play, f"SET x {value}", f'deliver SET x = "{value}"')
+
+
+# ---- the kept broker ----
+
+
+@contextlib.contextmanager
+def own_cache(**more):
+    """Yields a cache folder, and settings under which the lab keeps its broker there."""
+    with scratch_folder() as cache:
+        settings = {"CI": "", "AMQP_URL": "", "XDG_CACHE_HOME": cache, "LAB_BROKER_IDLE": ""} | more
+        try:
+            yield cache, settings
+        finally:
+            lab("broker", "--stop", **settings)
+
+
+def url_of(play):
+    """Returns the AMQP_URL of a session's members."""
+    with open(f"/proc/{alive(play.folder)[0]}/environ", encoding="utf-8") as file:
+        return re.search("AMQP_URL=([^\0]+)", file.read())[1]
+
+
+def accepts(url):
+    try:
+        pika.BlockingConnection(pika.URLParameters(url)).close()
+        return True
+    except (pika.exceptions.AMQPError, pika.adapters.utils.connection_workflow.AMQPConnectorException):
+        return False
+
+
+def test_runs_share_a_kept_broker_but_not_a_virtual_host():
+    with own_cache() as (cache, settings):
+        options = ["--ops", "9", "--expect", "delivery", "--out", f"{cache}/run"]
+        assert lab("run", "parte2", *options, **settings)[0] == 0
+        (kept,) = glob.glob(f"{cache}/ordem/broker-*")
+        status, _, err = lab(
+            "run", "parte2", "--out", f"{cache}/run", **settings, LAB_RABBITMQ=shutil.which("false")
+        )
+        assert status == 2 and "ended before it answered" in err, "another LAB_RABBITMQ needs its own broker"
+
+        with (
+            playing("parte2", "--nodes", "1", **settings) as first,
+            playing("parte2", "--nodes", "1", **settings) as second,
+        ):
+            one, other = url_of(first), url_of(second)
+            assert one != other and os.path.dirname(one) == os.path.dirname(other) and "@127.0.0.1:" in one
+            assert glob.glob(f"{cache}/ordem/*") == [kept]
+            wait_until(lambda: accepts(one), "a connection")
+
+            first.kill()
+            wait_until(lambda: not accepts(one), "the removal of the killed run's virtual host")
+            expect(second, "SET x 1", "deliver")
+
+            # Another machine that shares the home folder must not stop this broker.
+            if succeeds("unshare", "--net", "true"):
+                stop = ["unshare", "--net", program("lab"), "broker", "--stop"]
+                assert b"No kept" in subprocess.check_output(stop, env=os.environ | settings)
+            assert "has stopped" in lab("broker", "--stop", **settings)[1] and not os.path.exists(kept)
+            assert second.wait(LIMIT) == 2
+        wait_until(lambda: not alive(cache), "the end of the keeper and of RabbitMQ")
+        assert lab("broker", "--stop", **settings) == (0, "No kept RabbitMQ is running.\n", "")
+
+
+def test_a_kept_broker_that_does_not_start_is_explained():
+    with own_cache(LAB_RABBITMQ=shutil.which("false")) as (cache, settings):
+        status, _, err = lab("run", "parte2", "--out", f"{cache}/run", **settings | {"CI": "true"})
+        assert status == 2 and not os.path.exists(f"{cache}/ordem"), "CI keeps no broker"
+        status, _, err = lab("run", "parte2", "--out", f"{cache}/run", **settings)
+        assert status == 2 and "ended before it answered" in err and os.listdir(f"{cache}/ordem") == [], err
+
+
+def long_an_idle_broker_stops():
+    with own_cache(LAB_BROKER_IDLE="1") as (cache, settings):
+        options = ["--rate", "30", "--expect", "delivery", "--out", f"{cache}/run"]
+        assert lab("run", "parte2", *options, **settings)[0] == 0
+        wait_until(lambda: not alive(cache), "the end of the keeper and of RabbitMQ")
+        assert os.listdir(f"{cache}/ordem") == []
+
+
+def long_a_broker_for_other_machines_has_a_password():
+    with hold_port() as held:
+        port = held.getsockname()[1]
+        with Broker(command=[program("lab"), "broker", "--host", "127.0.0.9", "--port", str(port)]) as broker:
+            assert re.fullmatch(rf"amqp://ordem:\w{{12}}@127.0.0.9:{port}", broker.url)
+            assert accepts(broker.url) and not accepts(f"amqp://guest:guest@127.0.0.9:{port}")
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

@@ -1,0 +1,287 @@
+#!/usr/bin/python3
+"""The services demo, guide and lab of the compositions, against groups of real processes without Docker."""
+
+import contextlib
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+
+from house import copied_house, type_in
+from parte1_group import Group
+from rabbitmq import shared_broker
+from race_screen import WRITTEN, RaceScreen
+from store import Store
+from tap import main
+
+from chat import Chat
+from ordem import BUILD, LIMIT, ROOT, Skip, TimeOut, environment_without, lab, program, wait_until
+from paxos import Cluster
+
+NODES = ["node1", "node2", "node3"]
+
+
+class Folder(tempfile.TemporaryDirectory):
+    """The volume that the containers of a composition share."""
+
+    def __enter__(self):
+        self.path = pathlib.Path(self.name)
+        self.faults = self.path / "faults.json"
+        self.settings = {"LAB_GROUP_DIR": self.name, "NET_FAULTS_FILE": str(self.faults)}
+        return self
+
+    def events(self, kind):
+        lines = (self.path / "log.jsonl").read_text().split("\n")[:-1]
+        return [event for event in map(json.loads, filter(None, lines)) if event["event"] == kind]
+
+    def arguments(self, part, replicas, targets):
+        options = [word for target in targets for word in ("--target", target)]
+        return ["race", part, *replicas, "--out", f"{self.name}/report", *options]
+
+    def race(self, part, replicas, targets=(), is_served=True, **settings):
+        """Runs the demo, and returns its screen. With `is_served=False`, writes may get no answer."""
+        status, out, err = lab(*self.arguments(part, replicas, targets), LAB_GROUP_DIR=self.name, **settings)
+        assert not self.faults.exists()
+        if is_served and status == 2 and out != "":
+            raise TimeOut(out)  # the demo waits only a few seconds for an overloaded machine
+        return RaceScreen(status, out + err)
+
+
+class Multicast:
+    """Three nodes of Parte 1, as their composition starts them."""
+
+    def __init__(self, folder, group):
+        self.folder, self.group = folder, group
+        self.fifos = [f"{folder.name}/{name}.fifo" for name in NODES]
+        self.nodes = [self.start(name) for name in NODES]
+
+    def start(self, name):
+        return self.group.start(name, PROMPT_FIFO=f"{self.folder.name}/{name}.fifo")
+
+    def race(self, **settings):
+        return self.folder.race("parte1", NODES, self.fifos, **settings)
+
+
+@contextlib.contextmanager
+def multicast(**settings):
+    with Folder() as folder, Group(**folder.settings, **settings) as group:
+        yield Multicast(folder, group)
+
+
+def start_nodes(store):
+    nodes = [store.start(name) for name in NODES]
+    return nodes, [f"127.0.0.1:{node.port()}" for node in nodes]
+
+
+def check_against_stores(screen, stores):
+    """The screen is made from logs. It must show what the nodes answer."""
+    assert screen.cells == [[store[f"k{number}"] for store in stores] for number in range(1, 6)], screen
+
+
+def test_the_nodes_of_parte1_disagree_each_time_and_the_network_is_restored():
+    with multicast(NET_DELAY_MS="0-1") as group:
+        for language in ("C.UTF-8", "C.UTF-8", "pt_BR.UTF-8"):
+            screen = group.race(LC_ALL=language)
+            assert screen.fits() and screen.is_complete(3) and screen.differing_rows > 0, screen
+            assert screen.shows_disagreement() or "diferentes" in screen.text, screen
+
+        for node in group.nodes:
+            changes = [e["delay_ms"] for e in node.events("fault") if e["fault"] == "settings"]
+            assert changes == ["0-1"] + ["0-300", "0-1"] * 3
+
+        stores = [{key: value for _, key, value in node.delivered()} for node in group.nodes]
+        check_against_stores(screen, stores)
+        assert "<html" in (group.folder.path / "report/report.html").read_text()
+
+
+def test_the_nodes_of_parte2_disagree():
+    with Folder() as folder, Store("parte2", shared_broker(), **folder.settings) as store:
+        nodes, targets = start_nodes(store)
+        screen = folder.race("parte2", NODES, targets)
+        assert screen.fits() and screen.shows_disagreement() and "✓ FIFO" in screen.text, screen
+        check_against_stores(screen, [node.store() for node in nodes])
+
+
+def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
+    with Folder() as folder, Store("parte3", shared_broker(), **folder.settings) as store:
+        sequencer = store.start("sequencer", "sequencer")
+        nodes, targets = start_nodes(store)
+        screen = folder.race("parte3", NODES, targets)
+        assert screen.fits() and screen.shows_agreement() and "✓ total order" in screen.text, screen
+        assert any(event["fault"] == "reorder" for event in folder.events("fault"))
+        check_against_stores(screen, [node.store() for node in nodes])
+
+        sequencer.kill()
+        screen = folder.race("parte3", NODES, targets, is_served=False)
+        assert screen.status == 2 and "15 of 15 writes did not reach" in screen.words, screen
+        assert screen.cells == [["–"] * 3] * 5, screen
+
+
+def test_the_demo_shows_a_broken_rule():
+    """The README's experiment: the nodes of Parte 3 deliver early commands at once."""
+    if "sanitize" in BUILD:
+        raise Skip("the copy is built without sanitizers")
+    with copied_house() as house, Folder() as folder:
+        source = pathlib.Path(house, "parte3-sequencer/order.c")
+        rule = source.read_text()
+        source.unlink()  # it is a link to the original
+        source.write_text(re.sub(r"bool is_next = .*;", "bool is_next = true;", rule))
+        status, printed = type_in(source.parent, "make")
+        assert status == 0, printed
+
+        with Store(f"{house}/build/parte3", shared_broker(), **folder.settings) as store:
+            store.start("sequencer", "sequencer")
+            screen = folder.race("parte3", NODES, start_nodes(store)[1])
+    assert screen.status == 1 and "it broke that promise" in screen.words and screen.fits(), screen
+
+
+def test_the_nodes_of_parte4_agree():
+    names = ["leader", "follower1", "follower2"]
+    with Folder() as folder, Store("parte4", shared_broker(), **folder.settings) as store:
+        nodes = [store.start(name, name.rstrip("12")) for name in names]
+        screen = folder.race("parte4", names, [f"127.0.0.1:{nodes[0].port()}"])
+        assert screen.fits() and screen.shows_agreement(), screen
+        check_against_stores(screen, [node.store() for node in nodes])
+
+
+def test_the_learners_of_paxos_agree():
+    with Folder() as folder, Cluster(learners=2, **folder.settings) as cluster:
+        cluster.start().leader()
+        proposers = cluster.environment()["PROPOSERS"]
+        screen = folder.race("paxos", ["learner-1", "learner-2"], PROPOSERS=proposers)
+        assert screen.fits() and screen.shows_agreement(2), screen
+        assert len(folder.events("invoke")) >= 15  # the prompts log into the group, too
+
+
+def test_the_servers_of_the_chat_hold_the_same_messages():
+    with Folder() as folder, Chat(**folder.settings) as chat:
+        for _ in range(2):  # the second time, the users and the channel exist
+            screen = folder.race("parte5", ["server1", "server2", "server3"], **chat.addresses())
+            assert screen.fits() and screen.is_complete(3) and screen.differing_rows == 0, screen
+            assert [sorted(cells[0].split()) for cells in screen.cells] == WRITTEN, screen
+            assert "✓ identical data" in screen.text, screen
+
+
+def test_a_node_that_is_down_is_left_out():
+    with multicast() as group:
+        group.nodes[1].kill()
+        screen = group.race()
+        assert screen.status == 0 and screen.written == [[a, c] for a, _, c in WRITTEN], screen
+        assert all(len(cells) == 2 for cells in screen.cells) and "node2 " not in screen.text, screen
+
+
+def test_a_signal_restores_the_network_and_a_second_demo_is_refused():
+    with multicast() as group:
+        folder = group.folder
+        group.nodes[0].process.send_signal(signal.SIGSTOP)  # the demo then waits for this node
+        command = [program("lab"), *folder.arguments("parte1", NODES, group.fifos)]
+        with subprocess.Popen(command, env=os.environ | folder.settings, stdout=subprocess.DEVNULL) as demo:
+            wait_until(folder.faults.exists, "the bad network")
+            demo.send_signal(signal.SIGSTOP)
+            status, _, err = lab(*command[1:], **folder.settings)
+            demo.send_signal(signal.SIGTERM)
+            demo.send_signal(signal.SIGCONT)
+            assert demo.wait(LIMIT) == 130 and not folder.faults.exists()
+        assert status == 2 and "another demo is running" in err, err
+
+
+def test_without_a_group_the_commands_say_how_to_start_one():
+    with Folder() as folder:
+        screen = folder.race("parte3", NODES)
+        assert screen.status == 2 and "docker compose up" in screen.text, screen
+        status, _, err = lab("compare", **folder.settings)
+        assert status == 2 and "docker compose up" in err, err
+    assert "LAB_GROUP_DIR is not set" in lab("race", "parte3", "node1", "--out", "nowhere")[2]
+
+    for arguments in (
+        ["race"],
+        ["race", "parte9", "node1", "--out", "nowhere"],
+        ["guide", "parte1", "node1"],
+    ):
+        status, _, err = lab(*arguments)
+        assert status == 2 and "usage" in err, (arguments, err)
+
+
+def test_compare_judges_the_group_since_its_start_whatever_the_log_level():
+    def commands():
+        status, out, err = lab("compare", "--json", **folder.settings)
+        assert status in (0, 2), out + err
+        return json.loads(out)["commands"]
+
+    with Folder() as folder, Group(**folder.settings) as group:
+        first, second = group.start_many(2)
+        first.type("SET x 1")
+        wait_until(lambda: len(folder.events("deliver")) == 2, "both deliveries")
+        twin = group.start("node1", LOG_FILE=f"{group.folder}/twin.jsonl", ready=False)  # as by docker exec
+        assert twin.wait() == 0 and len(folder.events("start")) == 2
+        assert first.wait() == second.wait() == 0
+        assert commands() == 1  # also after the group has stopped
+
+        folder.faults.write_text('{"NET_LOSS": 1}')  # left by a demo that was killed
+        quiet = group.start("node3", LOG_LEVEL="error", ready=False)
+        quiet.type("SET y 1", "SET y 2")
+        assert quiet.wait() == 0 and quiet.screen() == ""
+        assert commands() == 2 and len(folder.events("deliver")) == 2
+
+
+def test_the_guide_ends_with_the_next_commands_once_all_members_are_ready():
+    with Folder() as folder, Group(**folder.settings) as group:
+        screen = folder.path / "guide.txt"
+        command = [program("lab"), "guide", "parte1", *NODES, "--prompt", "docker attach kv_node1"]
+        with (
+            open(screen, "w") as out,
+            subprocess.Popen(command, env=group.environment(), stdout=out) as guide,
+        ):
+            try:
+                group.start_many(2)
+                wait_until((folder.path / "guide.lock").exists, "the guide's start")
+                assert screen.read_text() == ""
+                group.start("node3")
+                wait_until(lambda: screen.read_text().endswith("lab compare\n"), screen.read_text)
+            finally:
+                guide.terminate()
+
+        lines = screen.read_text().splitlines()
+        assert guide.returncode == 0 and max(map(len, lines)) <= 61
+        assert [line.strip() for line in lines if line.startswith("  ")] == [
+            "docker compose run --rm demo",
+            "docker attach kv_node1",
+            "docker compose run --rm lab compare",
+        ]
+
+
+def test_a_prompt_fifo_must_be_a_pipe():
+    with Folder() as folder, Group() as group:
+        folder.faults.write_text("SET x 1\n")
+        node = group.start("node1", PROMPT_FIFO=str(folder.faults), ready=False)
+        assert node.wait() == 1 and "is not a named pipe" in node.screen()
+
+
+def test_make_in_a_parts_folder_builds_its_program():
+    environment = environment_without("MAKE", "SANITIZE")
+    for folder in [*pathlib.Path(ROOT).glob("parte*-*"), pathlib.Path(ROOT, "paxos")]:
+        name = folder.name.split("-")[0]
+        for goals in ([], [name]):
+            command = ["make", "--dry-run", "--always-make", "V=1", *goals]
+            plan = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True)
+            assert plan.returncode == 0 and f" -o build/{name} " in plan.stdout, (folder, plan.stderr)
+
+
+def test_the_original_proposer_needs_no_role():
+    with Cluster(proposers=1, acceptors=1) as cluster:
+        proposer = cluster.proposers[0]
+        settings = {"NODE_ID": "1", "PORT": str(proposer.port), "DATA_DIR": proposer.folder}
+        proposer.process = subprocess.Popen(
+            [program("paxos")], env=cluster.environment() | settings, stderr=subprocess.DEVNULL
+        )
+        pathlib.Path(proposer.screen_path).touch()
+        proposer.wait_healthy()
+        assert os.path.exists(f"{proposer.folder}/logs/proposer-1_important.log")
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__], shares=2)

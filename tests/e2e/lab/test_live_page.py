@@ -1,0 +1,226 @@
+#!/usr/bin/python3
+"""Tests the page of `lab live` in a browser, during a lesson and as a saved file."""
+
+import base64
+import os
+import re
+import sys
+import tempfile
+
+from live import ENTER, FIRST, PAGE_DOWN, PAGE_UP, Live, see, text_of, visit, with_scene
+from tap import main
+
+from ordem import ROOT, lab, wait_until
+
+# ---- during a lesson ----
+
+
+def test_a_teacher_needs_only_the_keyboard():
+    with Live() as live:
+        browser = visit(live.address)
+        see(browser, "#title", "1/6")
+        assert live.key not in browser.run("return location.href")
+
+        browser.keys("    ")
+        see(browser, "#title", "5/6")
+        see(browser, ".hold", "held")
+        see(browser, "#verdict", "Violated: total order")
+        see(browser, ".value.differs b", "x = 2|x = 2|x = 1")
+
+        # A reload keeps the state, and the teacher can go back one step.
+        cards = text_of(browser, "#cards")
+        browser.send("refresh")
+        see(browser, "#cards", cards)
+        browser.keys(PAGE_UP)
+        see(browser, "#title", "4/6")
+
+        # The teacher improvises: kills and restarts node2, cuts node3 off, and writes a value.
+        browser.keys(PAGE_DOWN + "k2")
+        see(browser, ".killed", "node2")
+        see(browser, "#sentence", "has left its script")
+
+        browser.keys("k" + PAGE_DOWN + ".x3")  # the keys of a presentation remote
+        see(browser, ".card.up", "node2")
+        see(browser, ".cut", "node3")
+        browser.keys("/node1 SET x <img src=x>" + ENTER)
+        see(browser, ".blocked", "x = <img src=x>")
+        see(browser, ".card:first-child button.row", "<img")
+        see(browser, ".card:nth-child(2) button.row", "<img")
+        browser.keys("a")
+        see(browser, ".value b", "x = <img src=x>|x = <img src=x>|x = 1")
+
+        # The teacher heals the network, releases one message, and switches to Portuguese.
+        browser.keys("x3")
+        see(browser, ".card:last-child button.row", "<img")
+        browser.keys(text_of(browser, ".row kbd") + "l")
+        see(browser, ".card:last-child .value b", "<img")
+        see(browser, "#verdict", "ordem total")
+
+        browser.keys("v")
+        see(browser, "#diagram", "<img src=x>")
+        see(browser, "#diagram", "fica isolado")
+        browser.keys("v0")
+        see(browser, "#title", "1/6")
+
+        browser.keys("s2")
+        see(browser, "#title", "Um datagrama perdido1/3")
+        assert browser.errors() == []
+
+
+def test_a_student_votes_once_on_a_phone():
+    with Live(FIRST) as live:
+        live.do("ask x at node3")
+        browser = visit(live.class_address, 390, 844)
+        see(browser, "#asked", "What will x be at node3")
+        assert text_of(browser, "#tools, #cards button") == text_of(browser, "#notice") == ""
+        assert browser.run("return document.documentElement.scrollWidth") <= 390
+
+        browser.click(".answer")
+        see(browser, ".mine", "x = 1")
+        browser.send("refresh")
+        see(browser, ".mine", "x = 1")
+
+        browser.click(".answer:last-child")
+        see(browser, ".mine", "x = 2")
+        assert live.do("next")["question"]["counts"] == [0, 1]
+
+
+def test_a_phone_catches_up_and_sends_its_vote_after_an_outage():
+    with Live(FIRST) as live:
+        live.do("ask x at node3")
+        browser = visit(live.class_address, 390, 844)
+        see(browser, "#asked", "What will x be at node3")
+
+        # From now on, requests get no answer and no error, as on a connection that was dropped silently.
+        browser.run(
+            """window.realFetch = fetch;
+               window.fetch = (path, {signal}) => new Promise((_, fail) => {
+                 window.hanging = (window.hanging ?? []).concat(path);
+                 signal.addEventListener('abort', fail);
+               })"""
+        )
+        browser.click(".answer:last-child")
+        see(browser, ".mine", "sending")
+
+        live.do("let to node1")
+        wait_until(lambda: "state" in str(browser.run("return window.hanging")), "a poll hangs")
+        browser.run("window.fetch = window.realFetch")
+        live.until(lambda state: state["question"]["voted"] == 1)
+        see(browser, ".mine", "your answer")
+        live.do("next")
+        see(browser, "#voted", "closed")
+
+
+def test_quick_writes_differ_and_no_message_is_clipped():
+    with Live("parte1") as live:
+        browser = visit(live.address)
+        see(browser, "#tools", "Write")
+        browser.keys("w1w2" * 6)
+        state = live.until(lambda state: all(len(card["transit"]) == 12 for card in state["cards"]))
+        assert len({message["text"] for message in state["cards"][2]["transit"]}) == 12
+        see(browser, ".card:last-child h3", "12")
+
+        shown, more, is_clipped = browser.run(
+            """const list = document.querySelector('.card:last-child .network .rows');
+               return [list.querySelectorAll('.row:not(.spare)').length,
+                       list.querySelector('.more').textContent,
+                       list.scrollHeight > list.clientHeight + 1]"""
+        )
+        assert shown > 3 and more == f"and {12 - shown} more" and not is_clipped
+
+
+def test_two_primaries_are_not_shown_as_good():
+    with Live("parte5") as live:
+        browser = visit(live.address)
+        live.until(lambda state: state["step"] == 1)
+        live.do("cut server1")
+        see(browser, "#verdict.doubt", "Two primaries")
+
+
+# ---- the saved page ----
+
+SHOWN = "#sentence, #cards .text, #cards .value, #verdict"
+
+
+def test_the_saved_page_matches_the_projector():
+    with Live(FIRST, "1b-a-lost-datagram") as live:
+        question = live.do("next", "next")["question"]
+        for voter, answer in enumerate((0, 1, 1)):
+            reply = live.ask("POST", f"/vote?question={question['id']}&voter={voter}&answer={answer}")
+            assert reply[0] == 200
+
+        live.do("next", "next", "next")
+        browser = visit(live.address)
+        see(browser, "#verdict", "Violated")
+        projected = text_of(browser, SHOWN)
+        browser.keys("v")
+        see(browser, "#diagram", "x = 2")
+
+        diagram = text_of(browser, "#diagram")
+        live.ask("POST", f"/do?key={live.key}", "scene 1")
+        live.until(lambda state: state["scene"] == 1 and state["step"] == 1)
+        live.stop()
+
+        expected = ["1-two-writers", "1-two-writers.html", "1b-a-lost-datagram"]
+        assert sorted(os.listdir(live.folder)) == expected
+        assert lab("compare", f"{live.folder}/1-two-writers")[0] == 1
+
+        with open(f"{live.folder}/1-two-writers.html", encoding="utf-8") as file:
+            page = file.read()
+        assert not any(secret in page for secret in (live.key, live.folder, ROOT, live.class_address[7:-1]))
+
+        browser = visit("about:blank", 390, 844)
+        browser.requests()
+        browser.send("url", url=f"file://{live.folder}/1-two-writers.html")
+        browser.keys("  ")
+        see(browser, "#asked", "What will x be at node3")
+        assert text_of(browser, ".count, .right") == ""
+        assert browser.run("return document.documentElement.scrollWidth") <= 390
+
+        browser.click(".answer:last-child")
+        browser.keys("  ")
+        see(browser, ".right", "✓ x = 1")
+        assert (text_of(browser, ".count"), text_of(browser, ".mine span")) == ("1|2", "x = 2")
+
+        browser.keys(" ")
+        assert text_of(browser, SHOWN) == projected
+        browser.keys("v")
+        assert text_of(browser, "#diagram") == diagram
+
+        browser.keys("l")
+        see(browser, "#sentence", "Nenhuma mensagem se perdeu")
+        browser.keys("l")
+        assert browser.requests() == [] and browser.errors() == []
+
+
+def test_a_rehearsal_saves_a_page_that_prints_one_step_on_a_sheet():
+    with tempfile.TemporaryDirectory() as folder:
+        assert lab("live", "--play", "--save", folder, "--out", f"{folder}/logs", "raft-election")[0] == 0
+        browser = visit(f"file://{folder}/raft-election.html")
+        paper = base64.b64decode(browser.devtools("Page.printToPDF")["data"])
+        assert len(re.findall(rb"/Type /Page\b", paper)) == 7 + 1  # the steps, and the answers
+
+        with open(f"{folder}/raft-election.html", encoding="utf-8") as file:
+            assert "def on_message" not in file.read()
+
+        text = "</script><img src=x>"
+        scene = f"title {text}\npart parte1\nstep {text}\nnode1 SET x {text}"
+        assert with_scene(scene, "--play", "--save", folder)[0] == 0
+
+        browser = visit(f"file://{folder}/a.html")
+        see(browser, "#sentence", text)
+        assert browser.run("return document.images.length") == 0 and browser.errors() == []
+
+
+def test_the_report_draws_the_protocol_messages():
+    with tempfile.TemporaryDirectory() as folder:
+        assert lab("live", "--play", "--out", f"{folder}/logs", "paxos-take-over")[0] == 0
+        assert lab("report", f"{folder}/logs", "--out", f"{folder}/report.html")[0] == 0
+        browser = visit(f"file://{folder}/report.html")
+        for text in ("prepare 1.1", "promise 2.2 #1 x = 1 (1.1)", "accept 2.2 #2 x = 2", "is killed"):
+            see(browser, "#sequence svg", text)
+
+
+# No sanitizer: other tests reach the same code in C.
+if __name__ == "__main__":
+    main(sys.modules[__name__], shares=2)

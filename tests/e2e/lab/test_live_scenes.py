@@ -1,0 +1,70 @@
+#!/usr/bin/python3
+"""Every scene of docs/scenes plays to its end, and ends the same after a long pause."""
+
+import glob
+import os
+import re
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+
+from live import SCENES
+from rabbitmq import shared_broker
+from tap import main
+
+from ordem import lab
+
+PATHS = sorted(glob.glob(f"{SCENES}/*.scene"))
+
+# Longer than the time-outs that a hold could run into: a proposer's 10 s, a gRPC client's 20 s, and the 30 s
+# after which the chat forgets a waiting write and HTTP closes an idle connection.
+LONG_PAUSE_S = 32
+
+
+def play(path, *options):
+    """Plays a scene, and returns the output."""
+    with tempfile.TemporaryDirectory() as folder:
+        arguments = ["live", "--play", "--out", folder, *options, path]
+        status, out, errors = lab(*arguments, AMQP_URL=shared_broker().url)
+    assert status == 0, (out, errors)
+    return out
+
+
+def play_all(at_a_time, *options):
+    shared_broker()
+    with ThreadPoolExecutor(at_a_time) as pool:
+        return list(pool.map(lambda path: play(path, *options), PATHS))
+
+
+def ending_of(out):
+    """Returns the items of each process after the last step, sorted, and the verdict."""
+    lines = re.split(r"^ ?\d+\. .*\n", out, flags=re.M)[-1].splitlines()
+    return [sorted(re.findall(r"\[[^]]*\]|\(down\)|✗.*", line)) for line in lines]
+
+
+def test_every_scene_plays_to_its_end():
+    for path, out in zip(PATHS, play_all(3)):
+        with open(path, encoding="utf-8") as file:
+            for step in (line[4:] for line in file if line.startswith("step")):
+                english, portuguese = step.split("|")
+                assert english.strip() in out and portuguese.strip(), (path, step)
+
+
+def test_the_list_of_scenes_has_each_once_in_the_order_of_the_semester():
+    with open(f"{SCENES}/order.txt", encoding="utf-8") as file:
+        order = [line.strip() for line in file if not line.startswith("#")]
+    assert sorted(order) == [os.path.basename(path) for path in PATHS]
+    with open(f"{SCENES}/../semester.md", encoding="utf-8") as file:
+        taught = list(dict.fromkeys(re.findall(r"scenes/([\w-]+\.scene)", file.read())))
+    assert taught == [name for name in order if name in taught]
+
+
+def long_every_scene_ends_the_same_after_a_long_pause():
+    plain = play_all(3)
+    paused = play_all(len(PATHS), "--pause", str(LONG_PAUSE_S))
+    for path, first, second in zip(PATHS, plain, paused):
+        assert ending_of(first) == ending_of(second), (path, first, second)
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

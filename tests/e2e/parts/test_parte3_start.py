@@ -1,0 +1,146 @@
+#!/usr/bin/python3
+"""Parte 3: nodes that start or reconnect while the sequencer or their peers are missing."""
+
+import concurrent.futures
+import json
+import sys
+import time
+import uuid
+
+import grpc
+from ports import reserved_port
+from rabbitmq import shared_broker
+from store import Relay, Store, Stranger, delivered_seqs, message_has
+from tap import main
+
+from ordem import LIMIT, wait_until
+
+
+def test_a_read_at_a_node_that_still_starts_is_answered():
+    with Store("parte3", shared_broker()) as store, reserved_port() as port:
+        store.start("sequencer", "sequencer")
+        first = store.start("node1")
+        first.set("x", 1, wait=True)
+        stranger = Stranger(store.broker)  # holds the node's lock, so that only its publisher connects
+        stranger.channel.queue_declare(store.name("late_control"), exclusive=True)
+        late = store.start("late", ready=False, RPC_PORT=str(port))
+        late.wait_for("connect", 2)  # the publisher connects; the consumer is refused and retries
+
+        late.channel = grpc.insecure_channel(f"127.0.0.1:{port}")
+        with concurrent.futures.ThreadPoolExecutor() as client:
+            read = client.submit(late.get, "x")
+            stranger.close()
+            assert read.result() == 1
+
+
+def test_a_command_that_is_repeated_while_the_node_starts_does_not_stay_pending():
+    with Store("parte3", shared_broker()) as store, Relay(store.broker) as relay, reserved_port() as port:
+        sequencer = store.start("sequencer", "sequencer")
+        stranger = Stranger(store.broker)
+        stranger.channel.queue_declare(store.name("late_control"), exclusive=True)
+        relay.cut()
+        late = store.start("late", ready=False, RPC_PORT=str(port), AMQP_URL=relay.url)
+        late.wait_for("connect", where=lambda event: "link" in event)
+
+        request = {"key": "x", "value": 1, "message_uuid": str(uuid.uuid4())}
+        with grpc.insecure_channel(f"127.0.0.1:{port}") as channel:
+
+            def send(**more):
+                return channel.unary_unary("/kv.KvService/Set").future(
+                    json.dumps(request | more).encode(), timeout=LIMIT
+                )
+
+            calls = [send(), send()]
+            wait_until(lambda: any(call.done() for call in calls), "one call to replace the other")
+            waiting = send(wait=True)
+            assert [call.code() for call in calls] == [grpc.StatusCode.CANCELLED] * 2
+
+            relay.restore()
+            sequencer.wait_for("send")
+            stranger.close()
+            assert json.loads(waiting.result())["seq"] == 1
+
+        late.set("y", 2)  # its confirm follows that of the repeated command
+        assert late.call("Set", **request)["message"] == "applied here already"
+
+
+def test_without_a_sequencer_the_node_warns_and_answers_reads():
+    with Store("parte3", shared_broker()) as store:
+        node = store.start("node1")
+        reply = node.call("Get", key="x")
+        assert (reply["status"], reply["local_value"]) == ("ok", "null"), reply
+        assert "sequencer" in reply["warning"], reply
+        assert node.wait_for("connect", where=message_has("no sequencer answers"))[0]["level"] == "warning"
+        assert "no sequencer answers" in node.set("x", 1)["warning"]
+
+        store.start("sequencer", "sequencer")
+        node.wait_for("connect", where=message_has("the sequencer answers"))
+        assert node.get("x", wait=True) == 1
+        wait_until(lambda: "warning" not in node.set("x", 2), "a reply without the warning")
+
+
+def test_a_node_that_is_alone_does_not_skip_missing_commands():
+    with Store("parte3", shared_broker()) as store:
+        sequencer = store.start("sequencer", "sequencer")
+        first, second = store.start("node1"), store.start("node2")
+        first.set("y", "a", wait=True)
+        wait_until(
+            lambda: store.broker.count_messages(store.suffix)[store.name("node1_ordered")] == 0,
+            "the acknowledgement",
+        )
+
+        first.kill()
+        second.set("z", "b", wait=True)
+        second.kill()
+        sequencer.kill()
+        first.restart()
+        first.wait_for("hold")
+
+        time.sleep(33)  # longer than GIVE_UP_MS
+        assert delivered_seqs(first) == []
+        second.restart()
+        sequencer.restart()
+        assert [first.get("y", wait=True), first.get("z", wait=True)] == ["a", "b"]
+
+
+def test_a_gap_that_the_sequencer_cannot_fill_is_skipped_and_repaired_by_a_returning_peer():
+    with Store("parte3", shared_broker()) as store, Relay(store.broker) as relay:
+        sequencer, peer = store.start("sequencer", "sequencer"), store.start("peer", AMQP_URL=relay.url)
+        peer.set("y", "a", wait=True)
+        peer.set("z", "b", wait=True)
+        relay.cut()
+        wait_until(
+            lambda: store.broker.count_messages(store.suffix)[store.name("kv3_to_sequencer")] == 0,
+            "the acknowledgements",
+        )
+
+        stranger = Stranger(store.broker)
+        assert stranger.take(store.name("kv3_history"))["seq"] == 1
+        stranger.close()
+        sequencer.restart()
+        node = store.start("node1")
+        node.set("x", "c")
+        node.wait_for("recover", where=message_has("going on with 3, without them"))
+        assert [event["seq"] for event in node.wait_for("deliver")] == [3]
+
+        relay.restore()
+        node.wait_for("recover", where=lambda event: "installed_seq" in event)
+        assert node.store() == {"x": "c", "y": "a", "z": "b"}
+
+
+def test_a_reconnect_to_the_same_queue_is_not_taken_for_a_new_queue():
+    for part, head, role in (("parte3", "sequencer", "node"), ("parte4", "leader", "follower")):
+        with Store(part, shared_broker()) as store, Relay(store.broker) as relay:
+            store.start(head, head)
+            node = store.start("node1", role, AMQP_URL=relay.url)
+            relay.cut()
+            relay.restore()
+            node.wait_for(
+                "connect", 2, where=lambda event: event["level"] == "info" and event.get("link") == "consumer"
+            )
+            assert node.stop() == 0
+            assert len(node.wait_for("connect", where=message_has("the queue is new"))) == 1
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__], shares=2)

@@ -1,0 +1,236 @@
+#!/usr/bin/python3
+"""Tests Ordem on ordinary machines: no root, another distribution, nohup, closed streams, NFS, 80 columns."""
+
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+
+from logs import read_log
+from parte1_group import Group, command
+from ports import reserved_port
+from tap import main
+from terminal import Terminal
+
+from ordem import BUILD, LIMIT, ROOT, Skip, program, wait_until
+from paxos import Cluster
+
+
+def script(path, text):
+    path.write_text(f"#!/bin/sh\n{text}\n")
+    path.chmod(0o755)
+
+
+def setup(group, manager, user, **commands):
+    """Runs tools/setup with only these mock commands. Returns its result and the calls of the mocks."""
+    with tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+        for tool in ("grep", "env", "sh"):
+            (folder / tool).symlink_to(shutil.which(tool))
+        mocks = {manager: "", "id": f"echo {user}", "apt-cache": 'test "$2" = libllhttp-dev && echo found'}
+        mocks |= commands
+
+        for tool, text in mocks.items():
+            script(folder / tool, f'echo {tool} "$@" >>{folder}/calls\n{text}')
+        script(
+            folder / "setup",
+            pathlib.Path(ROOT, "tools/setup").read_text().replace("/usr/s", f"{folder}/usr/s"),
+        )
+        done = subprocess.run(
+            [folder / "setup", group], env={"PATH": name}, capture_output=True, text=True, timeout=LIMIT
+        )
+        return done, (folder / "calls").read_text()
+
+
+def test_setup_prints_a_command_that_can_be_pasted():
+    expected = {
+        "apt-get": {"libmsgpack-dev", "libllhttp-dev"},
+        "dnf": {"gcc", "libuv-devel"},
+        "pacman": {"librabbitmq-c"},
+    }
+
+    for manager, names in expected.items():
+        for sudo in ({}, {"sudo": "exit 1"}):
+            done, calls = setup("build", manager, 1000, **sudo)
+            line = done.stderr.splitlines()[-1]
+            assert done.returncode == 1 and re.fullmatch(rf" +{manager} [\w -]+", line), done
+            assert names <= set(line.split()), done
+            assert f"{manager} " not in calls, calls
+            assert ("    apt-get update\n" in done.stderr) == (manager == "apt-get"), done
+
+
+def test_make_all_without_a_compiler_prints_the_command_that_installs_it():
+    with tempfile.TemporaryDirectory() as folder:
+        done = subprocess.run(
+            ["make", "all", f"OUT={folder}", "CC=no-such-compiler"],
+            cwd=ROOT,
+            env={"PATH": os.environ["PATH"]},
+            capture_output=True,
+            text=True,
+            timeout=LIMIT,
+        )
+        assert done.returncode == 2 and re.search(r"run this as root:\n(.*\n)?.* gcc ", done.stderr), done
+        assert "not found" not in done.stderr and "No such file" not in done.stderr, done
+
+
+def test_setup_disables_only_a_service_that_it_installed():
+    done, calls = setup("run", "apt-get", 0, systemctl="")
+    assert done.returncode == 0, calls
+    assert re.search(r"install .* rabbitmq-server\nsystemctl disable --now rabbitmq-server", calls), calls
+    done, calls = setup("build", "apt-get", 0, systemctl="")
+    assert done.returncode == 0 and "systemctl" not in calls, calls
+
+
+def test_make_recompiles_for_another_compiler_and_counts_files():
+    with tempfile.TemporaryDirectory() as folder:
+
+        def make(*settings):
+            done = subprocess.run(
+                ["tools/progress", "make", f"OUT={folder}", f"{folder}/obj/common/random.o", *settings],
+                cwd=ROOT,
+                env={"PATH": os.environ["PATH"]},
+                capture_output=True,
+                text=True,
+                timeout=LIMIT,
+            )
+            return done.returncode, done.stdout
+
+        built, unchanged = (0, "Building: 1 of 1\n"), (0, "")
+        assert [make(), make()] == [built, unchanged]
+        assert [make("CC=env cc"), make("CC=env cc"), make()] == [built, unchanged, unchanged]
+        assert make("CFLAGS=-O1") == built
+        assert make("CC=false")[0] == 2
+
+
+def test_every_program_prints_the_version_of_the_pages():
+    contributing = pathlib.Path(ROOT, "CONTRIBUTING.md").read_text()
+    version = re.search(r"^\| ([\d.]+) \| this tree", contributing, re.M)[1]
+    assert f"This is version {version};" in pathlib.Path(ROOT, "docs/install.md").read_text()
+    for name in ("parte1", "parte2", "parte3", "parte4", "parte5", "paxos", "lab"):
+        printed = subprocess.check_output([program(name), "--version"], text=True, timeout=LIMIT)
+        assert printed == f"{name} (Ordem) {version}\n", printed
+
+
+def test_nohup_protects_a_node():
+    with Group() as group:
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+        try:
+            protected = group.start("protected")
+        finally:
+            signal.signal(signal.SIGHUP, signal.SIG_DFL)
+        plain = group.start("plain")
+
+        for node in (protected, plain):
+            node.process.send_signal(signal.SIGHUP)
+        assert plain.process.wait(LIMIT) == 0
+
+        for count in (1, 2):
+            group.send(command())
+            protected.wait_for("deliver", count)
+
+
+def test_programs_run_with_closed_streams():
+    for line in (
+        "parte1 node",
+        "parte2 node",
+        "parte3 node",
+        "parte4 node",
+        "paxos acceptor",
+        "parte5 reference",
+    ):
+        with Group() as group, reserved_port() as port, reserved_port() as no_broker:
+            log = f"{group.folder}/log"
+            settings = group.environment(
+                NODE_ID="1",
+                LOG_FILE=log,
+                DATA_DIR=group.folder,
+                PORT=str(port),
+                RPC_PORT=str(port),
+                ROLE="follower",
+                AMQP_URL=f"amqp://127.0.0.1:{no_broker}",
+            )
+
+            with subprocess.Popen(f"exec {program(line)} <&- >&- 2>&-", shell=True, env=settings) as process:
+                try:
+                    wait_until(lambda: read_log(log) or process.poll() is not None, line)
+                finally:
+                    process.terminate()
+
+            events = read_log(log)
+            assert process.returncode == 0, (line, process.returncode, events)
+            assert events[-1]["event"] == "stop", (line, process.returncode, events)
+
+
+def test_an_unexpanded_compose_variable_has_its_default():
+    with Group(LOG_LEVEL="${LOG_LEVEL:-debug}") as group:
+        node = group.start("node1")
+        group.send(command())
+        node.wait_for("receive")
+
+
+def test_compositions_use_no_syntax_that_podman_rejects():
+    for path in [*pathlib.Path(ROOT).glob("*/*.yml"), pathlib.Path(ROOT, "common/Dockerfile")]:
+        text = path.read_text()
+        assert ":-}" not in text and not re.search(r"(image:|^FROM) [\w-]+:", text, re.M), path
+        has_plain_command = re.search(r"\bCMD(?!-SHELL)", text)
+        assert not has_plain_command, f"{path}: podman-compose loses the quotes of a health check"
+
+
+# A library that makes every file lock fail, as on some NFS mounts.
+NO_LOCKS = """
+#include <errno.h>
+#include <linux/fcntl.h>
+#include <sys/syscall.h>
+
+long syscall(long, ...);
+
+int fcntl(int file, int command, long more)
+{
+    if (command == F_SETLK) {
+        errno = ENOLCK;
+        return -1;
+    }
+    return syscall(SYS_fcntl, file, command, more);
+}
+
+int fcntl64(int file, int command, long more)
+{
+    return fcntl(file, command, more);
+}
+"""
+
+
+def test_a_file_system_without_locks_is_named():
+    if "sanitize" in BUILD:
+        raise Skip("a sanitizer must be the first library")
+    with Cluster(proposers=1, acceptors=1, learners=1) as cluster:
+        library = f"{cluster.folder}/no_locks.so"
+        subprocess.run(
+            ["cc", "-shared", "-fPIC", "-xc", "-", "-o", library], input=NO_LOCKS, text=True, check=True
+        )
+        acceptor = cluster.acceptors[0].start(LD_PRELOAD=library)
+        assert acceptor.process.wait(LIMIT) != 0, acceptor.screen()
+        assert "its file system has no locks" in acceptor.screen(), acceptor.screen()
+
+
+def test_a_terminal_shows_one_short_line_for_each_event():
+    with (
+        Group() as group,
+        Terminal(80, 24, program("parte1"), "node", **group.environment(NODE_ID="node1")) as terminal,
+    ):
+        wait_until(lambda: " ready " in "".join(terminal.all()), terminal.all)
+        group.send(command(key="k" * 200, value="é" * 2000), command())
+        wait_until(
+            lambda: re.search(r'^[\d:.]{12} node1 +deliver SET x = "1" ', "\n".join(terminal.all()), re.M),
+            terminal.all,
+        )
+        lines = [line for line in terminal.all() if " node1 " in line]
+        assert max(map(len, lines)) <= 80 and 'k… = "éé' in lines[-2] and "uuid" not in "".join(lines), lines
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

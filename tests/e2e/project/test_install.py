@@ -1,0 +1,171 @@
+#!/usr/bin/python3
+"""Tests an installed laboratory, run by an ordinary user in an empty folder and in the user's language."""
+
+import contextlib
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+from tap import main
+
+from ordem import BUILD, LIMIT, ROOT, Skip, environment_without
+
+NOBODY = 65534
+
+
+def make(*arguments):
+    if "sanitize" in BUILD:
+        raise Skip("the installed programs are built without a sanitizer")
+    done = subprocess.run(
+        ["make", *arguments],
+        cwd=ROOT,
+        capture_output=True,
+        text=True,
+        timeout=5 * LIMIT,
+        env=os.environ | {"DPKG_DEB_COMPRESSOR_TYPE": "none"},  # saves time
+    )
+    assert done.returncode == 0, done.stderr + done.stdout
+    return done.stdout
+
+
+def files(folder):
+    return sorted(
+        os.path.relpath(os.path.join(place, name), folder)
+        for place, _, names in os.walk(folder)
+        for name in names
+    )
+
+
+def as_user(folder, *command, **environment):
+    """Runs the command in `folder` as an ordinary user. Returns its exit status and output."""
+    user = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.geteuid() == 0 else {}
+    clean = environment_without("LC_", "LANG")
+    done = subprocess.run(
+        command,
+        cwd=folder,
+        capture_output=True,
+        text=True,
+        timeout=5 * LIMIT,
+        env=clean | environment,
+        **user,
+    )
+    return done.returncode, done.stdout + done.stderr
+
+
+@contextlib.contextmanager
+def user_folder():
+    with tempfile.TemporaryDirectory(prefix="ordem-user-") as folder:
+        if os.geteuid() == 0:
+            os.chown(folder, NOBODY, NOBODY)
+        yield folder
+
+
+def check_use(programs):
+    """Checks the lab's main use, from an empty folder that belongs to the user."""
+    with user_folder() as folder:
+        status, output = as_user(
+            folder, f"{programs}/lab", "run", "parte1", "--ops", "30", LANG="pt_BR.UTF-8"
+        )
+        assert status in (0, 1) and "ordem total" in output and " runs/parte1-seed42" in output, output
+        written = files(folder)
+        assert {"runs/parte1-seed42/node1.jsonl", "runs/parte1-seed42/report.html"} <= set(written), written
+
+        status, output = as_user(
+            folder, f"{programs}/lab", "try", "election", LANG="pt_BR.UTF-8", TRY_RUNS="50"
+        )
+        assert status == 1 and "o maior lidera" in output, output
+        assert " runs/try-election-own.found/" in output, output
+
+        status, output = as_user(folder, f"{programs}/lab", "try", "parte3", PATH=folder)
+        found = (status, output)
+        assert found == (2, "lab: there is no C compiler here: sudo apt install gcc libc6-dev\n"), output
+
+        _, output = as_user(folder, f"{programs}/lab", "--version")
+        assert re.fullmatch(r"lab \(Ordem\) \d+\.\d+\.\d+\n", output), output
+
+
+def check_demo(programs):
+    """Runs the demo of all parts as an ordinary user, in an empty folder and with its own broker.
+
+    On a slow machine the table may contain "?"."""
+    with user_folder() as folder:
+        status, output = as_user(
+            folder, f"{programs}/lab", "demo", "--quick", "--seeds", "1", HOME=folder, AMQP_URL=""
+        )
+        rows = re.findall(r"^  (parte\d|paxos)  .*[✓✗]", output, re.M)
+        context = (status, output)
+        assert list(dict.fromkeys(rows)) == ["parte1", "parte2", "parte3", "parte4", "paxos"], context
+        assert "runs/demo-seed42/report.html" in files(folder), files(folder)
+
+
+def test_make_install_gives_a_working_lab_and_make_uninstall_removes_it():
+    with tempfile.TemporaryDirectory(prefix="ordem-image-") as image:
+        os.chmod(image, 0o755)
+        make("install", f"DESTDIR={image}", "PREFIX=/opt/ordem")
+        installed = files(image)
+        assert all(name.startswith("opt/ordem/") for name in installed), installed
+        check_use(f"{image}/opt/ordem/bin")
+
+        for page, heading in (("man1/lab.1", "usage: lab run PART"), ("pt_BR/man1/lab.1", "uso: lab run")):
+            with open(f"{image}/opt/ordem/share/man/{page}", encoding="utf-8") as manual:
+                assert heading in manual.read(), page
+        assert "opt/ordem/share/doc/ordem/docs/lab.md" in installed
+
+        completion = (
+            f"source {image}/opt/ordem/share/bash-completion/completions/lab; COMP_CWORD=2; "
+            f"_ordem {image}/opt/ordem/bin/lab pa run; echo ${{COMPREPLY[@]}}"
+        )
+        offered = subprocess.check_output(["bash", "-c", completion], text=True).split()
+        assert {"parte1", "parte5-ha", "paxos"} <= set(offered), offered
+
+        make("uninstall", f"DESTDIR={image}", "PREFIX=/opt/ordem")
+        assert files(image) == []
+
+
+def test_make_install_recovers_from_a_failed_attempt():
+    make("all")
+    with tempfile.TemporaryDirectory() as folder:
+        os.symlink(shutil.which("false"), f"{folder}/strip")
+        failed = subprocess.run(
+            ["make", "--assume-new=LICENSE", "install", f"PREFIX={folder}"],
+            cwd=ROOT,
+            capture_output=True,
+            env=os.environ | {"PATH": f"{folder}:{os.environ['PATH']}"},
+        )
+        assert failed.returncode != 0, failed
+
+        make("install", f"PREFIX={folder}")
+        assert "share/man/man1/lab.1" in " ".join(files(folder)), files(folder)
+
+
+@contextlib.contextmanager
+def unpacked():
+    """Builds the Debian package, and unpacks it into a temporary folder."""
+    if shutil.which("dpkg-deb") is None:
+        raise Skip("this is neither Debian nor Ubuntu")
+    package = re.search(r"'(\S+\.deb)'", make("package"))[1]
+    with tempfile.TemporaryDirectory(prefix="ordem-image-") as image:
+        subprocess.run(["dpkg-deb", "--extract", os.path.join(ROOT, package), image], check=True)
+        yield package, image
+
+
+def test_the_debian_package_works_and_names_its_dependencies():
+    with unpacked() as (package, image):
+        check_use(f"{image}/usr/bin")
+        depends = subprocess.check_output(["dpkg-deb", "--field", package, "Depends"], cwd=ROOT, text=True)
+        names = [name.split()[0] for name in depends.split(", ")]
+        assert "libc6" in names and "libuv1" in " ".join(names), names
+        # Each dependency exists in this release of the distribution.
+        subprocess.run(["dpkg-query", "--show", *names], check=True, capture_output=True)
+
+
+def long_the_demo_of_the_debian_package_runs_all_parts():
+    with unpacked() as (_, image):
+        check_demo(f"{image}/usr/bin")
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

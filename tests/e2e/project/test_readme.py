@@ -1,0 +1,232 @@
+#!/usr/bin/python3
+"""Tests the pages: both languages have the same commands, and each command does what the text says."""
+
+import atexit
+import contextlib
+import functools
+import gettext
+import glob
+import os
+import re
+import sys
+
+from house import copied_house, type_in
+from parte1_group import Group
+from rabbitmq import shared_broker
+from tap import main
+
+from ordem import BUILD, ROOT
+
+PARTS = ["parte1-multicast", "parte2-multipub", "parte3-sequencer", "parte4-leader"]
+PAGES = sorted(
+    name.removesuffix(".md")
+    for pattern in ("*.md", "docs/*.md", "p*/*.md")
+    for name in glob.glob(pattern, root_dir=ROOT)
+    if ".pt-BR" not in name
+)
+LARGE = [page for page in PAGES if page.startswith(("paxos/", "parte5-chat/"))]
+LESSON = ["README", "docs/lesson", "docs/lab"]  # these pages share some commands
+
+# The beginnings of commands that this file does not type.
+ELSEWHERE = re.compile(
+    "|".join(
+        (
+            # They run until the user stops them, or they would run this test again.
+            r"make (test|demo|sim)|build/lab (broker|play|live(?! --(play|check)))",
+            # docker_*.py
+            r"make \w+ && docker |docker ",
+            # test_install.py
+            r"sudo |cp /usr/|lab ",
+            # Members that listen: test_paxos_readme.py, test_parte5_servers.py, test_machines.py
+            r"NODE_ID=|AMQP_URL=|LOG_LEVEL=|export |jq |curl ",
+            r"build/parte\d (client|sequencer)|build/paxos (client|members)|build/parte5 ",
+            # test_rule_programs.py, test_lab_compare.py, test_grade.py, test_handout.py
+            r"javac |build/lab (try|run) parte3 --program |build/lab (compare --lines|grade|handout)",
+            # test_tutorial.py
+            r"build/lab try mutual-exclusion mutex.py",
+        )
+    )
+)
+
+# Commands of the experiments, and what the page says that they print.
+EXPERIMENT = re.compile(r"```sh\n(build/lab run [^\n]*)\n```\n\n```\n(.*?)```", re.S)
+
+# Commands for which the text promises exit status 0 or 1. For the others, the status depends on a race or on
+# whether a read is stale.
+HOLDS = re.compile(r"parte1 --writers 1|--wait")
+VIOLATED = re.compile(r"parte[12] .*--delay|parte2 .*--reorder|lab compare")
+
+
+# The output that docs/lesson.md promises for each command.
+LESSON_OUTPUT = {
+    "build/lab run parte1 --delay 0-30ms --ops 60": ["✓ delivery", "✓ no duplicates", "✗ convergence"],
+    "build/lab run parte2 --delay 0-30ms --ops 60": ["✓ delivery", "✓ FIFO per sender", "✗ total order"],
+    "make lessons PART=parte3": ["+ } else if (hold_back_put("],
+    "build/lab run parte2 --reorder 0.1 --ops 60": [
+        "✗ FIFO per sender",
+        "only after its sender's next command",
+    ],
+    "build/lab run parte3 --reorder 0.1 --ops 60": ["✓ FIFO per sender", "✓ total order", "✓ convergence"],
+    "build/lab run parte3 --kill node2@1s --restart-after 1s --rate 50": [
+        "kill node2",
+        "✓ delivery",
+        "✓ convergence",
+    ],
+    "build/lab run parte4 --kill leader@1s --restart-after 1s --rate 50": [
+        "the longest time without an answer",
+        "✓ convergence",
+    ],
+    "build/lab run paxos --kill leader@1s --restart-after 1s --rate 50": [
+        "the longest time without an answer",
+        "✓ linearizable reads",
+    ],
+    "HEARTBEAT_TIMEOUT_MS=500 REPLICATION_TIMEOUT_MS=200 "
+    "build/lab run parte5 --kill primary@500ms --restart-after 1500ms --ops 150": [
+        "the longest time without an answer",
+        "✓ nothing acknowledged lost",
+    ],
+}
+
+
+def read(page, language=""):
+    with open(os.path.join(ROOT, page + language + ".md"), encoding="utf-8") as file:
+        return file.read()
+
+
+def blocks(text, kind):
+    """The fenced blocks of one kind: the first fence opens, the next one closes."""
+    found = re.findall(r"^```(\w*)\n(.*?)^```$", text, re.S | re.M)
+    return [block.strip() for name, block in found if name == kind]
+
+
+def in_portuguese(block):
+    """Translates the lines of a block that are verdicts, as the lab does."""
+    catalogue = gettext.translation("ordem", os.path.join(BUILD, "locale"), ["pt_BR"])
+    return re.sub(r"([✓✗] )(.*)", lambda verdict: verdict[1] + catalogue.gettext(verdict[2]), block)
+
+
+def test_both_languages_hold_the_same_commands_and_outputs():
+    for page in PAGES:
+        english, portuguese = read(page), read(page, ".pt-BR")
+        for kind in ("sh", "json", ""):
+            assert list(map(in_portuguese, blocks(english, kind))) == blocks(portuguese, kind), (page, kind)
+        assert len(re.findall(r"^#+ ", english, re.M)) == len(re.findall(r"^#+ ", portuguese, re.M)), page
+
+
+def test_troubleshooting_quotes_the_messages_that_programs_print_in_portuguese():
+    with open(os.path.join(BUILD, "locale/pt_BR/LC_MESSAGES/ordem.mo"), "rb") as file:
+        catalogue = file.read().decode(errors="replace")
+    cells = re.findall(r"^\| (`\w[^|]*)\| `[^|]*\|[^|]*\|$", read("docs/troubleshooting", ".pt-BR"), re.M)
+    messages = re.findall(r"`(.*?)`", "".join(cells))
+    assert len(messages) > 10 and [message for message in messages if message not in catalogue] == []
+
+
+def test_the_readme_links_every_page_of_docs():
+    for language in ("", ".pt-BR"):
+        readme = read("README", language)
+        pages = [page for page in PAGES if page.startswith("docs/")]
+        assert [page for page in pages if f"({page}{language}.md" not in readme] == []
+
+
+def anchors(path):
+    with open(path, encoding="utf-8") as file:
+        return [
+            re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-")
+            for title in re.findall(r"^#+ (.*)", file.read(), re.M)
+        ]
+
+
+def test_every_link_has_a_target():
+    broken = []
+    for page in PAGES:
+        for language in ("", ".pt-BR"):
+            own = os.path.join(ROOT, page + language + ".md")
+            for target, anchor in re.findall(r"\]\((?!http)([^)#]*)#?([^)]*)\)", read(page, language)):
+                path = os.path.join(os.path.dirname(own), target) if target else own
+                has_anchor = anchor and path.endswith(".md")
+                if not os.path.exists(path) or (has_anchor and anchor not in anchors(path)):
+                    broken.append((page + language, target, anchor))
+    assert broken == [], broken
+
+
+@functools.cache
+def house():
+    """One copy for each process, so that no two runs take the same folder."""
+    stack = contextlib.ExitStack()
+    atexit.register(stack.close)
+    return stack.enter_context(copied_house())
+
+
+@functools.cache
+def run(line):
+    """Runs a line once for all pages that have it, checks its exit status, and returns its output."""
+    broker = {"AMQP_URL": shared_broker().url} if re.search(r"lab run parte[234] (?!.*broker)", line) else {}
+    status, printed = type_in(
+        house(), line, TRY_RUNS="200", **broker
+    )  # test_try_parts.py checks the findings
+    if VIOLATED.search(line):
+        expected = [1]
+    elif HOLDS.search(line) or "lab run" not in line:
+        expected = [0]
+    else:
+        expected = [0, 1]
+    assert status in expected, (line, status, printed)
+    return printed
+
+
+def type_commands(pages):
+    """Checks that every command works exactly as the pages write it."""
+    experiments = {line for part in PARTS for line, _ in EXPERIMENT.findall(read(part + "/README"))}
+    lines = [line for page in pages for block in blocks(read(page), "sh") for line in block.splitlines()]
+    lines = [line for line in lines if not ELSEWHERE.match(line) and line not in experiments]
+    assert len(lines) >= 5, "few commands are left to type"
+
+    for line in lines:
+        printed = run(line)
+        for words in LESSON_OUTPUT.get(line, []):
+            assert words in " ".join(printed.split()), (line, words, printed)
+
+
+def test_the_commands_of_the_lesson_work():
+    type_commands(LESSON)
+    commands = "\n".join(blocks(read("docs/lesson"), "sh")).splitlines()
+    assert set(LESSON_OUTPUT) <= set(commands), "the lesson has other commands now"
+
+
+def test_the_commands_of_paxos_and_the_chat_work():
+    type_commands(LARGE)
+
+
+def test_the_commands_of_all_other_pages_work():
+    type_commands([page for page in PAGES if page not in LESSON + LARGE + ["docs/tutorial"]])
+
+
+def test_the_experiments_print_what_the_pages_say():
+    ran = 0
+    for part in PARTS:
+        for line, expected in EXPERIMENT.findall(read(part + "/README")):
+            printed = run(line)
+            for words in expected.strip().splitlines():
+                assert words.strip() in printed, (line, words, printed)
+            ran += 1
+    assert ran >= 10
+
+
+def test_the_idea_of_parte3_fits_a_projector():
+    """24 lines of 80 columns, one of which is the command and one the next prompt."""
+    lines = run("make lessons PART=parte3").splitlines()
+    assert sum(1 + max(0, len(line) - 1) // 80 for line in lines) <= 22, lines
+
+
+def test_a_node_accepts_the_wire_example():
+    example = blocks(read("parte1-multicast/README"), "json")[0]
+    with Group() as group:
+        node = group.start("node2")
+        group.send(example.encode())
+        node.wait_for("deliver")
+        assert node.delivered() == [("SET", "x", "1")]
+
+
+# No sanitizer: other tests reach the same code in C.
+if __name__ == "__main__":
+    main(sys.modules[__name__], shares=4)

@@ -1,0 +1,422 @@
+#!/usr/bin/python3
+"""Released versions keep working.
+
+The data of each release opens, and gives the answers in its archive's README. In the long tests, members of
+the oldest release and of this one replace each other one by one, while clients keep writing. These tests
+build the old programs from the Git history, below build/released/, unless ORDEM_RELEASED names their folder.
+"""
+
+import contextlib
+import csv
+import functools
+import io
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+from pathlib import Path
+
+import store
+from chat_prompt import run_client
+from chat_steps import posts_in, texts
+from chat_volume import SharedChat
+from clone import lab_of_clone
+from parte1_group import Group
+from rabbitmq import shared_broker
+from released import ARCHIVES, unpack
+from tap import main
+
+import ordem
+from chat import Chat
+from ordem import BUILD, LIMIT, ROOT, Skip, environment_without, program, scratch_folder, wait_until
+from paxos import Cluster
+
+COMMIT = "c1e9455"
+
+
+def for_each_archive(test):
+    @functools.wraps(test)
+    def run():
+        for commit in ARCHIVES:
+            print(f"# the data of {commit}")
+            test(commit)
+
+    return run
+
+
+# ---- data ----
+
+
+@for_each_archive
+def test_a_leader_opens_its_old_log(commit):
+    with store.Store("parte4", shared_broker()) as group:
+        unpack("parte4", f"{group.folder}/data-leader", commit)
+        leader = group.start("leader", "leader")
+        follower = group.start("follower1", "follower")
+        assert leader.store() == {"x": "2", "nome": "São Paulo"}
+        assert leader.set("y", 1)["seq"] == 4
+        assert group.wait_until_equal([leader, follower]) == {"x": "2", "nome": "São Paulo", "y": 1}
+
+
+@for_each_archive
+def test_three_chat_servers_open_their_old_data(commit):
+    with Chat() as chat, chat.client() as client:
+        for number, server in chat.servers.items():
+            server.stop()
+            shutil.rmtree(f"{chat.folder}/data-server{number}")
+            unpack(f"chat/server{number}", f"{chat.folder}/data-server{number}", commit)
+
+        chat.reference.stop()
+        shutil.rmtree(f"{chat.folder}/data-reference")
+        unpack("chat/reference", f"{chat.folder}/data-reference", commit)
+        chat.reference = chat.start("reference").ready()
+        for number in chat.servers:
+            chat.start_server(number)
+        assert client.ask("publish", user="ana", channel="sala", message="agora")["status"] == "OK"
+        assert client.ask("users")["users"] == ["ana", "beto"]
+
+        history = [
+            (item["user"], item["message"]) for item in client.ask("history", channel="sala")["messages"]
+        ]
+        assert history == [("ana", "bom dia, São Paulo"), ("beto", "olá"), ("ana", "agora")], history
+
+        note = "nota para mim" if commit == "c1e9455" else "nota para ana"
+        assert texts(client.ask("history", user="ana")) == [note]
+
+
+def check_the_volume(commit, **settings):
+    with SharedChat(servers=2, start=0, ACCOUNTS="passwords", **settings) as chat, chat.client() as client:
+        unpack("chat-ha/shared", chat.volume, commit)
+        chat.start_server(1)
+        token = client.ask("login", user="ana", password="uma boa senha")["token"]
+        history = [
+            (item["user"], item["message"])
+            for item in client.ask("history", channel="sala", token=token)["messages"]
+        ]
+        assert history == [("ana", "bom dia")], history
+
+
+@for_each_archive
+def test_the_chat_opens_an_old_volume(commit):
+    check_the_volume(commit)
+
+
+def test_the_chat_opens_an_old_volume_with_its_id():
+    check_the_volume("ec6f835", VOLUME_ID="12d93703-d1a9-4b29-be8c-0141ba75c67b")
+
+
+@for_each_archive
+def test_paxos_opens_its_old_data(commit):
+    with Cluster(proposers=1, acceptors=3, learners=1, stores=1, USE_CLUSTER_STORE="true") as cluster:
+        unpack("paxos", cluster.folder, commit)
+        cluster.start()
+        assert cluster.read("x")["value"] == "2"
+        assert cluster.propose({"operation": "PRINT"})[1]["snapshot"] == {"nome": "São Paulo", "x": "2"}
+        identities = [member.status()["identity"] for member in cluster.acceptors]
+        assert cluster.acceptors[2].status()["members"] == identities
+        wait_until(lambda: cluster.stores[0].status()["backup"] > 0, "the old store makes a backup")
+
+        cluster.learners[0].kill()
+        shutil.rmtree(cluster.learners[0].folder)
+        assert cluster.start().read("nome")["value"] == "São Paulo"
+
+
+def test_the_backup_of_a_store_replaces_a_lost_learner():
+    with Cluster(proposers=1, acceptors=3, learners=1, stores=1, USE_CLUSTER_STORE="true") as cluster:
+        unpack("paxos", cluster.folder, "ec6f835")
+        shutil.rmtree(cluster.learners[0].folder)
+        cluster.start()
+        assert cluster.read("x")["value"] == "2"
+        assert cluster.propose({"operation": "PRINT"})[1]["snapshot"] == {"nome": "São Paulo", "x": "2"}
+
+
+# ---- files of the lab ----
+
+
+@contextlib.contextmanager
+def saved(part):
+    """A folder with these files of the release ec6f835."""
+    with scratch_folder() as folder:
+        unpack(part, folder, "ec6f835")
+        yield folder
+
+
+def lab_in(folder, *arguments, path=program("lab"), **environment):
+    return subprocess.run(
+        [path, *arguments],
+        cwd=folder,
+        capture_output=True,
+        text=True,
+        timeout=5 * LIMIT,
+        env=os.environ | environment,
+    )
+
+
+def violated(done):
+    verdicts = json.loads(done.stdout)["verdicts"]
+    return {name for name, verdict in verdicts.items() if verdict["outcome"] == "violated"}
+
+
+def test_a_saved_run_of_parte1_is_judged_and_repeated():
+    with saved("runs") as folder:
+        done = lab_in(folder, "compare", "parte1", "--json")
+        assert done.returncode == 1, done
+        assert violated(done) >= {"fifo", "causal_order", "total_order", "convergence"}, done
+        done = lab_in(folder, "run", "--again", "parte1", "--out", "again")
+        assert done.returncode in (0, 1), done  # real processes need not race in the same way
+        old, new = (json.loads(Path(folder, name, "run.json").read_text()) for name in ("parte1", "again"))
+        assert old.items() <= new.items(), (old, new)
+
+
+def test_a_saved_run_of_paxos_is_judged_and_repeated():
+    with saved("runs") as folder:
+        done = lab_in(folder, "compare", "paxos")
+        assert done.returncode == 0 and "75 deliveries" in done.stdout, done
+        done = lab_in(folder, "run", "--again", "paxos", "--out", "again")
+        assert done.returncode == 0, done
+
+
+def test_a_saved_scene_still_plays():
+    with saved("scenes") as folder:
+        done = lab_in(folder, "live", "--play", "1-two-writers.scene", "--out", "run")
+        assert done.returncode == 0, done
+
+
+def skip_under_a_sanitizer():
+    if "sanitize" in BUILD:
+        raise Skip("rules are linked with the libraries of the plain build")
+
+
+def test_grading_continues_in_an_old_folder_of_grades():
+    skip_under_a_sanitizer()
+    with saved("grading") as folder:
+        done = lab_in(folder, "grade", "parte3", "submissions/carla", TZ="UTC", TRY_MAKE="true")
+        assert done.returncode == 0, done
+        with open(f"{folder}/grades/grades.csv", encoding="utf-8-sig", newline="") as file:
+            columns = ("name", "points", "most", "state", "late")
+            rows = [tuple(row[column] for column in columns) for row in csv.DictReader(file)]
+        assert rows == [
+            ("ana", "8", "8", "tried", "no"),
+            ("bruno", "1", "8", "tried", "yes"),
+            ("carla", "0", "8", "no_program", "no"),
+            ("davi", "0", "8", "missing", "no"),
+        ], rows
+
+
+def test_a_run_that_lab_try_saved_is_repeated():
+    skip_under_a_sanitizer()
+    with saved("try") as folder:
+        scene = "try-parte3-own.found/total_order/run.scene"
+        assert lab_in(folder, "live", "--play", scene, "--out", "run").returncode == 0
+        assert "total_order" in violated(lab_in(folder, "compare", "run", "--json"))
+
+        own_lab = lab_of_clone(folder)
+        shutil.move(f"{folder}/try-parte3-own.found", Path(own_lab).parent)
+        again = ("try", "parte3", "--again", "total_order", "--rule", "order.c")
+        done = lab_in(folder, *again, path=own_lab, TRY_MAKE="true")
+        assert done.returncode == 1 and re.search(r'node2 +receives SET x="b"', done.stderr), done
+
+
+# ---- groups of old and new programs ----
+
+
+@functools.cache
+def old_build():
+    folder = os.environ.get("ORDEM_RELEASED") or f"{BUILD}/released/build"
+    if not os.path.exists(f"{folder}/lab"):
+        source = os.path.dirname(folder)
+        tree = subprocess.run(["git", "archive", COMMIT], cwd=ROOT, capture_output=True)
+        if tree.returncode != 0:
+            raise Skip(f"the history does not have {COMMIT}")
+        with tarfile.open(fileobj=io.BytesIO(tree.stdout)) as archive:
+            archive.extractall(source)
+        clean = environment_without("BUILD", "SANITIZE", "MAKEFLAGS")
+        done = subprocess.run(
+            ["make", "-C", source, f"-j{os.cpu_count()}", "all"], capture_output=True, text=True, env=clean
+        )
+        assert done.returncode == 0, done.stdout[-2000:] + done.stderr[-2000:]
+    return folder
+
+
+@contextlib.contextmanager
+def version(old):
+    """Inside this context, tests start the old programs if `old` is true, and otherwise the current ones."""
+    before = ordem.BUILD
+    ordem.BUILD = old_build() if old else BUILD
+    try:
+        yield
+    finally:
+        ordem.BUILD = before
+
+
+def replace_all(members, replace, check):
+    """Replaces the members one by one with the new version, then in the same order with the old one."""
+    for old in (False, True):
+        for member in members:
+            with version(old):
+                replace(member)
+            check(f"{member} is {'old' if old else 'new'}")
+
+
+def long_old_and_new_nodes_multicast():
+    with Group() as group:
+        nodes, sent = {}, []
+
+        def replace(name):
+            if name in nodes:
+                nodes[name].kill()
+            nodes[name] = group.start(name)
+
+        def check(what):
+            for name, node in nodes.items():
+                sent.append(("SET", "x", f"{what}, says {name}"))
+                node.type(f"SET x {sent[-1][2]}")
+                wait_until(lambda: all(sent[-1] in node.delivered() for node in nodes.values()), sent[-1])
+
+        with version(True):
+            for name in ("node1", "node2", "node3"):
+                replace(name)
+        replace_all(list(nodes), replace, check)
+
+
+def replicas_together(part, roles):
+    """Mixes old and new members of part 2, 3 or 4. `roles` maps each member's name to its role.
+
+    In Parte 4 the first member accepts writes. In the other parts, all do except the sequencer."""
+    with store.Store(part, shared_broker()) as group:
+        with version(True):
+            members = {name: group.start(name, role) for name, role in roles.items()}
+        replicas = [member for member in members.values() if member.role != "sequencer"]
+        writers = replicas[:1] if part == "parte4" else replicas
+        expected = {}
+
+        def check(what):
+            for writer in writers:
+                reply = writer.set(f"by {writer.name}", what)
+                assert reply["status"] == "ok", (what, reply)
+                expected[f"by {writer.name}"] = what
+
+            if part != "parte2":  # in parte2, a restarted node loses its data
+                wait_until(
+                    lambda: all(replica.store() == expected for replica in replicas),
+                    lambda: (what, [replica.store() for replica in replicas]),
+                )
+            else:
+                wait_until(
+                    lambda: all(replica.get(key) == what for replica in replicas for key in expected), what
+                )
+
+        check("all are old")
+        replace_all(list(members), lambda name: members[name].restart(), check)
+
+
+def long_old_and_new_nodes_of_parte2_work_together():
+    replicas_together("parte2", {"node1": "node", "node2": "node", "node3": "node"})
+
+
+def long_old_and_new_members_of_parte3_work_together():
+    replicas_together("parte3", {"sequencer": "sequencer", "node1": "node", "node2": "node", "node3": "node"})
+
+
+def long_old_and_new_members_of_parte4_work_together():
+    replicas_together("parte4", {"leader": "leader", "follower1": "follower", "follower2": "follower"})
+
+
+def long_old_and_new_members_of_paxos_work_together():
+    with Cluster(proposers=2, acceptors=3, learners=2, stores=2, USE_CLUSTER_STORE="true") as cluster:
+        written = {}
+
+        def check(what):
+            written[f"key {len(written)}"] = what
+            cluster.write(list(written)[-1], what)
+            assert cluster.propose({"operation": "PRINT"})[1]["snapshot"] == written, what
+
+            for old in (True, False):
+                with version(old):
+                    done = subprocess.run(
+                        [program("paxos"), "client", "--target", cluster.environment()["PROPOSERS"]],
+                        input=f"SET by-client {what}\nGET by-client\n",
+                        capture_output=True,
+                        text=True,
+                        timeout=LIMIT,
+                    )
+                assert done.returncode == 0 and what in done.stdout.splitlines()[-1], (what, done)
+            written["by-client"] = what
+
+        members = {member.name: member for member in cluster.all()}
+
+        def replace(name):
+            members[name].kill()
+            check(f"without {name}")
+            cluster.start(members[name])
+
+        with version(True):
+            cluster.start()
+        check("all are old")
+        replace_all(list(members), replace, check)
+
+
+def output_of(chat, *lines):
+    """Types the lines into the chat's client, and returns its output."""
+    return run_client("\n".join(lines) + "\n", **chat.addresses()).stdout.splitlines()
+
+
+def talk(chat, history, what, login):
+    """An old and a new client each publish a message, and must see all messages in the history."""
+    for old in (True, False):
+        with version(old):
+            text = f"{what}, says {'an old' if old else 'a new'} client"
+            history.append(f"[sala] ana: {text}")
+            shown = output_of(chat, *login, f"pub sala {text}", "history sala")
+        assert shown[-len(history) :] == history, (shown, history)
+
+
+def long_old_and_new_servers_of_the_chat_work_together():
+    with version(True):
+        chat = Chat()
+    with chat:
+        history = []
+
+        def replace(name):
+            if name in ("broker", "proxy", "reference"):
+                chat.restart(name)
+            else:
+                chat.servers[int(name[-1])].kill()
+                talk(chat, history, f"without {name}", ["login ana"])
+                chat.start_server(int(name[-1]))
+
+        def check(what):
+            wait_until(chat.strongest_leads, "the first server leads, and all follow it")
+            chat.same_data()  # a server that was just started is read, too, and may be behind
+            talk(chat, history, what, ["login ana"])
+            assert [f"[sala] ana: {text}" for text in posts_in(chat.same_data())] == history
+
+        output_of(chat, "login ana", "create sala")
+        check("all are old")
+        replace_all(["server1", "server2", "server3", "broker", "proxy", "reference"], replace, check)
+
+
+def long_old_and_new_servers_share_a_volume():
+    with version(True):
+        chat = SharedChat(ACCOUNTS="passwords")
+    with chat:
+        history = []
+
+        def check(what):
+            talk(chat, history, what, ["login ana a good password"])
+
+        def replace(number):
+            chat.kill(number)
+            check(f"without server{number}")
+            chat.start_server(number)
+
+        output_of(chat, "register ana a good password", "login ana a good password", "create sala")
+        replace_all(list(chat.servers), replace, check)
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

@@ -1,0 +1,215 @@
+#!/usr/bin/python3
+"""Tests tests/run itself with small test programs: which tests it selects, and which it tries again."""
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from tap import main
+
+from ordem import BUILD, LIMIT, ROOT, SUPPORT, Skip, alive, wait_until
+
+HEAD = f"""#!{sys.executable}
+import os, signal, socket, subprocess, sys, threading
+sys.path.insert(0, {SUPPORT!r})
+from ordem import TimeOut, early_exit
+from tap import main
+
+def first_time(name):
+    try:
+        os.close(os.open(os.environ["MADE"] + "/once-" + name, os.O_CREAT | os.O_EXCL))
+        return True
+    except FileExistsError:
+        return False
+
+def time_out():
+    raise TimeOut("waited in vain")
+
+def fail():
+    assert False, "an acknowledged write is lost"
+"""
+TAIL = "\nmain(sys.modules[__name__])\n"
+
+
+def start(folder, programs, **settings):
+    """Starts tests/run. `programs` maps file names to the text of test functions, or to a whole script."""
+    paths = []
+    for name, text in programs.items():
+        paths.append(f"{folder}/{name}")
+        with open(paths[-1], "w", encoding="utf-8") as file:
+            file.write(text if text.startswith("#!") else HEAD + text + TAIL)
+        os.chmod(paths[-1], 0o755)
+
+    return subprocess.Popen(
+        [f"{ROOT}/tests/run", *paths],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        env=os.environ | {"BUILD": folder, "MADE": folder, "ORDEM_TESTS": "", "ORDEM_LONG": ""} | settings,
+    )
+
+
+def run(programs, **settings):
+    """Returns the exit status of tests/run, its lines, and the logs that it kept."""
+    with tempfile.TemporaryDirectory(prefix="ordem-run-test-") as folder:
+        process = start(folder, programs, **settings)
+        out, _ = process.communicate(timeout=LIMIT)
+        logs = [Path(ROOT, path) for path in re.findall(r"\(see (.*?)\)", out)]
+        return process.returncode, out.splitlines(), {log.name: log.read_text() for log in logs}
+
+
+def run_once_failing(*statements):
+    """Runs a test that executes these statements at its first try only."""
+    body = "".join(f"        {statement}\n" for statement in statements)
+    return run({"once.py": f"def test_once():\n    if first_time('once'):\n{body}"})
+
+
+def test_a_time_out_is_tried_again_alone():
+    unlucky = """
+def test_good(): assert first_time("good"), "a test that passed ran again"
+def test_unlucky(): first_time("unlucky") and time_out()
+"""
+    status, lines, first_logs = run({"unlucky.py": unlucky, "good.py": "def test_it(): pass"})
+    assert status == 0 and lines[-1] == "3 passed, 0 failed", lines
+    assert re.match(r"1 passed at the second try: unlucky.py: unlucky \(see .*\.log\)$", lines[-2]), lines
+    assert "waited in vain" in first_logs["unlucky.py.log"]
+
+
+def test_other_time_outs_and_busy_ports_are_tried_again():
+    for statement in (
+        "subprocess.run(['sleep', '1000'], timeout=0.01)",
+        "held = socket.create_server(('127.0.0.1', 0)); socket.socket().bind(held.getsockname())",
+        "raise early_exit('node1', subprocess.run(['false']), 'port 5: Address already in use')",
+    ):
+        status, lines, _ = run_once_failing(statement)
+        assert status == 0 and "second try" in lines[-2], (statement, lines)
+
+
+def test_a_fault_that_occurs_once_is_final():
+    report = "open(os.environ['ASAN_OPTIONS'].rpartition('log_path=')[2] + '.1', 'w').write('ERROR: leak')"
+    for statements in (
+        ["fail()"],
+        ["{}['missing']"],
+        ["assert False, 'waited in vain: time-out, address already in use'"],
+        ["try: fail()", "finally: time_out()"],
+        ["thread = threading.Thread(target=fail)", "thread.start()", "thread.join()"],
+        ["raise early_exit('node1', subprocess.run(['false']), 'the disk is full')"],
+        ["subprocess.run(['sh', '-c', 'kill -SEGV $$'])"],
+        ["subprocess.run(['sh', '-c', 'kill -SEGV $$'])", "time_out()"],
+        [report, "time_out()"],
+    ):
+        status, lines, _ = run_once_failing(*statements)
+        assert status == 1 and not any("second try" in line for line in lines), (statements, lines)
+        assert "failed: once.py: once" in lines, lines
+
+
+def test_a_second_time_out_is_final():
+    status, lines, _ = run({"bad.py": "def test_bad(): time_out()\ndef test_good(): pass"})
+    assert status == 1 and lines[-1] == "1 passed, 1 failed", lines
+    assert sum(line.startswith("not ok") for line in lines) == 2, lines
+
+
+def test_more_than_two_time_outs_are_final():
+    tests = [f"def test_{name}(): first_time('{name}') and time_out()\n" for name in "abc"]
+    status, lines, _ = run({"three.py": "".join(tests)})
+    assert status == 1 and lines[-1] == "0 passed, 3 failed", lines
+    status, lines, _ = run({"two.py": "".join(tests[:2])})
+    assert status == 0 and lines[-1] == "2 passed, 0 failed", lines
+
+
+def test_a_finding_of_a_sanitizer_fails_and_a_remark_does_not():
+    writes = "def test_it(): open(os.environ['LSAN_OPTIONS'].rpartition('=')[2], 'w').write({!r})"
+    status, lines, _ = run({"quiet.py": writes.format("runtime error: overflow")})
+    assert status == 1 and lines[-1] == "1 passed, 1 failed" and "overflow" in "\n".join(lines), lines
+    assert run({"quiet.py": writes.format("Unable to get registers")})[0] == 0
+
+
+def test_a_selection_matches_files_and_names():
+    programs = {
+        "apples.py": "def test_red(): pass\ndef test_green(): pass",
+        "pears.py": "def test_green(): pass\ndef test_greenish(): pass\ndef test_brown(): fail()",
+    }
+    for settings, passed in (
+        ({"ONLY": "apples"}, 2),
+        ({"ONLY": "green"}, 3),
+        ({"ONLY": "test_red"}, 1),
+        ({"ORDEM_TESTS": "test_green"}, 2),
+        ({"ORDEM_TESTS": "red greenish"}, 2),
+    ):
+        status, lines, _ = run(programs, **settings)
+        assert (status, lines[-1]) == (0, f"{passed} passed, 0 failed"), (settings, lines)
+    for variable in ("ONLY", "ORDEM_TESTS"):
+        assert run(programs, **{variable: "no such test"})[:2] == (1, ['no test matches "no such test"'])
+
+
+def test_make_runs_one_test_in_c():
+    if "sanitize" in BUILD:
+        raise Skip("this would build the programs once more, without a sanitizer")
+
+    def make(text):
+        command = ["make", "--silent", "test", f"ONLY={text}"]
+        environment = os.environ | {"ORDEM_TESTS": ""}  # a second try of this test sets it
+        return subprocess.run(
+            command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=5 * LIMIT
+        )
+
+    names = re.findall(r"cmocka_unit_test\((\w+)", Path(ROOT, "tests/unit/test_uuid.c").read_text())
+    assert make("test_uuid").stdout.endswith(f"\n{len(names)} passed, 0 failed\n")
+    assert make(names[0]).stdout.endswith("\n1 passed, 0 failed\n")
+    assert make("no such test").returncode != 0
+
+
+def test_help_describes_the_selection():
+    done = subprocess.run([f"{ROOT}/tests/run", "--help"], capture_output=True, text=True, timeout=LIMIT)
+    assert done.returncode == 0 and "ONLY=text" in done.stdout, done
+
+
+def test_long_tests_run_when_they_are_asked_for():
+    both = "def test_short(): pass\ndef long_one(): pass\ndef long_two(): pass"
+    assert run({"both.py": both})[1][-1] == "1 passed, 0 failed"
+    assert run({"both.py": both}, ORDEM_LONG="yes")[1][-1] == "2 passed, 0 failed"
+
+
+def test_a_file_may_be_divided_among_processes():
+    tests = "".join(
+        f"def test_{name}(): assert 'PID' not in os.environ; os.environ['PID'] = '1'\n" for name in "abc"
+    )
+    for shares, passed in ((1, 1), (3, 3)):
+        text = f"{HEAD}{tests}main(sys.modules[__name__], shares={shares})\n"
+        assert run({"divided.py": text})[1][-1] == f"{passed} passed, {3 - passed} failed", shares
+
+
+def test_nothing_outlives_a_run_that_is_ended():
+    """That includes a stopped process and an orphan. The programs that still wait are not started."""
+    started = """
+def test_it():
+    still = subprocess.Popen(["sleep", "1000"])
+    still.send_signal(signal.SIGSTOP)
+    subprocess.run(["sh", "-c", "setsid sleep 1000 & touch $MADE/ready-$$; wait"])
+"""
+
+    with tempfile.TemporaryDirectory(prefix="ordem-run-test-") as folder:
+        process = start(folder, {f"program{i}": started for i in range(20)})
+        wait_until(lambda: any(name.startswith("ready") for name in os.listdir(folder)), "the first program")
+        process.terminate()
+        process.communicate(timeout=LIMIT)  # ends when no process holds its output any more
+        assert process.returncode == 130 and alive(f"MADE={folder}") == []
+
+
+def test_the_results_of_any_program_that_prints_tap_are_counted():
+    """Unit tests and simulations are such programs."""
+    status, lines, _ = run(
+        {"unit": "#!/bin/sh\necho '1..3\nok 1 - a\nnot ok 2 - b\nok 3 - c # SKIP no c'\nexit 1\n"}
+    )
+    assert status == 1 and lines[-1] == "1 passed, 1 failed, 1 skipped", lines
+    status, lines, _ = run({"silent": "#!/bin/sh\nexit 3\n", "good": "#!/bin/sh\necho ok 1 - a\n"})
+    assert status == 1 and lines[-1] == "1 passed, 1 failed", lines
+    assert run({"empty": "#!/bin/sh\n"})[0] == 1
+
+
+# No sanitizer: this file tests no C.
+if __name__ == "__main__":
+    main(sys.modules[__name__])

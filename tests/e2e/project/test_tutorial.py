@@ -1,0 +1,132 @@
+#!/usr/bin/python3
+"""Follows the tutorial and the README's exercise as a student does, and compares the output with the page.
+
+After a change to the lab's output, this command writes the new output into the pages:
+
+    REWRITE=yes make test ONLY=test_tutorial
+
+Then read the text below each block that changed, because it refers to the lines of the output."""
+
+import os
+import re
+import sys
+from pathlib import Path
+
+from house import copied_house, type_in
+from rabbitmq import shared_broker
+from tap import main
+
+from ordem import BUILD, ROOT, Skip, wait_until
+
+# A fenced block, and the output that follows it directly, if there is one.
+STEP = re.compile(
+    r"^```(?P<kind>\w+)\n(?P<body>(?s:.*?))^```\n(\n```text\n(?P<output>(?s:.*?))^```\n)?", re.M
+)
+
+EXCERPT = "…\n"  # an output that begins so shows only the failing run
+LANGUAGES = {"": "C.UTF-8", ".pt-BR": "pt_BR.UTF-8"}
+
+
+def failing_run(output):
+    """The verdict that the lab explains, and the steps of its run."""
+    paragraphs = output.split("\n\n")
+    (steps,) = (i for i, text in enumerate(paragraphs) if re.search(r"^ +(1|→) +node\d", text, re.M))
+    return "\n\n".join(paragraphs[steps - 1 : steps + 1]) + "\n"
+
+
+def as_on_the_page(output, shown):
+    output = re.sub(r" +$", "", output, flags=re.M).strip("\n") + "\n"
+    return EXCERPT + failing_run(output) if shown.startswith(EXCERPT) else output
+
+
+def without_counts(output):
+    """The number of runs that the search makes is no part of the lesson, and moves the line breaks."""
+    return re.sub(r"\d{4,}", "N", output).split()
+
+
+def apply_diff(folder, diff):
+    name, old, new = re.fullmatch(r"--- (.*)\n-(.*)\n\+(.*)\n", diff).groups()
+    text = Path(folder, name).read_text(encoding="utf-8")
+    assert text.count(old) == 1, old
+    Path(folder, name).write_text(text.replace(old, new), encoding="utf-8")
+
+
+def type_step(step, language, folder):
+    """Returns the real output of a step's command, in the form in which the page would show it."""
+    settings = {"LANG": LANGUAGES[language], "LC_ALL": "", "LC_MESSAGES": "", "LANGUAGE": ""}
+    if "lab live" in step["body"]:
+        settings["AMQP_URL"] = shared_broker().url
+    status, output = type_in(folder, step["body"], **settings)
+    assert status in (0, 1), (step["body"], output)
+    return as_on_the_page(output, step["output"])
+
+
+def check_step(step, language, folder):
+    outputs = []
+
+    def is_as_shown():
+        outputs.append(type_step(step, language, folder))
+        return without_counts(outputs[-1]) == without_counts(step["output"])
+
+    def difference():
+        return f"{step['body']}{outputs[-1]}\n{__doc__}"
+
+    if "lab live" in step["body"]:
+        # A scene prints its processes once they are silent. A stalled broker makes that happen too early.
+        wait_until(is_as_shown, difference)
+    else:
+        assert is_as_shown(), difference()
+
+
+def follow(page, folder):
+    """Saves and edits the files as the page says. Yields each step that shows an output."""
+    for step in STEP.finditer(page):
+        if step["kind"] == "python":
+            Path(folder, "mutex.py").write_text(step["body"], encoding="utf-8")
+        elif step["kind"] == "diff":
+            apply_diff(folder, step["body"])
+        elif step["body"].startswith("cp "):
+            assert type_in(folder, step["body"]) == (0, "")
+        elif step["output"] is not None:
+            yield step
+
+
+def check_page(name, language, output_count):
+    if "sanitize" in BUILD:
+        raise Skip("the pages show the ordinary build")
+    path = Path(ROOT, f"{name}{language}.md")
+    page = path.read_text(encoding="utf-8")
+    assert sum(step["output"] is not None for step in STEP.finditer(page)) == output_count
+
+    with copied_house() as folder:
+        if not os.environ.get("REWRITE"):
+            for step in follow(page, folder):
+                check_step(step, language, folder)
+            return
+        outputs = [(step, type_step(step, language, folder)) for step in follow(page, folder)]
+
+    for step, output in reversed(outputs):
+        page = page[: step.start("output")] + output + page[step.end("output") :]
+    path.write_text(page, encoding="utf-8")
+
+
+def test_the_tutorial_shows_the_real_output():
+    for language in LANGUAGES:
+        check_page("docs/tutorial", language, 6)
+
+
+def test_the_readme_shows_the_real_output():
+    for language in LANGUAGES:
+        check_page("README", language, 1)
+
+
+def test_the_tutorial_quotes_the_real_rules():
+    for language in LANGUAGES:
+        page = Path(ROOT, f"docs/tutorial{language}.md").read_text(encoding="utf-8")
+        quotes = [step["body"] for step in STEP.finditer(page) if step["kind"] == "c"]
+        for folder, quote in zip(("parte2-multipub", "parte3-sequencer"), quotes, strict=True):
+            assert quote in Path(ROOT, folder, "order.c").read_text(encoding="utf-8"), folder
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

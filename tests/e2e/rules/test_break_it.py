@@ -1,0 +1,105 @@
+#!/usr/bin/python3
+"""Tests each "To break it" comment at the head of a rule.
+
+A test makes the proposed change in a copy, runs the command that the comment names, and expects a
+violation."""
+
+import contextlib
+import glob
+import json
+import os
+import re
+import sys
+
+from house import copied_house, type_in
+from proposed_bugs import CHAT_RULES, EDITS, PAXOS_RULES, broken_source, source_of
+from rabbitmq import shared_broker
+from tap import main
+
+from ordem import BUILD, ROOT, Skip
+
+# These comments name no command, and no test makes their changes.
+NOT_TRIED = {"parte5-chat/rules/accounts.c", "parte5-chat/rules/reference.c"}
+
+# The rules that `lab run` drives, and the guarantee that each comment says is violated.
+VIOLATED = {
+    "parte1-multicast/order.c": "no_duplicates",
+    "parte2-multipub/order.c": "delivery",
+    "parte3-sequencer/order.c": "total_order",
+    "parte4-leader/order.c": "gap_free_seq",
+}
+
+
+def advice_in(path):
+    """Returns the text after "To break it" in the head comment of a rule, as one line."""
+    head = source_of(path).partition("*/")[0]
+    advice = head.partition("To break it")[2]
+    return re.sub(r"\s+\* ?", " ", advice)
+
+
+@contextlib.contextmanager
+def broken_copy(path):
+    """Yields a copy of the repository as it is built here, with the proposed change in this rule."""
+    if "sanitize" in BUILD:
+        raise Skip("a sanitizer finds nothing in a rule that is wrong on purpose")
+    with copied_house() as folder:
+        # The copy consists of links. A write through one of them would change the original.
+        stem = path.removesuffix(".c")
+        for link in (path, f"build/obj/{stem}.o", f"build/obj/{stem}.d"):
+            os.remove(os.path.join(folder, link))
+
+        with open(os.path.join(folder, path), "w", encoding="utf-8") as source:
+            source.write(broken_source(path))
+        yield folder
+
+
+def test_each_comment_has_a_change_that_fits_its_rule():
+    rules = glob.glob("par*/**/*.c", root_dir=ROOT, recursive=True)
+    rules += glob.glob("paxos/**/*.c", root_dir=ROOT, recursive=True)
+    assert {path for path in rules if advice_in(path)} == set(EDITS) | NOT_TRIED
+    for path in EDITS:
+        assert broken_source(path) != source_of(path), path
+
+
+def test_lab_run_finds_each_proposed_bug():
+    for path, guarantee in VIOLATED.items():
+        (command,) = re.findall(r"`(make [^`]* && build/lab run [^`]*)`", advice_in(path))
+        with broken_copy(path) as folder:
+            broker_url = "" if path.startswith("parte1") else shared_broker().url
+            status, output = type_in(folder, command + " --json", AMQP_URL=broker_url)
+        assert status == 1, (path, command, output[-2000:])
+
+        (answer,) = (line for line in output.splitlines() if line.startswith("{"))
+        verdicts = json.loads(answer)["verdicts"]
+        verdict = verdicts[guarantee]
+        assert verdict["outcome"] == "violated" and verdict["story"], (path, verdict)
+
+        if guarantee == "total_order":  # the edit changes the order, and nothing else
+            assert verdicts["no_duplicates"]["outcome"] == verdicts["delivery"]["outcome"] == "holds"
+
+
+def test_a_sequencer_that_forgets_gives_a_command_two_numbers():
+    path = "parte3-sequencer/sequencer.c"
+    (command,) = re.findall(r"`(build/lab try [^`]*)`", advice_in(path))
+    with broken_copy(path) as folder:
+        status, output = type_in(folder, command + " --json", TRY_RUNS="400")
+    assert status == 1, output[-2000:]
+    assert json.loads(output.splitlines()[-1])["guarantees"]["gap_free_seq"]["outcome"] == "violated", output
+
+
+def long_the_simulation_of_paxos_finds_each_proposed_bug():
+    for path in PAXOS_RULES:
+        with broken_copy(path) as folder:
+            status, output = type_in(folder, "make sim")
+        assert status != 0 and "the shortest schedule found has" in output, (path, output[-2000:])
+
+
+def long_the_simulation_of_the_chat_finds_each_proposed_bug():
+    for path in CHAT_RULES:
+        with broken_copy(path) as folder:
+            status, output = type_in(folder, "make sim PART=parte5")
+        assert status != 0 and "seeds failed; seed" in output, (path, output[-2000:])
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

@@ -1,0 +1,217 @@
+#!/usr/bin/python3
+"""Tests rules in other languages: programs that answer lines of JSON."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from rabbitmq import shared_broker
+from tap import main
+
+from ordem import ROOT, lab
+
+os.environ["TRY_RUNS"] = "200"  # a few schedules are enough for these tests
+
+LANGUAGES = os.path.join(ROOT, "docs/languages")
+
+
+def try_program(part, command):
+    """Returns the exit status and the guarantees, or the whole output if it is not JSON."""
+    status, out, err = lab("try", part, "--program", command, "--json")
+    return status, json.loads(out)["guarantees"] if out.startswith("{") else out + err
+
+
+# The rule of Parte 2, with a place for the body of `receive`.
+MULTIPUB = """
+class Rule(ordem.Rule):
+    def submit(self, command):
+        return [ordem.send(command)]
+
+    def receive(self, message):
+        {}
+"""
+
+
+def write_program(folder, rule):
+    """Writes a program that runs the class Rule in `rule`, and returns the command that starts it."""
+    path = Path(folder, "rule.py")
+    path.write_text(f"import sys\nsys.path.insert(0, {LANGUAGES!r})\nimport ordem\n{rule}\nordem.run(Rule)\n")
+    return f"/usr/bin/python3 {path}"
+
+
+def write_rule(folder, receive):
+    return write_program(folder, MULTIPUB.format(receive))
+
+
+def test_the_sequencers_rule_in_python_keeps_the_promises_of_parte3():
+    status, guarantees = try_program("parte3", f"/usr/bin/python3 {LANGUAGES}/sequencer.py")
+    assert status == 0, guarantees
+    assert guarantees["total_order"]["outcome"] == "holds", guarantees
+    assert guarantees["delivery"]["held"] > 200, guarantees
+
+
+def test_a_wrong_rule_in_python_is_found():
+    with tempfile.TemporaryDirectory() as folder:
+        status, guarantees = try_program("parte2", write_rule(folder, "return [ordem.deliver(message)] * 2"))
+        assert status == 1 and guarantees["no_duplicates"]["outcome"] == "violated", guarantees
+
+
+def test_an_altered_command_breaks_no_creation():
+    with tempfile.TemporaryDirectory() as folder:
+        status, guarantees = try_program(
+            "parte2", write_rule(folder, "message['value'] = 'other'; return [ordem.deliver(message)]")
+        )
+        assert status == 1 and guarantees["no_creation"]["outcome"] == "violated", guarantees
+
+
+def test_a_silent_program_is_waited_for_only_once():
+    with tempfile.TemporaryDirectory() as folder:
+        program = f"echo >>{folder}/starts; exec sleep 60"
+        status, out, _ = lab("try", "parte2", "--program", program, RULE_PATIENCE_MS="3000")
+        assert status == 2 and "no answer in time" in out and os.path.getsize(f"{folder}/starts") == 1, out
+
+
+def test_an_invalid_answer_is_quoted_with_a_valid_one():
+    with tempfile.TemporaryDirectory() as folder:
+        for body, words in (
+            ("return [{'action': 'eat'}]", '"eat" is not an action: use send, deliver'),
+            ("return [ordem.deliver(None)]", "deliver without a message"),
+            ("return 1 // 0", "ZeroDivisionError"),
+        ):
+            status, out = try_program("parte2", write_rule(folder, body))
+            assert status == 2 and words in out, out
+
+    status, out = try_program("parte2", "cat")
+    assert status == 2 and "Expected: one line" in out, out
+    assert '{"event":"init","node_id":"node1","members":["node1","node2","node3"]}' in out, out
+
+
+def test_real_nodes_take_rules_in_python_and_java():
+    python = f"/usr/bin/python3 {LANGUAGES}/sequencer.py"
+    with tempfile.TemporaryDirectory() as folder:
+        programs = ["--program", python]
+        if shutil.which("javac"):
+            subprocess.run(
+                ["javac", "-d", folder, f"{LANGUAGES}/Ordem.java", f"{LANGUAGES}/Sequencer.java"], check=True
+            )
+            programs += ["--program", f"node3=java -cp {folder} Sequencer"]
+
+        out = os.path.join(folder, "run")
+        status, text, err = lab(
+            "run",
+            "parte3",
+            *programs,
+            *"--delay 0-20ms --reorder 0.1 --kill node2@300ms --restart-after 300ms --ops 120".split(),
+            *("--expect", "delivery,total,convergence"),
+            *("--out", out),
+            "--json",
+            AMQP_URL=shared_broker().url,
+        )
+        assert status == 0, text + err
+        assert json.loads(text)["verdicts"]["total_order"]["outcome"] == "holds", text
+
+        status, text, err = lab("run", "--again", out)
+        assert status == 2, "the lab must not run a command from run.json"
+        assert "--program, which must be given again" in err, "the lab must not run a command from run.json"
+
+
+VECTOR_CLOCKS = """
+import java.util.*;
+
+public class Clocks extends Ordem.Rule {
+    List<Object> members;
+    int self, sent;
+    int[] delivered;
+    List<Map<String, Object>> held = new ArrayList<>();
+
+    public void init(String nodeId, List<Object> members) {
+        this.members = members;
+        self = members.indexOf(nodeId);
+        delivered = new int[members.size()];
+    }
+
+    public void submit(Map<String, Object> command) {
+        int[] stamp = delivered.clone();
+        stamp[self] = ++sent;
+        command.put("stamp", stamp);
+        send(command);
+    }
+
+    public void receive(Map<String, Object> message) {
+        held.add(message);
+        for (int i = 0; i < held.size(); i++) {
+            int sender = members.indexOf(held.get(i).get("sender_id"));
+            int[] stamp = (int[]) held.get(i).get("stamp");
+            boolean isNext = true;
+            for (int k = 0; k < stamp.length; k++) {
+                isNext &= k == sender ? stamp[k] == delivered[k] + 1 : stamp[k] <= delivered[k];
+            }
+            if (isNext) {
+                delivered[sender]++;
+                deliver(held.remove(i));
+                i = -1; // an earlier message may be next now
+            }
+        }
+    }
+
+    public static void main(String[] arguments) throws Exception {
+        Ordem.run(Clocks::new);
+    }
+}
+"""
+
+
+def test_a_rule_in_java_may_stamp_with_an_array():
+    with tempfile.TemporaryDirectory() as folder:
+        rule = os.path.join(folder, "Clocks.java")
+        with open(rule, "w", encoding="utf-8") as file:
+            file.write(VECTOR_CLOCKS)
+        subprocess.run(["javac", "-d", folder, f"{LANGUAGES}/Ordem.java", rule], check=True)
+        status, guarantees = try_program("causal-order", f"java -cp {folder} Clocks")
+        assert status == 0 and guarantees["causal_order"]["outcome"] == "holds", guarantees
+
+
+SENDS_ITS_OWN_MESSAGES = """
+class Rule(ordem.Rule):
+    def init(self, node_id, members):
+        self.me = node_id
+        assert members == ["node1", "node2", "node3"], members
+
+    def submit(self, command):
+        command["stamp"] = [1, 2]
+        own_message = {"command_type": "RULE", "sender_id": self.me, "stamp": {"a": 1}}
+        return [ordem.send(command), ordem.send(own_message)]
+
+    def receive(self, message):
+        if message["command_type"] != "RULE":
+            assert message["stamp"] == [1, 2]
+            return [ordem.deliver(message)]
+        assert message["stamp"] == {"a": 1}
+"""
+
+
+def test_rules_may_talk_to_each_other():
+    """Stamps and a rule's own messages reach the other rules, but never a store."""
+    with tempfile.TemporaryDirectory() as folder:
+        program = write_program(folder, SENDS_ITS_OWN_MESSAGES)
+        status, guarantees = try_program("parte2", program)
+        assert status == 0 and guarantees["delivery"]["outcome"] == "holds", guarantees
+
+        status, text, err = lab(
+            "run",
+            "parte2",
+            *("--program", program),
+            *"--ops 60 --expect delivery,fifo".split(),
+            *("--out", os.path.join(folder, "run")),
+            AMQP_URL=shared_broker().url,
+        )
+        assert status == 0, text + err
+
+
+# No sanitizer: most of the time goes into students' programs and simulations, which are built without one.
+if __name__ == "__main__":
+    main(sys.modules[__name__])

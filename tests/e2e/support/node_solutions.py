@@ -1,0 +1,66 @@
+"""The known solutions of the exercises, each in its folder of tests/exercises.
+
+solutions.txt lists whole files, in the format of `lab try --solutions`. mistakes.txt has small changes of
+them, in the format of edits.py, each under a head line such as this:
+
+    no-tie-break: ricart_agrawala.py at fifo breaks exclusion
+
+`at` names the first level that fails, and `breaks` a guarantee; both are optional.
+"""
+
+import dataclasses
+import os
+import re
+
+from edits import apply_edits, read_edits
+
+from ordem import ROOT, lab
+
+EXERCISES = sorted(
+    name
+    for name in os.listdir(os.path.join(ROOT, "exercises"))
+    if os.path.exists(os.path.join(ROOT, "exercises", name, "exercise.txt"))
+)
+
+
+def read(*path):
+    with open(os.path.join(ROOT, *path), encoding="utf-8") as file:
+        return file.read()
+
+
+def lab_in(folder, *arguments):
+    """The lab writes its diagram below the working directory."""
+    os.chdir(folder)
+    try:
+        return lab(*arguments)
+    finally:
+        os.chdir(ROOT)
+
+
+def folder_of(exercise):
+    return os.path.join(ROOT, "tests/exercises", exercise)
+
+
+@dataclasses.dataclass
+class Mistake:
+    name: str
+    file: str  # the name of the solution's file, without its folder
+    claim: str  # such as "wrong at fifo breaks exclusion"
+    source: str
+
+    def write(self, folder):
+        """Writes the mistake into a folder of its own below `folder`, and returns its path."""
+        os.makedirs(os.path.join(folder, self.name))
+        path = os.path.join(folder, self.name, self.file)
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(self.source)
+        return path
+
+
+def mistakes(exercise):
+    found = []
+    for head, edits in read_edits(os.path.join(folder_of(exercise), "mistakes.txt")).items():
+        name, solution, claim = re.fullmatch(r"([\w-]+): (\S+)(.*)", head).groups()
+        source = apply_edits(read(folder_of(exercise), solution), edits)
+        found.append(Mistake(name, os.path.basename(solution), "wrong" + claim, source))
+    return found

@@ -1,0 +1,17 @@
+"""The data that released versions stored: one archive in tests/released for each version."""
+
+import shutil
+import tarfile
+import tempfile
+
+from ordem import ROOT
+
+ARCHIVES = {"c1e9455": "v1", "f08eb71": "v2", "ec6f835": "v3"}  # the top folder of each
+
+
+def unpack(part, folder, commit):
+    """Copies the data of one part into that folder."""
+    with tempfile.TemporaryDirectory() as all_data:
+        with tarfile.open(f"{ROOT}/tests/released/data-{commit}.tar.xz") as archive:
+            archive.extractall(all_data)
+        shutil.copytree(f"{all_data}/{ARCHIVES[commit]}/{part}", folder, symlinks=True, dirs_exist_ok=True)
