@@ -9,7 +9,7 @@
  *     folder        names the folder with rabbitmqctl       folder PATH
  *     anything else                                         error SENTENCE */
 #include "common/words.h"
-#include "lab/plan/options.h"
+#include "lab/options/options.h"
 #include "lab/run/run_host.h"
 
 #include <poll.h>

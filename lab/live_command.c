@@ -10,7 +10,7 @@
  *     scene.c, cue.c              parse a scene, and each of its actions */
 #include "common/directory.h"
 #include "lab/live/session.h"
-#include "lab/plan/options.h"
+#include "lab/options/options.h"
 #include "lab/plan/run_folder.h"
 
 static int play_scenes(struct session *session, const struct lab_options *arguments, struct error *error)

@@ -4,7 +4,7 @@
 #include "lab/compose/guide.h"
 #include "lab/compose/race.h"
 #include "lab/grade/grade.h"
-#include "lab/plan/options.h"
+#include "lab/options/options.h"
 #include "lab/run/child.h"
 #include "lab/run/keeper.h"
 #include "lab/try_command.h"

@@ -5,7 +5,7 @@
 #include "common/config.h"
 #include "common/container_of.h"
 #include "common/words.h"
-#include "lab/plan/options.h"
+#include "lab/options/options.h"
 #include "lab/play/failures.h"
 #include "lab/play/log_view.h"
 #include "lab/play/seats.h"

@@ -6,7 +6,7 @@
 #ifndef ORDEM_DEMO_H
 #define ORDEM_DEMO_H
 
-#include "lab/plan/options.h"
+#include "lab/options/options.h"
 #include "lab/report/matrix.h"
 #include "lab/run/run_host.h"
 

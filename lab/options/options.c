@@ -1,4 +1,4 @@
-#include "lab/plan/options.h"
+#include "lab/options/options.h"
 
 #include "common/config.h"
 #include "common/group_folder.h"
