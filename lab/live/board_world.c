@@ -199,7 +199,7 @@ void board_read_world(struct board *board, struct world *world, size_t from)
         read_entry(board, &world->journal[i]);
     }
     read_packets(board, world);
-    for (int card = 0; card < world->course.size; card++) {
+    for (int card = 0; card < world->trace.size; card++) {
         read_node(board, world, card);
     }
     size_t offer_count = world->is_calm ? 0 : world_offer(world);

@@ -34,11 +34,11 @@ static struct world *world_of(const struct cast *cast)
     return &((struct exercise_nodes *)cast->processes)->world;
 }
 
-static void report_trouble(struct cast *cast, const struct trouble *trouble)
+static void report_fatal_error(struct cast *cast, const struct fatal_error *fatal_error)
 {
-    cast->notice = trouble->error;
-    if (trouble->details.length > 0) {
-        fwrite(trouble->details.bytes, 1, trouble->details.length, stderr);
+    cast->notice = fatal_error->error;
+    if (fatal_error->details.length > 0) {
+        fwrite(fatal_error->details.bytes, 1, fatal_error->details.length, stderr);
     }
 }
 
@@ -49,8 +49,8 @@ static bool show_world(struct cast *cast)
 
     board_read_world(&cast->board, &nodes->world, nodes->journal_shown);
     nodes->journal_shown = nodes->world.journal_count;
-    if (testbed_has_trouble(&nodes->testbed)) {
-        report_trouble(cast, &nodes->testbed.trouble);
+    if (testbed_has_fatal_error(&nodes->testbed)) {
+        report_fatal_error(cast, &nodes->testbed.fatal_error);
         return false;
     }
     return true;
@@ -175,7 +175,7 @@ static bool request(struct cast *cast, const struct cue *cue)
     bool has_offered_type = false;
 
     if (finally->type != NULL && strcmp(cue->text, "finally") == 0) {
-        int other = finally->names_other ? (cue->card + 1) % world->course.size : cue->card;
+        int other = finally->names_other ? (cue->card + 1) % world->trace.size : cue->card;
         return make_move(cast, (struct move){.kind = MOVE_FINALLY,
                                              .node = (int8_t)cue->card,
                                              .peer = (int8_t)other});
@@ -276,8 +276,8 @@ static void judge_world(struct cast *cast, struct cast_verdict *out)
     struct ruling ruling = {0};
 
     world_explain(world, &ruling);
-    if (testbed_has_trouble(&nodes->testbed)) {
-        cast->notice = nodes->testbed.trouble.error;
+    if (testbed_has_fatal_error(&nodes->testbed)) {
+        cast->notice = nodes->testbed.fatal_error.error;
         return;
     }
     for (int i = 0; i < nodes->exercise.guarantee_count; i++) {
@@ -340,9 +340,9 @@ static void describe(struct cast *cast, cJSON *state)
 
     cJSON_AddArrayToObject(state, "requests");
     cJSON_AddBoolToObject(exercise, "isBeyondLevel", nodes->is_beyond_level);
-    for (int card = 0; world->level->given_count > 0 && card < world->course.size; card++) {
+    for (int card = 0; world->level->given_count > 0 && card < world->trace.size; card++) {
         struct buffer shown = {0};
-        body_show(&shown, symbol_text(world->level->givens[world->course.givens[card]]));
+        body_show(&shown, symbol_text(world->level->givens[world->trace.givens[card]]));
         document_add_text(givens, NULL, buffer_text(&shown));
         buffer_free(&shown);
     }
@@ -381,15 +381,15 @@ static int find_given(const struct exercise_level *level, const char *line)
     return -1;
 }
 
-static int choose_course(const struct scene *scene, const struct exercise *exercise, struct course *course,
-                         struct error *error)
+static int choose_trace(const struct scene *scene, const struct exercise *exercise, struct trace *trace,
+                        struct error *error)
 {
-    *course = (struct course){.level = choose_level(scene, exercise, error), .size = scene->card_count};
-    if (course->level < 0) {
+    *trace = (struct trace){.level = choose_level(scene, exercise, error), .size = scene->card_count};
+    if (trace->level < 0) {
         return error->code;
     }
-    const struct exercise_level *level = &exercise->levels[course->level];
-    if (scene->is_free_play && level->sizes[0] > course->size) {
+    const struct exercise_level *level = &exercise->levels[trace->level];
+    if (scene->is_free_play && level->sizes[0] > trace->size) {
         return error_set(error, ERROR_CONFIG, "free play has three nodes, but %s needs more: write a scene",
                          exercise->name);
     }
@@ -399,7 +399,7 @@ static int choose_course(const struct scene *scene, const struct exercise *exerc
         if (given < 0) {
             return error_set(error, ERROR_CONFIG, "%s gives no node \"%s\"", exercise->name, wanted);
         }
-        course->givens[card] = (uint8_t)given;
+        trace->givens[card] = (uint8_t)given;
     }
     return 0;
 }
@@ -408,18 +408,18 @@ static bool build_solution(struct cast *cast, struct exercise_nodes *nodes)
 {
     const struct scene *scene = cast->scene;
     const char *files[SCENE_PROGRAMS_MAX + 1] = {0};
-    struct trouble trouble = {0};
+    struct fatal_error fatal_error = {0};
     char path[PATH_MAX];
 
     for (size_t i = 0; i < scene->program_count; i++) {
         files[i] = symbol_of_string(scene_locate(scene, scene->programs[i], path))->string;
     }
     const struct solution_options options = {nodes->exercise.home, files};
-    bool is_built = solution_build(&nodes->solution, &options, &trouble);
+    bool is_built = solution_build(&nodes->solution, &options, &fatal_error);
     if (!is_built) {
-        report_trouble(cast, &trouble);
+        report_fatal_error(cast, &fatal_error);
     }
-    trouble_free(&trouble);
+    fatal_error_free(&fatal_error);
     return is_built;
 }
 
@@ -427,14 +427,14 @@ static bool open_exercise(struct cast *cast)
 {
     const struct scene *scene = cast->scene;
     struct exercise_nodes *nodes = memory_new_zeroed(1, sizeof *nodes);
-    struct course course;
+    struct trace trace;
     char folder[PATH_MAX];
     bool is_beside =
         strchr(scene->exercise, '/') != NULL && exercise_exists(scene_locate(scene, scene->exercise, folder));
     const char *name = is_beside ? folder : scene->exercise;
 
     if (exercise_open(&nodes->exercise, name, &cast->notice) != 0 ||
-        choose_course(scene, &nodes->exercise, &course, &cast->notice) != 0 || !build_solution(cast, nodes)) {
+        choose_trace(scene, &nodes->exercise, &trace, &cast->notice) != 0 || !build_solution(cast, nodes)) {
         solution_free(&nodes->solution);
         free(nodes);
         return false;
@@ -442,7 +442,7 @@ static bool open_exercise(struct cast *cast)
     cast->processes = nodes;
     testbed_open(&nodes->testbed, &nodes->exercise, &nodes->solution, HOST_APART);
     nodes->world.keeps_journal = true;
-    world_begin(&nodes->world, &nodes->testbed, &course);
+    world_begin(&nodes->world, &nodes->testbed, &trace);
     return show_world(cast);
 }
 

@@ -1,7 +1,7 @@
 /* The inputs of the engine of the exercises: a teacher's settings, a program's answer, and a saved run. */
 #include "lab/engine/base/body.h"
 #include "lab/engine/program/reaction.h"
-#include "lab/engine/world/course.h"
+#include "lab/engine/world/trace.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <stdlib.h>
@@ -26,7 +26,7 @@ static void read_answer(struct text text)
 static void read_exercise(struct text text)
 {
     static struct exercise exercise;
-    struct course course = {0};
+    struct trace trace = {0};
     struct error error;
 
     if (exercise_parse(&exercise, text_take(&text, '%'), "exercise.txt", &error) != 0) {
@@ -34,12 +34,12 @@ static void read_exercise(struct text text)
         return;
     }
     assert(exercise.level_count > 0 && exercise.levels[0].size_count > 0);
-    if (course_read(&course, &exercise, &text)) {
-        for (size_t i = 0; i < course.count; i++) {
-            assert(course.moves[i].node < course.size && course.moves[i].kind < MOVE_KINDS);
+    if (trace_read(&trace, &exercise, &text)) {
+        for (size_t i = 0; i < trace.count; i++) {
+            assert(trace.moves[i].node < trace.size && trace.moves[i].kind < MOVE_KINDS);
         }
     }
-    course_free(&course);
+    trace_free(&trace);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

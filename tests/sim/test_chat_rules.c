@@ -12,16 +12,16 @@
 /* Options without servers select the simulation of clocks. A split must fail by having two primaries. */
 static bool fails(struct chat_options options, uint64_t seed)
 {
-    trace.echo = stderr;
-    trace_begin(getenv("SIM_SHOW") != NULL);
+    recorder.echo = stderr;
+    recorder_begin(getenv("SIM_SHOW") != NULL);
     options.seed = seed;
     if (options.servers == 0) {
         chat_clocks_run(seed, options.variant);
-        return trace.failed;
+        return recorder.failed;
     }
     bool two_primaries = chat_world_run(&options);
     bool needs_two_primaries = options.split && !options.majority;
-    return trace.failed && (two_primaries || !needs_two_primaries);
+    return recorder.failed && (two_primaries || !needs_two_primaries);
 }
 
 static void fail_seed(unsigned long long seed, const char *finding)
@@ -46,15 +46,15 @@ static void expect_survival(unsigned seeds, struct chat_options options)
     unsigned long long suspect = end; /* the first seed under which an invariant fails */
     for (unsigned long long seed = first; seed < end; seed++) {
         if (fails(options, seed)) {
-            fail_seed(seed, trace.finding);
+            fail_seed(seed, recorder.finding);
         }
-        if (trace.failed_invariant[0] != '\0' && suspect == end) {
+        if (recorder.failed_invariant[0] != '\0' && suspect == end) {
             suspect = seed;
         }
     }
     if (suspect < end) {
         fails(options, suspect);
-        fail_seed(suspect, trace.failed_invariant);
+        fail_seed(suspect, recorder.failed_invariant);
     }
 }
 
@@ -65,7 +65,7 @@ static void expect_caught(const char *bug, struct chat_options options)
     }
     for (unsigned seed = 0; seed <= SEEDS_OF_BUG; seed++) {
         if (fails(options, seed)) {
-            print_message("# %s: caught under seed %u: %s\n", bug, seed, trace.finding);
+            print_message("# %s: caught under seed %u: %s\n", bug, seed, recorder.finding);
             return;
         }
     }

@@ -51,12 +51,12 @@ static void print_story(struct world_options options)
     print_error("the shortest schedule found has %u of %u steps, with %u acceptors and %u stores;\n"
                 "2.1 is round 2 of proposer 1, and [3: x=7] is that write in instance 3:\n",
                 left, options.steps, options.acceptors, options.stores);
-    options.traced = true;
-    trace.echo = stderr;
-    options.brief = trace.property == PAXOS_LIVENESS;
+    options.recorded = true;
+    recorder.echo = stderr;
+    options.brief = recorder.property == PAXOS_LIVENESS;
     world_run(&options);
     print_error("seed %llu: %s\nrun it again with: PAXOS_SEED=%llu PAXOS_VARIANT=%d %s\n",
-                (unsigned long long)options.seed, trace.finding, (unsigned long long)options.seed,
+                (unsigned long long)options.seed, recorder.finding, (unsigned long long)options.seed,
                 (int)options.variant, program_invocation_name);
 }
 
@@ -76,13 +76,13 @@ static void run_one(uint64_t seed)
 {
     struct world_options options = world_options_of(seed, chosen_variant());
 
-    trace.invariants_end_run = world_run(&options) < 0;
+    recorder.invariants_end_run = world_run(&options) < 0;
     if (world_run(&options) >= 0) {
         print_story(options);
         rules_have_failed = true;
         fail();
     }
-    trace.invariants_end_run = false;
+    recorder.invariants_end_run = false;
 }
 
 /* ---- many schedules ---- */
@@ -107,7 +107,7 @@ static struct share run_share(uint64_t first, _Atomic uint64_t *end, unsigned wo
                 /* Another worker has changed `end`. */
             }
         }
-        if (trace.failed_invariant[0] != '\0' && share.failed_invariant == 0) {
+        if (recorder.failed_invariant[0] != '\0' && share.failed_invariant == 0) {
             share.failed_invariant = seed;
         }
         share.applied += world.writes_count;
@@ -241,10 +241,10 @@ static void expect_caught(enum paxos_variant variant, const char *name)
     for (uint64_t seed = 1; seed <= SCHEDULES_OF_BAD; seed++) {
         struct world_options options = world_options_of(seed, variant);
         bool has_failed = world_run(&options) >= 0;
-        if (has_failed && (trace.property == PAXOS_LIVENESS) == (variant == STORE_SHUT_OUT)) {
+        if (has_failed && (recorder.property == PAXOS_LIVENESS) == (variant == STORE_SHUT_OUT)) {
             unsigned left = world_shrink(&options, skipped, SHRINK_WORK);
             print_message("# %s: caught under seed %llu, in %u steps: %s\n", name, (unsigned long long)seed,
-                          left, trace.finding);
+                          left, recorder.finding);
             return;
         }
     }

@@ -3,7 +3,7 @@
 #include "lab/engine/base/body.h"
 #include "lab/engine/exercise/orders.h"
 #include "lab/engine/program/reaction.h"
-#include "lab/engine/world/course.h"
+#include "lab/engine/world/trace.h"
 #include "lab/judge/judge.h"
 #include "tests/unit/unit.h"
 
@@ -129,26 +129,26 @@ static void a_body_is_shown_without_quotes_or_control_characters(void **state)
     buffer_free(&out);
 }
 
-static void a_course_survives_a_round_trip_and_a_cut_one_is_refused(void **state)
+static void a_trace_survives_a_round_trip_and_a_cut_one_is_refused(void **state)
 {
     (void)state;
-    struct course course = {.size = 3, .givens = {0, 1, 0}, .ends_calmly = true};
-    struct course read = {0};
+    struct trace trace = {.size = 3, .givens = {0, 1, 0}, .ends_calmly = true};
+    struct trace read = {0};
     struct buffer first = {0};
     struct buffer second = {0};
 
     parse(HEAD "given vote yes no");
-    course_insert(&course, 0,
-                  (struct move){MOVE_DELIVER, 2, 1, 0, true, 2, 9, 8, .name = UINT64_MAX, .body = 5});
-    course_write(&course, &exercise, &first);
-    assert_true(course_read(&read, &exercise, &(struct text){first.bytes, first.length}));
+    trace_insert(&trace, 0,
+                 (struct move){MOVE_DELIVER, 2, 1, 0, true, 2, 9, 8, .name = UINT64_MAX, .body = 5});
+    trace_write(&trace, &exercise, &first);
+    assert_true(trace_read(&read, &exercise, &(struct text){first.bytes, first.length}));
     assert_true(read.givens[1] == 1 && read.moves[0].name == UINT64_MAX && read.moves[0].cut == 2);
 
-    course_write(&read, &exercise, &second);
+    trace_write(&read, &exercise, &second);
     assert_string_equal(buffer_string(&first), buffer_string(&second));
-    assert_false(course_read(&read, &exercise, &(struct text){first.bytes, first.length - 2}));
-    course_free(&course);
-    course_free(&read);
+    assert_false(trace_read(&read, &exercise, &(struct text){first.bytes, first.length - 2}));
+    trace_free(&trace);
+    trace_free(&read);
     buffer_free(&first);
     buffer_free(&second);
 }
@@ -256,5 +256,5 @@ UNIT_MAIN(cmocka_unit_test(each_level_starts_from_the_defaults), cmocka_unit_tes
           cmocka_unit_test(a_mistake_is_reported_with_its_line),
           cmocka_unit_test(equal_reactions_may_differ_in_order_and_prints),
           cmocka_unit_test(a_body_is_shown_without_quotes_or_control_characters),
-          cmocka_unit_test(a_course_survives_a_round_trip_and_a_cut_one_is_refused),
+          cmocka_unit_test(a_trace_survives_a_round_trip_and_a_cut_one_is_refused),
           cmocka_unit_test(the_orders_agree_with_the_judge))

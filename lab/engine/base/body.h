@@ -1,6 +1,6 @@
 /* Reads and shows the JSON values that nodes send, save and output. All texts here are valid JSON. */
-#ifndef ORDEM_NODES_BODY_H
-#define ORDEM_NODES_BODY_H
+#ifndef ORDEM_ENGINE_BODY_H
+#define ORDEM_ENGINE_BODY_H
 
 #include "lab/engine/base/symbol.h"
 

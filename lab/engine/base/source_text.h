@@ -1,6 +1,6 @@
 /* Text that students and teachers write: sources, settings and lists. */
-#ifndef ORDEM_NODES_SOURCE_TEXT_H
-#define ORDEM_NODES_SOURCE_TEXT_H
+#ifndef ORDEM_ENGINE_SOURCE_TEXT_H
+#define ORDEM_ENGINE_SOURCE_TEXT_H
 
 #include "common/buffer.h"
 

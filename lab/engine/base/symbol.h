@@ -1,7 +1,7 @@
 /* Texts that are stored once: bodies of messages, saved values, names. Two symbols are equal if their
  * pointers are. They live until the process ends, so nothing owns them. */
-#ifndef ORDEM_NODES_SYMBOL_H
-#define ORDEM_NODES_SYMBOL_H
+#ifndef ORDEM_ENGINE_SYMBOL_H
+#define ORDEM_ENGINE_SYMBOL_H
 
 #include "common/buffer.h"
 

@@ -2,8 +2,8 @@
  *
  * The engine must build with the C library alone, so it cannot use uthash. Two things with the same hash
  * count as the same thing: a search has about a million, so the chance of a collision is below 1e-7. */
-#ifndef ORDEM_NODES_TABLE_H
-#define ORDEM_NODES_TABLE_H
+#ifndef ORDEM_ENGINE_TABLE_H
+#define ORDEM_ENGINE_TABLE_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -9,7 +9,7 @@ static void print_wrapped(const char *head, const char *text)
 {
     struct buffer out = {0};
 
-    tale_wrap(&out, head, text);
+    story_wrap(&out, head, text);
     fputs(buffer_string(&out), stdout);
     buffer_free(&out);
 }
@@ -24,45 +24,45 @@ struct totals {
     uint64_t runs, steps;
 };
 
-static struct totals add_up(const struct survey *survey)
+static struct totals add_up(const struct evaluation *evaluation)
 {
     struct totals totals = {0};
 
     for (int level = 0; level < LEVELS_MAX; level++) {
-        totals.runs += survey->levels[level].runs;
-        totals.steps += survey->levels[level].steps;
+        totals.runs += evaluation->levels[level].runs;
+        totals.steps += evaluation->levels[level].steps;
     }
     return totals;
 }
 
 /* ---- text ---- */
 
-static void print_level(const struct survey *survey, int index, int key_width)
+static void print_level(const struct evaluation *evaluation, int index, int key_width)
 {
     static const char *const signs[] = {
         [LEVEL_NOT_TRIED] = "·", [LEVEL_PASSES] = "✓", [LEVEL_PASSES_SO_FAR] = "✓", [LEVEL_FAILS] = "✗"};
     static const char *const remarks[] = {[LEVEL_NOT_TRIED] = N_(" (not tried yet)"),
                                           [LEVEL_PASSES_SO_FAR] = N_(" (so far)"),
                                           [LEVEL_FAILS] = NULL};
-    const struct exercise *exercise = survey->testbed.exercise;
+    const struct exercise *exercise = evaluation->testbed.exercise;
     const struct exercise_level *level = &exercise->levels[index];
-    enum level_outcome outcome = survey->outcomes[index];
+    enum level_outcome outcome = evaluation->outcomes[index];
     const char *kind = level->is_challenge ? _("challenge: ") : "";
     const char *remark = remarks[outcome] != NULL ? _(remarks[outcome]) : "";
 
     print_wrapped(STRING_OF("  %s %-*s  ", signs[outcome], key_width, level->key),
                   STRING_OF("%s%s%s", kind, wording_choose(level->title), remark));
     for (int i = 0; i < exercise->guarantee_count; i++) {
-        if (has_bit(survey->levels[index].broken, i)) {
+        if (has_bit(evaluation->levels[index].broken, i)) {
             print_wrapped(STRING_OF("    %*s  ✗ ", key_width, ""),
                           wording_choose(exercise->guarantees[i].title));
         }
     }
 }
 
-void exercise_print_levels(const struct survey *survey)
+void exercise_print_levels(const struct evaluation *evaluation)
 {
-    const struct exercise *exercise = survey->testbed.exercise;
+    const struct exercise *exercise = evaluation->testbed.exercise;
     int key_width = 0;
 
     for (int i = 0; i < exercise->level_count; i++) {
@@ -70,7 +70,7 @@ void exercise_print_levels(const struct survey *survey)
         key_width = width > key_width ? width : key_width;
     }
     for (int i = 0; i < exercise->level_count; i++) {
-        print_level(survey, i, key_width);
+        print_level(evaluation, i, key_width);
     }
 }
 
@@ -94,22 +94,22 @@ static void print_costs(const struct costs *costs)
     buffer_free(&text);
 }
 
-void exercise_print_tale(const struct tale *tale)
+void exercise_print_story(const struct story *story)
 {
-    print_wrapped(tale->is_broken ? "✗ " : "✓ ", tale->headline.bytes);
-    printf("\n%s", tale->lines.bytes);
+    print_wrapped(story->is_broken ? "✗ " : "✓ ", story->headline.bytes);
+    printf("\n%s", story->lines.bytes);
 }
 
 static void print_failure(const struct exercise_answer *answer)
 {
-    const struct exercise_level *level = &answer->survey->testbed.exercise->levels[answer->level];
-    const struct course *course = &answer->survey->levels[answer->level].findings[answer->guarantee].course;
+    const struct exercise_level *level = &answer->evaluation->testbed.exercise->levels[answer->level];
+    const struct trace *trace = &answer->evaluation->levels[answer->level].findings[answer->guarantee].trace;
 
     print_wrapped("",
                   STRING_OF(level->is_challenge ? _("The next step is the challenge %s. A run with %d nodes:")
                                                 : _("A run at the level %s, with %d nodes:"),
-                            level->key, course->size));
-    exercise_print_tale(&answer->tale);
+                            level->key, trace->size));
+    exercise_print_story(&answer->story);
     putchar('\n');
     if (answer->diagram != NULL) {
         printf(_("The diagram: %s\nEvery step:  %s --again\n"), answer->diagram, answer->command);
@@ -121,13 +121,13 @@ static void print_failure(const struct exercise_answer *answer)
 
 static void print_pass(const struct exercise_answer *answer)
 {
-    const struct survey *survey = answer->survey;
+    const struct evaluation *evaluation = answer->evaluation;
     struct totals totals = {0};
 
     for (int level = 0; level < LEVELS_MAX; level++) {
-        if (survey->outcomes[level] == LEVEL_PASSES) {
-            totals.runs += survey->levels[level].runs;
-            totals.steps += survey->levels[level].steps;
+        if (evaluation->outcomes[level] == LEVEL_PASSES) {
+            totals.runs += evaluation->levels[level].runs;
+            totals.steps += evaluation->levels[level].steps;
         }
     }
     print_wrapped("✓ ", STRING_OF(_("%s passes: nothing failed in %lu runs with %lu steps. That is no proof; "
@@ -138,16 +138,16 @@ static void print_pass(const struct exercise_answer *answer)
 
 void exercise_answer_print(const struct exercise_answer *answer)
 {
-    const struct survey *survey = answer->survey;
+    const struct evaluation *evaluation = answer->evaluation;
 
-    printf("%s: %s\n\n", wording_choose(survey->testbed.exercise->title), answer->solution->main);
-    exercise_print_levels(survey);
+    printf("%s: %s\n\n", wording_choose(evaluation->testbed.exercise->title), answer->solution->main);
+    exercise_print_levels(evaluation);
     putchar('\n');
     if (answer->level >= 0) {
         print_failure(answer);
     }
-    if (survey_first_failure(survey) != 0) {
-        print_costs(&survey->costs);
+    if (evaluation_first_failure(evaluation) != 0) {
+        print_costs(&evaluation->costs);
     }
     if (answer->passes) {
         print_pass(answer);
@@ -170,10 +170,10 @@ static void add_name(struct buffer *out, const char *before, const char *name)
     json_add_string(out, before, text_of(copy));
 }
 
-static void add_guarantees(struct buffer *out, const struct survey *survey, int level)
+static void add_guarantees(struct buffer *out, const struct evaluation *evaluation, int level)
 {
-    const struct exercise *exercise = survey->testbed.exercise;
-    const struct level_result *result = &survey->levels[level];
+    const struct exercise *exercise = evaluation->testbed.exercise;
+    const struct level_result *result = &evaluation->levels[level];
     const char *comma = "";
 
     for (int i = 0; i < exercise->guarantee_count; i++) {
@@ -192,21 +192,21 @@ static void add_guarantees(struct buffer *out, const struct survey *survey, int 
     }
 }
 
-static void add_levels(struct buffer *out, const struct survey *survey)
+static void add_levels(struct buffer *out, const struct evaluation *evaluation)
 {
     static const char *const outcomes[] = {[LEVEL_NOT_TRIED] = "unknown",
                                            [LEVEL_PASSES] = "holds",
                                            [LEVEL_PASSES_SO_FAR] = "holds_so_far",
                                            [LEVEL_FAILS] = "violated"};
-    const struct exercise *exercise = survey->testbed.exercise;
+    const struct exercise *exercise = evaluation->testbed.exercise;
 
     for (int i = 0; i < exercise->level_count; i++) {
         json_add_string(out, i > 0 ? "," : ",\"levels\":{", text_of(exercise->levels[i].key));
-        json_add_string(out, ":{\"outcome\":", text_of(outcomes[survey->outcomes[i]]));
+        json_add_string(out, ":{\"outcome\":", text_of(outcomes[evaluation->outcomes[i]]));
         add_flag(out, ",\"challenge\":", exercise->levels[i].is_challenge);
-        json_add_int(out, ",\"runs\":", (int64_t)survey->levels[i].runs);
+        json_add_int(out, ",\"runs\":", (int64_t)evaluation->levels[i].runs);
         buffer_add_string(out, ",\"guarantees\":{");
-        add_guarantees(out, survey, i);
+        add_guarantees(out, evaluation, i);
         buffer_add_string(out, "}}");
     }
     buffer_add_char(out, '}');
@@ -227,15 +227,15 @@ static void add_costs(struct buffer *out, const struct costs *costs)
 
 static void add_failure(struct buffer *out, const struct exercise_answer *answer)
 {
-    const struct exercise *exercise = answer->survey->testbed.exercise;
-    const struct course *course = &answer->survey->levels[answer->level].findings[answer->guarantee].course;
+    const struct exercise *exercise = answer->evaluation->testbed.exercise;
+    const struct trace *trace = &answer->evaluation->levels[answer->level].findings[answer->guarantee].trace;
 
     json_add_string(out, ",\"failure\":{\"level\":", text_of(exercise->levels[answer->level].key));
     json_add_string(out, ",\"guarantee\":", text_of(exercise->guarantees[answer->guarantee].key));
-    json_add_string(out, ",\"why\":", text_of(answer->tale.why));
-    json_add_int(out, ",\"nodes\":", course->size);
-    json_add_int(out, ",\"steps\":", (int64_t)answer->tale.steps);
-    json_add_string(out, ",\"story\":", buffer_text(&answer->tale.lines));
+    json_add_string(out, ",\"why\":", text_of(answer->story.why));
+    json_add_int(out, ",\"nodes\":", trace->size);
+    json_add_int(out, ",\"steps\":", (int64_t)answer->story.steps);
+    json_add_string(out, ",\"story\":", buffer_text(&answer->story.lines));
     if (answer->diagram != NULL) {
         add_name(out, ",\"diagram\":", answer->diagram);
     }
@@ -247,19 +247,19 @@ static void add_failure(struct buffer *out, const struct exercise_answer *answer
 
 void exercise_answer_print_json(const struct exercise_answer *answer)
 {
-    const struct survey *survey = answer->survey;
-    struct totals totals = add_up(survey);
+    const struct evaluation *evaluation = answer->evaluation;
+    struct totals totals = add_up(evaluation);
     struct buffer out = {0};
 
     json_add_string(&out, "{\"outcome\":", text_of(answer->passes ? "holds" : "violated"));
-    add_name(&out, ",\"exercise\":", survey->testbed.exercise->name);
+    add_name(&out, ",\"exercise\":", evaluation->testbed.exercise->name);
     add_name(&out, ",\"file\":", answer->solution->main);
     json_add_string(&out, ",\"language\":", text_of(language_folder(answer->solution->language)));
     json_add_int(&out, ",\"seed\":", (int64_t)answer->seed);
     json_add_int(&out, ",\"runs\":", (int64_t)totals.runs);
     json_add_int(&out, ",\"steps\":", (int64_t)totals.steps);
-    add_levels(&out, survey);
-    add_costs(&out, &survey->costs);
+    add_levels(&out, evaluation);
+    add_costs(&out, &evaluation->costs);
     if (answer->level >= 0) {
         add_failure(&out, answer);
     }
@@ -267,21 +267,21 @@ void exercise_answer_print_json(const struct exercise_answer *answer)
     print_buffer(&out);
 }
 
-void exercise_print_trouble(const struct trouble *trouble, bool is_json)
+void exercise_print_fatal_error(const struct fatal_error *fatal_error, bool is_json)
 {
     static const char *const causes[] = {[BLAME_STUDENT] = "solution",
                                          [BLAME_WAITING] = "waiting",
                                          [BLAME_MACHINE] = "machine",
                                          [BLAME_EXERCISE] = "exercise"};
-    struct text details = buffer_text(&trouble->details);
+    struct text details = buffer_text(&fatal_error->details);
     struct buffer out = {0};
 
     fflush(stdout);
-    fprintf(stderr, "lab: %s\n%.*s", trouble->error.words, (int)details.length,
+    fprintf(stderr, "lab: %s\n%.*s", fatal_error->error.words, (int)details.length,
             details.length > 0 ? details.bytes : "");
     if (is_json) {
-        json_add_string(&out, "{\"outcome\":\"unknown\",\"cause\":", text_of(causes[trouble->blame]));
-        json_add_string(&out, ",\"error\":", text_of(trouble->error.text));
+        json_add_string(&out, "{\"outcome\":\"unknown\",\"cause\":", text_of(causes[fatal_error->blame]));
+        json_add_string(&out, ",\"error\":", text_of(fatal_error->error.text));
         json_add_string(&out, ",\"details\":", details.length > 0 ? details : text_of(""));
         buffer_add_char(&out, '}');
         print_buffer(&out);

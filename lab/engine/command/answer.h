@@ -1,12 +1,12 @@
 /* The answer of `lab try` for an exercise: as text for the student, or as JSON. */
-#ifndef ORDEM_EXERCISE_ANSWER_H
-#define ORDEM_EXERCISE_ANSWER_H
+#ifndef ORDEM_ENGINE_ANSWER_H
+#define ORDEM_ENGINE_ANSWER_H
 
-#include "lab/engine/search/survey.h"
-#include "lab/engine/world/tale.h"
+#include "lab/engine/search/evaluation.h"
+#include "lab/engine/world/story.h"
 
 struct exercise_answer {
-    struct survey *survey;
+    struct evaluation *evaluation;
     const struct solution *solution;
     uint64_t seed;
     const char *command; /* "lab try raft raft.py", as a shell needs it */
@@ -15,7 +15,7 @@ struct exercise_answer {
 
     /* The failure whose story is told. Without one, `level` is -1. */
     int level, guarantee;
-    struct tale tale;
+    struct story story;
     const char *diagram, *scene; /* the files; NULL if one could not be written */
 };
 
@@ -23,12 +23,12 @@ void exercise_answer_print(const struct exercise_answer *answer);
 void exercise_answer_print_json(const struct exercise_answer *answer);
 
 /* A line for each level, and below it one for each guarantee that it breaks. */
-void exercise_print_levels(const struct survey *survey);
+void exercise_print_levels(const struct evaluation *evaluation);
 
 /* The headline, a blank line, and the story. */
-void exercise_print_tale(const struct tale *tale);
+void exercise_print_story(const struct story *story);
 
-/* Prints the trouble to standard error, and also as JSON to standard output if `is_json`. */
-void exercise_print_trouble(const struct trouble *trouble, bool is_json);
+/* Prints the fatal error to standard error, and also as JSON to standard output if `is_json`. */
+void exercise_print_fatal_error(const struct fatal_error *fatal_error, bool is_json);
 
 #endif

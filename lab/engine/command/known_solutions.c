@@ -105,77 +105,77 @@ static unsigned levels_of(const struct exercise *exercise, const struct claim *c
     return levels;
 }
 
-static bool is_true(const struct claim *claim, const struct survey *survey)
+static bool is_true(const struct claim *claim, const struct evaluation *evaluation)
 {
-    int level = survey_first_failure(survey);
+    int level = evaluation_first_failure(evaluation);
 
     if (claim->is_right || level < 0) {
         return claim->is_right == (level < 0);
     }
     return (claim->level < 0 || claim->level == level) &&
-           (claim->guarantee < 0 || has_bit(survey->levels[level].broken, claim->guarantee));
+           (claim->guarantee < 0 || has_bit(evaluation->levels[level].broken, claim->guarantee));
 }
 
-static void print_outcome(struct survey *survey)
+static void print_outcome(struct evaluation *evaluation)
 {
-    int level = survey_first_failure(survey);
+    int level = evaluation_first_failure(evaluation);
     struct buffer out = {0};
-    struct tale tale = {0};
+    struct story story = {0};
 
     if (level < 0) {
-        tale_wrap(&out, "    ", _("It passes."));
+        story_wrap(&out, "    ", _("It passes."));
     } else {
-        int guarantee = survey_first_guarantee(survey, level);
-        const struct exercise *exercise = survey->testbed.exercise;
-        tale_tell(&survey->testbed, &survey->levels[level].findings[guarantee].course, guarantee, TALE_SHORT,
-                  &tale);
-        tale_wrap(&out, "    ",
-                  STRING_OF(_("It breaks %s at the level %s: %s"), exercise->guarantees[guarantee].key,
-                            exercise->levels[level].key, tale.why));
+        int guarantee = evaluation_first_guarantee(evaluation, level);
+        const struct exercise *exercise = evaluation->testbed.exercise;
+        story_tell(&evaluation->testbed, &evaluation->levels[level].findings[guarantee].trace, guarantee,
+                   STORY_SHORT, &story);
+        story_wrap(&out, "    ",
+                   STRING_OF(_("It breaks %s at the level %s: %s"), exercise->guarantees[guarantee].key,
+                             exercise->levels[level].key, story.why));
     }
     fputs(buffer_string(&out), stdout);
     buffer_free(&out);
-    tale_free(&tale);
+    story_free(&story);
 }
 
-/* A survey that ends at the first failure may not have reached the failure that the claim names. */
-static void survey_claim(struct survey *survey, const struct exercise *exercise,
-                         const struct solution *solution, const struct claim *claim, uint64_t seed)
+/* An evaluation that ends at the first failure may not have reached the failure that the claim names. */
+static void evaluation_claim(struct evaluation *evaluation, const struct exercise *exercise,
+                             const struct solution *solution, const struct claim *claim, uint64_t seed)
 {
-    struct survey_options options = {seed, .levels = levels_of(exercise, claim)};
+    struct evaluation_options options = {seed, .levels = levels_of(exercise, claim)};
 
-    survey_run(survey, exercise, solution, &options);
-    if (!claim->is_right && survey_first_failure(survey) >= 0 && !is_true(claim, survey)) {
-        survey_close(survey);
+    evaluation_run(evaluation, exercise, solution, &options);
+    if (!claim->is_right && evaluation_first_failure(evaluation) >= 0 && !is_true(claim, evaluation)) {
+        evaluation_close(evaluation);
         options.is_complete = true;
-        survey_run(survey, exercise, solution, &options);
+        evaluation_run(evaluation, exercise, solution, &options);
     }
 }
 
 static enum exercise_status check(const struct exercise *exercise, const struct claim *claim, uint64_t seed)
 {
-    struct survey *survey = memory_new_zeroed(1, sizeof *survey);
+    struct evaluation *evaluation = memory_new_zeroed(1, sizeof *evaluation);
     struct solution solution;
     enum exercise_status status = EXERCISE_NO_VERDICT;
 
     if (solution_build(&solution, &(struct solution_options){exercise->home, claim->files},
-                       &survey->testbed.trouble)) {
-        survey_claim(survey, exercise, &solution, claim, seed);
+                       &evaluation->testbed.fatal_error)) {
+        evaluation_claim(evaluation, exercise, &solution, claim, seed);
     }
-    if (testbed_has_trouble(&survey->testbed)) {
+    if (testbed_has_fatal_error(&evaluation->testbed)) {
         printf("? %s\n", claim->line);
-        exercise_print_trouble(&survey->testbed.trouble, false);
-    } else if (is_true(claim, survey)) {
+        exercise_print_fatal_error(&evaluation->testbed.fatal_error, false);
+    } else if (is_true(claim, evaluation)) {
         printf("✓ %s\n", claim->line);
         status = EXERCISE_PASSES;
     } else {
         printf("✗ %s\n", claim->line);
-        print_outcome(survey);
+        print_outcome(evaluation);
         status = EXERCISE_FAILS;
     }
     fflush(stdout);
-    survey_close(survey);
-    free(survey);
+    evaluation_close(evaluation);
+    free(evaluation);
     solution_free(&solution);
     return status;
 }

@@ -1,6 +1,6 @@
 /* `lab try EXERCISE --solutions`: checks an exercise against a list of right and wrong solutions. */
-#ifndef ORDEM_EXERCISE_SOLUTIONS_H
-#define ORDEM_EXERCISE_SOLUTIONS_H
+#ifndef ORDEM_ENGINE_KNOWN_SOLUTIONS_H
+#define ORDEM_ENGINE_KNOWN_SOLUTIONS_H
 
 #include "lab/engine/command/try_exercise.h"
 #include "lab/engine/exercise/exercise.h"

@@ -144,7 +144,7 @@ static void describe_move(const struct world *world, const struct move *move, st
 }
 
 /* `taken` has the steps as a world took them, so each is possible. */
-static void add_steps(struct buffer *out, struct testbed *testbed, const struct course *taken)
+static void add_steps(struct buffer *out, struct testbed *testbed, const struct trace *taken)
 {
     struct world world = {0};
     struct buffer caption = {0};
@@ -170,18 +170,18 @@ static void add_steps(struct buffer *out, struct testbed *testbed, const struct 
 
 /* ---- the file ---- */
 
-static void add_head(struct buffer *out, const struct exercise *exercise, const struct course *course,
+static void add_head(struct buffer *out, const struct exercise *exercise, const struct trace *trace,
                      int guarantee)
 {
-    const struct exercise_level *level = &exercise->levels[course->level];
+    const struct exercise_level *level = &exercise->levels[trace->level];
     bool is_ours = strcmp(exercise->folder, PATH_OF("%s/%s", exercise->home, exercise->name)) == 0;
 
     add_caption(out, "title",
                 text_of(STRING_OF("✗ %s", wording_choose(exercise->guarantees[guarantee].title))));
-    buffer_add_format(out, "exercise %s %d\n", is_ours ? exercise->name : exercise->folder, course->size);
+    buffer_add_format(out, "exercise %s %d\n", is_ours ? exercise->name : exercise->folder, trace->size);
     buffer_add_format(out, "level %s\n", level->key);
-    for (int node = 0; level->given_count > 0 && node < course->size; node++) {
-        buffer_add_format(out, "given %s %s\n", node_name(node), shown(level->givens[course->givens[node]]));
+    for (int node = 0; level->given_count > 0 && node < trace->size; node++) {
+        buffer_add_format(out, "given %s %s\n", node_name(node), shown(level->givens[trace->givens[node]]));
     }
 }
 
@@ -213,25 +213,25 @@ static bool add_program(struct buffer *out, const struct solution *solution, con
     return is_copied;
 }
 
-bool exercise_scene_save(struct testbed *testbed, const struct solution *solution,
-                         const struct course *course, int guarantee, const char *folder)
+bool exercise_scene_save(struct testbed *testbed, const struct solution *solution, const struct trace *trace,
+                         int guarantee, const char *folder)
 {
     struct world world = {0};
-    struct course taken = {0};
+    struct trace taken = {0};
     struct buffer scene = {0};
 
-    replay_course(&world, testbed, course, PATIENCE_NONE);
+    replay_trace(&world, testbed, trace, PATIENCE_NONE);
     replay_record(&world, &taken);
     world_free(&world);
 
-    add_head(&scene, testbed->exercise, course, guarantee);
+    add_head(&scene, testbed->exercise, trace, guarantee);
     bool is_saved = add_program(&scene, solution, folder);
     add_caption(&scene, "\nstep", text_of(_("The nodes start.")));
     add_steps(&scene, testbed, &taken);
     buffer_add_format(&scene, "  expect violated %s\n", testbed->exercise->guarantees[guarantee].key);
-    is_saved = is_saved && !testbed_has_trouble(testbed) &&
+    is_saved = is_saved && !testbed_has_fatal_error(testbed) &&
                file_replace(PATH_OF("%s/" EXERCISE_SCENE_FILE, folder), buffer_text(&scene), 0666) == 0;
-    course_free(&taken);
+    trace_free(&taken);
     buffer_free(&scene);
     return is_saved;
 }

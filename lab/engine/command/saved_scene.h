@@ -1,6 +1,6 @@
 /* Saves a failing run of an exercise as a scene for `lab live`. */
-#ifndef ORDEM_EXERCISE_SCENE_H
-#define ORDEM_EXERCISE_SCENE_H
+#ifndef ORDEM_ENGINE_SAVED_SCENE_H
+#define ORDEM_ENGINE_SAVED_SCENE_H
 
 #include "lab/engine/world/world.h"
 
@@ -8,7 +8,7 @@
 
 /* Writes the scene into `folder`, and a copy of the solution below it. The scene so plays the same program
  * after the student has changed the files. Returns false if a file cannot be written. */
-bool exercise_scene_save(struct testbed *testbed, const struct solution *solution,
-                         const struct course *course, int guarantee, const char *folder);
+bool exercise_scene_save(struct testbed *testbed, const struct solution *solution, const struct trace *trace,
+                         int guarantee, const char *folder);
 
 #endif

@@ -32,7 +32,7 @@ struct job {
     struct exercise exercise;
     int level, guarantee; /* of the options; -1 if not given */
     struct solution solution;
-    struct survey survey;
+    struct evaluation evaluation;
     const char *folder; /* of the saved run and the diagram */
 };
 
@@ -45,7 +45,7 @@ void exercise_print_help(void)
     if (exercise_find_home(home, NULL) == 0) {
         exercise_list(home, &names);
     }
-    tale_wrap(&lines, "  ", buffer_string(&names));
+    story_wrap(&lines, "  ", buffer_string(&names));
     printf(_("usage: lab try EXERCISE FILE… [options]\n"
              "Tries your node on a simulated network, and shows the smallest run that fails.\n"
              "\n"
@@ -240,41 +240,42 @@ static const char *save(const struct job *job, const char *name, struct buffer *
     return code == 0 ? path : NULL;
 }
 
-static const char *save_diagram(const struct job *job, const struct tale *tale)
+static const char *save_diagram(const struct job *job, const struct story *story)
 {
     struct buffer page = {0};
 
-    diagram_write_page(&tale->diagram, wording_choose(job->exercise.title), tale->headline.bytes, &page);
+    diagram_write_page(&story->diagram, wording_choose(job->exercise.title), story->headline.bytes, &page);
     return save(job, "diagram.html", &page);
 }
 
-/* The file `run` has the guarantee's key in its first line, and then the course. */
+/* The file `run` has the guarantee's key in its first line, and then the trace. */
 static void save_failure(struct job *job, struct exercise_answer *answer)
 {
-    const struct course *course = &job->survey.levels[answer->level].findings[answer->guarantee].course;
+    const struct trace *trace = &job->evaluation.levels[answer->level].findings[answer->guarantee].trace;
     struct buffer run = {0};
 
     buffer_add_format(&run, "%s\n", job->exercise.guarantees[answer->guarantee].key);
-    course_write(course, &job->exercise, &run);
+    trace_write(trace, &job->exercise, &run);
     if (save(job, "run", &run) == NULL) {
         return;
     }
-    answer->diagram = save_diagram(job, &answer->tale);
-    if (exercise_scene_save(&job->survey.testbed, &job->solution, course, answer->guarantee, job->folder)) {
+    answer->diagram = save_diagram(job, &answer->story);
+    if (exercise_scene_save(&job->evaluation.testbed, &job->solution, trace, answer->guarantee,
+                            job->folder)) {
         answer->scene = symbol_of_string(PATH_OF("%s/" EXERCISE_SCENE_FILE, job->folder))->string;
     }
 }
 
-/* Returns the guarantee, or -1 after a trouble. */
-static int load_failure(struct job *job, struct course *course)
+/* Returns the guarantee, or -1 after a fatal error. */
+static int load_failure(struct job *job, struct trace *trace)
 {
     struct buffer content = {0};
 
     source_read(PATH_OF("%s/run", job->folder), SAVED_RUN_MAX, &content);
     struct text text = text_of(buffer_string(&content));
     int guarantee = exercise_find_guarantee(&job->exercise, text_take(&text, '\n'));
-    if (guarantee < 0 || !course_read(course, &job->exercise, &text)) {
-        error_set(trouble_blame(&job->survey.testbed.trouble, BLAME_EXERCISE), ERROR_FILE,
+    if (guarantee < 0 || !trace_read(trace, &job->exercise, &text)) {
+        error_set(fatal_error_blame(&job->evaluation.testbed.fatal_error, BLAME_EXERCISE), ERROR_FILE,
                   "%.200s has no failing run of this exercise: first run the command without --again",
                   job->folder);
         guarantee = -1;
@@ -288,35 +289,35 @@ static int load_failure(struct job *job, struct course *course)
 /* The student may have changed the solution since. The run then takes the steps that are still possible. */
 static enum exercise_status try_again(struct job *job)
 {
-    struct testbed *testbed = &job->survey.testbed;
-    struct course course = {0};
-    struct tale tale = {0};
+    struct testbed *testbed = &job->evaluation.testbed;
+    struct trace trace = {0};
+    struct story story = {0};
 
     testbed_open(testbed, &job->exercise, &job->solution, HOST_REPEATING);
-    int guarantee = load_failure(job, &course);
+    int guarantee = load_failure(job, &trace);
     if (guarantee >= 0) {
-        tale_tell(testbed, &course, guarantee, TALE_FULL, &tale);
+        story_tell(testbed, &trace, guarantee, STORY_FULL, &story);
     }
-    if (tale.broken != 0 && !tale.is_broken) { /* the run now breaks other guarantees: show the first */
-        guarantee = __builtin_ctz(tale.broken);
-        tale_free(&tale);
-        tale_tell(testbed, &course, guarantee, TALE_FULL, &tale);
+    if (story.broken != 0 && !story.is_broken) { /* the run now breaks other guarantees: show the first */
+        guarantee = __builtin_ctz(story.broken);
+        story_free(&story);
+        story_tell(testbed, &trace, guarantee, STORY_FULL, &story);
     }
-    if (!testbed_has_trouble(testbed)) {
-        exercise_print_tale(&tale);
-        const char *diagram = save_diagram(job, &tale);
+    if (!testbed_has_fatal_error(testbed)) {
+        exercise_print_story(&story);
+        const char *diagram = save_diagram(job, &story);
         putchar('\n');
         if (diagram != NULL) {
             printf(_("The diagram: %s\n"), diagram);
         }
-        if (!tale.is_broken) {
+        if (!story.is_broken) {
             printf(_("This run does not fail any more. To try all runs again:\n  %s\n"),
                    repeat_command(&job->request));
         }
     }
-    enum exercise_status status = tale.is_broken ? EXERCISE_FAILS : EXERCISE_PASSES;
-    tale_free(&tale);
-    course_free(&course);
+    enum exercise_status status = story.is_broken ? EXERCISE_FAILS : EXERCISE_PASSES;
+    story_free(&story);
+    trace_free(&trace);
     return status;
 }
 
@@ -327,34 +328,34 @@ static void choose_failure(const struct job *job, struct exercise_answer *answer
 
     answer->level = -1;
     for (int level = job->exercise.level_count - 1; level >= 0; level--) {
-        if ((job->level < 0 || job->level == level) && (job->survey.levels[level].broken & wanted) != 0) {
+        if ((job->level < 0 || job->level == level) && (job->evaluation.levels[level].broken & wanted) != 0) {
             answer->level = level;
         }
     }
     if (answer->level >= 0) {
-        answer->guarantee =
-            job->guarantee >= 0 ? job->guarantee : survey_first_guarantee(&job->survey, answer->level);
+        answer->guarantee = job->guarantee >= 0 ? job->guarantee
+                                                : evaluation_first_guarantee(&job->evaluation, answer->level);
     }
 }
 
 static enum exercise_status try_all_runs(struct job *job)
 {
     const struct request *request = &job->request;
-    struct survey *survey = &job->survey;
-    struct survey_options options = {(uint64_t)request->seed, request->is_complete};
-    struct exercise_answer answer = {survey, &job->solution, options.seed, repeat_command(request)};
+    struct evaluation *evaluation = &job->evaluation;
+    struct evaluation_options options = {(uint64_t)request->seed, request->is_complete};
+    struct exercise_answer answer = {evaluation, &job->solution, options.seed, repeat_command(request)};
 
     if (job->level >= 0 && job->guarantee < 0) {
         options.levels = BIT_OF(job->level);
     }
-    survey_run(survey, &job->exercise, &job->solution, &options);
+    evaluation_run(evaluation, &job->exercise, &job->solution, &options);
     choose_failure(job, &answer);
-    if (answer.level >= 0 && !testbed_has_trouble(&survey->testbed)) {
-        tale_tell(&survey->testbed, &survey->levels[answer.level].findings[answer.guarantee].course,
-                  answer.guarantee, TALE_SHORT, &answer.tale);
+    if (answer.level >= 0 && !testbed_has_fatal_error(&evaluation->testbed)) {
+        story_tell(&evaluation->testbed, &evaluation->levels[answer.level].findings[answer.guarantee].trace,
+                   answer.guarantee, STORY_SHORT, &answer.story);
     }
-    answer.passes = options.levels != 0 ? answer.level < 0 : survey_passes(survey);
-    if (!testbed_has_trouble(&survey->testbed)) {
+    answer.passes = options.levels != 0 ? answer.level < 0 : evaluation_passes(evaluation);
+    if (!testbed_has_fatal_error(&evaluation->testbed)) {
         if (answer.level >= 0) {
             save_failure(job, &answer);
         }
@@ -364,18 +365,18 @@ static enum exercise_status try_all_runs(struct job *job)
             exercise_answer_print(&answer);
         }
     }
-    tale_free(&answer.tale);
+    story_free(&answer.story);
     return answer.passes ? EXERCISE_PASSES : EXERCISE_FAILS;
 }
 
 static enum exercise_status run_job(struct job *job)
 {
     const struct request *request = &job->request;
-    struct trouble *trouble = &job->survey.testbed.trouble;
+    struct fatal_error *fatal_error = &job->evaluation.testbed.fatal_error;
 
-    if (exercise_open(&job->exercise, request->exercise, &trouble->error) != 0 ||
-        find_names(job, &trouble->error) != 0) {
-        trouble->blame = BLAME_EXERCISE;
+    if (exercise_open(&job->exercise, request->exercise, &fatal_error->error) != 0 ||
+        find_names(job, &fatal_error->error) != 0) {
+        fatal_error->blame = BLAME_EXERCISE;
         return EXERCISE_NO_VERDICT;
     }
     if (request->checks_solutions) {
@@ -385,7 +386,7 @@ static enum exercise_status run_job(struct job *job)
     }
     job->folder = symbol_of_string(PATH_OF("%s/try-%s-node", find_runs_folder(), job->exercise.name))->string;
     if (!solution_build(&job->solution, &(struct solution_options){job->exercise.home, request->files},
-                        trouble)) {
+                        fatal_error)) {
         return EXERCISE_NO_VERDICT;
     }
     return request->is_again ? try_again(job) : try_all_runs(job);
@@ -405,11 +406,11 @@ int exercise_command(int argc, char **argv)
     } else {
         status = run_job(job);
     }
-    if (testbed_has_trouble(&job->survey.testbed)) {
-        exercise_print_trouble(&job->survey.testbed.trouble, job->request.is_json);
+    if (testbed_has_fatal_error(&job->evaluation.testbed)) {
+        exercise_print_fatal_error(&job->evaluation.testbed.fatal_error, job->request.is_json);
         status = EXERCISE_NO_VERDICT;
     }
-    survey_close(&job->survey);
+    evaluation_close(&job->evaluation);
     solution_free(&job->solution);
     free(job);
     return status;

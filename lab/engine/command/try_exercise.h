@@ -1,7 +1,7 @@
 /* `lab try EXERCISE FILE…`: tries a student's node, in any language. It needs only the C library, so that a
  * handout can build it alone (handout/). */
-#ifndef ORDEM_EXERCISE_COMMAND_H
-#define ORDEM_EXERCISE_COMMAND_H
+#ifndef ORDEM_ENGINE_TRY_EXERCISE_H
+#define ORDEM_ENGINE_TRY_EXERCISE_H
 
 /* In a handout, the words that stand for "lab try EXERCISE" in the commands that the answer suggests. */
 #define EXERCISE_COMMAND_VARIABLE "ORDEM_TRY_COMMAND"

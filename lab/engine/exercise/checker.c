@@ -43,7 +43,8 @@ static bool start(struct checker *checker)
     int number = dialogue_start(&checker->program, command, environment, exercise->folder);
     if (number != 0) {
         bool is_not_installed = number == ENOENT && strchr(command[0], '/') == NULL;
-        error_set_errno(trouble_blame(checker->trouble, is_not_installed ? BLAME_MACHINE : BLAME_EXERCISE),
+        error_set_errno(fatal_error_blame(checker->fatal_error,
+                                          is_not_installed ? BLAME_MACHINE : BLAME_EXERCISE),
                         ERROR_PROCESS, number, "the exercise's checker needs %.100s, which cannot be started",
                         command[0]);
     }
@@ -79,7 +80,7 @@ static bool read_violation(struct checker *checker, struct text json, struct rul
     }
     int guarantee = exercise_find_guarantee(checker->exercise, symbol_text(key));
     if (guarantee < 0) {
-        error_set(trouble_blame(checker->trouble, BLAME_EXERCISE), ERROR_FIELD_VALUE,
+        error_set(fatal_error_blame(checker->fatal_error, BLAME_EXERCISE), ERROR_FIELD_VALUE,
                   "the checker %.100s reports \"%.60s\", which no guarantee line of exercise.txt defines",
                   name_of(checker), key->string);
         return false;
@@ -102,9 +103,9 @@ static void read_answer(struct checker *checker, struct text line, struct ruling
         is_valid = read_violation(checker, items[i], ruling);
     }
     if (!is_valid) {
-        error_set(trouble_blame(checker->trouble, BLAME_EXERCISE), ERROR_NOT_JSON,
+        error_set(fatal_error_blame(checker->fatal_error, BLAME_EXERCISE), ERROR_NOT_JSON,
                   "the checker %.100s must answer with [] or [[\"guarantee\",\"why\"]]", name_of(checker));
-        trouble_quote(checker->trouble, line);
+        fatal_error_quote(checker->fatal_error, line);
     }
 }
 
@@ -122,9 +123,9 @@ static void ask(struct checker *checker, const struct observations *observations
         read_answer(checker, line, ruling);
         return;
     }
-    error_set(trouble_blame(checker->trouble, BLAME_EXERCISE), ERROR_PROCESS,
+    error_set(fatal_error_blame(checker->fatal_error, BLAME_EXERCISE), ERROR_PROCESS,
               "the checker %.100s does not answer", name_of(checker));
-    trouble_quote(checker->trouble, buffer_text(&checker->program.errors));
+    fatal_error_quote(checker->fatal_error, buffer_text(&checker->program.errors));
 }
 
 void checker_explain(struct checker *checker, const struct observations *observations, struct ruling *ruling)
@@ -133,7 +134,7 @@ void checker_explain(struct checker *checker, const struct observations *observa
     struct buffer why = {0};
 
     *ruling = (struct ruling){0};
-    if (exercise->check[0] != NULL && checker->trouble->blame == BLAME_NONE) {
+    if (exercise->check[0] != NULL && checker->fatal_error->blame == BLAME_NONE) {
         ask(checker, observations, ruling);
     }
     for (int i = 0; i < exercise->guarantee_count; i++) {
@@ -150,7 +151,7 @@ void checker_explain(struct checker *checker, const struct observations *observa
         }
     }
     buffer_free(&why);
-    if (checker->trouble->blame != BLAME_NONE) {
+    if (checker->fatal_error->blame != BLAME_NONE) {
         ruling->broken = 0;
     }
 }
@@ -166,7 +167,7 @@ unsigned checker_judge(struct checker *checker, const struct observations *obser
         *broken = ruling.broken;
         table_put(&checker->broken_sets, observations->hash, broken);
     }
-    return checker->trouble->blame == BLAME_NONE ? *broken : 0;
+    return checker->fatal_error->blame == BLAME_NONE ? *broken : 0;
 }
 
 void checker_close(struct checker *checker)

@@ -1,10 +1,10 @@
 /* Decides which guarantees a run breaks. It sees what clients can observe, and no messages or variables. It
  * asks the exercise's checker, and the orders of orders.h. */
-#ifndef ORDEM_NODES_CHECKER_H
-#define ORDEM_NODES_CHECKER_H
+#ifndef ORDEM_ENGINE_CHECKER_H
+#define ORDEM_ENGINE_CHECKER_H
 
+#include "lab/engine/base/fatal_error.h"
 #include "lab/engine/base/table.h"
-#include "lab/engine/base/trouble.h"
 #include "lab/engine/exercise/exercise.h"
 #include "lab/engine/system/dialogue.h"
 
@@ -39,7 +39,7 @@ struct ruling {
 /* Set the first two fields, and the others to zero. */
 struct checker {
     const struct exercise *exercise;
-    struct trouble *trouble;
+    struct fatal_error *fatal_error;
     uint64_t work; /* see testbed.h */
 
     /* The other fields are private. */
@@ -47,7 +47,7 @@ struct checker {
     struct table broken_sets;
 };
 
-/* The set of broken guarantees; empty after a trouble. Equal observations are judged once. */
+/* The set of broken guarantees; empty after a fatal error. Equal observations are judged once. */
 unsigned checker_judge(struct checker *checker, const struct observations *observations);
 
 /* Also gives the reasons. Those of orders.h are in the user's language only. */

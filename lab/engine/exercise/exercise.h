@@ -1,6 +1,6 @@
 /* An exercise: the settings in a folder's exercise.txt. docs/exercises/writing.md describes them. */
-#ifndef ORDEM_NODES_EXERCISE_H
-#define ORDEM_NODES_EXERCISE_H
+#ifndef ORDEM_ENGINE_EXERCISE_H
+#define ORDEM_ENGINE_EXERCISE_H
 
 #include "common/error.h"
 #include "lab/engine/base/symbol.h"

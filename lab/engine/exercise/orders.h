@@ -3,8 +3,8 @@
  * The definitions are those of lab/judge. Its search for a linearization is used here as it is. Its orders
  * need the readers of logs, with their libraries, so this file has them again for short runs, and
  * a unit test compares the two. */
-#ifndef ORDEM_NODES_ORDERS_H
-#define ORDEM_NODES_ORDERS_H
+#ifndef ORDEM_ENGINE_ORDERS_H
+#define ORDEM_ENGINE_ORDERS_H
 
 #include "lab/engine/exercise/checker.h"
 

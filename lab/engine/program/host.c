@@ -32,7 +32,7 @@ static const struct reaction no_reaction;
 
 static void quote_event(struct host *host, int node, struct node_event event)
 {
-    struct buffer *details = &host->trouble->details;
+    struct buffer *details = &host->fatal_error->details;
     struct buffer content = {0};
 
     if (event.kind != ON_START) {
@@ -92,14 +92,14 @@ static const char *place_or_main(const struct host *host, const struct symbol *p
 
 static void refuse_loop(struct host *host, const struct symbol *place)
 {
-    error_set(trouble_blame(host->trouble, BLAME_STUDENT), ERROR_PROCESS,
+    error_set(fatal_error_blame(host->fatal_error, BLAME_STUDENT), ERROR_PROCESS,
               "%.100s: an endless loop? A node must return from each call, and wait with a timer",
               place_or_main(host, place));
 }
 
 static void refuse_end(struct host *host, const struct dialogue *program)
 {
-    struct error *error = trouble_blame(host->trouble, BLAME_STUDENT);
+    struct error *error = fatal_error_blame(host->fatal_error, BLAME_STUDENT);
 
     if (program->end_signal != 0) {
         error_set(error, ERROR_PROCESS, "%.100s was ended by the signal %d (%s)", host->solution->main,
@@ -108,7 +108,7 @@ static void refuse_end(struct host *host, const struct dialogue *program)
         error_set(error, ERROR_PROCESS, "%.100s ended with the exit status %d, and did not answer",
                   host->solution->main, program->exit_status);
     }
-    trouble_quote(host->trouble, buffer_text(&program->errors));
+    fatal_error_quote(host->fatal_error, buffer_text(&program->errors));
 }
 
 static void refuse_silence(struct host *host, struct dialogue *program, enum dialogue_status status)
@@ -119,11 +119,11 @@ static void refuse_silence(struct host *host, struct dialogue *program, enum dia
         refuse_loop(host, ask_where_stuck(program));
     } else if (status == DIALOGUE_WAITS) {
         error_set(
-            trouble_blame(host->trouble, BLAME_WAITING), ERROR_PROCESS,
+            fatal_error_blame(host->fatal_error, BLAME_WAITING), ERROR_PROCESS,
             "%.100s: the program waits, and does not answer. A node must not sleep or read: use a timer",
             place_or_main(host, ask_where_stuck(program)));
     } else {
-        error_set(trouble_blame(host->trouble, BLAME_STUDENT), ERROR_TOO_LONG,
+        error_set(fatal_error_blame(host->fatal_error, BLAME_STUDENT), ERROR_TOO_LONG,
                   "%.100s sends, saves and prints more than the limit of 1 MiB in one step",
                   host->solution->main);
     }
@@ -131,8 +131,8 @@ static void refuse_silence(struct host *host, struct dialogue *program, enum dia
 
 void host_refuse_inconsistency(struct host *host)
 {
-    host->is_inconsistent = host->trouble->blame == BLAME_NONE;
-    error_set(trouble_blame(host->trouble, BLAME_STUDENT), ERROR_PROCESS,
+    host->is_inconsistent = host->fatal_error->blame == BLAME_NONE;
+    error_set(fatal_error_blame(host->fatal_error, BLAME_STUDENT), ERROR_PROCESS,
               "%.100s does not do the same twice. A node must not use random numbers, a clock, files or "
               "threads; for a random time-out, give the timer two times",
               host->solution->main);
@@ -152,7 +152,7 @@ static bool start(struct host *host, struct dialogue *program)
     int number = dialogue_start(program, host->solution->command, environment, host->solution->folder);
 
     if (number != 0) {
-        error_set_errno(trouble_blame(host->trouble, BLAME_MACHINE), ERROR_PROCESS, number,
+        error_set_errno(fatal_error_blame(host->fatal_error, BLAME_MACHINE), ERROR_PROCESS, number,
                         "%.200s cannot be started", host->solution->command[0]);
     }
     return number == 0;
@@ -221,9 +221,9 @@ static const struct reaction *parse(struct host *host, struct text answer)
     }
     reaction = reaction_parse(answer, &wrong);
     if (reaction == NULL) {
-        error_set(trouble_blame(host->trouble, BLAME_STUDENT), ERROR_NOT_JSON,
+        error_set(fatal_error_blame(host->fatal_error, BLAME_STUDENT), ERROR_NOT_JSON,
                   "%.100s wrote something that is no action of a node", host->solution->main);
-        trouble_quote(host->trouble, wrong);
+        fatal_error_quote(host->fatal_error, wrong);
         return NULL;
     }
     table_put(&host->reactions, key, reaction);
@@ -235,7 +235,7 @@ static const struct reaction *parse(struct host *host, struct text answer)
     return reaction;
 }
 
-/* Reads the answer to `event`. Returns NULL after a trouble. */
+/* Reads the answer to `event`. Returns NULL after a fatal error. */
 static const struct reaction *read_reaction(struct host *host, int node, struct node_event event,
                                             uint64_t *number)
 {
@@ -267,7 +267,7 @@ static bool is_repeated(struct host *host, int node, const struct node_state *kn
         host_refuse_inconsistency(host);
         quote_event(host, node, known->event);
     }
-    return host->trouble->blame == BLAME_NONE;
+    return host->fatal_error->blame == BLAME_NONE;
 }
 
 /* Fills `path` with the states from `state` back to one that the program can return to. Returns the number
@@ -285,7 +285,7 @@ static uint64_t find_path(struct host *host, int node, const struct node_state *
     return 0;
 }
 
-/* Brings the node into `state`, and gives it the event, in one exchange. Returns NULL after a trouble. */
+/* Brings the node into `state`, and gives it the event, in one exchange. Returns NULL after a fatal error. */
 static const struct reaction *ask(struct host *host, int node, const struct node_state *state,
                                   struct node_event event, uint64_t *number)
 {
@@ -342,8 +342,8 @@ const struct reaction *host_react(struct host *host, int node, const struct node
     bool must_ask = known == NULL || host->is_verifying || host->mode == HOST_APART;
     uint64_t number = 0;
 
-    assert((*state == NULL) == (event.kind == ON_START) || host->trouble->blame != BLAME_NONE);
-    if (host->trouble->blame != BLAME_NONE) {
+    assert((*state == NULL) == (event.kind == ON_START) || host->fatal_error->blame != BLAME_NONE);
+    if (host->fatal_error->blame != BLAME_NONE) {
         return &no_reaction;
     }
     if (must_ask) {

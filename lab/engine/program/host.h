@@ -3,8 +3,8 @@
  * A node is a function: the same state and the same event give the same reaction. So the host asks the
  * program once, and remembers the answer. To ask for a new reaction, it first brings the program's node into
  * the state: by the state's number, if the library gives numbers, or else by repeating the node's events. */
-#ifndef ORDEM_NODES_HOST_H
-#define ORDEM_NODES_HOST_H
+#ifndef ORDEM_ENGINE_HOST_H
+#define ORDEM_ENGINE_HOST_H
 
 #include "lab/engine/base/table.h"
 #include "lab/engine/exercise/exercise.h"
@@ -29,12 +29,12 @@ enum host_mode {
 /* Set the first three fields, and the others to zero. Programs start when they are needed. */
 struct host {
     const struct solution *solution;
-    struct trouble *trouble;
+    struct fatal_error *fatal_error;
     enum host_mode mode;
 
     bool is_verifying;    /* asks again for known reactions, and compares; change it only between runs */
     bool has_numbers;     /* the program has given a state number */
-    bool is_inconsistent; /* the trouble is that a node did not do the same twice */
+    bool is_inconsistent; /* the fatal error is that a node did not do the same twice */
     uint64_t work;        /* see testbed.h */
 
     /* The other fields are private. */
@@ -46,13 +46,13 @@ struct host {
     size_t path_length, path_capacity;
 };
 
-/* Gives the node an event, and advances `*state`. After a trouble, the reaction is empty. */
+/* Gives the node an event, and advances `*state`. After a fatal error, the reaction is empty. */
 const struct reaction *host_react(struct host *host, int node, const struct node_state **state,
                                   struct node_event event);
 
 void host_crash(struct host *host, int node);
 
-/* Reports a trouble: a node did not do the same twice. */
+/* Reports a fatal error: a node did not do the same twice. */
 void host_refuse_inconsistency(struct host *host);
 
 void host_close(struct host *host);

@@ -1,6 +1,6 @@
 /* The actions of a node after one event: one answer of the student's program, parsed. */
-#ifndef ORDEM_NODES_REACTION_H
-#define ORDEM_NODES_REACTION_H
+#ifndef ORDEM_ENGINE_REACTION_H
+#define ORDEM_ENGINE_REACTION_H
 
 #include "lab/engine/base/symbol.h"
 

@@ -76,11 +76,11 @@ static bool is_on_path(const char *program)
     return false;
 }
 
-static bool is_installed(enum language language, struct trouble *trouble)
+static bool is_installed(enum language language, struct fatal_error *fatal_error)
 {
     for (const char *const *program = languages[language].programs; *program != NULL; program++) {
         if (!is_on_path(*program)) {
-            error_set(trouble_blame(trouble, BLAME_MACHINE), ERROR_PROCESS,
+            error_set(fatal_error_blame(fatal_error, BLAME_MACHINE), ERROR_PROCESS,
                       "a solution in %s needs the program %s, which is not installed; on Debian and Ubuntu: "
                       "sudo apt install %s",
                       languages[language].title, *program, languages[language].package);
@@ -115,7 +115,7 @@ static void add_file(struct words *words, const char *name)
 struct builder {
     struct solution *solution;
     const struct solution_options *options;
-    struct trouble *trouble;
+    struct fatal_error *fatal_error;
     const struct source_files *sources;
     const char *library;        /* the sources of the language's library */
     struct words library_files; /* those that a compiler gets */
@@ -160,11 +160,12 @@ static bool compile(struct builder *builder, struct words *words, const char *fo
     });
 
     if (status < 0) {
-        error_set_errno(trouble_blame(builder->trouble, BLAME_MACHINE), ERROR_PROCESS, -status,
+        error_set_errno(fatal_error_blame(builder->fatal_error, BLAME_MACHINE), ERROR_PROCESS, -status,
                         "%.200s cannot be started", words->items[0]);
     } else if (status != 0) {
-        error_set(trouble_blame(builder->trouble, blame), ERROR_PROCESS, "%.200s does not compile", what);
-        trouble_quote(builder->trouble, buffer_text(&output));
+        error_set(fatal_error_blame(builder->fatal_error, blame), ERROR_PROCESS, "%.200s does not compile",
+                  what);
+        fatal_error_quote(builder->fatal_error, buffer_text(&output));
     }
     buffer_free(&output);
     free(words->items);
@@ -271,7 +272,7 @@ static bool fill_folder(struct builder *builder)
         const char *path = PATH_OF("%s/%s", builder->solution->folder, source->file.name);
         int number = write_copy(path, buffer_text(&source->content));
         if (number != 0) {
-            error_set_errno(trouble_blame(builder->trouble, BLAME_MACHINE), ERROR_FILE, number,
+            error_set_errno(fatal_error_blame(builder->fatal_error, BLAME_MACHINE), ERROR_FILE, number,
                             "%s cannot be written", path);
             return false;
         }
@@ -309,7 +310,7 @@ static bool build(struct builder *builder)
     for (; solution->file_count < sources->count; solution->file_count++) {
         solution->files[solution->file_count] = sources->items[solution->file_count].file;
     }
-    if (!is_installed(solution->language, builder->trouble)) {
+    if (!is_installed(solution->language, builder->fatal_error)) {
         return false;
     }
     builder->library =
@@ -358,14 +359,14 @@ static bool use_executable(struct solution *solution, const struct solution_opti
 }
 
 bool solution_build(struct solution *solution, const struct solution_options *options,
-                    struct trouble *trouble)
+                    struct fatal_error *fatal_error)
 {
     struct source_files *sources = memory_new_zeroed(1, sizeof *sources);
-    struct builder builder = {solution, options, trouble, sources};
+    struct builder builder = {solution, options, fatal_error, sources};
 
     *solution = (struct solution){.language = LANGUAGE_UNKNOWN};
     bool is_built = use_executable(solution, options) ||
-                    (source_files_collect(sources, options, trouble) && build(&builder));
+                    (source_files_collect(sources, options, fatal_error) && build(&builder));
     free(builder.library_files.items);
     source_files_free(sources);
     free(sources);

@@ -1,8 +1,8 @@
 /* A student's solution: its language, its files, and the command that starts it. */
-#ifndef ORDEM_NODES_SOLUTION_H
-#define ORDEM_NODES_SOLUTION_H
+#ifndef ORDEM_ENGINE_SOLUTION_H
+#define ORDEM_ENGINE_SOLUTION_H
 
-#include "lab/engine/base/trouble.h"
+#include "lab/engine/base/fatal_error.h"
 
 #include <limits.h>
 
@@ -51,9 +51,9 @@ struct solution {
 };
 
 /* Copies the files as UTF-8, with the neighbours that they import, and compiles them. Returns false after a
- * trouble. The caller frees the solution in both cases. */
+ * fatal error. The caller frees the solution in both cases. */
 bool solution_build(struct solution *solution, const struct solution_options *options,
-                    struct trouble *trouble);
+                    struct fatal_error *fatal_error);
 
 void solution_free(struct solution *solution);
 

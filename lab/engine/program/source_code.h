@@ -1,7 +1,7 @@
 /* Reads just enough of a student's code to find its classes and imports. It parses no language: it removes
  * the comments, and looks at words. */
-#ifndef ORDEM_NODES_SOURCE_CODE_H
-#define ORDEM_NODES_SOURCE_CODE_H
+#ifndef ORDEM_ENGINE_SOURCE_CODE_H
+#define ORDEM_ENGINE_SOURCE_CODE_H
 
 #include "lab/engine/program/solution.h"
 

@@ -18,7 +18,7 @@
 struct collector {
     struct source_files *sources;
     const char *home;
-    struct trouble *trouble;
+    struct fatal_error *fatal_error;
     const char *prefix; /* for the names of the files in a folder that is being added */
 };
 
@@ -132,13 +132,13 @@ static void add_file(struct collector *collector, const char *path, const char *
     int number = source_read(path, SOLUTION_FILE_MAX, &source.content);
     source_remove_comments(&source);
     if (number == EFBIG) {
-        error_set(trouble_blame(collector->trouble, BLAME_STUDENT), ERROR_TOO_LONG,
+        error_set(fatal_error_blame(collector->fatal_error, BLAME_STUDENT), ERROR_TOO_LONG,
                   "%.200s is larger than 1 MiB", path);
     } else if (number != 0) {
-        error_set_errno(trouble_blame(collector->trouble, BLAME_STUDENT), ERROR_FILE, number,
+        error_set_errno(fatal_error_blame(collector->fatal_error, BLAME_STUDENT), ERROR_FILE, number,
                         "%s cannot be read", path);
     } else if (sources->count == SOLUTION_FILES_MAX) {
-        error_set(trouble_blame(collector->trouble, BLAME_STUDENT), ERROR_TOO_LONG,
+        error_set(fatal_error_blame(collector->fatal_error, BLAME_STUDENT), ERROR_TOO_LONG,
                   "a solution may have at most %d files", SOLUTION_FILES_MAX);
     } else if (!is_library(collector, &source)) {
         sources->items[sources->count++] = source;
@@ -170,7 +170,7 @@ static void add_argument(struct collector *collector, const char *path, const ch
     if (is_folder(path)) {
         add_folder(collector, path, "");
     } else if (language_of(path) == LANGUAGE_UNKNOWN) {
-        error_set(trouble_blame(collector->trouble, BLAME_STUDENT), ERROR_CONFIG,
+        error_set(fatal_error_blame(collector->fatal_error, BLAME_STUDENT), ERROR_CONFIG,
                   "%.200s is in no language that the lab knows: use .py, .java, .js or .c, or make it "
                   "executable with chmod +x",
                   path);
@@ -270,7 +270,7 @@ static struct source *find_heir(struct source_files *sources, struct source *bas
 }
 
 static struct source *find_main(struct source_files *sources, const char *const *files,
-                                struct trouble *trouble)
+                                struct fatal_error *fatal_error)
 {
     struct source *first = &sources->items[0];
     struct source *found = NULL;
@@ -285,7 +285,7 @@ static struct source *find_main(struct source_files *sources, const char *const 
         if (found == NULL) {
             found = source;
         } else if (found->language != LANGUAGE_C || source->language != LANGUAGE_C) {
-            error_set(trouble_blame(trouble, BLAME_STUDENT), ERROR_CONFIG,
+            error_set(fatal_error_blame(fatal_error, BLAME_STUDENT), ERROR_CONFIG,
                       "both %.100s and %.100s define a node: give only one of them", found->file.name,
                       source->file.name);
         }
@@ -313,15 +313,15 @@ static void keep_language(struct source_files *sources, struct source *main)
 }
 
 bool source_files_collect(struct source_files *sources, const struct solution_options *options,
-                          struct trouble *trouble)
+                          struct fatal_error *fatal_error)
 {
-    struct collector collector = {sources, options->home, trouble};
+    struct collector collector = {sources, options->home, fatal_error};
 
     for (const char *const *file = options->files; *file != NULL; file++) {
         add_argument(&collector, *file, options->files[0]);
     }
     if (sources->count == 0) {
-        error_set(trouble_blame(trouble, BLAME_STUDENT), ERROR_CONFIG,
+        error_set(fatal_error_blame(fatal_error, BLAME_STUDENT), ERROR_CONFIG,
                   "%.200s has no solution: no .py, .java, .js or .c file besides the lab's library",
                   options->files[0]);
         return false;
@@ -329,8 +329,8 @@ bool source_files_collect(struct source_files *sources, const struct solution_op
     for (size_t i = 0; !is_folder(options->files[0]) && i < sources->count; i++) {
         add_neighbours(&collector, &sources->items[i]);
     }
-    keep_language(sources, find_main(sources, options->files, trouble));
-    return trouble->blame == BLAME_NONE;
+    keep_language(sources, find_main(sources, options->files, fatal_error));
+    return fatal_error->blame == BLAME_NONE;
 }
 
 void source_files_free(struct source_files *sources)

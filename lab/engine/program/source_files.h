@@ -1,6 +1,6 @@
 /* Collects the files of a solution, and finds the one that defines the node. */
-#ifndef ORDEM_NODES_SOURCE_FILES_H
-#define ORDEM_NODES_SOURCE_FILES_H
+#ifndef ORDEM_ENGINE_SOURCE_FILES_H
+#define ORDEM_ENGINE_SOURCE_FILES_H
 
 #include "lab/engine/program/source_code.h"
 
@@ -10,9 +10,9 @@ struct source_files {
     const struct source *main; /* all items are in its language */
 };
 
-/* Fills zeroed `sources`. Returns false after a trouble. */
+/* Fills zeroed `sources`. Returns false after a fatal error. */
 bool source_files_collect(struct source_files *sources, const struct solution_options *options,
-                          struct trouble *trouble);
+                          struct fatal_error *fatal_error);
 
 /* Calls `visit` for each file in a folder and below it, in the order of their names. `name` is the file's
  * path below `folder`. It leaves out hidden folders, and those that build tools write. */

@@ -3,8 +3,8 @@
  * The engine cannot compare a node's variables with its disk. But it can give the same event to the node, and
  * to a copy that has restarted from the disk. A Raft node whose log is not saved then asks for votes with
  * another last entry than its copy. */
-#ifndef ORDEM_NODES_AMNESIA_H
-#define ORDEM_NODES_AMNESIA_H
+#ifndef ORDEM_ENGINE_AMNESIA_H
+#define ORDEM_ENGINE_AMNESIA_H
 
 #include "lab/engine/world/world.h"
 

@@ -33,7 +33,7 @@ static struct window watch(struct world *world)
 /* Begins a run without faults. A network that loses would drop the messages of the first starts. */
 static void begin(struct world *world, struct testbed *testbed, int size)
 {
-    world_begin(world, testbed, &(struct course){.level = 0, .size = size});
+    world_begin(world, testbed, &(struct trace){.level = 0, .size = size});
     for (int left = WINDOW_STEPS; world->level->loses && world->packet_count > 0 && left > 0; left--) {
         if (!world_has_stopped(world)) {
             world_take(world, world_delivery(&world->packets[0]));

@@ -1,6 +1,6 @@
 /* Counts the messages that a request causes when nothing fails, so that students can compare solutions. */
-#ifndef ORDEM_NODES_COST_H
-#define ORDEM_NODES_COST_H
+#ifndef ORDEM_ENGINE_COST_H
+#define ORDEM_ENGINE_COST_H
 
 #include "lab/engine/world/testbed.h"
 

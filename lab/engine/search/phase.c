@@ -22,9 +22,9 @@ static int draw_node(struct phase *phase, const struct world *world, unsigned se
 {
     int node;
 
-    assert((set & (BIT_OF(world->course.size) - 1)) != 0);
+    assert((set & (BIT_OF(world->trace.size) - 1)) != 0);
     do {
-        node = (int)random_below(phase->random, (uint64_t)world->course.size);
+        node = (int)random_below(phase->random, (uint64_t)world->trace.size);
     } while (!has_bit(set, node));
     return node;
 }
@@ -37,7 +37,7 @@ int phase_draw_member(struct phase *phase, const struct world *world)
 void phase_regroup(struct phase *phase, const struct world *world, int node)
 {
     phase->group = BIT_OF(node);
-    for (int members = 1; members <= world->course.size / 2; members++) {
+    for (int members = 1; members <= world->trace.size / 2; members++) {
         phase->group |= BIT_OF(draw_node(phase, world, ~phase->group));
     }
 }
@@ -46,11 +46,11 @@ static void set_driver(struct phase *phase, const struct world *world, int drive
 {
     phase->driver = driver;
     phase_regroup(phase, world, driver);
-    if (phase->mix.is_duel) {
+    if (phase->swarm.is_duel) {
         phase->rival = draw_node(phase, world, ~phase->group);
         phase->witness = draw_node(phase, world, phase->group & ~BIT_OF(driver));
         phase->rival_group = ~phase->group | BIT_OF(phase->witness);
-    } else if (random_chance(phase->random, phase->mix.whole)) {
+    } else if (random_chance(phase->random, phase->swarm.whole)) {
         phase->group = ALL_NODES;
     }
 }
@@ -78,7 +78,7 @@ void phase_first(struct phase *phase, struct random *random, const struct world 
     phase->random = random;
     phase->number = 0;
     phase->last_speaker = -1;
-    mix_draw(&phase->mix, random, world->level, world->course.size);
+    swarm_draw(&phase->swarm, random, world->level, world->trace.size);
     begin(phase, world);
     set_driver(phase, world, draw_node(phase, world, ALL_NODES));
 }
@@ -86,7 +86,7 @@ void phase_first(struct phase *phase, struct random *random, const struct world 
 void phase_next(struct phase *phase, const struct world *world)
 {
     begin(phase, world);
-    if (phase->mix.is_duel) {
+    if (phase->swarm.is_duel) {
         swap_duellists(phase);
     } else {
         bool may_stay = random_chance(phase->random, CHANCE_OF_SAME_DRIVER);
@@ -97,9 +97,9 @@ void phase_next(struct phase *phase, const struct world *world)
 void phase_give(struct phase *phase, const struct world *world, int driver)
 {
     begin(phase, world);
-    if (phase->mix.is_duel && driver == phase->rival) {
+    if (phase->swarm.is_duel && driver == phase->rival) {
         swap_duellists(phase);
-    } else if (!phase->mix.is_duel || driver != phase->driver) {
+    } else if (!phase->swarm.is_duel || driver != phase->driver) {
         set_driver(phase, world, driver);
     }
 }
@@ -131,7 +131,7 @@ static enum offer_class class_of(const struct phase *phase, const struct move *o
 
 static bool may_pass(const struct phase *phase, const struct world *world, const struct move *delivery)
 {
-    if (has_bit(phase->mix.slow_links[delivery->peer], delivery->node)) {
+    if (has_bit(phase->swarm.slow_links[delivery->peer], delivery->node)) {
         return world_find_packet(world, delivery->message)->sent_ms + world->level->within_ms <=
                world->clock_ms;
     }
@@ -146,7 +146,7 @@ static double weigh(const struct phase *phase, const struct world *world, const 
                     double before)
 {
     bool is_member = has_bit(phase->group, offer->node);
-    bool is_duel = phase->mix.is_duel;
+    bool is_duel = phase->swarm.is_duel;
     int favourite_of_clients = is_duel ? phase->driver : phase->last_speaker;
 
     switch (offer->kind) {
@@ -154,7 +154,7 @@ static double weigh(const struct phase *phase, const struct world *world, const 
         if (!may_pass(phase, world, offer)) {
             return 0;
         }
-        return phase->mix.prefers_newest && before < WEIGHT_MAX ? 1 + before : 1;
+        return phase->swarm.prefers_newest && before < WEIGHT_MAX ? 1 + before : 1;
     case MOVE_TIMER:
         if (offer->node != phase->driver) {
             return is_member;
@@ -195,10 +195,10 @@ static int draw_class(struct phase *phase, const struct world *world, const doub
     unsigned wakers = BIT_OF(CLASS_TIMER);
     double weights[CLASS_COUNT];
 
-    wakers |= !has_timer || phase->mix.prefers_requests ? BIT_OF(CLASS_REQUEST) : 0;
-    wakers |= phase->mix.has_slow_links ? BIT_OF(CLASS_WAIT) : 0;
+    wakers |= !has_timer || phase->swarm.prefers_requests ? BIT_OF(CLASS_REQUEST) : 0;
+    wakers |= phase->swarm.has_slow_links ? BIT_OF(CLASS_WAIT) : 0;
     for (int kind = 0; kind < CLASS_COUNT; kind++) {
-        double weight = is_idle && has_bit(wakers, kind) ? 1 : phase->mix.weights[kind];
+        double weight = is_idle && has_bit(wakers, kind) ? 1 : phase->swarm.weights[kind];
         weights[kind] = sums[kind] > 0 ? weight : 0;
     }
     return draw_weighted(phase->random, weights, CLASS_COUNT);
@@ -236,7 +236,7 @@ const struct move *phase_choose(struct phase *phase, const struct world *world)
         offer = choose_in_group(phase, world);
     }
     if (offer == NULL) { /* the last phase has all nodes, and all their messages */
-        phase->mix.is_duel = phase->is_lonely = false;
+        phase->swarm.is_duel = phase->is_lonely = false;
         phase->group = ALL_NODES;
         phase->packets_before = 0;
         offer = choose_in_group(phase, world);

@@ -1,15 +1,15 @@
 /* A run goes through phases. In a phase one group of nodes acts, usually a bare majority, and all other
  * messages are late. The group's driver gets most of the time-outs and requests. */
-#ifndef ORDEM_NODES_PHASE_H
-#define ORDEM_NODES_PHASE_H
+#ifndef ORDEM_ENGINE_PHASE_H
+#define ORDEM_ENGINE_PHASE_H
 
-#include "lab/engine/search/mix.h"
+#include "lab/engine/search/swarm.h"
 #include "lab/engine/world/world.h"
 
 /* Initialise it with zeros. */
 struct phase {
     struct random *random;
-    struct mix mix;
+    struct swarm swarm;
 
     unsigned group, rival_group;
     int driver, rival, witness;
@@ -22,7 +22,7 @@ struct phase {
     size_t weight_capacity;
 };
 
-/* Draws a mix, and the first phase of a run or of its continuation. */
+/* Draws a swarm configuration, and the first phase of a run or of its continuation. */
 void phase_first(struct phase *phase, struct random *random, const struct world *world);
 
 void phase_next(struct phase *phase, const struct world *world);
@@ -35,8 +35,8 @@ void phase_regroup(struct phase *phase, const struct world *world, int node);
 
 int phase_draw_member(struct phase *phase, const struct world *world);
 
-/* Chooses one of the world's offers by the weights of the mix. If the group has nothing to do, other phases
- * follow. Returns NULL if no node has. */
+/* Chooses one of the world's offers by the weights of the swarm configuration. If the group has nothing to
+ * do, other phases follow. Returns NULL if no node has. */
 const struct move *phase_choose(struct phase *phase, const struct world *world);
 
 void phase_free(struct phase *phase);

@@ -10,7 +10,7 @@
 /* Timers that do nothing visible do not count as steps, until a run is so many times its length. */
 #define LENGTH_FACTOR_MAX 4
 
-/* How many runs start from the atlas. Situations say most about nodes that save their state. */
+/* How many runs start from the corpus. Situations say most about nodes that save their state. */
 #define CHANCE_OF_CONTINUATION 0.4
 #define CHANCE_OF_DEPTH        0.85
 
@@ -39,7 +39,7 @@ static int draw(struct search *search, int bound)
 static void begin_run(struct search *search)
 {
     const struct exercise_level *level = search->level;
-    struct course settings = {.level = search->options->level};
+    struct trace settings = {.level = search->options->level};
 
     settings.size = level->sizes[draw(search, 2) == 0 ? 0 : draw(search, level->size_count)];
     if (search->options->size_max > 0 && settings.size > search->options->size_max) {
@@ -52,35 +52,35 @@ static void begin_run(struct search *search)
     situations_begin(&search->situations);
 }
 
-/* Takes a step, and enters the situations that it leads to into the atlas. */
+/* Takes a step, and enters the situations that it leads to into the corpus. */
 static void take(struct search *search, struct move move)
 {
     struct world *world = &search->world;
     struct situations *situations = &search->situations;
 
     world_take(world, move);
-    if (search->options->atlas == NULL || world_has_stopped(world)) {
+    if (search->options->corpus == NULL || world_has_stopped(world)) {
         return;
     }
     situations_follow(situations, world);
     situations_update(situations, world);
     search->testbed->world_work += (uint64_t)situations->changed_count;
-    for (int i = 0; i < situations->changed_count && world->course.count <= (size_t)search->level->steps;
+    for (int i = 0; i < situations->changed_count && world->trace.count <= (size_t)search->level->steps;
          i++) {
-        atlas_visit(search->options->atlas, situations->changed[i], world, &search->random);
+        corpus_visit(search->options->corpus, situations->changed[i], world, &search->random);
     }
 }
 
-/* Repeats a run of the atlas. Its steps are possible as they are, unless a node does not do the same twice.
+/* Repeats a run of the corpus. Its steps are possible as they are, unless a node does not do the same twice.
  */
-static void return_to(struct search *search, const struct course *course)
+static void return_to(struct search *search, const struct trace *trace)
 {
     struct world *world = &search->world;
 
-    world_begin(world, search->testbed, course);
+    world_begin(world, search->testbed, trace);
     situations_begin(&search->situations);
-    for (size_t i = 0; i < course->count && world_is_possible(world, course->moves[i]); i++) {
-        world_take(world, course->moves[i]);
+    for (size_t i = 0; i < trace->count && world_is_possible(world, trace->moves[i]); i++) {
+        world_take(world, trace->moves[i]);
         situations_follow(&search->situations, world);
     }
     situations_update(&search->situations, world);
@@ -90,10 +90,10 @@ static void return_to(struct search *search, const struct course *course)
 static void try_amnesia(struct search *search)
 {
     struct world *world = &search->world;
-    int first = draw(search, world->course.size);
+    int first = draw(search, world->trace.size);
 
-    for (int i = 0; i < world->course.size && !world_has_stopped(world); i++) {
-        int8_t node = (int8_t)((first + i) % world->course.size);
+    for (int i = 0; i < world->trace.size && !world_has_stopped(world); i++) {
+        int8_t node = (int8_t)((first + i) % world->trace.size);
         if (world_may_crash(world, node) && amnesia_threatens(world, node)) {
             take(search, (struct move){MOVE_CRASH, node});
             situations_mark_amnesia(&search->situations);
@@ -106,17 +106,17 @@ static void try_amnesia(struct search *search)
 static void play_storm(struct search *search, size_t steps)
 {
     struct world *world = &search->world;
-    size_t length = world->course.count + steps;
+    size_t length = world->trace.count + steps;
     size_t length_max = LENGTH_FACTOR_MAX * (size_t)search->level->steps;
-    bool probes = search->level->may_restart && search->options->atlas != NULL &&
+    bool probes = search->level->may_restart && search->options->corpus != NULL &&
                   random_chance(&search->random, CHANCE_OF_PROBING);
     struct move move;
 
-    if (probes && world->course.count > 0) {
+    if (probes && world->trace.count > 0) {
         try_amnesia(search);
     }
     tactics_begin(&search->tactics, &search->random, world);
-    while (world->course.count < length && tactics_choose(&search->tactics, world, &move)) {
+    while (world->trace.count < length && tactics_choose(&search->tactics, world, &move)) {
         take(search, move);
         length += move.kind == MOVE_TIMER && world_was_silent(world) && length < length_max;
         if (probes && search->situations.has_spoken) {
@@ -132,13 +132,13 @@ static void record(struct search *search, unsigned broken)
 
     result->runs++;
     result->calm_runs += world->is_calm;
-    result->steps += world->course.count;
+    result->steps += world->trace.count;
     for (size_t i = 0; i < world->observations.count; i++) {
         result->outputs += world->observations.items[i].kind == OBSERVED_OUTPUT;
     }
     for (int guarantee = 0; broken != 0 && guarantee < GUARANTEES_MAX; guarantee++) {
         if (has_bit(broken, guarantee) && result->findings[guarantee].runs++ == 0) {
-            replay_record(world, &result->findings[guarantee].course);
+            replay_record(world, &result->findings[guarantee].trace);
         }
     }
     result->broken |= broken;
@@ -149,18 +149,18 @@ static uint64_t work_of_steps(const struct testbed *testbed)
     return testbed_work(testbed) - testbed->checker.work;
 }
 
-/* Plays the steps of a run, from its beginning or from a situation of the atlas. */
+/* Plays the steps of a run, from its beginning or from a situation of the corpus. */
 static void play_run(struct search *search, bool ends_calmly)
 {
-    struct atlas *atlas = search->options->atlas;
-    const struct course *start = NULL;
+    struct corpus *corpus = search->options->corpus;
+    const struct trace *start = NULL;
     struct situation situation = {0};
     int steps = search->level->steps;
     bool goes_deep = search->situations.has_disks && !ends_calmly;
 
-    if (atlas != NULL &&
+    if (corpus != NULL &&
         random_chance(&search->random, goes_deep ? CHANCE_OF_DEPTH : CHANCE_OF_CONTINUATION)) {
-        start = atlas_choose(atlas, &search->random, &situation);
+        start = corpus_choose(corpus, &search->random, &situation);
     }
     if (start != NULL) {
         int mean = steps * CONTINUATION_PERCENT / 100;
@@ -202,7 +202,7 @@ static bool goes_on(const struct search *search, uint64_t work_limit)
 {
     const struct search_options *options = search->options;
 
-    return testbed_work(search->testbed) < work_limit && !testbed_has_trouble(search->testbed) &&
+    return testbed_work(search->testbed) < work_limit && !testbed_has_fatal_error(search->testbed) &&
            (search->result->broken & options->wanted) == 0 &&
            (options->is_stopped == NULL || !*options->is_stopped);
 }
@@ -233,7 +233,7 @@ void level_result_add(struct level_result *result, const struct level_result *mo
     result->outputs += more->outputs;
     for (int i = 0; i < GUARANTEES_MAX; i++) {
         if (has_bit(more->broken & ~result->broken, i)) {
-            course_copy(&result->findings[i].course, &more->findings[i].course);
+            trace_copy(&result->findings[i].trace, &more->findings[i].trace);
         }
         result->findings[i].runs += more->findings[i].runs;
     }
@@ -243,7 +243,7 @@ void level_result_add(struct level_result *result, const struct level_result *mo
 void level_result_free(struct level_result *result)
 {
     for (int i = 0; i < GUARANTEES_MAX; i++) {
-        course_free(&result->findings[i].course);
+        trace_free(&result->findings[i].trace);
     }
     *result = (struct level_result){0};
 }

@@ -1,8 +1,8 @@
 /* Searches one level for failing runs, in one process. */
-#ifndef ORDEM_NODES_SEARCH_H
-#define ORDEM_NODES_SEARCH_H
+#ifndef ORDEM_ENGINE_SEARCH_H
+#define ORDEM_ENGINE_SEARCH_H
 
-#include "lab/engine/search/atlas.h"
+#include "lab/engine/search/corpus.h"
 
 #include <signal.h>
 
@@ -12,8 +12,8 @@ struct level_result {
     uint64_t outputs; /* 0 for a program that does nothing */
     unsigned broken;  /* a set of guarantees */
     struct finding {
-        uint64_t runs;        /* that broke the guarantee */
-        struct course course; /* one of them */
+        uint64_t runs;      /* that broke the guarantee */
+        struct trace trace; /* one of them */
     } findings[GUARANTEES_MAX];
 };
 
@@ -24,7 +24,7 @@ struct search_options {
     int size_max;                            /* no run has more nodes; 0 for no limit */
     unsigned wanted;                         /* the search ends when it has broken one of these guarantees */
     const volatile sig_atomic_t *is_stopped; /* or when this is set; may be NULL */
-    struct atlas *atlas; /* of this level, which the search uses and extends; with NULL all runs are new */
+    struct corpus *corpus; /* of this level, which the search uses and extends; with NULL all runs are new */
 };
 
 /* Adds its runs to `result`. */

@@ -20,20 +20,20 @@ struct shrinker {
     int guarantee;
     enum patience patience;
     uint64_t work_limit;
-    struct course *best;
-    struct course plan, result;
+    struct trace *best;
+    struct trace plan, result;
     struct world world;
     struct random random;
 };
 
-size_t shrink_weight(const struct course *course)
+size_t shrink_weight(const struct trace *trace)
 {
-    size_t weight = WEIGHT_OF_NODE * (size_t)course->size + (course->ends_calmly ? WEIGHT_OF_CALM : 0);
+    size_t weight = WEIGHT_OF_NODE * (size_t)trace->size + (trace->ends_calmly ? WEIGHT_OF_CALM : 0);
 
-    for (int node = 0; node < course->size; node++) {
-        weight += course->givens[node] > 0;
+    for (int node = 0; node < trace->size; node++) {
+        weight += trace->givens[node] > 0;
     }
-    for (const struct move *move = course->moves; move < course->moves + course->count; move++) {
+    for (const struct move *move = trace->moves; move < trace->moves + trace->count; move++) {
         weight += WEIGHT_OF_STEP + WEIGHT_OF_AGAIN * move->is_again + WEIGHT_OF_CUT * (move->cut > 0);
     }
     return weight;
@@ -41,18 +41,19 @@ size_t shrink_weight(const struct course *course)
 
 static bool has_work(const struct shrinker *shrinker)
 {
-    return testbed_work(shrinker->testbed) < shrinker->work_limit && !testbed_has_trouble(shrinker->testbed);
+    return testbed_work(shrinker->testbed) < shrinker->work_limit &&
+           !testbed_has_fatal_error(shrinker->testbed);
 }
 
-static struct course *new_plan(struct shrinker *shrinker)
+static struct trace *new_plan(struct shrinker *shrinker)
 {
-    course_copy(&shrinker->plan, shrinker->best);
+    trace_copy(&shrinker->plan, shrinker->best);
     return &shrinker->plan;
 }
 
-static bool breaks(struct shrinker *shrinker, const struct course *course, enum patience patience)
+static bool breaks(struct shrinker *shrinker, const struct trace *trace, enum patience patience)
 {
-    return has_bit(replay_course(&shrinker->world, shrinker->testbed, course, patience), shrinker->guarantee);
+    return has_bit(replay_trace(&shrinker->world, shrinker->testbed, trace, patience), shrinker->guarantee);
 }
 
 /* Keeps the run that the plan leads to, if it fails and weighs less than the best run plus `slack`. */
@@ -65,7 +66,7 @@ static bool attempt_within(struct shrinker *shrinker, size_t slack)
     if (shrink_weight(&shrinker->result) >= shrink_weight(shrinker->best) + slack) {
         return false;
     }
-    course_copy(shrinker->best, &shrinker->result);
+    trace_copy(shrinker->best, &shrinker->result);
     return true;
 }
 
@@ -87,9 +88,9 @@ static void drop_calm(struct shrinker *shrinker)
     if (attempt(shrinker)) {
         return;
     }
-    bool fails_again = breaks(shrinker, shrinker->best, shrinker->patience); /* fills the world's course */
-    if (fails_again && shrinker->world.course.count <= CALM_STEPS_MAX) {
-        course_copy(&shrinker->plan, &shrinker->world.course);
+    bool fails_again = breaks(shrinker, shrinker->best, shrinker->patience); /* fills the world's trace */
+    if (fails_again && shrinker->world.trace.count <= CALM_STEPS_MAX) {
+        trace_copy(&shrinker->plan, &shrinker->world.trace);
         shrinker->plan.ends_calmly = false;
         attempt(shrinker);
     }
@@ -102,7 +103,7 @@ static bool remove_stretches(struct shrinker *shrinker, size_t length)
     bool is_better = false;
 
     for (size_t end = shrinker->best->count; end >= length && has_work(shrinker);) {
-        course_remove(new_plan(shrinker), end - length, length);
+        trace_remove(new_plan(shrinker), end - length, length);
         is_better = attempt(shrinker) || is_better;
         end -= stride;
         if (end > shrinker->best->count) { /* the replay has also dropped steps that became impossible */
@@ -127,8 +128,8 @@ static bool remove_pairs(struct shrinker *shrinker)
 {
     for (size_t first = 0; first < shrinker->best->count; first++) {
         for (size_t second = first + 2; second < shrinker->best->count && has_work(shrinker); second++) {
-            course_remove(new_plan(shrinker), second, 1);
-            course_remove(&shrinker->plan, first, 1);
+            trace_remove(new_plan(shrinker), second, 1);
+            trace_remove(&shrinker->plan, first, 1);
             if (attempt(shrinker)) {
                 return true;
             }
@@ -150,7 +151,7 @@ static bool remove_cuts(struct shrinker *shrinker)
         if (attempt(shrinker)) {
             return true;
         }
-        course_insert(&shrinker->plan, i + 1, (struct move){MOVE_CRASH, shrinker->plan.moves[i].node});
+        trace_insert(&shrinker->plan, i + 1, (struct move){MOVE_CRASH, shrinker->plan.moves[i].node});
         if (attempt(shrinker)) {
             return true;
         }
@@ -171,7 +172,7 @@ static bool reset_givens(struct shrinker *shrinker)
     return is_better;
 }
 
-static void rename_nodes(struct shrinker *shrinker, struct course *plan)
+static void rename_nodes(struct shrinker *shrinker, struct trace *plan)
 {
     int8_t names[NODES_MAX] = {0};
 
@@ -200,7 +201,7 @@ static bool remove_nodes(struct shrinker *shrinker)
 
     for (int i = 0; i < level->size_count && level->sizes[i] < shrinker->best->size; i++) {
         for (int renaming = 0; renaming < RENAMINGS; renaming++) {
-            struct course *plan = new_plan(shrinker);
+            struct trace *plan = new_plan(shrinker);
             if (renaming > 0) {
                 rename_nodes(shrinker, plan);
             }
@@ -216,15 +217,15 @@ static bool remove_nodes(struct shrinker *shrinker)
 /* ---- a natural order ---- */
 
 /* The earliest place for a delivery or a restart: after its cause, and after its node's earlier steps. */
-static size_t find_earliest(const struct course *course, size_t at)
+static size_t find_earliest(const struct trace *trace, size_t at)
 {
-    const struct move *move = &course->moves[at];
+    const struct move *move = &trace->moves[at];
 
     if (move->kind != MOVE_DELIVER && move->kind != MOVE_START) {
         return at;
     }
     for (; at > 0; at--) {
-        const struct move *before = &course->moves[at - 1];
+        const struct move *before = &trace->moves[at - 1];
         bool is_cause = move->kind == MOVE_DELIVER && before->label == move->origin;
         bool is_sibling = move->kind == MOVE_DELIVER && before->origin == move->origin;
         if (before->node == move->node || before->kind == MOVE_WAIT || is_cause || is_sibling) {
@@ -241,8 +242,8 @@ static void tidy(struct shrinker *shrinker)
         struct move move = shrinker->best->moves[at];
         size_t earliest = find_earliest(shrinker->best, at);
         if (earliest < at) {
-            course_remove(new_plan(shrinker), at, 1);
-            course_insert(&shrinker->plan, earliest, move);
+            trace_remove(new_plan(shrinker), at, 1);
+            trace_insert(&shrinker->plan, earliest, move);
             attempt_within(shrinker, 1);
         }
     }
@@ -264,19 +265,19 @@ static void shrink_with(struct shrinker *shrinker, enum patience patience, uint6
 
 /* A long calm ending for each attempt would use up the work. So the shrinker first uses a short one, which
  * may lead to a run in which the nodes are only slow. */
-void shrink_course(struct testbed *testbed, struct course *course, int guarantee, uint64_t work)
+void shrink_trace(struct testbed *testbed, struct trace *trace, int guarantee, uint64_t work)
 {
-    struct course original = {0};
-    struct shrinker shrinker = {testbed, guarantee, .best = course};
+    struct trace original = {0};
+    struct shrinker shrinker = {testbed, guarantee, .best = trace};
 
-    course_copy(&original, course);
+    trace_copy(&original, trace);
     shrink_with(&shrinker, PATIENCE_SHORT, work);
-    if (!breaks(&shrinker, course, PATIENCE_FULL)) {
-        course_copy(course, &original);
+    if (!breaks(&shrinker, trace, PATIENCE_FULL)) {
+        trace_copy(trace, &original);
         shrink_with(&shrinker, PATIENCE_FULL, work);
     }
-    course_free(&original);
-    course_free(&shrinker.plan);
-    course_free(&shrinker.result);
+    trace_free(&original);
+    trace_free(&shrinker.plan);
+    trace_free(&shrinker.result);
     world_free(&shrinker.world);
 }

@@ -1,13 +1,13 @@
 /* Makes a failing run small. The result is short, but not proven to be the shortest. */
-#ifndef ORDEM_NODES_SHRINK_H
-#define ORDEM_NODES_SHRINK_H
+#ifndef ORDEM_ENGINE_SHRINK_H
+#define ORDEM_ENGINE_SHRINK_H
 
 #include "lab/engine/world/world.h"
 
-/* Replaces `course`, which breaks the guarantee, by a simpler one that does. It stops after about `work`. */
-void shrink_course(struct testbed *testbed, struct course *course, int guarantee, uint64_t work);
+/* Replaces `trace`, which breaks the guarantee, by a simpler one that does. It stops after about `work`. */
+void shrink_trace(struct testbed *testbed, struct trace *trace, int guarantee, uint64_t work);
 
 /* How hard a run is to read. */
-size_t shrink_weight(const struct course *course);
+size_t shrink_weight(const struct trace *trace);
 
 #endif

@@ -4,9 +4,9 @@
 
 /* ---- facts ---- */
 
-static const struct outline *outline_of_body(struct situations *situations, const struct node_action *action)
+static const struct shape *shape_of_body(struct situations *situations, const struct node_action *action)
 {
-    return outline_of(&situations->outlines, symbol_text(action->body), action->body->hash);
+    return shape_of(&situations->shapes, symbol_text(action->body), action->body->hash);
 }
 
 static void outdate_all(struct situations *situations)
@@ -14,7 +14,7 @@ static void outdate_all(struct situations *situations)
     situations->outdated = BIT_OF(situations->fact_count) - 1;
 }
 
-static void set_fact(struct situations *situations, uint64_t name, int node, const struct outline *value)
+static void set_fact(struct situations *situations, uint64_t name, int node, const struct shape *value)
 {
     int at = 0;
 
@@ -42,13 +42,13 @@ static void follow_save(struct situations *situations, int node, const struct no
 
     situations->has_disks = true;
     if (save->body->string[0] != '{') {
-        set_fact(situations, save->name->hash, node, outline_of_body(situations, save));
+        set_fact(situations, save->name->hash, node, shape_of_body(situations, save));
         return;
     }
     json_scan_enter(&scan, '{');
     while (json_scan_member(&scan, &name) && json_scan_skip(&scan, &value)) {
         set_fact(situations, hash_add(save->name->hash, symbol_hash_of(name)), node,
-                 outline_of(&situations->outlines, value, symbol_hash_of(value)));
+                 shape_of(&situations->shapes, value, symbol_hash_of(value)));
     }
 }
 
@@ -56,9 +56,9 @@ static void follow_output(struct situations *situations, const struct world *wor
                           const struct node_action *output)
 {
     if (!exercise_is_optional(world->testbed->exercise, output->name)) {
-        situations->outputs[node] = outline_of_body(situations, output);
+        situations->outputs[node] = shape_of_body(situations, output);
         outdate_all(situations);
-        situations->output_requests |= outline_requests(situations->outputs[node]);
+        situations->output_requests |= shape_requests(situations->outputs[node]);
         situations->has_spoken = true;
     }
 }
@@ -66,10 +66,10 @@ static void follow_output(struct situations *situations, const struct world *wor
 /* `send` is one of the messages that the node sends to all others in this step. */
 static void follow_round(struct situations *situations, int node, const struct node_action *send)
 {
-    const struct outline *outline = outline_of_body(situations, send);
+    const struct shape *shape = shape_of_body(situations, send);
 
-    if (outline_requests(outline) != 0 && situations->proposals.values[node] != outline) {
-        situations->proposals.values[node] = outline;
+    if (shape_requests(shape) != 0 && situations->proposals.values[node] != shape) {
+        situations->proposals.values[node] = shape;
         outdate_all(situations);
     }
 }
@@ -87,7 +87,7 @@ void situations_begin(struct situations *situations)
 /* Of a solution without a disk, the last message of each type is a fact. */
 void situations_follow(struct situations *situations, const struct world *world)
 {
-    const struct move *move = &world->course.moves[world->course.count - 1];
+    const struct move *move = &world->trace.moves[world->trace.count - 1];
     unsigned visible = 0;
     int sends = 0;
 
@@ -103,10 +103,10 @@ void situations_follow(struct situations *situations, const struct world *world)
         } else if (action->kind == NODE_OUTPUTS) {
             follow_output(situations, world, move->node, action);
         } else if (action->kind == NODE_SENDS && !situations->has_disks) {
-            set_fact(situations, symbol_hash(action->name), move->node, outline_of_body(situations, action));
+            set_fact(situations, symbol_hash(action->name), move->node, shape_of_body(situations, action));
         } else if (action->kind == NODE_SENDS) {
             sends++;
-            if (sends == world->course.size - 1) {
+            if (sends == world->trace.size - 1) {
                 follow_round(situations, move->node, action);
             }
         }
@@ -128,9 +128,9 @@ static unsigned find_contested(const struct fact *fact, int size)
     unsigned contested = 0;
 
     for (int node = 0; node < size; node++) {
-        const struct outline *outline = fact->values[node];
-        for (int i = 0; outline != NULL && i < outline->count; i++) {
-            requests[i] |= token_requests(outline->tokens[i]);
+        const struct shape *shape = fact->values[node];
+        for (int i = 0; shape != NULL && i < shape->count; i++) {
+            requests[i] |= token_requests(shape->tokens[i]);
             if (__builtin_popcount(requests[i]) > 1) {
                 contested |= requests[i];
             }
@@ -163,10 +163,10 @@ struct scale {
     int count;
 };
 
-static void add_to_scale(struct scale *scale, const struct outline *outline, bool with_numbers)
+static void add_to_scale(struct scale *scale, const struct shape *shape, bool with_numbers)
 {
-    for (int i = 0; outline != NULL && i < outline->count; i++) {
-        const struct token *token = &outline->tokens[i];
+    for (int i = 0; shape != NULL && i < shape->count; i++) {
+        const struct token *token = &shape->tokens[i];
         bool is_known = token->is_number && !with_numbers;
         for (int at = 0; !is_known && at < scale->count; at++) {
             is_known =
@@ -178,13 +178,13 @@ static void add_to_scale(struct scale *scale, const struct outline *outline, boo
     }
 }
 
-/* Hashes an outline with the rank of each token among those of its kind. */
-static uint64_t hash_ranks(const struct scale *scale, const struct outline *outline, bool with_numbers)
+/* Hashes a shape with the rank of each token among those of its kind. */
+static uint64_t hash_ranks(const struct scale *scale, const struct shape *shape, bool with_numbers)
 {
-    uint64_t hash = outline != NULL ? outline->shape : 0;
+    uint64_t hash = shape != NULL ? shape->hash : 0;
 
-    for (int i = 0; outline != NULL && i < outline->count; i++) {
-        const struct token *token = &outline->tokens[i];
+    for (int i = 0; shape != NULL && i < shape->count; i++) {
+        const struct token *token = &shape->tokens[i];
         unsigned rank = 0;
         for (int at = 0; (with_numbers || !token->is_number) && at < scale->count; at++) {
             rank += scale->tokens[at].is_number == token->is_number && scale->tokens[at].value < token->value;
@@ -248,7 +248,7 @@ static void add_changed(struct situations *situations, struct situation situatio
 
 void situations_update(struct situations *situations, const struct world *world)
 {
-    int size = world->course.size;
+    int size = world->trace.size;
 
     situations->changed_count = 0;
     if (situations->outdated == 0) {
@@ -260,12 +260,12 @@ void situations_update(struct situations *situations, const struct world *world)
             add_changed(situations, describe(situations, &situations->facts[at], size), conflict);
         }
     }
-    int last_node = (unsigned char)world->course.moves[world->course.count - 1].node;
+    int last_node = (unsigned char)world->trace.moves[world->trace.count - 1].node;
     add_changed(situations, describe_node(situations, last_node, size), conflict);
     situations->outdated = 0;
 }
 
 void situations_free(struct situations *situations)
 {
-    table_free(&situations->outlines);
+    table_free(&situations->shapes);
 }

@@ -6,16 +6,16 @@
  * is: two nodes have one value, the third has another from a ballot between theirs, and no node has decided.
  * Another kind of situation is all facts of one node: it has accepted a higher ballot than it has promised.
  */
-#ifndef ORDEM_NODES_SITUATION_H
-#define ORDEM_NODES_SITUATION_H
+#ifndef ORDEM_ENGINE_SITUATION_H
+#define ORDEM_ENGINE_SITUATION_H
 
-#include "lab/engine/search/outline.h"
+#include "lab/engine/search/shape.h"
 #include "lab/engine/world/world.h"
 
 #define FACTS_MAX 12
 
 /* Before two nodes output different values, the values of two requests must compete for one position: a Paxos
- * decision, or an index of Raft's log. Few random runs get that far, so the atlas favours those that do. */
+ * decision, or an index of Raft's log. Few random runs get that far, so the corpus favours those that do. */
 enum conflict {
     CONFLICT_NONE,
     CONFLICT_SENT,   /* two nodes have sent different values to all others */
@@ -40,15 +40,15 @@ struct situations {
     /* The other fields are private. */
     struct fact {
         uint64_t name;
-        const struct outline *values[NODES_MAX];
+        const struct shape *values[NODES_MAX];
     } facts[FACTS_MAX];
     int fact_count;
-    const struct outline *outputs[NODES_MAX];
+    const struct shape *outputs[NODES_MAX];
     unsigned output_requests; /* the set of requests whose value a node has output */
     struct fact proposals;    /* the last message with such a value that each node has sent to all others */
     unsigned outdated;        /* the facts whose situation has changed */
     bool has_disks;           /* a node has saved something, in any run */
-    struct table outlines;
+    struct table shapes;
 };
 
 /* Call it after world_begin. */

@@ -22,15 +22,15 @@ static int draw(struct tactics *tactics, int bound)
 
 static void begin_echo(struct tactics *tactics, int node, uint64_t question, uint32_t packets_before)
 {
-    if (chance(tactics, tactics->phase.mix.echo)) {
+    if (chance(tactics, tactics->phase.swarm.echo)) {
         tactics->echo = (struct echo){~0U, node, question, packets_before};
     }
 }
 
 static void go_on(struct tactics *tactics, const struct world *world)
 {
-    const struct move *last = &world->course.moves[world->course.count - 1];
-    uint32_t recent = 2 * (uint32_t)world->course.size;
+    const struct move *last = &world->trace.moves[world->trace.count - 1];
+    uint32_t recent = 2 * (uint32_t)world->trace.size;
 
     tactics->previous = *last;
     tactics->phase.packets_before = world->packets_sent > recent ? world->packets_sent - recent : 0;
@@ -45,13 +45,13 @@ void tactics_begin(struct tactics *tactics, struct random *random, const struct 
         (struct tactics){tactics->phase, .previous.kind = MOVE_WAIT, .observed = world->observations.count};
     phase_first(&tactics->phase, random, world);
     tactics->seen_phase = tactics->phase.number;
-    if (world->course.count == 0) {
+    if (world->trace.count == 0) {
         tactics->phase.packets_before = 0; /* the messages of the first starts are fresh */
     } else if (chance(tactics, CHANCE_OF_GOING_ON)) {
         go_on(tactics, world);
     } else if (chance(tactics, CHANCE_OF_CRASH)) {
         tactics->must_crash = true;
-        tactics->phase.mix.weights[CLASS_RESTART] = 100;
+        tactics->phase.swarm.weights[CLASS_RESTART] = 100;
     }
 }
 
@@ -99,7 +99,7 @@ static bool is_answer(const struct world *world, const struct move *delivery, ui
     if (packet->step == 0) {
         return false;
     }
-    const struct move *cause = &world->course.moves[packet->step - 1];
+    const struct move *cause = &world->trace.moves[packet->step - 1];
     return cause->kind == MOVE_DELIVER && cause->peer == delivery->node && cause->name == question;
 }
 
@@ -155,11 +155,11 @@ static const struct move *answer_output(struct tactics *tactics, const struct wo
     if (speaker < 0) {
         return NULL;
     }
-    bool is_ambush = chance(tactics, tactics->phase.mix.ambush);
+    bool is_ambush = chance(tactics, tactics->phase.swarm.ambush);
     const struct move *request = find_offer(tactics, world, MOVE_REQUEST, speaker);
     tactics->phase.last_speaker = speaker;
     tactics->idle_timers = 0;
-    if (request != NULL && chance(tactics, is_ambush ? CHANCE_OF_LAST_REQUEST : tactics->phase.mix.eager)) {
+    if (request != NULL && chance(tactics, is_ambush ? CHANCE_OF_LAST_REQUEST : tactics->phase.swarm.eager)) {
         tactics->steps_left = is_ambush ? 1 : 0;
         return request;
     }
@@ -174,10 +174,10 @@ static const struct move *crash_between_phases(struct tactics *tactics, const st
     struct phase *phase = &tactics->phase;
     bool is_new_phase = phase->number != tactics->seen_phase && tactics->previous.kind != MOVE_START;
 
-    if (!tactics->must_crash && !(is_new_phase && chance(tactics, phase->mix.amnesia))) {
+    if (!tactics->must_crash && !(is_new_phase && chance(tactics, phase->swarm.amnesia))) {
         return NULL;
     }
-    bool hits_witness = phase->mix.is_duel && chance(tactics, 0.5);
+    bool hits_witness = phase->swarm.is_duel && chance(tactics, 0.5);
     tactics->must_crash = false;
     return find_offer(tactics, world, MOVE_CRASH,
                       hits_witness ? phase->witness : phase_draw_member(phase, world));
@@ -185,7 +185,7 @@ static const struct move *crash_between_phases(struct tactics *tactics, const st
 
 static const struct move *revive(struct tactics *tactics, const struct world *world)
 {
-    bool is_due = chance(tactics, tactics->phase.mix.revival) && tactics->previous.kind != MOVE_CRASH;
+    bool is_due = chance(tactics, tactics->phase.swarm.revival) && tactics->previous.kind != MOVE_CRASH;
 
     for (size_t i = 0; is_due && i < world->offer_count; i++) {
         if (world->offers[i].kind == MOVE_START) {
@@ -199,21 +199,22 @@ static const struct move *stutter(struct tactics *tactics, const struct world *w
 {
     bool may_repeat = tactics->previous.kind == MOVE_DELIVER && !tactics->previous.is_again;
 
-    return may_repeat && chance(tactics, tactics->phase.mix.stutter) ? find_repetition(tactics, world) : NULL;
+    return may_repeat && chance(tactics, tactics->phase.swarm.stutter) ? find_repetition(tactics, world)
+                                                                       : NULL;
 }
 
-/* ---- the course of the phases ---- */
+/* ---- the trace of the phases ---- */
 
 /* The messages of the previous step, if it sent to all other nodes; else 0. */
 static uint32_t count_round(const struct tactics *tactics, const struct world *world)
 {
     size_t first = world->packet_count;
 
-    while (first > 0 && world->packets[first - 1].step == world->course.count) {
+    while (first > 0 && world->packets[first - 1].step == world->trace.count) {
         first--;
     }
     uint32_t sent = (uint32_t)(world->packet_count - first);
-    return tactics->previous.kind != MOVE_WAIT && sent + 1 >= (uint32_t)world->course.size ? sent : 0;
+    return tactics->previous.kind != MOVE_WAIT && sent + 1 >= (uint32_t)world->trace.size ? sent : 0;
 }
 
 /* Decides how far a new round gets. A round that a message causes is the next stage of an algorithm. */
@@ -225,15 +226,15 @@ static void steer_round(struct tactics *tactics, const struct world *world, uint
     uint32_t packets_before = world->packets_sent - sent;
 
     begin_echo(tactics, previous->node, symbol_hash(last->type), packets_before);
-    if (previous->kind != MOVE_TIMER && chance(tactics, phase->mix.regroup)) {
+    if (previous->kind != MOVE_TIMER && chance(tactics, phase->swarm.regroup)) {
         phase->packets_before = packets_before;
         phase_regroup(phase, world, previous->node);
     }
-    if (previous->kind == MOVE_DELIVER && chance(tactics, phase->mix.jam)) {
+    if (previous->kind == MOVE_DELIVER && chance(tactics, phase->swarm.jam)) {
         phase_next(phase, world);
-    } else if (previous->kind == MOVE_DELIVER && chance(tactics, phase->mix.narrow)) {
+    } else if (previous->kind == MOVE_DELIVER && chance(tactics, phase->swarm.narrow)) {
         phase->packets_before = packets_before;
-        tactics->steps_left = 1 + draw(tactics, world->course.size / 2 + 1);
+        tactics->steps_left = 1 + draw(tactics, world->trace.size / 2 + 1);
     }
 }
 
@@ -241,12 +242,12 @@ static void steer(struct tactics *tactics, const struct world *world)
 {
     struct phase *phase = &tactics->phase;
     bool is_over = tactics->steps_left > 0 && --tactics->steps_left == 0;
-    bool is_idle = phase->mix.is_duel && tactics->idle_timers > IDLE_TIMERS_MAX;
+    bool is_idle = phase->swarm.is_duel && tactics->idle_timers > IDLE_TIMERS_MAX;
     uint32_t round = count_round(tactics, world);
 
     if (tactics->previous.kind == MOVE_START && chance(tactics, CHANCE_OF_COMEBACK)) {
         phase_give(phase, world, tactics->previous.node);
-    } else if (is_over || is_idle || chance(tactics, phase->mix.change)) {
+    } else if (is_over || is_idle || chance(tactics, phase->swarm.change)) {
         phase_next(phase, world);
     } else if (round > 0) {
         steer_round(tactics, world, round);
@@ -291,17 +292,17 @@ static uint16_t find_late_save(const struct reaction *reaction, uint16_t *visibl
 
 static uint16_t choose_cut(struct tactics *tactics, struct world *world, struct move move)
 {
-    const struct mix *mix = &tactics->phase.mix;
+    const struct swarm *swarm = &tactics->phase.swarm;
     uint16_t visible;
 
     if (!move_may_be_cut(&move) || !world_may_crash(world, move.node)) {
         return 0;
     }
     uint16_t late = find_late_save(world_foresee(world, move), &visible);
-    if (late > 0 && chance(tactics, mix->late_save)) {
+    if (late > 0 && chance(tactics, swarm->late_save)) {
         return late;
     }
-    return visible > 1 && chance(tactics, mix->cut) ? (uint16_t)(1 + draw(tactics, visible - 1)) : 0;
+    return visible > 1 && chance(tactics, swarm->cut) ? (uint16_t)(1 + draw(tactics, visible - 1)) : 0;
 }
 
 bool tactics_choose(struct tactics *tactics, struct world *world, struct move *move)

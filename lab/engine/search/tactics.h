@@ -1,7 +1,7 @@
 /* Chooses the steps of a run. It knows no algorithm, only the patterns in which distributed algorithms fail:
- * mix.h lists them. Where no pattern applies, the phase chooses by weights. */
-#ifndef ORDEM_NODES_TACTICS_H
-#define ORDEM_NODES_TACTICS_H
+ * swarm.h lists them. Where no pattern applies, the phase chooses by weights. */
+#ifndef ORDEM_ENGINE_TACTICS_H
+#define ORDEM_ENGINE_TACTICS_H
 
 #include "lab/engine/search/phase.h"
 
@@ -25,7 +25,7 @@ struct tactics {
     } echo;
 };
 
-/* Draws a new mix for the rest of the run, which may have steps already. */
+/* Draws a new swarm configuration for the rest of the run, which may have steps already. */
 void tactics_begin(struct tactics *tactics, struct random *random, const struct world *world);
 
 /* Chooses one of the world's offers. Returns false if there is none. */

@@ -1,6 +1,6 @@
 /* Folders in the user's cache, in which the lab keeps what it has compiled. */
-#ifndef ORDEM_NODES_CACHE_H
-#define ORDEM_NODES_CACHE_H
+#ifndef ORDEM_ENGINE_CACHE_H
+#define ORDEM_ENGINE_CACHE_H
 
 #include <stdbool.h>
 #include <stdint.h>

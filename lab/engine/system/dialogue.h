@@ -1,6 +1,6 @@
 /* A child process that answers each line with one line: the student's program, or the checker. */
-#ifndef ORDEM_NODES_DIALOGUE_H
-#define ORDEM_NODES_DIALOGUE_H
+#ifndef ORDEM_ENGINE_DIALOGUE_H
+#define ORDEM_ENGINE_DIALOGUE_H
 
 #include "common/buffer.h"
 

@@ -21,10 +21,10 @@ static bool find_request(const struct world *world, struct move *move)
 {
     for (int client = 0; client < world->level->client_count; client++) {
         const struct exercise_client *settings = &world->level->clients[client];
-        for (int node = 0; node < world->course.size; node++) {
+        for (int node = 0; node < world->trace.size; node++) {
             int at = world->nodes[node].script_at[client];
             if ((at > 0 || settings->is_exact) && world_client_is_ready(world, client, node)) {
-                int other = settings->script[at].request.names_other ? (node + 1) % world->course.size : node;
+                int other = settings->script[at].request.names_other ? (node + 1) % world->trace.size : node;
                 *move = (struct move){MOVE_REQUEST, (int8_t)node, (int8_t)other, (int8_t)client};
                 return true;
             }
@@ -60,7 +60,7 @@ static int64_t find_earliest(const struct world *world, struct move *move)
         earliest_ms = world->packets[0].due_ms;
         *move = world_delivery(&world->packets[0]);
     }
-    for (int index = 0; index < world->course.size; index++) {
+    for (int index = 0; index < world->trace.size; index++) {
         const struct world_node *node = &world->nodes[index];
         for (const struct node_timer *timer = node->timers; timer < node->timers + node->timer_count;
              timer++) {
@@ -117,7 +117,7 @@ static void play_half(struct world *world, int round)
     int ticks_left = FIRST_HALF_STEPS * TICKS_PER_STEP << round;
     while (ticks_left > 0 && calm_advance(world, until_ms, latency_max_ms)) {
         bool is_tick =
-            world->course.moves[world->course.count - 1].kind == MOVE_TIMER && world_was_silent(world);
+            world->trace.moves[world->trace.count - 1].kind == MOVE_TIMER && world_was_silent(world);
         ticks_left -= is_tick ? 1 : TICKS_PER_STEP;
     }
 }
@@ -126,9 +126,9 @@ static void ask_finally(struct world *world)
 {
     const struct request_form *form = &world->level->finally;
 
-    for (int node = 0; form->type != NULL && node < world->course.size && !world_has_stopped(world); node++) {
+    for (int node = 0; form->type != NULL && node < world->trace.size && !world_has_stopped(world); node++) {
         if (world->nodes[node].is_up) {
-            int other = form->names_other ? (node + 1) % world->course.size : node;
+            int other = form->names_other ? (node + 1) % world->trace.size : node;
             world_take(world, (struct move){MOVE_FINALLY, (int8_t)node, (int8_t)other});
         }
     }
@@ -147,7 +147,7 @@ unsigned calm_play(struct world *world, enum patience patience)
     unsigned broken = 0;
 
     world_become_calm(world);
-    for (int node = 0; world->level->must_restart && node < world->course.size; node++) {
+    for (int node = 0; world->level->must_restart && node < world->trace.size; node++) {
         if (!world->nodes[node].is_up && !world_has_stopped(world)) {
             world_take(world, (struct move){MOVE_START, (int8_t)node});
         }

@@ -1,6 +1,6 @@
 /* The calm ending of a run: nothing fails any more, so the nodes must now do what they owe. */
-#ifndef ORDEM_NODES_CALM_H
-#define ORDEM_NODES_CALM_H
+#ifndef ORDEM_ENGINE_CALM_H
+#define ORDEM_ENGINE_CALM_H
 
 #include "lab/engine/world/world.h"
 

@@ -17,8 +17,8 @@ static int fit(const struct move *offer, const struct move *planned)
 /* The calm ending's requests are no offers. A run that needs no calm ending keeps them as ordinary steps. */
 static bool replay_finally(struct world *world, const struct move *planned)
 {
-    bool is_possible = world->level->finally.type != NULL && planned->node < world->course.size &&
-                       planned->peer < world->course.size && world->nodes[planned->node].is_up &&
+    bool is_possible = world->level->finally.type != NULL && planned->node < world->trace.size &&
+                       planned->peer < world->trace.size && world->nodes[planned->node].is_up &&
                        planned->cut == 0 && !world_has_stopped(world);
 
     if (is_possible) {
@@ -52,25 +52,25 @@ bool replay_move(struct world *world, const struct move *planned)
     return true;
 }
 
-unsigned replay_course(struct world *world, struct testbed *testbed, const struct course *course,
-                       enum patience patience)
+unsigned replay_trace(struct world *world, struct testbed *testbed, const struct trace *trace,
+                      enum patience patience)
 {
-    world_begin(world, testbed, course);
-    for (size_t i = 0; i < course->count; i++) {
-        replay_move(world, &course->moves[i]);
+    world_begin(world, testbed, trace);
+    for (size_t i = 0; i < trace->count; i++) {
+        replay_move(world, &trace->moves[i]);
     }
-    if (course->ends_calmly && !world_has_stopped(world)) {
+    if (trace->ends_calmly && !world_has_stopped(world)) {
         return calm_play(world, patience);
     }
     return world_judge(world);
 }
 
-void replay_record(const struct world *world, struct course *course)
+void replay_record(const struct world *world, struct trace *trace)
 {
-    struct course before_calm = world->course;
+    struct trace before_calm = world->trace;
 
     if (world->is_calm) {
         before_calm.count = world->calm_from;
     }
-    course_copy(course, &before_calm);
+    trace_copy(trace, &before_calm);
 }

@@ -5,8 +5,8 @@ void testbed_open(struct testbed *testbed, const struct exercise *exercise, cons
 {
     *testbed = (struct testbed){
         .exercise = exercise,
-        .host = {.solution = solution, .trouble = &testbed->trouble, .mode = mode},
-        .checker = {.exercise = exercise, .trouble = &testbed->trouble},
+        .host = {.solution = solution, .fatal_error = &testbed->fatal_error, .mode = mode},
+        .checker = {.exercise = exercise, .fatal_error = &testbed->fatal_error},
     };
 }
 
@@ -14,5 +14,5 @@ void testbed_close(struct testbed *testbed)
 {
     host_close(&testbed->host);
     checker_close(&testbed->checker);
-    trouble_free(&testbed->trouble);
+    fatal_error_free(&testbed->fatal_error);
 }

@@ -23,7 +23,7 @@ int64_t world_clock(const struct world *world, int node)
 
 bool world_has_stopped(const struct world *world)
 {
-    return world->fault.kind != FAULT_NONE || testbed_has_trouble(world->testbed);
+    return world->fault.kind != FAULT_NONE || testbed_has_fatal_error(world->testbed);
 }
 
 static void write_journal(struct world *world, struct happening happening)
@@ -91,7 +91,7 @@ static void drop_packet(struct world *world, size_t at)
     const struct packet *packet = &world->packets[at];
 
     if (!packet->was_delivered) {
-        world->is_troubled = true;
+        world->had_faults = true;
         NOTE(world, HAPPENED_LOSS, packet->to, .packet = *packet);
     }
     remove_packet(world, at);
@@ -134,7 +134,7 @@ static void make_room(struct world *world)
 
 static void send(struct world *world, const struct move *move, const struct node_action *action)
 {
-    if (action->to < 0 || action->to >= world->course.size) {
+    if (action->to < 0 || action->to >= world->trace.size) {
         fail(world, FAULT_NO_RECEIVER, move->node, action);
         return;
     }
@@ -146,7 +146,7 @@ static void send(struct world *world, const struct move *move, const struct node
         make_room(world);
     }
     const struct packet *packet = add_packet(world, (struct packet){.origin = move->label,
-                                                                    .step = (uint32_t)world->course.count,
+                                                                    .step = (uint32_t)world->trace.count,
                                                                     .from = move->node,
                                                                     .to = (int8_t)action->to,
                                                                     .sent_ms = world->clock_ms,
@@ -248,7 +248,7 @@ static void cancel_timer(struct world_node *node, uint64_t name)
 static void fix_timer(const struct world *world, int node, struct node_timer *timer)
 {
     uint64_t hash =
-        hash_add(hash_add(world->course.count - world->calm_from, (uint64_t)node), timer->name->hash);
+        hash_add(hash_add(world->trace.count - world->calm_from, (uint64_t)node), timer->name->hash);
 
     timer->low_ms += (int64_t)(hash % (uint64_t)(timer->high_ms - timer->low_ms + 1));
     timer->high_ms = timer->low_ms;
@@ -312,7 +312,7 @@ static void crash(struct world *world, int index)
     node->state = NULL;
     node->timer_count = 0;
     memset(node->script_at, 0, sizeof node->script_at);
-    world->is_troubled = true;
+    world->had_faults = true;
     world->crashes++;
     observe(world, OBSERVED_CRASH, index, NULL, NULL);
     host_crash(&world->testbed->host, index);
@@ -343,7 +343,7 @@ static void react(struct world *world, const struct move *move, struct node_even
 
 static const struct symbol *given_of(const struct world *world, int node)
 {
-    return world->level->given_count > 0 ? world->level->givens[world->course.givens[node]] : NULL;
+    return world->level->given_count > 0 ? world->level->givens[world->trace.givens[node]] : NULL;
 }
 
 static void add_disk(struct buffer *out, const struct world_node *node)
@@ -369,7 +369,7 @@ struct node_event world_start_event(struct world *world, int node)
     struct buffer *out = &world->scratch;
 
     buffer_clear(out);
-    for (int i = 0; i < world->course.size; i++) {
+    for (int i = 0; i < world->trace.size; i++) {
         json_add_string(out, i == 0 ? "\"nodes\":[" : ",", text_of(node_name(i)));
     }
     json_add_value(out, "],\"restarted\":", text_of(world->nodes[node].has_started ? "true" : "false"));
@@ -392,7 +392,7 @@ const struct symbol *world_make_request(const struct world *world, const struct 
 {
     unsigned running = 0;
 
-    for (int node = 0; node < world->course.size; node++) {
+    for (int node = 0; node < world->trace.size; node++) {
         running |= world->nodes[node].is_up ? BIT_OF(node) : 0;
     }
     return request_make(form, world->requests, other, running);
@@ -494,7 +494,7 @@ static void fire(struct world *world, const struct move *move)
         *clock_ms = low_ms;
     }
     cancel_timer(node, move->name);
-    world->is_troubled = world->is_troubled || !world->is_calm;
+    world->had_faults = world->had_faults || !world->is_calm;
 }
 
 static void request(struct world *world, const struct move *move, const struct symbol *body)
@@ -549,13 +549,13 @@ static void perform(struct world *world, const struct move *move)
 
 void world_take(struct world *world, struct move move)
 {
-    struct course *course = &world->course;
+    struct trace *trace = &world->trace;
 
-    assert(world->fault.kind == FAULT_NONE && move.node < course->size);
+    assert(world->fault.kind == FAULT_NONE && move.node < trace->size);
     if (move.label == 0) {
-        move.label = (uint32_t)(NODES_MAX + course->count + 1); /* the first starts have the labels below */
+        move.label = (uint32_t)(NODES_MAX + trace->count + 1); /* the first starts have the labels below */
     }
-    *memory_add(course->moves, course->count, course->capacity) = move;
+    *memory_add(trace->moves, trace->count, trace->capacity) = move;
     perform(world, &move);
 }
 
@@ -593,10 +593,10 @@ struct move world_timeout(int node, const struct node_timer *timer)
 /* Keeps the memory of the arrays. */
 static void reset(struct world *world)
 {
-    world->journal_count = world->packet_count = world->offer_count = world->course.count = 0;
+    world->journal_count = world->packet_count = world->offer_count = world->trace.count = 0;
     world->observations.count = 0;
     world->observations.hash = 0;
-    world->course.ends_calmly = world->is_calm = world->is_troubled = false;
+    world->trace.ends_calmly = world->is_calm = world->had_faults = false;
     world->calm_from = 0;
     world->clock_ms = 0;
     world->longest_timer_ms = world->crashes = 0;
@@ -608,15 +608,15 @@ static void reset(struct world *world)
     }
 }
 
-void world_begin(struct world *world, struct testbed *testbed, const struct course *settings)
+void world_begin(struct world *world, struct testbed *testbed, const struct trace *settings)
 {
     assert(settings->level < testbed->exercise->level_count && settings->size <= NODES_MAX);
     reset(world);
     world->testbed = testbed;
     world->level = &testbed->exercise->levels[settings->level];
-    world->course.level = settings->level;
-    world->course.size = settings->size;
-    memmove(world->course.givens, settings->givens, sizeof settings->givens);
+    world->trace.level = settings->level;
+    world->trace.size = settings->size;
+    memmove(world->trace.givens, settings->givens, sizeof settings->givens);
 
     buffer_clear(&world->scratch);
     json_add_string(&world->scratch, "{\"name\":", text_of(world->level->key));
@@ -656,11 +656,11 @@ void world_become_calm(struct world *world)
             world->packets[at++].due_ms = world->clock_ms;
         }
     }
-    world->calm_from = world->course.count;
-    for (int node = 0; node < world->course.size; node++) {
+    world->calm_from = world->trace.count;
+    for (int node = 0; node < world->trace.size; node++) {
         move_timers_to_common_clock(world, node);
     }
-    world->is_calm = world->course.ends_calmly = true;
+    world->is_calm = world->trace.ends_calmly = true;
     NOTE(world, HAPPENED_CALM, -1);
 }
 
@@ -670,7 +670,7 @@ void world_free(struct world *world)
     free(world->packets);
     free(world->observations.items);
     free(world->offers);
-    course_free(&world->course);
+    trace_free(&world->trace);
     buffer_free(&world->scratch);
     memset(world, 0, sizeof *world);
 }

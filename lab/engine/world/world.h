@@ -1,7 +1,7 @@
 /* One run: the nodes with their timers and disks, the network, and the clients.
  *
  *     struct world world = {0};
- *     world_begin(&world, &testbed, &(struct course){.level = 0, .size = 3});
+ *     world_begin(&world, &testbed, &(struct trace){.level = 0, .size = 3});
  *     while (world_offer(&world) > 0) {
  *         world_take(&world, world.offers[…]);
  *     }
@@ -9,11 +9,11 @@
  *     world_free(&world);
  *
  * The world makes no choices. A caller may read all fields. */
-#ifndef ORDEM_NODES_WORLD_H
-#define ORDEM_NODES_WORLD_H
+#ifndef ORDEM_ENGINE_WORLD_H
+#define ORDEM_ENGINE_WORLD_H
 
-#include "lab/engine/world/course.h"
 #include "lab/engine/world/testbed.h"
+#include "lab/engine/world/trace.h"
 
 #define TIMERS_MAX       32
 #define KEYS_MAX         64
@@ -93,10 +93,10 @@ struct world {
 
     struct testbed *testbed;
     const struct exercise_level *level;
-    struct course course; /* the steps so far, also those of the calm ending */
-    size_t calm_from;     /* the first step of the calm ending */
+    struct trace trace; /* the steps so far, also those of the calm ending */
+    size_t calm_from;   /* the first step of the calm ending */
     bool is_calm;
-    bool is_troubled; /* a crash, a loss, or a timer before the calm ending */
+    bool had_faults;  /* a crash, a loss, or a timer before the calm ending */
     int64_t clock_ms; /* if delays have a bound, and in the calm ending */
     int longest_timer_ms;
     int crashes;
@@ -118,7 +118,7 @@ struct world {
 };
 
 /* Starts the nodes. It uses the level, the size and the givens of `settings`. */
-void world_begin(struct world *world, struct testbed *testbed, const struct course *settings);
+void world_begin(struct world *world, struct testbed *testbed, const struct trace *settings);
 
 /* Fills `offers` with the steps that the level allows now, and returns their number. (world_offer.c) */
 size_t world_offer(struct world *world);
@@ -153,7 +153,7 @@ bool world_client_is_ready(const struct world *world, int client, int node);
 const struct symbol *world_make_request(const struct world *world, const struct request_form *form,
                                         int other);
 
-/* Gives a node any request, a JSON object. No script moves on, and the course does not record it. */
+/* Gives a node any request, a JSON object. No script moves on, and the trace does not record it. */
 void world_request(struct world *world, int node, const struct symbol *body);
 
 /* NULL if it is not in the network. */
@@ -166,7 +166,7 @@ void world_duplicate(struct world *world, uint32_t number);
 /* Ends the faults: a network that loses drops all messages, and all nodes get a common clock. See calm.h. */
 void world_become_calm(struct world *world);
 
-/* True after a fault or a trouble. No step may follow. */
+/* True after a fault or a fatal error. No step may follow. */
 bool world_has_stopped(const struct world *world);
 
 /* The clock by which a node's timers fire. Without a bound on delays each node has its own, so a timer may

@@ -20,7 +20,7 @@ static struct observations observations_of(struct world *world)
     struct observations before = *own;
 
     if (has_end(world)) {
-        const char *body = world->is_troubled ? "{\"troubled\":true}" : "{\"troubled\":false}";
+        const char *body = world->had_faults ? "{\"troubled\":true}" : "{\"troubled\":false}";
         observations_add(own, (struct observation){OBSERVED_END, -1, .body = symbol_of_string(body)});
     }
     struct observations with_end = *own;
@@ -31,7 +31,7 @@ static struct observations observations_of(struct world *world)
 
 static unsigned keep_relevant(const struct world *world, unsigned broken)
 {
-    if (testbed_has_trouble(world->testbed)) {
+    if (testbed_has_fatal_error(world->testbed)) {
         return 0;
     }
     if (!has_end(world)) {
@@ -103,7 +103,7 @@ static void word_fault(struct buffer *out, const struct world *world)
     switch (world->fault.kind) {
     case FAULT_NO_RECEIVER:
         buffer_add_format(out, _("%s sends to \"%s\", but the nodes are node1 to %s"), node,
-                          action->target->string, node_name(world->course.size - 1));
+                          action->target->string, node_name(world->trace.size - 1));
         break;
     case FAULT_NO_TYPE:
         buffer_add_format(out, _("%s outputs %s, which has no type"), node, action->body->string);

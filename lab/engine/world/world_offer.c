@@ -15,7 +15,7 @@ int64_t world_horizon(const struct world *world, int node)
     const struct exercise_level *level = world->level;
     int64_t horizon_ms = INT64_MAX;
 
-    for (int other = 0; other < world->course.size; other++) {
+    for (int other = 0; other < world->trace.size; other++) {
         const struct world_node *owner = &world->nodes[other];
         for (int i = 0; (other == node || level->within_ms > 0) && i < owner->timer_count; i++) {
             if (owner->timers[i].high_ms < horizon_ms) {
@@ -74,7 +74,7 @@ static void offer_requests(struct world *world, int node)
         }
         int at = world->nodes[node].script_at[client];
         bool names_other = world->level->clients[client].script[at].request.names_other;
-        for (int other = 0; other < world->course.size; other++) {
+        for (int other = 0; other < world->trace.size; other++) {
             if (names_other == (other != node)) {
                 offer(world, (struct move){MOVE_REQUEST, (int8_t)node, (int8_t)other, (int8_t)client});
             }
@@ -98,7 +98,7 @@ bool world_may_crash(const struct world *world, int node)
 {
     int others_up = 0;
 
-    for (int other = 0; other < world->course.size; other++) {
+    for (int other = 0; other < world->trace.size; other++) {
         others_up += other != node && world->nodes[other].is_up;
     }
     return world->nodes[node].is_up && others_up > 0 && world->crashes < world->level->crashes &&
@@ -118,7 +118,7 @@ size_t world_offer(struct world *world)
             offer(world, (struct move){MOVE_WAIT});
         }
     }
-    for (int node = 0; node < world->course.size; node++) {
+    for (int node = 0; node < world->trace.size; node++) {
         if (world->nodes[node].is_up) {
             offer_timers(world, node);
             offer_requests(world, node);

@@ -4,8 +4,8 @@
 #include "common/directory.h"
 #include "common/document.h"
 #include "common/words.h"
-#include "lab/engine/search/survey.h"
-#include "lab/engine/world/tale.h"
+#include "lab/engine/search/evaluation.h"
+#include "lab/engine/world/story.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/task/kit.h"
 #include "lab/grade/trial/code_copy.h"
@@ -34,22 +34,23 @@ static void add_without_scratch(struct buffer *out, const char *text, const stru
 }
 
 /* `if_student` is the state if the student is to blame. */
-static void take_trouble(struct result *result, struct trouble *trouble, enum grade_state if_student)
+static void take_fatal_error(struct result *result, struct fatal_error *fatal_error,
+                             enum grade_state if_student)
 {
-    const char *output = buffer_string(&trouble->details);
+    const char *output = buffer_string(&fatal_error->details);
     struct buffer details = {0};
 
-    add_without_scratch(&details, trouble->error.words, result);
+    add_without_scratch(&details, fatal_error->error.words, result);
     buffer_add_char(&details, '\n');
     add_without_scratch(&details, output, result);
     path_write(PATH_OF("%s/details", result->work), buffer_text(&details), NULL);
     buffer_free(&details);
 
-    if (trouble->blame == BLAME_WAITING) {
+    if (fatal_error->blame == BLAME_WAITING) {
         result->state = GRADE_SLOW;
-    } else if (trouble->blame != BLAME_STUDENT) {
+    } else if (fatal_error->blame != BLAME_STUDENT) {
         result->state = GRADE_REFUSED;
-        text_copy(result->reason, sizeof result->reason, text_of(trouble->error.words));
+        text_copy(result->reason, sizeof result->reason, text_of(fatal_error->error.words));
     } else if (output[0] != '\0' && kit_blames_machine(output + strspn(output, " "))) {
         result->state = GRADE_PENDING;
     } else {
@@ -80,7 +81,7 @@ static bool build(const struct grading *grading, struct result *result, struct s
     struct arguments files = {0};
     struct arguments for_compiler = {0};
     struct arguments for_node = {0};
-    struct trouble trouble = {0};
+    struct fatal_error fatal_error = {0};
 
     directory_remove(folder, NULL);
     directory_make(PATH_OF("%s/classes", folder), "--out", NULL);
@@ -94,13 +95,13 @@ static bool build(const struct grading *grading, struct result *result, struct s
                                        .build_folder = folder,
                                        .prefix = for_compiler.items,
                                        .library_folder = classes};
-    bool is_built = solution_build(solution, &options, &trouble);
+    bool is_built = solution_build(solution, &options, &fatal_error);
     if (is_built) {
         forbid_writing(solution, &for_compiler, &for_node);
     } else {
-        take_trouble(result, &trouble, GRADE_NO_PROGRAM);
+        take_fatal_error(result, &fatal_error, GRADE_NO_PROGRAM);
     }
-    trouble_free(&trouble);
+    fatal_error_free(&fatal_error);
     arguments_free(&for_node);
     arguments_free(&for_compiler);
     arguments_free(&files);
@@ -144,27 +145,27 @@ static void add_own_files(struct buffer *out, const struct result *result)
     arguments_free(&files);
 }
 
-static void add_story(const struct grading *grading, const struct result *result, struct survey *survey,
-                      const struct criterion *criterion, cJSON *stories)
+static void add_story(const struct grading *grading, const struct result *result,
+                      struct evaluation *evaluation, const struct criterion *criterion, cJSON *stories)
 {
     const struct exercise *exercise = &grading->exercise;
-    const struct finding *finding = &survey->levels[criterion->level].findings[criterion->guarantee];
+    const struct finding *finding = &evaluation->levels[criterion->level].findings[criterion->guarantee];
     cJSON *found = cJSON_AddObjectToObject(stories, criterion->name);
-    struct tale tale = {0};
+    struct story story = {0};
     struct buffer text = {0};
 
-    tale_tell(&survey->testbed, &finding->course, criterion->guarantee, TALE_SHORT, &tale);
-    buffer_add_format(&text, "✗ %s\n\n%s\n", buffer_string(&tale.headline), buffer_string(&tale.lines));
+    story_tell(&evaluation->testbed, &finding->trace, criterion->guarantee, STORY_SHORT, &story);
+    buffer_add_format(&text, "✗ %s\n\n%s\n", buffer_string(&story.headline), buffer_string(&story.lines));
     buffer_add_format(&text, "%s\n  ./lab try", _("To repeat this run, in the folder of the handout:"));
     add_own_files(&text, result);
     buffer_add_format(&text, " --seed %" PRId64 " --level %s --guarantee %s\n", grading->options.seed,
                       exercise->levels[criterion->level].key, exercise->guarantees[criterion->guarantee].key);
     cJSON_AddStringToObject(found, "story", buffer_string(&text));
     buffer_clear(&text);
-    diagram_write_svg(&tale.diagram, buffer_string(&tale.headline), &text);
+    diagram_write_svg(&story.diagram, buffer_string(&story.headline), &text);
     cJSON_AddStringToObject(found, "diagram", buffer_string(&text));
     buffer_free(&text);
-    tale_free(&tale);
+    story_free(&story);
 }
 
 static void take_costs(struct result *result, const struct costs *costs)
@@ -179,7 +180,7 @@ static void take_costs(struct result *result, const struct costs *costs)
 }
 
 /* Writes the stories to WORK/found. */
-static bool take_findings(const struct grading *grading, struct result *result, struct survey *survey)
+static bool take_findings(const struct grading *grading, struct result *result, struct evaluation *evaluation)
 {
     cJSON *findings = cJSON_CreateObject();
     cJSON *stories = cJSON_AddObjectToObject(findings, "guarantees");
@@ -187,7 +188,7 @@ static bool take_findings(const struct grading *grading, struct result *result, 
 
     for (size_t c = 0; c < grading->rubric.count; c++) {
         const struct criterion *criterion = &grading->rubric.criteria[c];
-        const struct level_result *level = &survey->levels[criterion->level];
+        const struct level_result *level = &evaluation->levels[criterion->level];
         bool is_broken = has_bit(level->broken, criterion->guarantee);
         if (criterion->points == 0) {
             continue;
@@ -198,11 +199,11 @@ static bool take_findings(const struct grading *grading, struct result *result, 
                                 .runs = criterion->is_progress ? level->calm_runs : level->runs};
         if (is_broken) {
             check->broken = level->findings[criterion->guarantee].runs;
-            add_story(grading, result, survey, criterion, stories);
+            add_story(grading, result, evaluation, criterion, stories);
         }
     }
-    if (!is_idle_at(&grading->exercise, &survey->levels[0])) {
-        take_costs(result, &survey->costs);
+    if (!is_idle_at(&grading->exercise, &evaluation->levels[0])) {
+        take_costs(result, &evaluation->costs);
     }
     document_write(&text, findings);
     bool is_saved = path_write(PATH_OF("%s/found", result->work), buffer_text(&text), NULL) == 0;
@@ -224,44 +225,46 @@ static unsigned levels_with_points(const struct rubric *rubric)
     return levels;
 }
 
-/* A submission gets the survey of `lab try --all`, so that this command repeats its runs. But an endless loop
- * at a level without points must not cost the points of the others. A probe ends at its first failure. */
-static void run_survey(const struct grading *grading, const struct result *result,
-                       const struct solution *solution, struct survey *survey)
+/* A submission gets the evaluation of `lab try --all`, so that this command repeats its runs. But an endless
+ * loop at a level without points must not cost the points of the others. A probe ends at its first failure.
+ */
+static void run_evaluation(const struct grading *grading, const struct result *result,
+                           const struct solution *solution, struct evaluation *evaluation)
 {
     const struct exercise *exercise = &grading->exercise;
-    struct survey_options options = {(uint64_t)grading->options.seed, .is_complete = !result->is_probe,
-                                     .processors = 1};
+    struct evaluation_options options = {(uint64_t)grading->options.seed, .is_complete = !result->is_probe,
+                                         .processors = 1};
 
     options.levels = result->is_probe ? BIT_OF(0) : BIT_OF(exercise->level_count) - 1;
-    survey_run(survey, exercise, solution, &options);
+    evaluation_run(evaluation, exercise, solution, &options);
 
     bool has_free_levels = (options.levels & ~levels_with_points(&grading->rubric)) != 0;
-    if (survey->testbed.trouble.blame == BLAME_STUDENT && has_free_levels && !result->is_probe) {
-        survey_close(survey);
+    if (evaluation->testbed.fatal_error.blame == BLAME_STUDENT && has_free_levels && !result->is_probe) {
+        evaluation_close(evaluation);
         options.levels = levels_with_points(&grading->rubric);
-        survey_run(survey, exercise, solution, &options);
+        evaluation_run(evaluation, exercise, solution, &options);
     }
 }
 
 static void try_solution(const struct grading *grading, struct result *result,
                          const struct solution *solution)
 {
-    struct survey survey;
+    struct evaluation evaluation;
 
-    run_survey(grading, result, solution, &survey);
+    run_evaluation(grading, result, solution, &evaluation);
     bool is_saved = false;
-    if (!testbed_has_trouble(&survey.testbed)) {
-        is_saved = take_findings(grading, result, &survey); /* repeats runs, so it may cause trouble too */
+    if (!testbed_has_fatal_error(&evaluation.testbed)) {
+        is_saved =
+            take_findings(grading, result, &evaluation); /* repeats runs, so it may cause a fatal error */
     }
-    if (testbed_has_trouble(&survey.testbed)) {
-        take_trouble(result, &survey.testbed.trouble, GRADE_STOPPED);
-    } else if (result->is_probe && has_bit(survey.levels[0].broken, NO_ERROR)) {
+    if (testbed_has_fatal_error(&evaluation.testbed)) {
+        take_fatal_error(result, &evaluation.testbed.fatal_error, GRADE_STOPPED);
+    } else if (result->is_probe && has_bit(evaluation.levels[0].broken, NO_ERROR)) {
         result->state = GRADE_STOPPED; /* the library does not work with this version of the language */
     } else if (is_saved) {
         result->state = GRADE_TRIED;
     }
-    survey_close(&survey);
+    evaluation_close(&evaluation);
 }
 
 void trial_node_run(const struct grading *grading, struct result *result)

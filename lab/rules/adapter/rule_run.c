@@ -56,11 +56,11 @@ static void add_observation(struct run_logs *logs, const char *task, const struc
     }
 }
 
-static void write_logs(struct run_logs *logs, struct testbed *testbed, const struct course *course)
+static void write_logs(struct run_logs *logs, struct testbed *testbed, const struct trace *trace)
 {
     struct world world = {0};
 
-    replay_course(&world, testbed, course, PATIENCE_FULL);
+    replay_trace(&world, testbed, trace, PATIENCE_FULL);
     for (size_t i = 0; i < world.observations.count; i++) {
         add_observation(logs, testbed->exercise->name, &world.observations.items[i]);
     }
@@ -90,8 +90,8 @@ static void save_file(const char *folder, const char *name, struct buffer *conte
     buffer_free(content);
 }
 
-int rule_run_save(const char *folder, struct testbed *testbed, const struct course *course,
-                  const struct tale *tale, struct error *error)
+int rule_run_save(const char *folder, struct testbed *testbed, const struct trace *trace,
+                  const struct story *story, struct error *error)
 {
     struct run_logs logs = {.now_us = FIRST_LINE_US};
     struct buffer steps = {0};
@@ -101,13 +101,14 @@ int rule_run_save(const char *folder, struct testbed *testbed, const struct cour
     directory_remove(folder, NULL);
     directory_make(folder, "lab try", error);
 
-    course_write(course, testbed->exercise, &steps);
+    trace_write(trace, testbed->exercise, &steps);
     save_file(folder, "steps", &steps, error);
 
-    diagram_write_page(&tale->diagram, wording_choose(testbed->exercise->title), tale->headline.bytes, &page);
+    diagram_write_page(&story->diagram, wording_choose(testbed->exercise->title), story->headline.bytes,
+                       &page);
     save_file(folder, "diagram.html", &page, error);
 
-    write_logs(&logs, testbed, course);
+    write_logs(&logs, testbed, trace);
     for (int node = 0; node < RULE_NODES; node++) {
         save_file(folder, STRING_OF("%s.jsonl", node_name(node)), &logs.files[node], error);
     }
@@ -115,14 +116,14 @@ int rule_run_save(const char *folder, struct testbed *testbed, const struct cour
     return error->code;
 }
 
-enum rule_run_state rule_run_load(const char *folder, const struct exercise *exercise, struct course *course)
+enum rule_run_state rule_run_load(const char *folder, const struct exercise *exercise, struct trace *trace)
 {
     struct buffer content = {0};
     enum rule_run_state state = RULE_RUN_MISSING;
 
     if (file_read(PATH_OF("%s/steps", folder), STEPS_FILE_MAX, &content) == 0) {
         struct text text = text_of(buffer_string(&content));
-        state = course_read(course, exercise, &text) ? RULE_RUN_LOADED : RULE_RUN_FOREIGN;
+        state = trace_read(trace, exercise, &text) ? RULE_RUN_LOADED : RULE_RUN_FOREIGN;
     }
     buffer_free(&content);
     return state;

@@ -5,11 +5,11 @@
 #ifndef ORDEM_RULE_RUN_H
 #define ORDEM_RULE_RUN_H
 
-#include "lab/engine/world/tale.h"
+#include "lab/engine/world/story.h"
 
 /* Replaces the folder. ERROR_FILE. */
-int rule_run_save(const char *folder, struct testbed *testbed, const struct course *course,
-                  const struct tale *tale, struct error *error);
+int rule_run_save(const char *folder, struct testbed *testbed, const struct trace *trace,
+                  const struct story *story, struct error *error);
 
 enum rule_run_state {
     RULE_RUN_LOADED,
@@ -17,6 +17,6 @@ enum rule_run_state {
     RULE_RUN_FOREIGN, /* its steps are those of another simulation, such as that of version 1.1 */
 };
 
-enum rule_run_state rule_run_load(const char *folder, const struct exercise *exercise, struct course *course);
+enum rule_run_state rule_run_load(const char *folder, const struct exercise *exercise, struct trace *trace);
 
 #endif

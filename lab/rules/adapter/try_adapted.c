@@ -29,7 +29,7 @@ struct rule_trial {
     struct exercise exercise;
     const char *command[5]; /* PROGRAM --adapter TASK [--prints], and NULL */
     struct solution solution;
-    struct survey survey;
+    struct evaluation evaluation;
 };
 
 static bool is_election(const char *task)
@@ -56,10 +56,10 @@ static const char *folder_of(const struct rule_trial *trial, int guarantee)
 /* ---- the results ---- */
 
 /* The first level that breaks the guarantee, or -1. */
-static int first_level(const struct survey *survey, int guarantee)
+static int first_level(const struct evaluation *evaluation, int guarantee)
 {
-    for (int level = 0; level < survey->testbed.exercise->level_count; level++) {
-        if (has_bit(survey->levels[level].broken, guarantee)) {
+    for (int level = 0; level < evaluation->testbed.exercise->level_count; level++) {
+        if (has_bit(evaluation->levels[level].broken, guarantee)) {
             return level;
         }
     }
@@ -67,13 +67,13 @@ static int first_level(const struct survey *survey, int guarantee)
 }
 
 /* Challenges do not count. */
-static struct try_tally tally_of(const struct survey *survey, int guarantee)
+static struct try_tally tally_of(const struct evaluation *evaluation, int guarantee)
 {
-    const struct exercise *exercise = survey->testbed.exercise;
+    const struct exercise *exercise = evaluation->testbed.exercise;
     struct try_tally tally = {0};
 
     for (int level = 0; level < exercise->level_count; level++) {
-        const struct level_result *result = &survey->levels[level];
+        const struct level_result *result = &evaluation->levels[level];
         uint64_t judged = exercise->guarantees[guarantee].is_progress ? result->calm_runs : result->runs;
         if (!exercise->levels[level].is_challenge) {
             tally.broken += result->findings[guarantee].runs;
@@ -83,21 +83,22 @@ static struct try_tally tally_of(const struct survey *survey, int guarantee)
     return tally;
 }
 
-static uint64_t count_runs(const struct survey *survey)
+static uint64_t count_runs(const struct evaluation *evaluation)
 {
-    struct try_tally all = tally_of(survey, NO_ERROR);
+    struct try_tally all = tally_of(evaluation, NO_ERROR);
 
     return all.held + all.broken;
 }
 
-/* Fills the tale with the smallest run that breaks the guarantee, and saves it. The caller frees the tale. */
-static void describe_and_save(struct rule_trial *trial, int level, int guarantee, struct tale *tale)
+/* Fills the story with the smallest run that breaks the guarantee, and saves it. The caller frees the story.
+ */
+static void describe_and_save(struct rule_trial *trial, int level, int guarantee, struct story *story)
 {
-    const struct course *course = &trial->survey.levels[level].findings[guarantee].course;
+    const struct trace *trace = &trial->evaluation.levels[level].findings[guarantee].trace;
     struct error error;
 
-    tale_tell(&trial->survey.testbed, course, guarantee, TALE_SHORT, tale);
-    if (rule_run_save(folder_of(trial, guarantee), &trial->survey.testbed, course, tale, &error) != 0) {
+    story_tell(&trial->evaluation.testbed, trace, guarantee, STORY_SHORT, story);
+    if (rule_run_save(folder_of(trial, guarantee), &trial->evaluation.testbed, trace, story, &error) != 0) {
         fprintf(stderr, "lab: %s\n", error.words);
     }
 }
@@ -116,7 +117,7 @@ static struct message_count count_messages(struct rule_trial *trial)
     struct message_count count = {.rounds = is_election(trial->task) ? 1 : RULE_NODES};
     struct world world = {.keeps_journal = true};
 
-    world_begin(&world, &trial->survey.testbed, &(struct course){.size = RULE_NODES});
+    world_begin(&world, &trial->evaluation.testbed, &(struct trace){.size = RULE_NODES});
     world_become_calm(&world);
     for (unsigned node = 0; node < count.rounds && !world_has_stopped(&world); node++) {
         int64_t until_ms = world.clock_ms + SETTLE_MS;
@@ -177,28 +178,28 @@ static void print_commands(const struct rule_trial *trial, int guarantee)
 
 static void print_text(struct rule_trial *trial)
 {
-    struct survey *survey = &trial->survey;
-    int level = survey_first_failure(survey);
+    struct evaluation *evaluation = &trial->evaluation;
+    int level = evaluation_first_failure(evaluation);
 
     printf("%s: %s\n\n", wording_choose(trial->exercise.title), trial->rule);
-    exercise_print_levels(survey);
+    exercise_print_levels(evaluation);
     putchar('\n');
-    if (survey_passes(survey)) {
+    if (evaluation_passes(evaluation)) {
         printf(_("Everything that is promised held in %" PRIu64 " runs. That is no proof.\n"),
-               count_runs(survey));
+               count_runs(evaluation));
         print_messages(trial);
     }
     if (level >= 0) {
-        struct tale tale = {0};
-        int guarantee = survey_first_guarantee(survey, level);
-        describe_and_save(trial, level, guarantee, &tale);
-        if (survey_passes(survey)) {
+        struct story story = {0};
+        int guarantee = evaluation_first_guarantee(evaluation, level);
+        describe_and_save(trial, level, guarantee, &story);
+        if (evaluation_passes(evaluation)) {
             printf(_("\nThe next step is the challenge %s:\n"), trial->exercise.levels[level].key);
         }
-        exercise_print_tale(&tale);
+        exercise_print_story(&story);
         putchar('\n');
         print_commands(trial, guarantee);
-        tale_free(&tale);
+        story_free(&story);
     }
 }
 
@@ -206,27 +207,27 @@ static void print_text(struct rule_trial *trial)
 
 static void add_failure(struct rule_trial *trial, int guarantee, cJSON *object, const char *name_of_reason)
 {
-    struct tale tale = {0};
+    struct story story = {0};
 
-    describe_and_save(trial, first_level(&trial->survey, guarantee), guarantee, &tale);
-    cJSON_AddStringToObject(object, name_of_reason, tale.why);
-    tale_free(&tale);
+    describe_and_save(trial, first_level(&trial->evaluation, guarantee), guarantee, &story);
+    cJSON_AddStringToObject(object, name_of_reason, story.why);
+    story_free(&story);
 }
 
 static void print_json(struct rule_trial *trial)
 {
-    const struct survey *survey = &trial->survey;
+    const struct evaluation *evaluation = &trial->evaluation;
     struct message_count count = count_messages(trial);
-    uint64_t restless_runs = tally_of(survey, NO_ERROR).broken;
+    uint64_t restless_runs = tally_of(evaluation, NO_ERROR).broken;
     cJSON *answer = cJSON_CreateObject();
 
     cJSON_AddStringToObject(answer, "part", trial->task);
-    document_add_unsigned(answer, "runs", count_runs(survey));
+    document_add_unsigned(answer, "runs", count_runs(evaluation));
     document_add_unsigned(answer, "orders", 0);
     document_add_unsigned(answer, "restless_runs", restless_runs);
     cJSON *guarantees = cJSON_AddObjectToObject(answer, "guarantees");
     for (int guarantee = NO_ERROR + 1; guarantee < trial->exercise.guarantee_count; guarantee++) {
-        struct try_tally tally = tally_of(survey, guarantee);
+        struct try_tally tally = tally_of(evaluation, guarantee);
         cJSON *object = try_add_tally(guarantees, name_of(trial, guarantee), true, tally);
         if (tally.broken > 0) {
             cJSON_AddStringToObject(object, "logs", folder_of(trial, guarantee));
@@ -246,15 +247,15 @@ static void print_json(struct rule_trial *trial)
 
 static void search(struct rule_trial *trial, int processors)
 {
-    struct survey_options options = {.seed = trial->seed, .is_complete = true, .processors = processors};
+    struct evaluation_options options = {.seed = trial->seed, .is_complete = true, .processors = processors};
 
-    survey_run(&trial->survey, &trial->exercise, &trial->solution, &options);
+    evaluation_run(&trial->evaluation, &trial->exercise, &trial->solution, &options);
 }
 
 static enum outcome try_all_runs(struct rule_trial *trial, bool is_json, int processors)
 {
     search(trial, processors);
-    if (testbed_has_trouble(&trial->survey.testbed)) {
+    if (testbed_has_fatal_error(&trial->evaluation.testbed)) {
         return OUTCOME_UNKNOWN;
     }
     if (is_json) {
@@ -262,7 +263,7 @@ static enum outcome try_all_runs(struct rule_trial *trial, bool is_json, int pro
     } else {
         print_text(trial);
     }
-    return survey_passes(&trial->survey) ? OUTCOME_HOLDS : OUTCOME_VIOLATED;
+    return evaluation_passes(&trial->evaluation) ? OUTCOME_HOLDS : OUTCOME_VIOLATED;
 }
 
 static int find_guarantee(const struct rule_trial *trial, const char *name)
@@ -276,48 +277,48 @@ static int find_guarantee(const struct rule_trial *trial, const char *name)
 }
 
 /* The engine cannot take the steps that version 1.1 saved. It searches for a run that breaks the same
- * guarantee, and leaves `course` empty if there is none. */
-static void replace_foreign_run(struct rule_trial *trial, int guarantee, struct course *course)
+ * guarantee, and leaves `trace` empty if there is none. */
+static void replace_foreign_run(struct rule_trial *trial, int guarantee, struct trace *trace)
 {
     puts(_("An earlier version saved this run. Searching for a run with the same failure."));
     search(trial, 0);
-    int level = first_level(&trial->survey, guarantee);
-    course_free(course);
-    *course = (struct course){.size = RULE_NODES};
+    int level = first_level(&trial->evaluation, guarantee);
+    trace_free(trace);
+    *trace = (struct trace){.size = RULE_NODES};
     if (level >= 0) {
-        course_copy(course, &trial->survey.levels[level].findings[guarantee].course);
+        trace_copy(trace, &trial->evaluation.levels[level].findings[guarantee].trace);
     }
-    survey_close(&trial->survey);
+    evaluation_close(&trial->evaluation);
 }
 
 static enum outcome try_again(struct rule_trial *trial, const char *name)
 {
-    struct testbed *testbed = &trial->survey.testbed;
+    struct testbed *testbed = &trial->evaluation.testbed;
     int guarantee = find_guarantee(trial, name);
     enum rule_run_state state = RULE_RUN_MISSING;
-    struct course course = {0};
-    struct tale tale = {0};
+    struct trace trace = {0};
+    struct story story = {0};
 
     if (guarantee >= 0) {
-        state = rule_run_load(folder_of(trial, guarantee), &trial->exercise, &course);
+        state = rule_run_load(folder_of(trial, guarantee), &trial->exercise, &trace);
     }
     if (state == RULE_RUN_MISSING) {
         fprintf(stderr, _("lab: no saved run breaks %s: run lab try without --again first\n"), name);
         return OUTCOME_UNKNOWN;
     }
     if (state == RULE_RUN_FOREIGN) {
-        replace_foreign_run(trial, guarantee, &course);
+        replace_foreign_run(trial, guarantee, &trace);
     }
     trial->command[3] = PRINTS_OPTION;
     testbed_open(testbed, &trial->exercise, &trial->solution, HOST_REPEATING);
-    tale_tell(testbed, &course, guarantee, TALE_FULL, &tale);
-    bool is_broken = tale.is_broken;
-    if (!testbed_has_trouble(testbed)) {
-        exercise_print_tale(&tale);
+    story_tell(testbed, &trace, guarantee, STORY_FULL, &story);
+    bool is_broken = story.is_broken;
+    if (!testbed_has_fatal_error(testbed)) {
+        exercise_print_story(&story);
         printf(is_broken ? _("\n  ✗ %s is broken\n") : _("\n  ✓ %s is not broken any more\n"), name);
     }
-    tale_free(&tale);
-    course_free(&course);
+    story_free(&story);
+    trace_free(&trace);
     return is_broken ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
 }
 
@@ -349,15 +350,16 @@ static int open_trial(struct rule_trial *trial, struct error *error)
 }
 
 /* The reason goes to standard output, where `lab grade` reads it for the student. */
-static int refuse(const struct trouble *trouble, bool is_graded)
+static int refuse(const struct fatal_error *fatal_error, bool is_graded)
 {
-    struct text details = buffer_text(&trouble->details);
+    struct text details = buffer_text(&fatal_error->details);
 
-    printf("  %s\n%.*s", trouble->error.words, (int)details.length, details.length > 0 ? details.bytes : "");
-    if (is_graded && trouble->blame == BLAME_WAITING) {
+    printf("  %s\n%.*s", fatal_error->error.words, (int)details.length,
+           details.length > 0 ? details.bytes : "");
+    if (is_graded && fatal_error->blame == BLAME_WAITING) {
         return RULE_PROGRAM_LATE;
     }
-    if (is_graded && trouble->blame != BLAME_STUDENT) {
+    if (is_graded && fatal_error->blame != BLAME_STUDENT) {
         return EXIT_FAILURE; /* without findings, `lab grade` gives no grade */
     }
     return OUTCOME_UNKNOWN;
@@ -390,11 +392,11 @@ int rule_exercise_main(int argc, char **argv)
     } else {
         outcome = try_all_runs(&trial, strcmp(form, "--json") == 0, is_graded ? 1 : 0);
     }
-    const struct trouble *trouble = &trial.survey.testbed.trouble;
+    const struct fatal_error *fatal_error = &trial.evaluation.testbed.fatal_error;
     int status = (int)outcome;
-    if (trouble->blame != BLAME_NONE) {
-        status = refuse(trouble, is_graded);
+    if (fatal_error->blame != BLAME_NONE) {
+        status = refuse(fatal_error, is_graded);
     }
-    survey_close(&trial.survey);
+    evaluation_close(&trial.evaluation);
     return status;
 }

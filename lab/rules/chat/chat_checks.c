@@ -15,12 +15,12 @@ void chat_check_requests(const struct chat_world *world, const struct chat_serve
     for (unsigned client = 0; client < CHAT_CLIENTS; client++) {
         for (unsigned number = 0; number < CHAT_REQUESTS; number++) {
             if (world->acknowledged[client][number] && counts[client][number] == 0) {
-                trace_violation(CHAT_KEPT, _("%s lacks request %u of client%u, which was acknowledged"),
-                                server->name, number, client);
+                recorder_violation(CHAT_KEPT, _("%s lacks request %u of client%u, which was acknowledged"),
+                                   server->name, number, client);
             }
             if (counts[client][number] > 1) {
-                trace_violation(CHAT_ONCE, _("request %u of client%u took effect %u times at %s"), number,
-                                client, counts[client][number], server->name);
+                recorder_violation(CHAT_ONCE, _("request %u of client%u took effect %u times at %s"), number,
+                                   client, counts[client][number], server->name);
             }
         }
     }
@@ -36,8 +36,8 @@ static void check_order(const struct chat_world *world, const struct chat_server
         if (chat_request_of(server->chat.changes.items[i], &request) &&
             !world->refused[request.client][request.number]) {
             if (request.number < next[request.client]) {
-                trace_violation(CHAT_IN_ORDER, _("%s has request %u of client%u after a later one"),
-                                server->name, request.number, request.client);
+                recorder_violation(CHAT_IN_ORDER, _("%s has request %u of client%u after a later one"),
+                                   server->name, request.number, request.client);
             }
             next[request.client] = request.number + 1;
         }
@@ -52,7 +52,8 @@ void chat_check_lease(const struct chat_world *world)
     for (unsigned i = 1; i <= world->options.servers && world->options.leased; i++) {
         if (chat_may_serve(world, &world->servers[i])) {
             if (serving != NO_SERVER) {
-                trace_violation(CHAT_ONE_LEADER, _("server%u and server%u both hold the lease"), serving, i);
+                recorder_violation(CHAT_ONE_LEADER, _("server%u and server%u both hold the lease"), serving,
+                                   i);
             }
             serving = i;
         }
@@ -68,9 +69,9 @@ void chat_check_reader(const struct chat_world *world, const struct chat_server 
         return;
     }
     if (replication_is_current(&server->replication, chat_local_ms(world, server))) {
-        trace_violation(CHAT_FRESH_READS,
-                        _("server%u serves reads without change %lld, which was acknowledged"),
-                        server->number, (long long)world->acknowledged_seq);
+        recorder_violation(CHAT_FRESH_READS,
+                           _("server%u serves reads without change %lld, which was acknowledged"),
+                           server->number, (long long)world->acknowledged_seq);
     }
 }
 
@@ -79,16 +80,16 @@ static void check_equal(const struct chat *a, const struct chat_server *server)
     const struct chat *b = &server->chat;
 
     if (a->changes.count != b->changes.count) {
-        trace_violation(CHAT_EQUAL, _("%s has %zu changes, another server has %zu"), server->name,
-                        b->changes.count, a->changes.count);
+        recorder_violation(CHAT_EQUAL, _("%s has %zu changes, another server has %zu"), server->name,
+                           b->changes.count, a->changes.count);
         return;
     }
     for (size_t i = 0; i < a->changes.count; i++) {
         const struct change *x = a->changes.items[i];
         const struct change *y = b->changes.items[i];
         if (x->seq != y->seq || x->epoch != y->epoch || !text_equal(x->request_id, y->request_id)) {
-            trace_violation(CHAT_EQUAL, _("%s has a different change in position %lld"), server->name,
-                            (long long)y->seq);
+            recorder_violation(CHAT_EQUAL, _("%s has a different change in position %lld"), server->name,
+                               (long long)y->seq);
             return;
         }
     }
@@ -102,7 +103,7 @@ static void check_disk(const struct chat_server *server)
         same = server->disk.items[i] == server->chat.changes.items[i];
     }
     if (!same) {
-        trace_violation(CHAT_EQUAL, _("the disk of %s differs from its memory"), server->name);
+        recorder_violation(CHAT_EQUAL, _("the disk of %s differs from its memory"), server->name);
     }
 }
 
@@ -115,13 +116,13 @@ static void check_service(const struct chat_world *world)
         leaders += chat_accepts_writes(world, &world->servers[i]);
     }
     if (leaders != 1) {
-        trace_violation(CHAT_LIVENESS, _("the faults have stopped, but %u servers lead"), leaders);
+        recorder_violation(CHAT_LIVENESS, _("the faults have stopped, but %u servers lead"), leaders);
     }
     for (unsigned i = 0; i < CHAT_CLIENTS; i++) {
         if (world->clients[i].number < world->clients[i].requests) {
-            trace_violation(CHAT_LIVENESS,
-                            _("the faults have stopped, but client%u still waits for request %u"), i,
-                            world->clients[i].number);
+            recorder_violation(CHAT_LIVENESS,
+                               _("the faults have stopped, but client%u still waits for request %u"), i,
+                               world->clients[i].number);
         }
     }
 }
@@ -152,8 +153,8 @@ void chat_check_sole_writer(struct chat_world *world, const struct chat_server *
     for (unsigned i = 1; i <= world->options.servers; i++) {
         const struct chat_server *other = &world->servers[i];
         if (other != server && world->options.leased && chat_may_serve(world, other)) {
-            trace_violation(CHAT_ONE_LEADER, _("server%u accepted a write while server%u held the lease"),
-                            server->number, i);
+            recorder_violation(CHAT_ONE_LEADER, _("server%u accepted a write while server%u held the lease"),
+                               server->number, i);
         }
         world->two_primaries |= other != server && !other->paused && chat_accepts_writes(world, other);
     }
@@ -167,15 +168,16 @@ void chat_check_lamport(struct chat_world *world, const struct chat_event *event
     int64_t when = 0;
 
     if (!lamport_receive(clock, event->clock, &when)) {
-        trace_violation(CHAT_LAMPORT, _("the valid Lamport time %lld is refused"), (long long)event->clock);
+        recorder_violation(CHAT_LAMPORT, _("the valid Lamport time %lld is refused"),
+                           (long long)event->clock);
     }
     if (world->options.variant == CHAT_CLOCK_STAYS) {
         *clock = before;
         when = clock->time + 1;
     }
     if (when <= event->clock || when <= before.time) {
-        TRACE(TRACE_MAIN, _("a process at Lamport time %lld receives a message"), (long long)before.time);
-        trace_violation(CHAT_LAMPORT, _("a message sent at Lamport time %lld is received at time %lld"),
-                        (long long)event->clock, (long long)when);
+        RECORD(RECORD_MAIN, _("a process at Lamport time %lld receives a message"), (long long)before.time);
+        recorder_violation(CHAT_LAMPORT, _("a message sent at Lamport time %lld is received at time %lld"),
+                           (long long)event->clock, (long long)when);
     }
 }

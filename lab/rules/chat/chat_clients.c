@@ -86,8 +86,8 @@ void chat_subscriber_handle(struct chat_world *world, const struct change *chang
     }
     world->received_seq = change->seq;
     if (request.number < world->next_published[request.client]) {
-        trace_violation(CHAT_IN_ORDER, _("the subscriber got request %u of client%u after request %u"),
-                        request.number, request.client, world->next_published[request.client] - 1);
+        recorder_violation(CHAT_IN_ORDER, _("the subscriber got request %u of client%u after request %u"),
+                           request.number, request.client, world->next_published[request.client] - 1);
     }
     world->next_published[request.client] = request.number + 1;
 }

@@ -74,7 +74,7 @@ static void poll(struct clock_world *world)
         berkeley_hear(&world->berkeley, i, world->berkeley.round,
                       clock_of(world, i, world->now_ms + there_ms),
                       clock_of(world, 1, world->now_ms + back_ms));
-        TRACE(TRACE_MAIN, _("server%u reports its time; the round trip takes %.0f ms"), i, back_ms);
+        RECORD(RECORD_MAIN, _("server%u reports its time; the round trip takes %.0f ms"), i, back_ms);
         latest_ms = MAX(back_ms, latest_ms);
     }
     world->now_ms += latest_ms;
@@ -86,7 +86,7 @@ static void correct(struct clock_world *world, const struct berkeley_clock *by)
     int64_t round = world->berkeley.round;
 
     while (times-- > 0) {
-        TRACE(TRACE_MAIN, _("server%u gets a correction of %lld ms"), by->server, (long long)by->ahead_ms);
+        RECORD(RECORD_MAIN, _("server%u gets a correction of %lld ms"), by->server, (long long)by->ahead_ms);
         if (world->variant == CHAT_CORRECTS_TWICE) {
             berkeley_asked(&world->members[by->server], 1, round);
         }
@@ -108,11 +108,11 @@ static void check(struct clock_world *world, const struct berkeley_corrections *
         last = MAX(shown, last);
     }
     if (last - first > bound_ms) {
-        trace_violation(CHAT_CLOCKS, _("the clocks are %lld ms apart, but the bound is %lld ms"),
-                        (long long)(last - first), (long long)bound_ms);
+        recorder_violation(CHAT_CLOCKS, _("the clocks are %lld ms apart, but the bound is %lld ms"),
+                           (long long)(last - first), (long long)bound_ms);
     }
     if (first > world->now_ms - START_MS + 4 * SPREAD_MS) {
-        trace_violation(CHAT_CLOCKS, _("one broken clock moved all clocks by %lld ms"), (long long)first);
+        recorder_violation(CHAT_CLOCKS, _("one broken clock moved all clocks by %lld ms"), (long long)first);
     }
 }
 
@@ -122,12 +122,12 @@ void chat_clocks_run(uint64_t seed, enum chat_variant variant)
     struct berkeley_corrections corrections = {0};
 
     begin(&world, seed, variant);
-    for (unsigned round = 0; round < ROUNDS && !trace.failed; round++) {
+    for (unsigned round = 0; round < ROUNDS && !recorder.failed; round++) {
         double began_ms = world.now_ms;
         poll(&world);
         if (!berkeley_finish(&world.berkeley, clock_of(&world, 1, world.now_ms + PATIENCE_MS),
                              &corrections)) {
-            trace_violation(CHAT_CLOCKS, _("a round of clock synchronization does not end"));
+            recorder_violation(CHAT_CLOCKS, _("a round of clock synchronization does not end"));
         }
         for (unsigned i = 0; i < corrections.count; i++) {
             correct(&world, &corrections.by[i]);

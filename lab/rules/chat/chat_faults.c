@@ -28,7 +28,7 @@ enum server_fault { FAULT_CRASH, FAULT_PAUSE, FAULT_CUT, FAULT_KINDS };
 
 void chat_pause(struct chat_server *server)
 {
-    TRACE(TRACE_MAIN, _("server%u is paused"), server->number);
+    RECORD(RECORD_MAIN, _("server%u is paused"), server->number);
     server->paused = true;
 }
 
@@ -44,7 +44,7 @@ static void inflict(struct chat_world *world, struct chat_server *server, enum s
     } else if (fault == FAULT_PAUSE) {
         chat_pause(server);
     } else {
-        TRACE(TRACE_MAIN, _("server%u is cut off from the other servers"), server->number);
+        RECORD(RECORD_MAIN, _("server%u is cut off from the other servers"), server->number);
         server->cut = true;
     }
     chat_return_later(world, server, ABSENCE_MIN_MS + random_below(&world->random, ABSENCE_RANGE_MS));
@@ -57,7 +57,7 @@ static void split(struct chat_world *world)
     for (unsigned i = 1; i <= world->options.servers; i++) {
         struct chat_server *server = &world->servers[i];
         if (server->up && replication_leads(&server->replication)) {
-            TRACE(TRACE_MAIN, _("server%u is cut off, also from the reference server"), i);
+            RECORD(RECORD_MAIN, _("server%u is cut off, also from the reference server"), i);
             server->cut = true;
             chat_return_later(world, server, SPLIT_MS);
             return;
@@ -76,8 +76,8 @@ void chat_cause_fault(struct chat_world *world)
     if (!world->options.leased && chat_once_in(world, 6)) {
         if (world->reference_down || !chat_any_server_is_cut(world)) {
             world->reference_down = !world->reference_down;
-            TRACE(TRACE_MAIN, world->reference_down ? _("the reference server crashes")
-                                                    : _("the reference server restarts"));
+            RECORD(RECORD_MAIN, world->reference_down ? _("the reference server crashes")
+                                                      : _("the reference server restarts"));
         }
     } else if (!world->options.leased && chat_once_in(world, 12) && chat_tolerates_crash(world)) {
         /* All servers crash and return one by one, so that one may be alone for long. */
@@ -117,14 +117,14 @@ static void wake(struct chat_world *world, struct chat_server *server)
 void chat_bring_back(struct chat_world *world, struct chat_server *server)
 {
     if (!server->up) {
-        TRACE(TRACE_MAIN, _("server%u restarts"), server->number);
+        RECORD(RECORD_MAIN, _("server%u restarts"), server->number);
         chat_server_start(world, server);
         wake(world, server);
     } else if (server->paused) {
-        TRACE(TRACE_MAIN, _("server%u resumes"), server->number);
+        RECORD(RECORD_MAIN, _("server%u resumes"), server->number);
         wake(world, server);
     } else if (server->cut) {
-        TRACE(TRACE_MAIN, _("server%u is reconnected"), server->number);
+        RECORD(RECORD_MAIN, _("server%u is reconnected"), server->number);
         server->cut = false;
         world->cut_until_ms = world->now_ms + CHAT_PATIENCE_MS;
     }
@@ -148,7 +148,7 @@ static bool has_synced_backup(const struct chat_world *world, const struct chat_
  * it. */
 void chat_heal(struct chat_world *world)
 {
-    TRACE(TRACE_DETAIL, _("the faults stop"));
+    RECORD(RECORD_DETAIL, _("the faults stop"));
     world->faulty = false;
     world->reference_down = false;
     for (unsigned i = 1; i <= world->options.servers; i++) {

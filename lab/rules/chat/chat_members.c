@@ -58,13 +58,13 @@ static void do_coordination(struct chat_world *world, struct chat_server *server
                       &(struct chat_event){.kind = EVENT_LOCK, .on_lock = *action});
             break;
         case COORDINATION_LEAD:
-            TRACE(TRACE_MESSAGE, _("server%u starts to take over, in epoch %lld"), server->number,
-                  (long long)action->epoch);
+            RECORD(RECORD_MESSAGE, _("server%u starts to take over, in epoch %lld"), server->number,
+                   (long long)action->epoch);
             replication_lead(&server->replication, action->epoch, &actions);
             do_replication(world, server, &actions);
             break;
         case COORDINATION_STEP_DOWN:
-            TRACE(TRACE_MAIN, _("server%u steps down"), server->number);
+            RECORD(RECORD_MAIN, _("server%u steps down"), server->number);
             replication_step_down(&server->replication);
             break;
         }
@@ -83,8 +83,8 @@ static void answer(struct chat_world *world, const struct chat_server *server, c
         return;
     }
     if (!refused && !world->acknowledged[request.client][request.number]) {
-        TRACE(TRACE_MAIN, _("server%u acknowledges request %u of client%u"), server->number, request.number,
-              request.client);
+        RECORD(RECORD_MAIN, _("server%u acknowledges request %u of client%u"), server->number, request.number,
+               request.client);
         world->acknowledged[request.client][request.number] = true;
         world->acknowledged_seq = MAX(change->seq, world->acknowledged_seq);
         for (unsigned i = 1; i <= world->options.servers; i++) {
@@ -100,7 +100,7 @@ static void answer(struct chat_world *world, const struct chat_server *server, c
  * servers then reject it. */
 static void begin_leading(struct chat_world *world, const struct chat_server *server)
 {
-    TRACE(TRACE_MAIN, _("%s is the primary"), server->name);
+    RECORD(RECORD_MAIN, _("%s is the primary"), server->name);
     if (server->replication.epoch > world->last_epoch && chat_may_serve(world, server)) {
         world->last_epoch = server->replication.epoch;
         if (!world->options.split) { /* a split continues until two primaries accept writes */
@@ -118,13 +118,14 @@ static void do_action(struct chat_world *world, struct chat_server *server, stru
         chat_send_note(world, server->number, action);
         break;
     case REPLICATION_CUT:
-        TRACE(TRACE_MAIN, _("%s discards its changes after number %lld"), name, (long long)action->note.seq);
+        RECORD(RECORD_MAIN, _("%s discards its changes after number %lld"), name,
+               (long long)action->note.seq);
         while (server->disk.count > (size_t)action->note.seq) {
             change_unref(server->disk.items[--server->disk.count]);
         }
         break;
     case REPLICATION_WAITING:
-        TRACE(TRACE_MAIN, _("%s waits for servers that may have newer changes"), name);
+        RECORD(RECORD_MAIN, _("%s waits for servers that may have newer changes"), name);
         break;
     case REPLICATION_PROMISE:
         /* A promise survives a crash. With a lease, the volume keeps the epoch instead. */
@@ -148,14 +149,14 @@ static void do_action(struct chat_world *world, struct chat_server *server, stru
         begin_leading(world, server);
         break;
     case REPLICATION_DEPOSED:
-        TRACE(TRACE_DETAIL, _("%s learns of epoch %lld"), name, (long long)action->note.epoch);
+        RECORD(RECORD_DETAIL, _("%s learns of epoch %lld"), name, (long long)action->note.epoch);
         handle_notice(world, server, &(struct notice){.type = NOTICE_DEPOSED, .epoch = action->note.epoch});
         break;
     case REPLICATION_DROPPED:
-        TRACE(TRACE_DETAIL, _("%s stops waiting for server%u"), name, action->to);
+        RECORD(RECORD_DETAIL, _("%s stops waiting for server%u"), name, action->to);
         break;
     case REPLICATION_RETURNED:
-        TRACE(TRACE_DETAIL, _("%s counts server%u as in sync"), name, action->to);
+        RECORD(RECORD_DETAIL, _("%s counts server%u as in sync"), name, action->to);
         break;
     }
 }
@@ -177,16 +178,16 @@ static void do_replication(struct chat_world *world, struct chat_server *server,
     replication_actions_free(list);
 }
 
-static void trace_copy(const struct chat_world *world, const struct chat_server *server,
-                       const struct replication_note *note)
+static void record_copy(const struct chat_world *world, const struct chat_server *server,
+                        const struct replication_note *note)
 {
     struct chat_request request;
     char text[80];
 
-    if (trace.on && note->from != VOLUME &&
+    if (recorder.on && note->from != VOLUME &&
         chat_request_of(note->changes.items[note->changes.count - 1], &request)) {
         snprintf(text, sizeof text, _("copy of request %u of client%u"), request.number, request.client);
-        trace_message(TRACE_MESSAGE, world->servers[note->from].name, server->name, text_of(text));
+        recorder_message(RECORD_MESSAGE, world->servers[note->from].name, server->name, text_of(text));
     }
 }
 
@@ -205,7 +206,7 @@ static void handle_note(struct chat_world *world, struct chat_server *server, co
         if (world->loses_copies) {
             return;
         }
-        trace_copy(world, server, &note);
+        record_copy(world, server, &note);
     }
     replication_hear(&server->replication, &note, chat_local_ms(world, server), &actions);
     do_replication(world, server, &actions);
@@ -223,8 +224,8 @@ static void submit(struct chat_world *world, struct chat_server *server, const s
     struct change *change = chat_request_change(world, request);
     int code = replication_submit(&server->replication, change, &actions, NULL);
 
-    TRACE(TRACE_MESSAGE, _("server%u gets request %u of client%u"), server->number, request->number,
-          request->client);
+    RECORD(RECORD_MESSAGE, _("server%u gets request %u of client%u"), server->number, request->number,
+           request->client);
     chat_check_sole_writer(world, server);
     if (code != 0 || world->options.variant == CHAT_ANSWERS_EARLY) {
         answer(world, server, change, code != 0);
@@ -334,7 +335,7 @@ void chat_server_start(struct chat_world *world, struct chat_server *server)
 void chat_server_crash(struct chat_server *server)
 {
     if (server->up) {
-        TRACE(TRACE_MAIN, _("server%u crashes"), server->number);
+        RECORD(RECORD_MAIN, _("server%u crashes"), server->number);
         server->up = server->paused = false;
         server->life++;
         chat_free(&server->chat);
@@ -357,7 +358,7 @@ static void handle_at_server(struct chat_world *world, struct chat_server *serve
         handle_request(world, server, &event->request);
     }
     if (server->up && server->full) { /* The real server also reloads its state from the disk. */
-        TRACE(TRACE_MAIN, _("server%u has a full disk for a moment"), server->number);
+        RECORD(RECORD_MAIN, _("server%u has a full disk for a moment"), server->number);
         start_rules(world, server);
     }
     chat_check_reader(world, server);

@@ -9,8 +9,8 @@ enum { STAGE_SCENE, STAGE_SCRIPT, STAGE_LEASE_SCRIPT, STAGE_CLOCKS, STAGE_RANDOM
 
 static void post(struct chat_world *world, const struct chat_server *primary)
 {
-    trace_scene("ana pub sala m%u", world->clients[0].requests);
-    trace_scene("expect m%u at server%u", world->clients[0].requests, primary->number);
+    recorder_scene("ana pub sala m%u", world->clients[0].requests);
+    recorder_scene("expect m%u at server%u", world->clients[0].requests, primary->number);
     world->clients[0].requests++;
     /* chat_client_ask moves on to the next server, which is the primary. */
     world->clients[0].server = primary->number - 1;
@@ -20,14 +20,14 @@ static void post(struct chat_world *world, const struct chat_server *primary)
 /* The primary gets a post and crashes before any backup has a copy. */
 static void post_and_crash(struct chat_world *world, const struct chat_server *primary)
 {
-    trace_scene("hold copy");
+    recorder_scene("hold copy");
     world->loses_copies = true;
     post(world, primary);
     chat_run_for(world, 3 * CHAT_DELAY_MS);
     world->loses_copies = false;
-    trace_scene("kill server%u", primary->number);
-    trace_scene("lose all copy");
-    trace_scene("flow");
+    recorder_scene("kill server%u", primary->number);
+    recorder_scene("lose all copy");
+    recorder_scene("flow");
     chat_server_crash(&world->servers[primary->number]);
 }
 
@@ -45,12 +45,12 @@ static void take_step(struct chat_world *world, struct cluster_step step)
     } else if (step.kind == DO_POST_AND_CRASH && can_post && !world->after_fault) {
         post_and_crash(world, primary);
     } else if (step.kind == DO_CRASH && chat_server_runs(server)) {
-        trace_scene("kill server%u", server->number);
+        recorder_scene("kill server%u", server->number);
         chat_server_crash(server);
     } else if (step.kind == DO_PAUSE && chat_server_runs(server)) {
         chat_pause(server);
     } else if (step.kind == DO_RETURN && !chat_server_runs(server)) {
-        trace_scene("start server%u", server->number);
+        recorder_scene("start server%u", server->number);
         chat_bring_back(world, server);
     } else {
         return;
@@ -72,17 +72,17 @@ static void choose_steps(struct cluster_run *run)
 }
 
 /* Every script begins with these two requests. The story shows them as one line. */
-static void log_in_and_create_channel(struct chat_world *world, bool traced)
+static void log_in_and_create_channel(struct chat_world *world, bool recorded)
 {
-    trace_scene("ana login");
-    trace_scene("ana create sala");
+    recorder_scene("ana login");
+    recorder_scene("ana create sala");
     chat_run_for(world, CHAT_SETTLE_MS);
-    TRACE(TRACE_MAIN, _("client0 logs in and creates a channel (requests 0 and 1)"));
-    trace.on = false;
+    RECORD(RECORD_MAIN, _("client0 logs in and creates a channel (requests 0 and 1)"));
+    recorder.on = false;
     world->clients[0].requests = 2;
     chat_client_ask(world, 0);
     chat_run_for(world, CHAT_SETTLE_MS);
-    trace.on = traced && !trace.failed;
+    recorder.on = recorded && !recorder.failed;
 }
 
 static void run_script(struct cluster_run *run)
@@ -94,17 +94,17 @@ static void run_script(struct cluster_run *run)
                                          .calm = true,
                                          .scripted = true,
                                          .leased = run->stage == STAGE_LEASE_SCRIPT};
-    bool traced = trace.on;
+    bool recorded = recorder.on;
 
     if (!run->replays) {
         choose_steps(run);
     }
     chat_world_begin(&world, &options);
-    log_in_and_create_channel(&world, traced);
-    for (size_t i = 0; i < run->count && !trace.failed; i++) {
+    log_in_and_create_channel(&world, recorded);
+    for (size_t i = 0; i < run->count && !recorder.failed; i++) {
         take_step(&world, run->steps[i]);
     }
-    for (unsigned i = 0; i < options.servers && !trace.failed; i++) {
+    for (unsigned i = 0; i < options.servers && !recorder.failed; i++) {
         take_step(&world, (struct cluster_step){.kind = DO_RETURN, .to = i});
     }
     chat_world_finish(&world, 0);

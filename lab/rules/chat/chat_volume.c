@@ -11,8 +11,8 @@ static void handle_lock(struct chat_world *world, const struct chat_event *event
 
     if (action->type == COORDINATION_SWAP_LOCK && lock_equal(lock, &action->found)) {
         if (action->wanted.fence < lock->fence) {
-            trace_violation(CHAT_ONE_LEADER, _("the fencing number went back to %lld"),
-                            (long long)action->wanted.fence);
+            recorder_violation(CHAT_ONE_LEADER, _("the fencing number went back to %lld"),
+                               (long long)action->wanted.fence);
         }
         *lock = action->wanted;
         lease_admits(&world->volume.fence, lock->fence);
@@ -38,8 +38,9 @@ static void handle_note_at_volume(struct chat_world *world, const struct chat_ev
     }
     replication_hear(&volume->replication, &note, world->now_ms, &actions);
     if (volume->chat.changes.count != before && event->note.epoch < volume->lock.fence) {
-        trace_violation(CHAT_ONE_LEADER, _("server%u wrote with fencing number %lld after %lld was issued"),
-                        event->from, (long long)event->note.epoch, (long long)volume->lock.fence);
+        recorder_violation(CHAT_ONE_LEADER,
+                           _("server%u wrote with fencing number %lld after %lld was issued"), event->from,
+                           (long long)event->note.epoch, (long long)volume->lock.fence);
     }
     for (size_t i = 0; i < actions.count; i++) {
         if (actions.items[i].type == REPLICATION_SEND && actions.items[i].to != VOLUME) {

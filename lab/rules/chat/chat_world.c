@@ -74,7 +74,7 @@ void chat_run_for(struct chat_world *world, uint64_t time_ms)
 {
     uint64_t end_ms = world->now_ms + time_ms;
 
-    while (!trace.failed && world->events != NULL && world->now_ms < end_ms) {
+    while (!recorder.failed && world->events != NULL && world->now_ms < end_ms) {
         struct chat_event *event = world->events;
         /* Events run in the order of time. */
         assert(event->next == NULL || event->at_ms <= event->next->at_ms);
@@ -182,7 +182,7 @@ void chat_world_finish(struct chat_world *world, uint64_t patience_ms)
 {
     bool stays_idle = chat_once_in(world, 8); /* only some runs wait the whole time, because that is slow */
 
-    if (!trace.failed) {
+    if (!recorder.failed) {
         chat_heal(world);
         while (patience_ms >= CHAT_SETTLE_MS && (stays_idle || has_waiting_client(world))) {
             chat_run_for(world, CHAT_SETTLE_MS);

@@ -153,9 +153,9 @@ struct chat_world {
     bool two_primaries;
 };
 
-/* Runs one schedule; the result is in `trace`. Returns true if two servers accepted writes at once. */
+/* Runs one schedule; the result is in `recorder`. Returns true if two servers accepted writes at once. */
 bool chat_world_run(const struct chat_options *options);
-/* Runs Berkeley's rounds alone; the result is in `trace`. */
+/* Runs Berkeley's rounds alone; the result is in `recorder`. */
 void chat_clocks_run(uint64_t seed, enum chat_variant variant);
 
 /* ---- shared by the files chat_*.c; each calls only the files above it ---- */

@@ -1,7 +1,7 @@
 /* The simulations of Paxos and of the chat, for `lab try` and `make sim`.
  *
  * An engine runs the real rules of a whole cluster in one process, and reports events and violations to
- * `trace`. The search tries short scripts first, because they shrink to a few lines. Long random schedules
+ * `recorder`. The search tries short scripts first, because they shrink to a few lines. Long random schedules
  * then add the remaining faults. */
 #ifndef ORDEM_CLUSTER_H
 #define ORDEM_CLUSTER_H
@@ -11,16 +11,16 @@
 
 #include <stdio.h>
 
-/* ---- trace.c: the current run ---- */
+/* ---- recorder.c: the current run ---- */
 
-#define TRACE_STORY_LINES 15
+#define RECORDER_STORY_LINES 15
 
 /* A story never shows details. If it is too long, it leaves out messages before main events.
  * Evidence is an act of a member that a check relies on. A story shows it if the finding names that member,
  * and then never leaves it out. */
-enum trace_level { TRACE_DETAIL, TRACE_MESSAGE, TRACE_MAIN, TRACE_EVIDENCE };
+enum recorder_level { RECORD_DETAIL, RECORD_MESSAGE, RECORD_MAIN, RECORD_EVIDENCE };
 
-extern struct trace {
+extern struct recorder {
     bool on;    /* events are recorded */
     FILE *echo; /* recorded events are also printed here; may be NULL */
 
@@ -33,29 +33,29 @@ extern struct trace {
     /* A failed INVARIANT of a rule is only recorded, so that the run can show the violation that follows. */
     char failed_invariant[200]; /* the first of this run, or "" */
     bool invariants_end_run;    /* for tests: it is a violation, of the property CLUSTER_PROPERTIES */
-} trace;
+} recorder;
 
 /* Forgets the previous run, and takes over the handling of failed invariants. */
-void trace_begin(bool on);
+void recorder_begin(bool on);
 
 /* Records a sentence. If it starts with a member's name, the picture shows it at that member. */
-#define TRACE(level, ...) (trace.on ? trace_event(level, __VA_ARGS__) : (void)0)
-void trace_event(enum trace_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
-void trace_message(enum trace_level level, const char *from, const char *to, struct text text);
+#define RECORD(level, ...) (recorder.on ? recorder_event(level, __VA_ARGS__) : (void)0)
+void recorder_event(enum recorder_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text);
 
 /* Records the action of `lab live` that causes the following events. */
-void trace_scene(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void recorder_scene(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-void trace_violation(unsigned property, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void recorder_violation(unsigned property, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* The number of lines that the unabridged story has. */
-size_t trace_length(void);
+size_t recorder_length(void);
 
-/* These append the run as a story of about TRACE_STORY_LINES lines, as a page with a sequence diagram, and
+/* These append the run as a story of about RECORDER_STORY_LINES lines, as a page with a sequence diagram, and
  * as the steps of a scene. */
-void trace_add_story(struct buffer *out);
-void trace_add_picture(struct buffer *out, const char *title, const char *legend);
-void trace_add_scene(struct buffer *out);
+void recorder_add_story(struct buffer *out);
+void recorder_add_picture(struct buffer *out, const char *title, const char *legend);
+void recorder_add_scene(struct buffer *out);
 
 /* ---- engines ---- */
 

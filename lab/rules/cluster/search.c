@@ -36,22 +36,22 @@ static bool is_script(const struct cluster_run *run)
 /* ---- running ---- */
 
 /* Only a property in `fatal` ends a script, so that one violation does not hide the others. */
-static unsigned run_current(unsigned fatal, bool traced)
+static unsigned run_current(unsigned fatal, bool recorded)
 {
     bool shrinks = share->current.replays && !is_script(&share->current);
 
     setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = shrinks ? SHRINK_SECONDS : RUN_SECONDS},
               NULL);
-    trace.tolerated = is_script(&share->current) ? ~fatal : 0;
-    trace_begin(traced);
+    recorder.tolerated = is_script(&share->current) ? ~fatal : 0;
+    recorder_begin(recorded);
     return search->engine->run(&share->current);
 }
 
-static bool violates(const struct cluster_run *run, unsigned property, bool traced)
+static bool violates(const struct cluster_run *run, unsigned property, bool recorded)
 {
     share->current = *run;
-    run_current(1U << property, traced);
-    return trace.failed && trace.property == property;
+    run_current(1U << property, recorded);
+    return recorder.failed && recorder.property == property;
 }
 
 /* ---- shrinking a script ---- */
@@ -109,9 +109,9 @@ static void reorder(struct property_result *result, unsigned property)
         size_t from = i / count % count;
         size_t to = i % count;
         move_step(&moved, from, to);
-        if (violates(&moved, property, true) && trace_length() < result->length) {
+        if (violates(&moved, property, true) && recorder_length() < result->length) {
             result->smallest = moved;
-            result->length = trace_length();
+            result->length = recorder_length();
         }
     }
 }
@@ -134,10 +134,10 @@ static void add_failure(struct cluster_run run, unsigned property)
         shrink(&run, property, false);
         shrink(&run, property, true);
         violates(&run, property, true);
-        if (is_simpler(run.stage, trace_length(), result)) {
+        if (is_simpler(run.stage, recorder_length(), result)) {
             result->smallest = run;
             result->smallest.replays = true;
-            result->length = trace_length();
+            result->length = recorder_length();
         }
     }
     result->tally.broken++;
@@ -149,7 +149,7 @@ static bool count_run(unsigned stage, uint64_t seed)
     share->current = (struct cluster_run){.stage = stage, .seed = seed, .variant = search->variant};
     unsigned checked = run_current(0, false);
     const struct cluster_run run = share->current;
-    const struct trace end = trace;
+    const struct recorder end = recorder;
 
     share->runs++;
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
@@ -212,14 +212,14 @@ static void save_smallest(unsigned property)
 
     reorder(result, property);
     violates(&result->smallest, property, true);
-    memcpy(result->finding, trace.finding, sizeof trace.finding);
-    trace_add_story(&text);
+    memcpy(result->finding, recorder.finding, sizeof recorder.finding);
+    recorder_add_story(&text);
     text_copy(result->story, sizeof result->story, buffer_text(&text));
     buffer_clear(&text);
     buffer_add(&text, (const char *)&result->smallest, sizeof result->smallest);
     save(about->name, ".steps", &text);
-    trace_add_picture(&text, _(about->title),
-                      search->engine->legend != NULL ? _(search->engine->legend) : "");
+    recorder_add_picture(&text, _(about->title),
+                         search->engine->legend != NULL ? _(search->engine->legend) : "");
     save(about->name, ".html", &text);
     unlink(cluster_saved_path(search, about->name, ".scene"));
     directory_remove(cluster_saved_path(search, about->name, ".rules"), NULL);
@@ -227,7 +227,7 @@ static void save_smallest(unsigned property)
         directory_copy(copy, "*", cluster_saved_path(search, about->name, ".rules"))) {
         buffer_add_format(&text, "title ✗ %s\npart %s\n", _(about->title), search->engine->scene_part);
         buffer_add_format(&text, "rule %s.rules\n", about->name);
-        trace_add_scene(&text);
+        recorder_add_scene(&text);
         buffer_add_string(&text, "  expect violated\n");
         save(about->name, ".scene", &text);
     }
@@ -277,7 +277,7 @@ static pid_t start_child(void (*job)(unsigned), unsigned number, const char *out
 static void echo_events(void)
 {
     setvbuf(stdout, NULL, _IONBF, 0);
-    trace.echo = stdout;
+    recorder.echo = stdout;
 }
 
 static void repeat_crash(unsigned number)
@@ -351,8 +351,8 @@ static int run_again(const char *name)
     share = search->shares;
     echo_events();
     violates(&run, property, true);
-    if (trace.failed) {
-        printf("  ✗ %s.\n", trace.finding);
+    if (recorder.failed) {
+        printf("  ✗ %s.\n", recorder.finding);
         return OUTCOME_VIOLATED;
     }
     printf(_("  ✓ This run no longer breaks %s.\n"), name);

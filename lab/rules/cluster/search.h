@@ -11,8 +11,8 @@ struct property_result {
     struct try_tally tally;
     struct cluster_run smallest;
     size_t length; /* of the smallest run's story, in lines */
-    char finding[sizeof trace.finding];
-    char story[TRACE_STORY_LINES * 160];
+    char finding[sizeof recorder.finding];
+    char story[RECORDER_STORY_LINES * 160];
 };
 
 struct search_share {

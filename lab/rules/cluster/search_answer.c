@@ -30,7 +30,7 @@ static bool is_clearer(const struct property_result *result, const struct proper
     if (result->smallest.stage != than->smallest.stage) {
         return result->smallest.stage < than->smallest.stage;
     }
-    return than->length > TRACE_STORY_LINES && result->length < than->length;
+    return than->length > RECORDER_STORY_LINES && result->length < than->length;
 }
 
 unsigned cluster_find_shown(const struct cluster_search *search)

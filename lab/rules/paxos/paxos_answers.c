@@ -17,9 +17,9 @@ static void complete(struct world_operation *operation)
     operation->learner = NULL;
     if (operation->judged.completed == REGISTER_NEVER) {
         operation->judged.completed = ++world.moment;
-        TRACE(TRACE_MAIN,
-              operation->judged.is_write ? _("client-%u gets OK for value %u") : _("client-%u reads %u"),
-              operation->client + 1, operation->judged.value);
+        RECORD(RECORD_MAIN,
+               operation->judged.is_write ? _("client-%u gets OK for value %u") : _("client-%u reads %u"),
+               operation->client + 1, operation->judged.value);
         if (world.current[operation->client] == operation) {
             world.current[operation->client] = NULL;
         }
@@ -108,7 +108,7 @@ static void apply(struct paxos_member *learner, struct world_operation *write)
 
     if (learner->applied == world.writes_count) {
         if (write->applied) {
-            trace_violation(PAXOS_ONCE, _("%s applies value %u twice"), learner->name, value);
+            recorder_violation(PAXOS_ONCE, _("%s applies value %u twice"), learner->name, value);
             return;
         }
         world.writes[world.writes_count++] = world_token(write);
@@ -117,11 +117,11 @@ static void apply(struct paxos_member *learner, struct world_operation *write)
     }
     const struct world_operation *expected = world_write(++learner->applied);
     if (expected != write) {
-        trace_violation(PAXOS_AGREEMENT,
-                        _("%s applies value %u in position %zu, where value %u was applied before"),
-                        learner->name, value, learner->applied, expected->judged.value);
+        recorder_violation(PAXOS_AGREEMENT,
+                           _("%s applies value %u in position %zu, where value %u was applied before"),
+                           learner->name, value, learner->applied, expected->judged.value);
     }
-    TRACE(TRACE_MAIN, _("%s applies value %u"), learner->name, value);
+    RECORD(RECORD_MAIN, _("%s applies value %u"), learner->name, value);
 }
 
 static void answer_applied(struct paxos_member *learner, const struct paxos_action *action)
@@ -130,15 +130,15 @@ static void answer_applied(struct paxos_member *learner, const struct paxos_acti
     struct world_operation *write = find_write(command->client, command->timestamp);
 
     if (write == NULL || write->asked == 0 || command->length != sizeof write->judged.value) {
-        trace_violation(PAXOS_VALIDITY, _("%s applies a value that no client wrote"), learner->name);
+        recorder_violation(PAXOS_VALIDITY, _("%s applies a value that no client wrote"), learner->name);
         return;
     }
     if (action->type == PAXOS_APPLY) {
         apply(learner, write);
     }
     if (!world_has_chosen(action->instance, action->value)) {
-        trace_violation(PAXOS_AGREEMENT, _("%s applies a value that no majority accepted in one ballot"),
-                        learner->name);
+        recorder_violation(PAXOS_AGREEMENT, _("%s applies a value that no majority accepted in one ballot"),
+                           learner->name);
     }
     complete(write);
 }
@@ -163,8 +163,8 @@ static void answer_refused(const struct paxos_member *proposer, struct world_ope
     if (write != NULL) {
         write->owing &= ~members_bit(proposer->id);
         write->refused++;
-        TRACE(TRACE_DETAIL, _("client-%u gets a refusal for value %u"), write->client + 1,
-              write->judged.value);
+        RECORD(RECORD_DETAIL, _("client-%u gets a refusal for value %u"), write->client + 1,
+               write->judged.value);
         check_refusal(write);
     }
 }

@@ -31,9 +31,9 @@ static struct sent_proposal *record_proposal(const struct proposal *proposal)
         const struct proposal *known = &world.sent[i].proposal;
         if (known->instance == proposal->instance && ballot_compare(known->ballot, proposal->ballot) == 0) {
             if (!value_equal(known->value, proposal->value)) {
-                trace_violation(PAXOS_AGREEMENT, _("instance %llu has two values in ballot %llu.%u"),
-                                (unsigned long long)proposal->instance,
-                                (unsigned long long)proposal->ballot.round, proposal->ballot.proposer);
+                recorder_violation(PAXOS_AGREEMENT, _("instance %llu has two values in ballot %llu.%u"),
+                                   (unsigned long long)proposal->instance,
+                                   (unsigned long long)proposal->ballot.round, proposal->ballot.proposer);
             }
             return &world.sent[i];
         }
@@ -72,13 +72,13 @@ static bool has_chosen_other_value(uint64_t instance, const struct value *value)
 static void check_accepted(const struct paxos_member *member, const struct paxos_message *message)
 {
     if (message->count > 0) {
-        TRACE(TRACE_EVIDENCE, _("%s reports that it accepted a value in instance %llu"), member->name,
-              (unsigned long long)message->proposals[0].instance);
+        RECORD(RECORD_EVIDENCE, _("%s reports that it accepted a value in instance %llu"), member->name,
+               (unsigned long long)message->proposals[0].instance);
     }
     /* An answer to a Fetch carries the current promise, so this check holds for it too. */
     if (ballot_compare(message->ballot, member->promised) < 0) {
-        trace_violation(PAXOS_PROMISES_KEPT, _("%s accepts ballot %llu.%u after it promised a higher one"),
-                        member->name, (unsigned long long)message->ballot.round, message->ballot.proposer);
+        recorder_violation(PAXOS_PROMISES_KEPT, _("%s accepts ballot %llu.%u after it promised a higher one"),
+                           member->name, (unsigned long long)message->ballot.round, message->ballot.proposer);
     }
     for (size_t i = 0; i < message->count; i++) {
         const struct proposal *proposal = &message->proposals[i];
@@ -87,9 +87,9 @@ static void check_accepted(const struct paxos_member *member, const struct paxos
         sent->forgotten &= ~members_bit(member->id);
         if (is_majority(sent->proposal.accepted) &&
             has_chosen_other_value(proposal->instance, proposal->value)) {
-            trace_violation(PAXOS_AGREEMENT,
-                            _("majorities have accepted two different values in instance %llu"),
-                            (unsigned long long)proposal->instance);
+            recorder_violation(PAXOS_AGREEMENT,
+                               _("majorities have accepted two different values in instance %llu"),
+                               (unsigned long long)proposal->instance);
         }
     }
 }
@@ -108,11 +108,12 @@ static bool reports(const struct paxos_message *promise, const struct proposal *
 /* A promise must report each acknowledged proposal, unless that was replaced or checkpointed. */
 static void check_promise(struct paxos_member *member, const struct paxos_message *message)
 {
-    TRACE(TRACE_EVIDENCE, _("%s sends its promise for ballot %llu.%u"), member->name,
-          (unsigned long long)message->ballot.round, message->ballot.proposer);
+    RECORD(RECORD_EVIDENCE, _("%s sends its promise for ballot %llu.%u"), member->name,
+           (unsigned long long)message->ballot.round, message->ballot.proposer);
     if (ballot_compare(message->ballot, member->promised) < 0) {
-        trace_violation(PAXOS_PROMISES_KEPT, _("%s promises ballot %llu.%u after it promised a higher one"),
-                        member->name, (unsigned long long)message->ballot.round, message->ballot.proposer);
+        recorder_violation(PAXOS_PROMISES_KEPT,
+                           _("%s promises ballot %llu.%u after it promised a higher one"), member->name,
+                           (unsigned long long)message->ballot.round, message->ballot.proposer);
     }
     member->promised = message->ballot;
     for (size_t i = 0; i < world.sent_count; i++) {
@@ -121,9 +122,9 @@ static void check_promise(struct paxos_member *member, const struct paxos_messag
         bool is_requested = instance > message->instance && instance >= message->number;
         bool was_acknowledged = members_contain(sent->proposal.accepted & ~sent->forgotten, member->id);
         if (is_requested && was_acknowledged && !reports(message, &sent->proposal)) {
-            trace_violation(PAXOS_VALUES_KEPT,
-                            _("the promise of %s omits the value that it accepted in instance %llu"),
-                            member->name, (unsigned long long)instance);
+            recorder_violation(PAXOS_VALUES_KEPT,
+                               _("the promise of %s omits the value that it accepted in instance %llu"),
+                               member->name, (unsigned long long)instance);
         }
     }
 }
@@ -140,8 +141,8 @@ void check_sent(struct paxos_member *member, const struct paxos_message *message
         check_promise(member, message);
     } else if (message->type == PAXOS_CHECKPOINT && world.options.stores > 0 &&
                message->instance > stores_with_latest_backup()->saved.instance) {
-        trace_violation(PAXOS_STORES, _("%s lets acceptors forget instance %llu, which is in no backup"),
-                        member->name, (unsigned long long)message->instance);
+        recorder_violation(PAXOS_STORES, _("%s lets acceptors forget instance %llu, which is in no backup"),
+                           member->name, (unsigned long long)message->instance);
     }
 }
 
@@ -163,8 +164,8 @@ void check_linearizable(void)
         }
         register_judge(judged, count, 0, REGISTER_CONFIGURATIONS_MAX, &verdict);
         if (verdict.outcome == REGISTER_NOT_LINEARIZABLE) {
-            trace_violation(PAXOS_LINEARIZABLE, _("client-%u read %u, which fits no order of the writes"),
-                            clients[verdict.read] + 1, judged[verdict.read].value);
+            recorder_violation(PAXOS_LINEARIZABLE, _("client-%u read %u, which fits no order of the writes"),
+                               clients[verdict.read] + 1, judged[verdict.read].value);
         }
     }
 }
@@ -175,12 +176,12 @@ void check_answers(void)
     for (unsigned i = 0; i < world.operations_count; i++) {
         const struct world_operation *operation = &world.operations[i];
         if (operation->owing != 0) {
-            trace_violation(PAXOS_ANSWERS, _("a proposer never answered request %u of client-%u"), i + 1,
-                            operation->client + 1);
+            recorder_violation(PAXOS_ANSWERS, _("a proposer never answered request %u of client-%u"), i + 1,
+                               operation->client + 1);
         }
         if (operation->decided && !operation->applied) {
-            trace_violation(PAXOS_ANSWERS, _("client-%u got OK for value %u, but no learner applies it"),
-                            operation->client + 1, operation->judged.value);
+            recorder_violation(PAXOS_ANSWERS, _("client-%u got OK for value %u, but no learner applies it"),
+                               operation->client + 1, operation->judged.value);
         }
     }
 }
@@ -189,7 +190,7 @@ void check_answers(void)
 void check_refusal(const struct world_operation *operation)
 {
     if (operation->applied && operation->refused == operation->asked) {
-        trace_violation(PAXOS_ANSWERS, _("client-%u got a refusal for value %u, but a learner applies it"),
-                        operation->client + 1, operation->judged.value);
+        recorder_violation(PAXOS_ANSWERS, _("client-%u got a refusal for value %u, but a learner applies it"),
+                           operation->client + 1, operation->judged.value);
     }
 }

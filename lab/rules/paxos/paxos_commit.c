@@ -42,8 +42,8 @@ void commit_begin(struct paxos_member *learner)
 static void begin_next_phase(struct paxos_member *learner)
 {
     if (learner->coordinator.phase == COORDINATOR_IDLE) {
-        TRACE(TRACE_MAIN, _("%s has committed all writes up to %llu"), learner->name,
-              (unsigned long long)learner->coordinator.finished);
+        RECORD(RECORD_MAIN, _("%s has committed all writes up to %llu"), learner->name,
+               (unsigned long long)learner->coordinator.finished);
         world.finished++;
         commit_begin(learner);
     } else {
@@ -90,8 +90,8 @@ static void rejoin(struct paxos_member *learner, struct paxos_member *store,
         return;
     }
     if (coordinator_rejoin(coordinator, store->id, trusts ? UINT64_MAX : complete->last)) {
-        TRACE(TRACE_MAIN, _("%s counts store-%u as live, with writes up to %llu"), learner->name, store->id,
-              (unsigned long long)complete->last);
+        RECORD(RECORD_MAIN, _("%s counts store-%u as live, with writes up to %llu"), learner->name, store->id,
+               (unsigned long long)complete->last);
         send_finished(learner, store);
         send_phase(learner);
     } else if (complete->first == 0) {

@@ -18,12 +18,12 @@
 static void settle(struct random *random)
 {
     world_flush();
-    for (unsigned budget = PACKETS_MAX; world.packets_count > 0 && budget > 0 && !trace.failed; budget--) {
+    for (unsigned budget = PACKETS_MAX; world.packets_count > 0 && budget > 0 && !recorder.failed; budget--) {
         network_deliver(random_below(random, world.packets_count), random_next(random), false);
         world_flush();
     }
     if (world.packets_count > 0) {
-        trace_violation(PAXOS_LIVENESS, _("the members never stop sending messages"));
+        recorder_violation(PAXOS_LIVENESS, _("the members never stop sending messages"));
     }
 }
 
@@ -138,36 +138,36 @@ static void restart_members(void)
 }
 
 /* Records the final state of a run that made no progress. */
-static void trace_state(void)
+static void record_state(void)
 {
     for (unsigned i = 0; i < WORLD_CLIENTS; i++) {
         if (world.current[i] != NULL) {
-            TRACE(TRACE_MAIN, _("client-%u still waits for request %u"), i + 1,
-                  (unsigned)(world.current[i] - world.operations) + 1);
+            RECORD(RECORD_MAIN, _("client-%u still waits for request %u"), i + 1,
+                   (unsigned)(world.current[i] - world.operations) + 1);
         }
     }
     for (unsigned i = 0; i < world.count; i++) {
         const struct paxos_member *member = &world.members[i];
         if (member->up && member->role == TO_LEARNERS) {
-            TRACE(TRACE_MAIN, _("%s has applied %zu writes"), member->name, member->applied);
+            RECORD(RECORD_MAIN, _("%s has applied %zu writes"), member->name, member->applied);
         } else if (member->up && member->role == STORE_ROLE) {
-            TRACE(TRACE_MAIN, _("%s has all writes up to %llu; %zu are pending"), member->name,
-                  (unsigned long long)member->store.complete, member->store.pending_count);
+            RECORD(RECORD_MAIN, _("%s has all writes up to %llu; %zu are pending"), member->name,
+                   (unsigned long long)member->store.complete, member->store.pending_count);
         } else if (member->proposer.phase == PROPOSER_LEADS) {
-            TRACE(TRACE_MAIN, _("%s leads; the first undecided instance is %llu"), member->name,
-                  (unsigned long long)member->proposer.first);
+            RECORD(RECORD_MAIN, _("%s leads; the first undecided instance is %llu"), member->name,
+                   (unsigned long long)member->proposer.first);
         }
     }
 }
 
 void world_heal(void)
 {
-    bool traced = trace.on;
+    bool recorded = recorder.on;
     struct random random = {random_mix(world.options.seed, UINT64_MAX)};
     unsigned calm = 0;
 
     world.healing = true;
-    TRACE(TRACE_MAIN, _("the faults stop"));
+    RECORD(RECORD_MAIN, _("the faults stop"));
     for (unsigned i = 0; i < WORLD_PROPOSERS; i++) {
         if (world.proposers[i].knows_one) { /* the restart corrects its settings */
             member_crash(&world.proposers[i], 0);
@@ -175,17 +175,17 @@ void world_heal(void)
         }
     }
     restart_members();
-    for (unsigned i = 0; i < HEAL_ROUNDS && calm < CALM_ROUNDS && !trace.failed; i++) {
-        trace.on = traced && i < (world.options.brief ? BRIEF_ROUNDS : TRACED_ROUNDS);
+    for (unsigned i = 0; i < HEAL_ROUNDS && calm < CALM_ROUNDS && !recorder.failed; i++) {
+        recorder.on = recorded && i < (world.options.brief ? BRIEF_ROUNDS : TRACED_ROUNDS);
         heal_round(&random, i);
         bool is_calm = i > EARLY_ROUNDS && is_done();
         calm = is_calm ? calm + 1 : 0;
     }
-    if (calm < CALM_ROUNDS && !trace.failed) {
-        trace.on = traced;
-        TRACE(TRACE_MAIN, _("much later:"));
-        trace_state();
-        trace_violation(PAXOS_LIVENESS,
-                        _("the faults have stopped, but clients still wait, or replicas differ"));
+    if (calm < CALM_ROUNDS && !recorder.failed) {
+        recorder.on = recorded;
+        RECORD(RECORD_MAIN, _("much later:"));
+        record_state();
+        recorder_violation(PAXOS_LIVENESS,
+                           _("the faults have stopped, but clients still wait, or replicas differ"));
     }
 }

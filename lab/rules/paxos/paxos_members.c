@@ -70,8 +70,8 @@ static void offer_snapshot(const struct paxos_member *from, uint32_t id)
     struct paxos_member *to = id <= WORLD_LEARNERS ? &world.learners[id - 1] : NULL;
 
     if (to != NULL && to->up && install_snapshot(to, &from->saved)) {
-        TRACE(TRACE_MAIN, _("%s gets a snapshot up to instance %llu"), to->name,
-              (unsigned long long)from->saved.instance);
+        RECORD(RECORD_MAIN, _("%s gets a snapshot up to instance %llu"), to->name,
+               (unsigned long long)from->saved.instance);
         world.snapshots++;
     }
 }
@@ -85,10 +85,10 @@ static void carry_out(struct paxos_member *member, const struct paxos_action *ac
     } else if (action->type == PAXOS_SNAPSHOT) {
         offer_snapshot(member, action->number);
     } else if (action->type == PAXOS_LEAD) {
-        TRACE(TRACE_MAIN, _("%s leads with ballot %llu.%u"), member->name, round, action->ballot.proposer);
+        RECORD(RECORD_MAIN, _("%s leads with ballot %llu.%u"), member->name, round, action->ballot.proposer);
         world.leaders++;
     } else if (action->type == PAXOS_STEP_DOWN) {
-        TRACE(TRACE_DETAIL, _("%s gives up ballot %llu.%u"), member->name, round, action->ballot.proposer);
+        RECORD(RECORD_DETAIL, _("%s gives up ballot %llu.%u"), member->name, round, action->ballot.proposer);
     } else {
         client_answered(member, action);
     }
@@ -136,7 +136,7 @@ void member_perform(struct paxos_member *member)
 void member_flush(struct paxos_member *member)
 {
     if (member->durable < member->written) {
-        TRACE(TRACE_DETAIL, _("%s flushes its disk"), member->name);
+        RECORD(RECORD_DETAIL, _("%s flushes its disk"), member->name);
     }
     member->durable = member->written;
     if (member->role == TO_PROPOSERS) {
@@ -167,7 +167,7 @@ static void exchange_backup(struct paxos_member *learner, struct paxos_member *s
     if (learner->learner.checkpoint > store->saved.instance) {
         save_snapshot(&store->saved, learner);
     } else if (learner_needs_backup(&learner->learner) && install_snapshot(learner, &store->saved)) {
-        TRACE(TRACE_MAIN, _("%s installs the backup of %s"), learner->name, store->name);
+        RECORD(RECORD_MAIN, _("%s installs the backup of %s"), learner->name, store->name);
         world.restores++;
     }
     learner_backed_up(&learner->learner, store->saved.instance);
@@ -238,7 +238,7 @@ void member_start(struct paxos_member *member)
 {
     assert(!member->up && member->durable == member->written); /* it has only what is on its disk */
     member->up = true;
-    TRACE(TRACE_MESSAGE, _("%s restarts"), member->name);
+    RECORD(RECORD_MESSAGE, _("%s restarts"), member->name);
     if (member->role == TO_PROPOSERS) {
         start_proposer(member);
     } else if (member->role == TO_ACCEPTORS) {
@@ -292,10 +292,10 @@ void member_crash(struct paxos_member *member, uint64_t draw)
         return;
     }
     if (unflushed > 0) {
-        TRACE(TRACE_MAIN, _("%s crashes; of %zu unflushed records, %zu survive"), member->name, unflushed,
-              surviving);
+        RECORD(RECORD_MAIN, _("%s crashes; of %zu unflushed records, %zu survive"), member->name, unflushed,
+               surviving);
     } else {
-        TRACE(TRACE_MAIN, _("%s crashes"), member->name);
+        RECORD(RECORD_MAIN, _("%s crashes"), member->name);
     }
     drop_records(member, member->durable + surviving);
     clients_notice_crash(member);
@@ -305,7 +305,7 @@ void member_crash(struct paxos_member *member, uint64_t draw)
 void member_lose_disk(struct paxos_member *member)
 {
     member_crash(member, 0);
-    TRACE(TRACE_MAIN, _("%s loses its disk"), member->name);
+    RECORD(RECORD_MAIN, _("%s loses its disk"), member->name);
     drop_records(member, 0);
     if (member->role == TO_ACCEPTORS) {
         member->identity += WORLD_ACCEPTORS;
@@ -327,7 +327,7 @@ void member_lose_disk(struct paxos_member *member)
 void member_misconfigure(struct paxos_member *proposer)
 {
     member_crash(proposer, 0);
-    TRACE(TRACE_MAIN, _("%s is configured with only one acceptor"), proposer->name);
+    RECORD(RECORD_MAIN, _("%s is configured with only one acceptor"), proposer->name);
     proposer->knows_one = true;
     member_start(proposer);
 }

@@ -1,4 +1,4 @@
-/* The simulated network of Paxos. It delivers, loses or duplicates a packet, and traces it. */
+/* The simulated network of Paxos. It delivers, loses or duplicates a packet, and records it. */
 #include "lab/rules/paxos/paxos_world.h"
 
 #include <assert.h>
@@ -47,7 +47,7 @@ static void describe_store_message(const struct store_message *message, struct b
                       (unsigned long long)message->last);
 }
 
-static void trace_packet(const struct paxos_packet *packet, bool lost)
+static void record_packet(const struct paxos_packet *packet, bool lost)
 {
     bool is_main; /* the packet belongs to one of the two phases of Paxos or of a commit */
     struct buffer text = {0};
@@ -64,8 +64,8 @@ static void trace_packet(const struct paxos_packet *packet, bool lost)
     } else if (packet->again) {
         buffer_add_string(&text, _(", again"));
     }
-    enum trace_level level = is_main && !lost ? TRACE_MESSAGE : TRACE_DETAIL;
-    trace_message(level, packet->from->name, packet->to->name, buffer_text(&text));
+    enum recorder_level level = is_main && !lost ? RECORD_MESSAGE : RECORD_DETAIL;
+    recorder_message(level, packet->from->name, packet->to->name, buffer_text(&text));
     buffer_free(&text);
 }
 
@@ -118,8 +118,8 @@ void network_deliver(size_t place, uint64_t draw, bool skipped)
         memmove(&world.packets[place], &world.packets[place + 1],
                 (world.packets_count - place) * sizeof packet);
     }
-    if (trace.on && !skipped) {
-        trace_packet(&packet, lost);
+    if (recorder.on && !skipped) {
+        record_packet(&packet, lost);
     }
     if (!lost && !skipped) {
         receive_packet(&packet, draw / CHANCES);

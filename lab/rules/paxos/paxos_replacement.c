@@ -69,7 +69,7 @@ static void change_members(uint64_t draw)
         verdict = succession_judge(disks, count, &all, &foreign);
     }
     if (verdict != SUCCESSION_DONE) {
-        trace_violation(PAXOS_LIVENESS, _("a change of acceptors is refused after %u attempts"), tries);
+        recorder_violation(PAXOS_LIVENESS, _("a change of acceptors is refused after %u attempts"), tries);
     }
     for (size_t i = 0; i < count; i++) {
         if (tries > 0 && disks[i].stays) {
@@ -84,10 +84,10 @@ static void change_members(uint64_t draw)
 void members_replace_acceptors(uint64_t draw)
 {
     bool was_up[WORLD_MEMBERS] = {false};
-    bool traced = trace.on;
+    bool recorded = recorder.on;
 
-    TRACE(TRACE_MAIN, _("the operator stops the cluster, replaces acceptors and restarts it"));
-    trace.on = false;
+    RECORD(RECORD_MAIN, _("the operator stops the cluster, replaces acceptors and restarts it"));
+    recorder.on = false;
     for (unsigned i = 0; i < world.count; i++) {
         was_up[i] = world.members[i].up;
         member_crash(&world.members[i], 0);
@@ -98,5 +98,5 @@ void members_replace_acceptors(uint64_t draw)
             member_start(&world.members[i]);
         }
     }
-    trace.on = traced && !trace.failed;
+    recorder.on = recorded && !recorder.failed;
 }

@@ -26,13 +26,13 @@ static void ask(struct world_operation *operation, struct paxos_member *member)
     operation->asked++;
     operation->owing |= members_bit(member->id);
     if (is_write) {
-        TRACE(TRACE_MAIN, _("%s gets SET %c=%u from client-%u"), member->name, name, value,
-              operation->client + 1);
+        RECORD(RECORD_MAIN, _("%s gets SET %c=%u from client-%u"), member->name, name, value,
+               operation->client + 1);
         const struct client_command command = {operation->client + 1, value, (const char *)&value,
                                                sizeof value};
         proposer_submit(proposer, &command, &world.actions);
     } else {
-        TRACE(TRACE_MAIN, _("%s gets GET %c from client-%u"), member->name, name, operation->client + 1);
+        RECORD(RECORD_MAIN, _("%s gets GET %c from client-%u"), member->name, name, operation->client + 1);
         proposer_read(proposer, world_token(operation), &world.actions);
     }
     /* Every fourth write waits, so that it shares an instance with the next one. */

@@ -72,7 +72,7 @@ static void move_message(struct cluster_step step)
             const char *verb = step.kind == DO_LOSE ? "lose" : "let";
             const char *type =
                 packet->to->role == TO_LEARNERS ? "learn" : paxos_type_name(packet->message->type);
-            trace_scene("%s %s from %s to %s", verb, type, packet->from->name, packet->to->name);
+            recorder_scene("%s %s from %s to %s", verb, type, packet->from->name, packet->to->name);
             network_deliver(i, step.kind == DO_DUPLICATE ? KEEP_COPY : 0, step.kind == DO_LOSE);
             return;
         }
@@ -82,12 +82,12 @@ static void move_message(struct cluster_step step)
 /* As in `lab live`, a waiting request and its answer end with the process that made the call. */
 static void restart(struct paxos_member *member)
 {
-    bool traced = trace.on;
+    bool recorded = recorder.on;
 
-    trace_scene("kill %s", member->name);
-    trace_scene("start %s", member->name);
-    TRACE(TRACE_MAIN, _("%s crashes and restarts"), member->name);
-    trace.on = false;
+    recorder_scene("kill %s", member->name);
+    recorder_scene("start %s", member->name);
+    RECORD(RECORD_MAIN, _("%s crashes and restarts"), member->name);
+    recorder.on = false;
     for (size_t i = world.packets_count; i-- > 0;) {
         const struct paxos_packet *packet = &world.packets[i];
         const struct paxos_member *caller = packet->to->role == TO_PROPOSERS ? packet->to : packet->from;
@@ -97,7 +97,7 @@ static void restart(struct paxos_member *member)
     }
     member_crash(member, 0);
     member_start(member);
-    trace.on = traced;
+    recorder.on = recorded;
 }
 
 /* A step that is impossible in the current state does nothing. */
@@ -118,13 +118,13 @@ static void take_step(struct cluster_step step)
     } else if (step.kind == DO_REPLACE) {
         members_replace_acceptors(step.message);
     } else if (step.kind == DO_TIME_OUT && !leads) {
-        trace_scene("time %s", member->name);
-        TRACE(TRACE_DETAIL, _("%s times out"), member->name);
+        recorder_scene("time %s", member->name);
+        RECORD(RECORD_DETAIL, _("%s times out"), member->name);
         member->proposer.has_clock = true;
         member->proposer.deadline_ms = 0;
         member_tick(member, 0);
     } else if (step.kind != DO_TIME_OUT && leads) {
-        trace_scene("%s SET x %zu", member->name, world.operations_count + 1);
+        recorder_scene("%s SET x %zu", member->name, world.operations_count + 1);
         client_ask(member, step.kind == DO_WRITE);
     }
 }
@@ -208,11 +208,11 @@ static void run_script(struct cluster_run *run)
     struct random random = {random_mix(run->seed, run->stage)};
 
     world_begin(&(struct world_options){
-        .acceptors = ACCEPTORS, .variant = run->variant, .scripted = true, .traced = trace.on});
+        .acceptors = ACCEPTORS, .variant = run->variant, .scripted = true, .recorded = recorder.on});
     world.step = 1; /* At step 0, the first write would wait to share an instance with the second. */
-    trace_scene("hold");
+    recorder_scene("hold");
     size_t count = run->replays ? run->count : CLUSTER_STEPS;
-    for (size_t i = 0; i < count && !trace.failed; i++) {
+    for (size_t i = 0; i < count && !recorder.failed; i++) {
         if (!run->replays) {
             run->steps[run->count++] = choose_step(&random, run);
         }
@@ -230,14 +230,14 @@ static unsigned run_schedule(const struct cluster_run *run)
 {
     static bool skipped[WORLD_STEPS];
     struct world_options options = world_options_of(run->seed, run->variant);
-    bool traced = trace.on;
+    bool recorded = recorder.on;
 
     memset(skipped, 0, sizeof skipped);
     if (run->replays && world_run(&options) >= 0) {
         world_shrink(&options, skipped, SHRINK_WORK);
-        options.brief = trace.property == PAXOS_LIVENESS;
+        options.brief = recorder.property == PAXOS_LIVENESS;
     }
-    options.traced = traced;
+    options.recorded = recorded;
     world_run(&options);
     return options.stores > 0 ? ~0U : ~(1U << PAXOS_STORES);
 }

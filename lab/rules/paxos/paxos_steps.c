@@ -160,9 +160,9 @@ static void cut_network(const struct paxos_member *member, uint64_t draw)
         }
     }
     if (kind == HEAL) {
-        TRACE(TRACE_DETAIL, _("the network heals"));
+        RECORD(RECORD_DETAIL, _("the network heals"));
     } else {
-        TRACE(TRACE_DETAIL, _("part of the network is cut until step %u"), until);
+        RECORD(RECORD_DETAIL, _("part of the network is cut until step %u"), until);
     }
 }
 
@@ -226,7 +226,7 @@ static void jump_clock(struct paxos_member *member, uint64_t draw)
     if (becomes_wrong) {
         member->jump_ms = (int64_t)take_case(&draw, 2 * JUMP_MAX_MS) - JUMP_MAX_MS;
     }
-    TRACE(TRACE_DETAIL, _("%s has a clock jump"), member->name);
+    RECORD(RECORD_DETAIL, _("%s has a clock jump"), member->name);
 }
 
 static void cause_fault(uint64_t draw)
@@ -309,7 +309,7 @@ static void checkpoint_some_learner(uint64_t draw)
     struct paxos_member *member = &world.learners[draw % WORLD_LEARNERS];
 
     if (member->up) {
-        TRACE(TRACE_MESSAGE, _("%s writes a checkpoint"), member->name);
+        RECORD(RECORD_MESSAGE, _("%s writes a checkpoint"), member->name);
         member_checkpoint(member);
         member_perform(member);
     }

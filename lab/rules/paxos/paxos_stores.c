@@ -51,13 +51,14 @@ static void check_store(const struct paxos_member *member)
     for (unsigned i = 0; i < WORLD_RESOURCES; i++) {
         const struct resource *shown = resources_find(&member->store.resources, text_of(names[i]));
         if (shown != NULL && !was_written(shown, i)) {
-            trace_violation(PAXOS_STORES, _("%s has wrong data for write %llu"), member->name,
-                            (unsigned long long)shown->version);
+            recorder_violation(PAXOS_STORES, _("%s has wrong data for write %llu"), member->name,
+                               (unsigned long long)shown->version);
         }
         uint64_t claimed = world_version(i, MIN(complete, world.writes_count));
         if (version_at(member, i) < claimed) {
-            trace_violation(PAXOS_STORES, _("%s claims to have all writes up to %llu, but lacks write %llu"),
-                            member->name, (unsigned long long)complete, (unsigned long long)claimed);
+            recorder_violation(PAXOS_STORES,
+                               _("%s claims to have all writes up to %llu, but lacks write %llu"),
+                               member->name, (unsigned long long)complete, (unsigned long long)claimed);
         }
     }
 }
@@ -70,8 +71,8 @@ static void check_votes(const struct paxos_member *member)
         uint64_t number = world_version(i, member->voted);
         bool is_committed = number <= member->store.complete || number <= version_at(member, i);
         if (!is_committed && store_find_pending(&member->store, number) == NULL) {
-            trace_violation(PAXOS_STORES, _("%s voted for write %llu, but has forgotten it"), member->name,
-                            (unsigned long long)number);
+            recorder_violation(PAXOS_STORES, _("%s voted for write %llu, but has forgotten it"), member->name,
+                               (unsigned long long)number);
         }
     }
 }
@@ -86,7 +87,7 @@ void stores_check_live(void)
             bool is_behind = member->store.complete < learner->coordinator.finished;
             if (is_behind && stores_is_live(learner, member) &&
                 member->store.complete >= member->lost_writes) {
-                trace_violation(
+                recorder_violation(
                     PAXOS_STORES,
                     _("%s counts as live with writes up to %llu, but %s has committed write %llu"),
                     member->name, (unsigned long long)member->store.complete, learner->name,
@@ -163,8 +164,8 @@ void stores_abort(struct paxos_member *member, uint64_t draw)
 {
     uint64_t number = member->store.pendings[draw % member->store.pending_count].write.version;
 
-    TRACE(TRACE_MAIN, _("%s aborts write %llu at the operator's request"), member->name,
-          (unsigned long long)number);
+    RECORD(RECORD_MAIN, _("%s aborts write %llu at the operator's request"), member->name,
+           (unsigned long long)number);
     run_and_record(member, (struct store_call){CALL_ABORT, number});
     member->voted = 0; /* the abort cancels its vote */
 }

@@ -52,14 +52,14 @@ static struct paxos_member *add_members(unsigned role, unsigned count)
 void world_begin(const struct world_options *options)
 {
     memset(&world, 0, offsetof(struct paxos_world, packets));
-    trace_begin(false);
+    recorder_begin(false);
     world.options = *options;
     world.mix = options->scripted ? (struct fault_mix){.again = 1, .resources = 1} : fault_mix_of(options);
     world.proposers = add_members(TO_PROPOSERS, WORLD_PROPOSERS);
     world.acceptors = add_members(TO_ACCEPTORS, options->acceptors);
     world.learners = add_members(TO_LEARNERS, WORLD_LEARNERS);
     world.stores = add_members(STORE_ROLE, options->stores);
-    trace.on = options->traced;
+    recorder.on = options->recorded;
 }
 
 void world_end(void)
@@ -86,17 +86,17 @@ int world_run(const struct world_options *options)
         bool is_skipped = options->skipped != NULL && options->skipped[world.step];
         world_step(random_mix(options->seed, world.step), is_skipped);
         stores_check_live();
-        if (trace.failed) {
+        if (recorder.failed) {
             break;
         }
     }
-    if (!trace.failed) {
+    if (!recorder.failed) {
         world_heal();
         check_answers();
         check_linearizable();
     }
     world_end();
-    return trace.failed ? (int)world.step : -1;
+    return recorder.failed ? (int)world.step : -1;
 }
 
 /* ---- shrinking ---- */
@@ -115,7 +115,7 @@ static bool try_skipping(const struct world_options *options, bool *skipped, uns
     if (memcmp(before, skipped, sizeof before) == 0) {
         return false;
     }
-    bool still_fails = world_run(options) >= 0 && trace.property == property;
+    bool still_fails = world_run(options) >= 0 && recorder.property == property;
     *work += world.work;
     if (!still_fails) {
         memcpy(skipped, before, sizeof before);
@@ -127,7 +127,7 @@ static bool try_skipping(const struct world_options *options, bool *skipped, uns
 unsigned world_shrink(struct world_options *options, bool *skipped, uint64_t budget)
 {
     int found = world_run(options);
-    unsigned property = trace.property;
+    unsigned property = recorder.property;
     unsigned left = 0;
     uint64_t work = 0;
     bool continues = true;

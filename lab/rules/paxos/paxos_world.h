@@ -58,7 +58,7 @@ struct world_options {
     const bool *skipped; /* one flag for each of WORLD_STEPS, or NULL */
     unsigned steps;
     bool scripted; /* the caller chooses the steps */
-    bool traced;   /* record events in the trace */
+    bool recorded; /* record events in the recorder */
     bool brief;    /* record only the start of the healing */
 };
 
@@ -219,8 +219,8 @@ extern struct paxos_world {
 /* Chooses the size and the length of a seed's run. */
 struct world_options world_options_of(uint64_t seed, enum paxos_variant variant);
 
-/* Runs a schedule. Returns the step of the first violation, which is in `trace`, or -1. Healing counts as one
- * last step. */
+/* Runs a schedule. Returns the step of the first violation, which is in `recorder`, or -1. Healing counts as
+ * one last step. */
 int world_run(const struct world_options *options);
 
 /* Skips steps as long as the same property is violated, within a budget of steps and packets. `skipped` has

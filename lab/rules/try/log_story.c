@@ -146,7 +146,7 @@ static struct story_line read_line(struct text text)
     return line;
 }
 
-void story_print_line(struct text text, FILE *out)
+void log_story_print_line(struct text text, FILE *out)
 {
     struct story_line line = read_line(text);
 
@@ -289,8 +289,8 @@ static size_t shorten(struct story *story, const struct history *history, const 
     return left;
 }
 
-void story_print(struct text log, const struct history *history, const struct verdict *verdict, size_t most,
-                 const struct page *page)
+void log_story_print(struct text log, const struct history *history, const struct verdict *verdict,
+                     size_t most, const struct page *page)
 {
     struct story story = read_story(log);
     size_t left = verdict != NULL ? shorten(&story, history, verdict, most) : story.count;
@@ -343,8 +343,8 @@ static void add_action(const struct story *story, const struct story_line *line,
     }
 }
 
-bool story_add_scene(const struct try_task *task, enum guarantee broken, struct text log,
-                     struct buffer *scene)
+bool log_story_add_scene(const struct try_task *task, enum guarantee broken, struct text log,
+                         struct buffer *scene)
 {
     const char *file = getenv(TRY_FILE_VARIABLE);
     struct story story = read_story(log);

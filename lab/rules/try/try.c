@@ -98,7 +98,7 @@ static int wait_for(pid_t child, int errors, struct buffer *tail)
 
 static void print_step(struct text line)
 {
-    story_print_line(line, stderr);
+    log_story_print_line(line, stderr);
 }
 
 /* Repeats a saved run in this process, where a debugger sees it and the rule may print. */

@@ -129,7 +129,7 @@ static void print_finding(struct search *search, unsigned finding)
     page_print_wrapped(page, buffer_text(&sentence), 4, 4);
     buffer_free(&sentence);
     fputs(_("\n\n  The smallest run that was found:\n"), page->out);
-    story_print(search_last_log(search), &search->history, verdict, STORY_LINES, page);
+    log_story_print(search_last_log(search), &search->history, verdict, STORY_LINES, page);
     print_commands(search, finding);
 }
 
@@ -244,7 +244,7 @@ void answer_print_crash(struct search *search, int signal, struct text errors)
         printf(_("  %s crashes (%s)."), search->rule, strsignal(signal));
     }
     printf(_(" The last steps before it:\n\n"));
-    story_print(search_last_log(search), NULL, NULL, CRASH_LINES, &search->page);
+    log_story_print(search_last_log(search), NULL, NULL, CRASH_LINES, &search->page);
     putchar('\n');
     while (errors.length > 0) {
         char line[240];

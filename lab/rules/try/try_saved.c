@@ -82,7 +82,7 @@ void saved_run_write(struct search *search, unsigned finding)
     save_file(search, finding, "/steps", &text);
     save_logs(search, finding);
     bool may_have_scene = finding < FINDING_PROBLEM && run->faults <= TRY_LINKS;
-    if (may_have_scene && story_add_scene(search->task, finding, search_last_log(search), &text) &&
+    if (may_have_scene && log_story_add_scene(search->task, finding, search_last_log(search), &text) &&
         save_rules(search, finding)) {
         save_file(search, finding, "/run.scene", &text);
     }

@@ -1,6 +1,6 @@
 /* The state of a search for runs that break a rule, and one run of it: simulated, and then judged. */
-#ifndef ORDEM_TRY_TRIAL_H
-#define ORDEM_TRY_TRIAL_H
+#ifndef ORDEM_RULES_TRY_STATE_H
+#define ORDEM_RULES_TRY_STATE_H
 
 #include "lab/report/report_page.h"
 #include "lab/rules/try/try.h"

@@ -11,23 +11,23 @@
 #define STORY_WIDTH  76
 #define PICTURE_ROWS 150
 
-struct trace_item {
-    enum trace_level level;
+struct recorder_item {
+    enum recorder_level level;
     bool is_action;                      /* an action of a scene, not an event */
     char from[NAME_SIZE], to[NAME_SIZE]; /* `to` is empty for a sentence */
     char text[160];
 };
 
 static struct {
-    struct trace_item *items;
+    struct recorder_item *items;
     size_t count, capacity;
 } recorded, lines; /* select_lines fills `lines` */
 
-struct trace trace;
+struct recorder recorder;
 
 /* ---- recording ---- */
 
-static const char *line_of(const struct trace_item *item)
+static const char *line_of(const struct recorder_item *item)
 {
     static char line[sizeof *item + 8];
 
@@ -35,42 +35,42 @@ static const char *line_of(const struct trace_item *item)
     return item->to[0] != '\0' ? line : item->text;
 }
 
-static void record(const struct trace_item *item)
+static void record(const struct recorder_item *item)
 {
-    if (trace.on) {
+    if (recorder.on) {
         *memory_add(recorded.items, recorded.count, recorded.capacity) = *item;
-        if (trace.echo != NULL && !item->is_action) {
-            fprintf(trace.echo, "    %s\n", line_of(item));
+        if (recorder.echo != NULL && !item->is_action) {
+            fprintf(recorder.echo, "    %s\n", line_of(item));
         }
     }
 }
 
 static void on_failed_invariant(const char *file, int line, const char *condition)
 {
-    if (trace.failed_invariant[0] != '\0') {
+    if (recorder.failed_invariant[0] != '\0') {
         return;
     }
-    snprintf(trace.failed_invariant, sizeof trace.failed_invariant, _("%s:%d: an invariant fails: %s"),
+    snprintf(recorder.failed_invariant, sizeof recorder.failed_invariant, _("%s:%d: an invariant fails: %s"),
              basename(file), line, condition);
-    TRACE(TRACE_DETAIL, "%s", trace.failed_invariant);
-    if (trace.invariants_end_run) {
-        trace_violation(CLUSTER_PROPERTIES, "%s", trace.failed_invariant);
+    RECORD(RECORD_DETAIL, "%s", recorder.failed_invariant);
+    if (recorder.invariants_end_run) {
+        recorder_violation(CLUSTER_PROPERTIES, "%s", recorder.failed_invariant);
     }
 }
 
-void trace_begin(bool on)
+void recorder_begin(bool on)
 {
-    trace = (struct trace){.on = on,
-                           .echo = trace.echo,
-                           .tolerated = trace.tolerated,
-                           .invariants_end_run = trace.invariants_end_run};
+    recorder = (struct recorder){.on = on,
+                                 .echo = recorder.echo,
+                                 .tolerated = recorder.tolerated,
+                                 .invariants_end_run = recorder.invariants_end_run};
     recorded.count = 0;
     invariant_handler = on_failed_invariant;
 }
 
-void trace_event(enum trace_level level, const char *format, ...)
+void recorder_event(enum recorder_level level, const char *format, ...)
 {
-    struct trace_item item = {.level = level};
+    struct recorder_item item = {.level = level};
     va_list arguments;
 
     va_start(arguments, format);
@@ -84,9 +84,9 @@ void trace_event(enum trace_level level, const char *format, ...)
     record(&item);
 }
 
-void trace_message(enum trace_level level, const char *from, const char *to, struct text text)
+void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text)
 {
-    struct trace_item item = {.level = level};
+    struct recorder_item item = {.level = level};
 
     text_copy(item.from, sizeof item.from, text_of(from));
     text_copy(item.to, sizeof item.to, text_of(to));
@@ -94,10 +94,10 @@ void trace_message(enum trace_level level, const char *from, const char *to, str
     record(&item);
 }
 
-void trace_scene(const char *format, ...)
+void recorder_scene(const char *format, ...)
 {
-    if (trace.on) {
-        struct trace_item item = {.is_action = true};
+    if (recorder.on) {
+        struct recorder_item item = {.is_action = true};
         va_list arguments;
         va_start(arguments, format);
         vsnprintf(item.text, sizeof item.text, format, arguments);
@@ -106,28 +106,28 @@ void trace_scene(const char *format, ...)
     }
 }
 
-void trace_violation(unsigned property, const char *format, ...)
+void recorder_violation(unsigned property, const char *format, ...)
 {
     va_list arguments;
 
-    if (trace.failed) {
+    if (recorder.failed) {
         return;
     }
-    trace.violated |= 1U << property;
-    if ((trace.tolerated & 1U << property) == 0) {
+    recorder.violated |= 1U << property;
+    if ((recorder.tolerated & 1U << property) == 0) {
         va_start(arguments, format);
-        vsnprintf(trace.finding, sizeof trace.finding, format, arguments);
+        vsnprintf(recorder.finding, sizeof recorder.finding, format, arguments);
         va_end(arguments);
-        trace.property = property;
-        trace.failed = true;
-        trace.on = false;
+        recorder.property = property;
+        recorder.failed = true;
+        recorder.on = false;
     }
 }
 
 /* ---- the story ---- */
 
 /* Joins equal messages from one sender, or to one receiver, into one line. */
-static bool join(struct trace_item *line, const struct trace_item *item)
+static bool join(struct recorder_item *line, const struct recorder_item *item)
 {
     bool same_sender = strcmp(line->from, item->from) == 0;
     bool same_receiver = strcmp(line->to, item->to) == 0;
@@ -146,14 +146,14 @@ static bool join(struct trace_item *line, const struct trace_item *item)
 
 static bool is_named_in_finding(const char *member)
 {
-    return member[0] != '\0' && strstr(trace.finding, member) != NULL;
+    return member[0] != '\0' && strstr(recorder.finding, member) != NULL;
 }
 
 /* Evidence repeats if a member sends one answer to several receivers. */
-static bool is_shown(const struct trace_item *item)
+static bool is_shown(const struct recorder_item *item)
 {
-    if (item->level != TRACE_EVIDENCE) {
-        return item->level > TRACE_DETAIL;
+    if (item->level != RECORD_EVIDENCE) {
+        return item->level > RECORD_DETAIL;
     }
     bool is_repeated = lines.count > 0 && strcmp(lines.items[lines.count - 1].text, item->text) == 0;
     return is_named_in_finding(item->from) && !is_repeated;
@@ -164,7 +164,7 @@ static size_t select_lines(bool joined)
 {
     lines.count = 0;
     for (size_t i = 0; i < recorded.count; i++) {
-        const struct trace_item *item = &recorded.items[i];
+        const struct recorder_item *item = &recorded.items[i];
         if (!is_shown(item)) {
             continue;
         }
@@ -176,7 +176,7 @@ static size_t select_lines(bool joined)
     return lines.count;
 }
 
-size_t trace_length(void)
+size_t recorder_length(void)
 {
     return select_lines(true);
 }
@@ -185,34 +185,34 @@ size_t trace_length(void)
  * ones. */
 static unsigned weight_of(size_t index)
 {
-    const struct trace_item *line = &lines.items[index];
+    const struct recorder_item *line = &lines.items[index];
     bool is_named = is_named_in_finding(line->from) || is_named_in_finding(line->to);
 
-    if (line->level == TRACE_EVIDENCE) {
-        return TRACE_EVIDENCE;
+    if (line->level == RECORD_EVIDENCE) {
+        return RECORD_EVIDENCE;
     }
-    for (size_t i = index > TRACE_STORY_LINES ? index - TRACE_STORY_LINES : 0; i < index; i++) {
-        const struct trace_item *earlier = &lines.items[i];
+    for (size_t i = index > RECORDER_STORY_LINES ? index - RECORDER_STORY_LINES : 0; i < index; i++) {
+        const struct recorder_item *earlier = &lines.items[i];
         if (strcmp(earlier->text, line->text) == 0 && strcmp(earlier->from, line->from) == 0 &&
             strcmp(earlier->to, line->to) == 0) {
-            return TRACE_DETAIL;
+            return RECORD_DETAIL;
         }
     }
-    return is_named ? TRACE_MAIN : line->level;
+    return is_named ? RECORD_MAIN : line->level;
 }
 
-void trace_add_story(struct buffer *out)
+void recorder_add_story(struct buffer *out)
 {
     const size_t ending = 3; /* the last lines always stay */
     size_t count = select_lines(true);
-    size_t excess = count > TRACE_STORY_LINES ? count - TRACE_STORY_LINES + 1 : 0;
+    size_t excess = count > RECORDER_STORY_LINES ? count - RECORDER_STORY_LINES + 1 : 0;
     size_t left_out = 0;
 
-    /* A line that is left out gets the level TRACE_DETAIL. */
-    for (unsigned weight = TRACE_DETAIL; weight <= TRACE_MAIN; weight++) {
+    /* A line that is left out gets the level RECORD_DETAIL. */
+    for (unsigned weight = RECORD_DETAIL; weight <= RECORD_MAIN; weight++) {
         for (size_t i = 0; left_out < excess && i + ending < lines.count; i++) {
-            if (lines.items[i].level != TRACE_DETAIL && weight_of(i) == weight) {
-                lines.items[i].level = TRACE_DETAIL;
+            if (lines.items[i].level != RECORD_DETAIL && weight_of(i) == weight) {
+                lines.items[i].level = RECORD_DETAIL;
                 left_out++;
             }
         }
@@ -223,7 +223,7 @@ void trace_add_story(struct buffer *out)
     for (size_t i = 0; i < lines.count; i++) {
         const char *line = line_of(&lines.items[i]);
         size_t length = text_of_width(text_of(line), STORY_WIDTH - 1).length;
-        if (lines.items[i].level != TRACE_DETAIL) {
+        if (lines.items[i].level != RECORD_DETAIL) {
             buffer_add_format(out, "    %.*s%s\n", (int)length, line, line[length] != '\0' ? "…" : "");
         }
     }
@@ -231,7 +231,7 @@ void trace_add_story(struct buffer *out)
 
 /* ---- the picture ---- */
 
-static void draw_item(struct diagram *diagram, const struct trace_item *item)
+static void draw_item(struct diagram *diagram, const struct recorder_item *item)
 {
     if (item->to[0] != '\0') {
         diagram_arrive(diagram, diagram_send(diagram, item->from, item->to, item->text));
@@ -242,7 +242,7 @@ static void draw_item(struct diagram *diagram, const struct trace_item *item)
     }
 }
 
-void trace_add_picture(struct buffer *out, const char *title, const char *legend)
+void recorder_add_picture(struct buffer *out, const char *title, const char *legend)
 {
     size_t count = select_lines(false);
     size_t first = count > PICTURE_ROWS ? count - PICTURE_ROWS : 0;
@@ -253,7 +253,7 @@ void trace_add_picture(struct buffer *out, const char *title, const char *legend
     for (size_t i = first; i < lines.count; i++) {
         draw_item(&diagram, &lines.items[i]);
     }
-    buffer_add_format(&heading, "✗ %s: %s", title, trace.finding);
+    buffer_add_format(&heading, "✗ %s: %s", title, recorder.finding);
     buffer_add_format(&paragraph, "%s %s", legend, first > 0 ? _("Only the end of the run is shown.") : "");
     diagram_write_page(&diagram, buffer_string(&heading), buffer_string(&paragraph), out);
     diagram_free(&diagram);
@@ -263,20 +263,20 @@ void trace_add_picture(struct buffer *out, const char *title, const char *legend
 
 /* ---- the scene: the first event after some actions is the caption of their step ---- */
 
-void trace_add_scene(struct buffer *out)
+void recorder_add_scene(struct buffer *out)
 {
     struct buffer actions = {0};
 
     for (size_t i = 0; i < recorded.count; i++) {
-        const struct trace_item *item = &recorded.items[i];
+        const struct recorder_item *item = &recorded.items[i];
         if (item->is_action) {
             buffer_add_format(&actions, "  %s\n", item->text);
-        } else if (actions.length > 0 && item->level != TRACE_DETAIL && item->level != TRACE_EVIDENCE) {
+        } else if (actions.length > 0 && item->level != RECORD_DETAIL && item->level != RECORD_EVIDENCE) {
             buffer_add_format(out, "step %s\n%.*s", line_of(item), (int)actions.length, actions.bytes);
             buffer_clear(&actions);
         }
     }
-    buffer_add_format(out, "step ✗ %s\n", trace.finding);
+    buffer_add_format(out, "step ✗ %s\n", recorder.finding);
     buffer_add_text(out, buffer_text(&actions));
     buffer_free(&actions);
 }

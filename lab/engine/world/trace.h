@@ -1,6 +1,6 @@
-/* The course of a run: its settings and its steps. They suffice to repeat the run, in any process. */
-#ifndef ORDEM_NODES_COURSE_H
-#define ORDEM_NODES_COURSE_H
+/* The trace of a run: its settings and its steps. They suffice to repeat the run, in any process. */
+#ifndef ORDEM_ENGINE_TRACE_H
+#define ORDEM_ENGINE_TRACE_H
 
 #include "lab/engine/exercise/exercise.h"
 
@@ -37,7 +37,7 @@ static inline bool move_may_be_cut(const struct move *move)
     return move->kind == MOVE_DELIVER || move->kind == MOVE_TIMER || move->kind == MOVE_REQUEST;
 }
 
-struct course {
+struct trace {
     int level, size;
     uint8_t givens[NODES_MAX]; /* indexes into the level's */
     bool ends_calmly;   /* a calm ending follows the steps; it needs no steps of its own to be repeated */
@@ -45,17 +45,17 @@ struct course {
     size_t count, capacity;
 };
 
-/* `to` is zeroed, or is another course, whose memory is reused. */
-void course_copy(struct course *to, const struct course *from);
+/* `to` is zeroed, or is another trace, whose memory is reused. */
+void trace_copy(struct trace *to, const struct trace *from);
 
-void course_insert(struct course *course, size_t at, struct move move);
-void course_remove(struct course *course, size_t at, size_t count);
+void trace_insert(struct trace *trace, size_t at, struct move move);
+void trace_remove(struct trace *trace, size_t at, size_t count);
 
-/* Appends the course as lines of text. course_read takes them from `text`, and returns false if they are no
- * course of this exercise. */
-void course_write(const struct course *course, const struct exercise *exercise, struct buffer *out);
-bool course_read(struct course *course, const struct exercise *exercise, struct text *text);
+/* Appends the trace as lines of text. trace_read takes them from `text`, and returns false if they are no
+ * trace of this exercise. */
+void trace_write(const struct trace *trace, const struct exercise *exercise, struct buffer *out);
+bool trace_read(struct trace *trace, const struct exercise *exercise, struct text *text);
 
-void course_free(struct course *course);
+void trace_free(struct trace *trace);
 
 #endif

@@ -1,4 +1,4 @@
-#include "lab/engine/search/atlas.h"
+#include "lab/engine/search/corpus.h"
 
 #include "common/memory.h"
 
@@ -12,14 +12,14 @@
 /* A run that costs at most so much more than the cheapest may replace it. */
 #define SLACK_MAX 16
 
-/* Factors of a place's weight. Like the numbers in mix.c, they were tuned on known mistakes. */
+/* Factors of a place's weight. Like the numbers in swarm.c, they were tuned on known mistakes. */
 #define FAVOUR_OF_AMNESIA 40
 #define FAVOUR_OF_FEW     3 /* for three nodes or fewer */
 static const double favour_of_conflict[] = {
     [CONFLICT_NONE] = 1, [CONFLICT_SENT] = 20, [CONFLICT_SAVED] = 50, [CONFLICT_OUTPUT] = 50};
 
 struct place {
-    struct course course;
+    struct trace trace;
     size_t least_cost; /* of all runs that reached it */
     struct situation situation;
     unsigned visits, departures;
@@ -35,41 +35,41 @@ static void weigh(struct place *place)
     place->weight = 1 / (familiarity * size * size * (double)(place->least_cost + 10));
     place->weight *= place->situation.has_amnesia ? FAVOUR_OF_AMNESIA : 1;
     place->weight *= favour_of_conflict[place->situation.conflict];
-    place->weight *= place->course.size <= 3 ? FAVOUR_OF_FEW : 1;
+    place->weight *= place->trace.size <= 3 ? FAVOUR_OF_FEW : 1;
 }
 
-static struct place *find_or_add(struct atlas *atlas, struct situation situation)
+static struct place *find_or_add(struct corpus *corpus, struct situation situation)
 {
-    size_t *index = table_get(&atlas->indexes, situation.hash);
+    size_t *index = table_get(&corpus->indexes, situation.hash);
 
     if (index != NULL) {
-        return &atlas->places[*index];
+        return &corpus->places[*index];
     }
-    if (atlas->count == PLACES_MAX) {
+    if (corpus->count == PLACES_MAX) {
         return NULL;
     }
     index = memory_new(sizeof *index);
-    *index = atlas->count;
-    table_put(&atlas->indexes, situation.hash, index);
-    *memory_add(atlas->places, atlas->count, atlas->capacity) =
+    *index = corpus->count;
+    table_put(&corpus->indexes, situation.hash, index);
+    *memory_add(corpus->places, corpus->count, corpus->capacity) =
         (struct place){.least_cost = SIZE_MAX, .situation = situation};
-    return &atlas->places[*index];
+    return &corpus->places[*index];
 }
 
 /* Runs to one situation differ in what it leaves out, such as the messages under way. So a run that is nearly
- * as short as the shortest may replace the one that the atlas has. */
-void atlas_visit(struct atlas *atlas, struct situation situation, const struct world *world,
-                 struct random *random)
+ * as short as the shortest may replace the one that the corpus has. */
+void corpus_visit(struct corpus *corpus, struct situation situation, const struct world *world,
+                  struct random *random)
 {
-    struct place *place = find_or_add(atlas, situation);
-    size_t cost = world->course.count + COST_OF_CRASH * (size_t)world->crashes;
+    struct place *place = find_or_add(corpus, situation);
+    size_t cost = world->trace.count + COST_OF_CRASH * (size_t)world->crashes;
 
     if (place == NULL) {
         return;
     }
     place->visits++;
     if (cost < place->least_cost || cost <= place->least_cost + random_below(random, SLACK_MAX)) {
-        course_copy(&place->course, &world->course);
+        trace_copy(&place->trace, &world->trace);
     }
     if (cost < place->least_cost) {
         place->least_cost = cost;
@@ -77,33 +77,33 @@ void atlas_visit(struct atlas *atlas, struct situation situation, const struct w
     weigh(place);
 }
 
-const struct course *atlas_choose(struct atlas *atlas, struct random *random, struct situation *situation)
+const struct trace *corpus_choose(struct corpus *corpus, struct random *random, struct situation *situation)
 {
-    struct place *place = atlas->places;
+    struct place *place = corpus->places;
     double sum = 0;
 
-    if (atlas->count == 0) {
+    if (corpus->count == 0) {
         return NULL;
     }
-    for (size_t i = 0; i < atlas->count; i++) {
-        sum += atlas->places[i].weight;
+    for (size_t i = 0; i < corpus->count; i++) {
+        sum += corpus->places[i].weight;
     }
     sum *= random_unit(random);
-    for (; place < atlas->places + atlas->count - 1 && sum > place->weight; place++) {
+    for (; place < corpus->places + corpus->count - 1 && sum > place->weight; place++) {
         sum -= place->weight;
     }
     place->departures++;
     weigh(place);
     *situation = place->situation;
-    return &place->course;
+    return &place->trace;
 }
 
-void atlas_free(struct atlas *atlas)
+void corpus_free(struct corpus *corpus)
 {
-    for (size_t i = 0; i < atlas->count; i++) {
-        course_free(&atlas->places[i].course);
+    for (size_t i = 0; i < corpus->count; i++) {
+        trace_free(&corpus->places[i].trace);
     }
-    free(atlas->places);
-    table_free(&atlas->indexes);
-    *atlas = (struct atlas){0};
+    free(corpus->places);
+    table_free(&corpus->indexes);
+    *corpus = (struct corpus){0};
 }

@@ -1,6 +1,6 @@
 /* A reason why the engine has no verdict. The first one stays, and ends every run and search. */
-#ifndef ORDEM_NODES_TROUBLE_H
-#define ORDEM_NODES_TROUBLE_H
+#ifndef ORDEM_ENGINE_FATAL_ERROR_H
+#define ORDEM_ENGINE_FATAL_ERROR_H
 
 #include "common/buffer.h"
 #include "common/error.h"
@@ -14,19 +14,19 @@ enum blame {
 };
 
 /* Initialise it with zeros. */
-struct trouble {
+struct fatal_error {
     enum blame blame;
     struct error error;
     struct buffer details; /* printable lines, such as the compiler's; may be empty */
 };
 
-/* Takes the blame, and returns the error for the caller to fill. After an earlier trouble it returns NULL,
- * which error_set accepts:  error_set(trouble_blame(trouble, BLAME_MACHINE), ERROR_FILE, …) */
-struct error *trouble_blame(struct trouble *trouble, enum blame blame);
+/* Takes the blame, and returns the error for the caller to fill. After an earlier fatal error it returns
+ * NULL, which error_set accepts:  error_set(fatal_error_blame(fatal_error, BLAME_MACHINE), ERROR_FILE, …) */
+struct error *fatal_error_blame(struct fatal_error *fatal_error, enum blame blame);
 
 /* Adds the first lines of a program's output to the details. */
-void trouble_quote(struct trouble *trouble, struct text output);
+void fatal_error_quote(struct fatal_error *fatal_error, struct text output);
 
-void trouble_free(struct trouble *trouble);
+void fatal_error_free(struct fatal_error *fatal_error);
 
 #endif

@@ -1,4 +1,4 @@
-#include "lab/engine/world/course.h"
+#include "lab/engine/world/trace.h"
 
 #include "common/memory.h"
 
@@ -9,7 +9,7 @@
 
 #define MOVES_MAX 100000 /* in a file */
 
-void course_copy(struct course *to, const struct course *from)
+void trace_copy(struct trace *to, const struct trace *from)
 {
     struct move *moves = memory_grow(to->moves, &to->capacity, from->count + 1, sizeof *moves);
     size_t capacity = to->capacity;
@@ -22,40 +22,39 @@ void course_copy(struct course *to, const struct course *from)
     to->capacity = capacity;
 }
 
-void course_insert(struct course *course, size_t at, struct move move)
+void trace_insert(struct trace *trace, size_t at, struct move move)
 {
-    assert(at <= course->count);
-    course->moves = memory_grow(course->moves, &course->capacity, course->count + 1, sizeof move);
-    memmove(&course->moves[at + 1], &course->moves[at], (course->count - at) * sizeof move);
-    course->moves[at] = move;
-    course->count++;
+    assert(at <= trace->count);
+    trace->moves = memory_grow(trace->moves, &trace->capacity, trace->count + 1, sizeof move);
+    memmove(&trace->moves[at + 1], &trace->moves[at], (trace->count - at) * sizeof move);
+    trace->moves[at] = move;
+    trace->count++;
 }
 
-void course_remove(struct course *course, size_t at, size_t count)
+void trace_remove(struct trace *trace, size_t at, size_t count)
 {
-    assert(at + count <= course->count);
-    course->count -= count;
-    memmove(&course->moves[at], &course->moves[at + count], (course->count - at) * sizeof *course->moves);
+    assert(at + count <= trace->count);
+    trace->count -= count;
+    memmove(&trace->moves[at], &trace->moves[at + count], (trace->count - at) * sizeof *trace->moves);
 }
 
-void course_free(struct course *course)
+void trace_free(struct trace *trace)
 {
-    free(course->moves);
-    *course = (struct course){0};
+    free(trace->moves);
+    *trace = (struct trace){0};
 }
 
 /* ---- as text ---- */
 
 /* The first line: the level, the number of steps, 1 for a calm ending, and a given for each node. */
-void course_write(const struct course *course, const struct exercise *exercise, struct buffer *out)
+void trace_write(const struct trace *trace, const struct exercise *exercise, struct buffer *out)
 {
-    buffer_add_format(out, "%s %zu %d", exercise->levels[course->level].key, course->count,
-                      course->ends_calmly);
-    for (int node = 0; node < course->size; node++) {
-        buffer_add_format(out, " %d", course->givens[node]);
+    buffer_add_format(out, "%s %zu %d", exercise->levels[trace->level].key, trace->count, trace->ends_calmly);
+    for (int node = 0; node < trace->size; node++) {
+        buffer_add_format(out, " %d", trace->givens[node]);
     }
     buffer_add_char(out, '\n');
-    for (const struct move *move = course->moves; move < course->moves + course->count; move++) {
+    for (const struct move *move = trace->moves; move < trace->moves + trace->count; move++) {
         buffer_add_format(out, "%d %d %d %d %d %d", move->kind, move->node, move->peer, move->client,
                           move->is_again, move->cut);
         buffer_add_format(out, " %" PRIu32 " %" PRIu32 " %016" PRIx64 " %016" PRIx64 "\n", move->label,
@@ -88,14 +87,14 @@ static uint64_t take_hash(struct text *line, bool *is_valid)
     return hash;
 }
 
-static bool read_move(struct course *course, struct text line)
+static bool read_move(struct trace *trace, struct text line)
 {
     struct move move = {0};
     bool is_valid = true;
 
     move.kind = take_number(&line, MOVE_KINDS, &is_valid);
-    move.node = (int8_t)take_number(&line, course->size, &is_valid);
-    move.peer = (int8_t)take_number(&line, course->size, &is_valid);
+    move.node = (int8_t)take_number(&line, trace->size, &is_valid);
+    move.peer = (int8_t)take_number(&line, trace->size, &is_valid);
     move.client = (int8_t)take_number(&line, CLIENTS_MAX, &is_valid);
     move.is_again = take_number(&line, 2, &is_valid);
     move.cut = (uint16_t)take_number(&line, UINT16_MAX, &is_valid);
@@ -103,30 +102,30 @@ static bool read_move(struct course *course, struct text line)
     move.origin = (uint32_t)take_number(&line, UINT32_MAX, &is_valid);
     move.name = take_hash(&line, &is_valid);
     move.body = take_hash(&line, &is_valid);
-    course_insert(course, course->count, move);
+    trace_insert(trace, trace->count, move);
     return is_valid;
 }
 
-bool course_read(struct course *course, const struct exercise *exercise, struct text *text)
+bool trace_read(struct trace *trace, const struct exercise *exercise, struct text *text)
 {
     struct text line = text_trim(text_take(text, '\n'));
     bool is_valid = true;
 
-    course->count = 0;
-    course->level = exercise_find_level(exercise, text_take(&line, ' '));
-    if (course->level < 0) {
+    trace->count = 0;
+    trace->level = exercise_find_level(exercise, text_take(&line, ' '));
+    if (trace->level < 0) {
         return false;
     }
-    const struct exercise_level *level = &exercise->levels[course->level];
+    const struct exercise_level *level = &exercise->levels[trace->level];
     size_t count = (size_t)take_number(&line, MOVES_MAX, &is_valid);
-    course->ends_calmly = take_number(&line, 2, &is_valid);
-    for (course->size = 0; line.length > 0 && course->size < NODES_MAX; course->size++) {
-        course->givens[course->size] =
+    trace->ends_calmly = take_number(&line, 2, &is_valid);
+    for (trace->size = 0; line.length > 0 && trace->size < NODES_MAX; trace->size++) {
+        trace->givens[trace->size] =
             (uint8_t)take_number(&line, level->given_count > 0 ? level->given_count : 1, &is_valid);
     }
-    is_valid = is_valid && course->size >= level->sizes[0];
-    while (is_valid && course->count < count) {
-        is_valid = read_move(course, text_trim(text_take(text, '\n')));
+    is_valid = is_valid && trace->size >= level->sizes[0];
+    while (is_valid && trace->count < count) {
+        is_valid = read_move(trace, text_trim(text_take(text, '\n')));
     }
     return is_valid;
 }

@@ -1,5 +1,5 @@
 /* The story comes from the world's journal. An episode is one step with its actions, or a loss. */
-#include "lab/engine/world/tale.h"
+#include "lab/engine/world/story.h"
 
 #include "common/memory.h"
 #include "common/words.h"
@@ -29,7 +29,7 @@ struct episode {
 };
 
 struct teller {
-    struct tale *tale;
+    struct story *story;
     struct world world;
     bool is_full;
     bool shows_times;
@@ -66,14 +66,14 @@ static void add_wrapped(struct buffer *out, const char *head, struct text text)
     }
 }
 
-void tale_wrap(struct buffer *out, const char *head, const char *text)
+void story_wrap(struct buffer *out, const char *head, const char *text)
 {
     add_wrapped(out, head, text_of(text));
 }
 
 static void add_remark(struct teller *teller, const char *text)
 {
-    tale_wrap(&teller->tale->lines, "      ", text);
+    story_wrap(&teller->story->lines, "      ", text);
 }
 
 static const char *show_text(const struct teller *teller, struct text text)
@@ -160,7 +160,7 @@ static void find_episodes(struct teller *teller)
         episode.end = at;
         episode.is_calm = is_calm;
         episode.number = is_move && !is_first_start(episode.first) ? ++number : 0;
-        teller->tale->steps += episode.number > 0 && !is_calm;
+        teller->story->steps += episode.number > 0 && !is_calm;
         describe(teller, &episode, last_outputs);
         *memory_add(teller->episodes, teller->count, teller->capacity) = episode;
     }
@@ -173,7 +173,7 @@ static size_t arrow_of(struct teller *teller, const struct packet *packet)
     size_t *arrow = &teller->arrows[packet->number];
 
     if (*arrow == NOT_DRAWN) {
-        *arrow = diagram_send(&teller->tale->diagram, node_name(packet->from), node_name(packet->to),
+        *arrow = diagram_send(&teller->story->diagram, node_name(packet->from), node_name(packet->to),
                               show(teller, packet->body));
     }
     return *arrow;
@@ -184,9 +184,9 @@ static void draw_arrival(struct teller *teller, const struct happening *happenin
     size_t arrow = arrow_of(teller, &happening->packet);
 
     if (happening->kind == HAPPENED_LOSS || happening->is_missed) {
-        diagram_lose(&teller->tale->diagram, arrow);
+        diagram_lose(&teller->story->diagram, arrow);
     } else {
-        diagram_arrive(&teller->tale->diagram, arrow);
+        diagram_arrive(&teller->story->diagram, arrow);
     }
 }
 
@@ -199,7 +199,7 @@ static bool is_arrival(const struct happening *happening)
 /* `event` is the text of the step. */
 static void draw(struct teller *teller, const struct episode *episode, const char *event)
 {
-    struct diagram *diagram = &teller->tale->diagram;
+    struct diagram *diagram = &teller->story->diagram;
     const struct happening *first = episode->first;
     const char *node = node_name(first->node);
 
@@ -221,7 +221,7 @@ static void draw(struct teller *teller, const struct episode *episode, const cha
         } else if (is_action(at, NODE_SENDS)) {
             arrow_of(teller, &at->packet);
         } else if (is_action(at, NODE_OUTPUTS)) {
-            bool is_last = teller->tale->is_broken && !episode->is_calm && at->node == first->node &&
+            bool is_last = teller->story->is_broken && !episode->is_calm && at->node == first->node &&
                            episode == &teller->episodes[teller->count - 1];
             diagram_mark(diagram, node, is_last ? DIAGRAM_VIOLATION : DIAGRAM_EVENT,
                          STRING_OF("⇒ %s", show(teller, at->action->body)));
@@ -240,7 +240,7 @@ static void draw_omitted(struct teller *teller, size_t from, size_t to, const ch
             draw_arrival(teller, first);
         }
     }
-    diagram_mark(&teller->tale->diagram, NULL, DIAGRAM_EVENT, text);
+    diagram_mark(&teller->story->diagram, NULL, DIAGRAM_EVENT, text);
 }
 
 /* ---- one step ---- */
@@ -251,7 +251,7 @@ static void word_start(const struct teller *teller, const struct happening *star
 
     if (is_first_start(start) && world->level->given_count > 0) {
         buffer_add_format(out, _("starts with %s"),
-                          show(teller, world->level->givens[world->course.givens[start->node]]));
+                          show(teller, world->level->givens[world->trace.givens[start->node]]));
     } else if (is_first_start(start)) {
         buffer_add_string(out, _("starts"));
     } else if (text_is(symbol_text(start->content), "{}")) {
@@ -322,7 +322,7 @@ static void word_print(const struct teller *teller, const struct node_action *pr
 static void add_details(struct teller *teller, const struct episode *episode, const char *head)
 {
     bool is_cut = episode->end[-1].kind == HAPPENED_CUT;
-    struct buffer *out = &teller->tale->lines;
+    struct buffer *out = &teller->story->lines;
     struct buffer text = {0};
     int prints = 0;
 
@@ -367,7 +367,7 @@ static void add_step(struct teller *teller, const struct episode *episode)
             buffer_add_format(&text, "  ⇒ %s", show(teller, at->action->body));
         }
     }
-    add_wrapped(&teller->tale->lines, buffer_string(&head), buffer_text(&text));
+    add_wrapped(&teller->story->lines, buffer_string(&head), buffer_text(&text));
     add_details(teller, episode, STRING_OF("%*s", (int)head.length + 2, ""));
     draw(teller, episode, event);
     buffer_free(&head);
@@ -437,7 +437,7 @@ static void add_omission(struct teller *teller, size_t from, size_t to, const ch
     const char *range = first == last ? STRING_OF("%zu", first) : STRING_OF("%zu–%zu", first, last);
     int padding = first < 1000 ? 4 - (int)strcspn(range, "–") : 0; /* aligns `first` with the other numbers */
 
-    tale_wrap(&teller->tale->lines, STRING_OF("%*s%s  ", padding, "", range), text);
+    story_wrap(&teller->story->lines, STRING_OF("%*s%s  ", padding, "", range), text);
     draw_omitted(teller, from, to, STRING_OF("%s: %s", range, text));
 }
 
@@ -485,7 +485,7 @@ static void add_episodes(struct teller *teller, bool lacks_progress)
             at = add_losses(teller, at);
         } else if (episode->first->kind == HAPPENED_CALM) {
             add_remark(teller, _("From here on, nothing fails and every message arrives."));
-            diagram_mark(&teller->tale->diagram, NULL, DIAGRAM_EVENT, _("from here on, nothing fails"));
+            diagram_mark(&teller->story->diagram, NULL, DIAGRAM_EVENT, _("from here on, nothing fails"));
             at++;
         } else if (repeated > 0) {
             add_repetition(teller, at, repeated, round);
@@ -510,7 +510,7 @@ static void add_pending_timers(struct teller *teller)
 {
     const struct world *world = &teller->world;
 
-    for (int index = 0; index < world->course.size; index++) {
+    for (int index = 0; index < world->trace.size; index++) {
         const struct world_node *node = &world->nodes[index];
         for (const struct node_timer *timer = node->timers; timer < node->timers + node->timer_count;
              timer++) {
@@ -527,7 +527,7 @@ static void add_ending(struct teller *teller, bool lacks_progress)
     bool has_timers = false;
     bool has_packets = false;
 
-    for (int node = 0; node < world->course.size; node++) {
+    for (int node = 0; node < world->trace.size; node++) {
         has_timers = has_timers || world->nodes[node].timer_count > 0;
     }
     for (size_t i = 0; i < world->packet_count; i++) {
@@ -549,54 +549,54 @@ static void add_ending(struct teller *teller, bool lacks_progress)
 static void set_headline(struct teller *teller, int guarantee)
 {
     const struct exercise_guarantee *settings = &teller->world.testbed->exercise->guarantees[guarantee];
-    struct tale *tale = teller->tale;
+    struct story *story = teller->story;
     struct ruling ruling;
 
     world_explain(&teller->world, &ruling);
-    tale->is_broken = has_bit(ruling.broken, guarantee);
-    tale->why = tale->is_broken ? wording_choose(ruling.why[guarantee]) : "";
-    if (tale->is_broken && guarantee == NO_ERROR) {
-        buffer_add_format(&tale->headline, _("error: %s"), tale->why);
-    } else if (tale->is_broken) {
-        buffer_add_format(&tale->headline, "%s: %s", wording_choose(settings->title), tale->why);
+    story->is_broken = has_bit(ruling.broken, guarantee);
+    story->why = story->is_broken ? wording_choose(ruling.why[guarantee]) : "";
+    if (story->is_broken && guarantee == NO_ERROR) {
+        buffer_add_format(&story->headline, _("error: %s"), story->why);
+    } else if (story->is_broken) {
+        buffer_add_format(&story->headline, "%s: %s", wording_choose(settings->title), story->why);
     } else {
-        buffer_add_string(&tale->headline, wording_choose(settings->title));
+        buffer_add_string(&story->headline, wording_choose(settings->title));
     }
-    tale->broken = ruling.broken;
-    buffer_string(&tale->headline);
+    story->broken = ruling.broken;
+    buffer_string(&story->headline);
 }
 
-void tale_tell(struct testbed *testbed, const struct course *course, int guarantee, enum tale_detail detail,
-               struct tale *tale)
+void story_tell(struct testbed *testbed, const struct trace *trace, int guarantee, enum story_detail detail,
+                struct story *story)
 {
-    struct teller teller = {tale, .world.keeps_journal = true, .is_full = detail == TALE_FULL,
+    struct teller teller = {story, .world.keeps_journal = true, .is_full = detail == STORY_FULL,
                             .shown_ms = -1};
     const struct world *world = &teller.world;
 
-    replay_course(&teller.world, testbed, course, PATIENCE_FULL);
+    replay_trace(&teller.world, testbed, trace, PATIENCE_FULL);
     set_headline(&teller, guarantee);
     teller.shows_times = world->longest_timer_ms > 0;
     teller.arrows = memory_new((world->packets_sent + 1) * sizeof *teller.arrows);
     for (uint32_t i = 0; i <= world->packets_sent; i++) {
         teller.arrows[i] = NOT_DRAWN;
     }
-    for (int node = 0; node < course->size; node++) {
-        diagram_add_process(&tale->diagram, node_name(node));
+    for (int node = 0; node < trace->size; node++) {
+        diagram_add_process(&story->diagram, node_name(node));
     }
     bool is_progress = testbed->exercise->guarantees[guarantee].is_progress;
     find_episodes(&teller);
     add_episodes(&teller, is_progress);
-    add_ending(&teller, is_progress && tale->is_broken);
-    buffer_string(&tale->lines);
+    add_ending(&teller, is_progress && story->is_broken);
+    buffer_string(&story->lines);
     free(teller.arrows);
     free(teller.episodes);
     world_free(&teller.world);
 }
 
-void tale_free(struct tale *tale)
+void story_free(struct story *story)
 {
-    buffer_free(&tale->headline);
-    buffer_free(&tale->lines);
-    diagram_free(&tale->diagram);
-    *tale = (struct tale){0};
+    buffer_free(&story->headline);
+    buffer_free(&story->lines);
+    diagram_free(&story->diagram);
+    *story = (struct story){0};
 }

@@ -1,4 +1,4 @@
-#include "lab/engine/search/outline.h"
+#include "lab/engine/search/shape.h"
 
 #include "common/json_scan.h"
 #include "common/memory.h"
@@ -19,7 +19,7 @@ static int64_t value_of_string(struct text string)
     return value;
 }
 
-static void add_token(struct outline *outline, struct text json)
+static void add_token(struct shape *shape, struct text json)
 {
     struct token token = {0};
 
@@ -28,50 +28,50 @@ static void add_token(struct outline *outline, struct text json)
     } else if (text_to_int(json, INT64_MIN, INT64_MAX, &token.value)) {
         token.is_number = true;
     } else {
-        outline->shape = hash_add(outline->shape, symbol_hash_of(json)); /* null, true or false */
+        shape->hash = hash_add(shape->hash, symbol_hash_of(json)); /* null, true or false */
         return;
     }
-    outline->shape = hash_add(outline->shape, token.is_number);
-    outline->tokens[outline->count++] = token;
+    shape->hash = hash_add(shape->hash, token.is_number);
+    shape->tokens[shape->count++] = token;
 }
 
-static void add_value(struct outline *outline, struct json_scan *scan)
+static void add_value(struct shape *shape, struct json_scan *scan)
 {
     char first = json_scan_peek(scan);
     struct text text;
 
-    if (outline->count == TOKENS_MAX) {
+    if (shape->count == TOKENS_MAX) {
         json_scan_skip(scan, &text);
     } else if (first == '[') {
         json_scan_enter(scan, first);
         while (json_scan_item(scan)) {
-            add_value(outline, scan);
+            add_value(shape, scan);
         }
     } else if (first == '{') {
         json_scan_enter(scan, first);
         while (json_scan_member(scan, &text)) {
             if (!text_is(text, "type")) {
-                add_value(outline, scan);
+                add_value(shape, scan);
             } else if (json_scan_skip(scan, &text)) {
-                outline->shape = hash_add(outline->shape, symbol_hash_of(text));
+                shape->hash = hash_add(shape->hash, symbol_hash_of(text));
             }
         }
     } else if (json_scan_skip(scan, &text)) {
-        add_token(outline, text);
+        add_token(shape, text);
     }
 }
 
-const struct outline *outline_of(struct table *outlines, struct text json, uint64_t hash)
+const struct shape *shape_of(struct table *shapes, struct text json, uint64_t hash)
 {
-    struct outline *outline = table_get(outlines, hash);
+    struct shape *shape = table_get(shapes, hash);
 
-    if (outline == NULL) {
+    if (shape == NULL) {
         struct json_scan scan = json_scan_of(json);
-        outline = memory_new_zeroed(1, sizeof *outline);
-        add_value(outline, &scan);
-        table_put(outlines, hash, outline);
+        shape = memory_new_zeroed(1, sizeof *shape);
+        add_value(shape, &scan);
+        table_put(shapes, hash, shape);
     }
-    return outline;
+    return shape;
 }
 
 unsigned token_requests(struct token token)
@@ -81,12 +81,12 @@ unsigned token_requests(struct token token)
     return is_letter ? BIT_OF(token.value - 'a') : 0;
 }
 
-unsigned outline_requests(const struct outline *outline)
+unsigned shape_requests(const struct shape *shape)
 {
     unsigned requests = 0;
 
-    for (int i = 0; i < outline->count; i++) {
-        requests |= token_requests(outline->tokens[i]);
+    for (int i = 0; i < shape->count; i++) {
+        requests |= token_requests(shape->tokens[i]);
     }
     return requests;
 }

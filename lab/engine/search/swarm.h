@@ -1,7 +1,7 @@
-/* How likely each kind of step and fault is. Each run draws its own mix, so that some runs have much of one
- * fault and none of the others (swarm testing; Groce et al. 2012). */
-#ifndef ORDEM_NODES_MIX_H
-#define ORDEM_NODES_MIX_H
+/* How likely each kind of step and fault is. Each run draws its own swarm configuration, so that some runs
+ * have much of one fault and none of the others (swarm testing; Groce et al. 2012). */
+#ifndef ORDEM_ENGINE_SWARM_H
+#define ORDEM_ENGINE_SWARM_H
 
 #include "common/random.h"
 #include "lab/engine/exercise/exercise.h"
@@ -20,7 +20,7 @@ enum offer_class {
 };
 
 /* A round is a step in which a node sends to all others. The fields after `is_duel` are probabilities. */
-struct mix {
+struct swarm {
     double weights[CLASS_COUNT];
     bool prefers_newest;
     bool prefers_requests; /* an idle driver gets requests as well as time-outs, so that values compete */
@@ -46,7 +46,7 @@ struct mix {
     double late_save; /* a node that sends before it saves crashes between the two */
 };
 
-void mix_draw(struct mix *mix, struct random *random, const struct exercise_level *level, int size);
+void swarm_draw(struct swarm *swarm, struct random *random, const struct exercise_level *level, int size);
 
 static inline bool random_chance(struct random *random, double probability)
 {

@@ -1,14 +1,14 @@
 /* A JSON value as the search sees it: its shape, and a list of its numbers and strings. */
-#ifndef ORDEM_NODES_OUTLINE_H
-#define ORDEM_NODES_OUTLINE_H
+#ifndef ORDEM_ENGINE_SHAPE_H
+#define ORDEM_ENGINE_SHAPE_H
 
 #include "lab/engine/base/symbol.h"
 #include "lab/engine/base/table.h"
 
 #define TOKENS_MAX 16 /* of one value; later ones do not count */
 
-struct outline {
-    uint64_t shape; /* a hash of the type, and of the kinds of the tokens */
+struct shape {
+    uint64_t hash; /* of the type, and of the kinds of the tokens */
     int count;
     struct token {
         bool is_number;
@@ -17,12 +17,12 @@ struct outline {
 };
 
 /* `hash` is symbol_hash_of(json). The table owns the result, and parses each value only once. */
-const struct outline *outline_of(struct table *outlines, struct text json, uint64_t hash);
+const struct shape *shape_of(struct table *shapes, struct text json, uint64_t hash);
 
 /* The set with the request whose $unique value the token is: bit 0 for "a". It is empty for other tokens. */
 unsigned token_requests(struct token token);
 
 /* The union of these sets for all tokens. */
-unsigned outline_requests(const struct outline *outline);
+unsigned shape_requests(const struct shape *shape);
 
 #endif

@@ -1,17 +1,17 @@
 /* Tells a run in the user's language, as numbered lines and as a sequence diagram. */
-#ifndef ORDEM_NODES_TALE_H
-#define ORDEM_NODES_TALE_H
+#ifndef ORDEM_ENGINE_STORY_H
+#define ORDEM_ENGINE_STORY_H
 
 #include "lab/diagram/diagram.h"
 #include "lab/engine/world/world.h"
 
-enum tale_detail {
-    TALE_SHORT, /* repeated rounds share a line */
-    TALE_FULL,  /* every step, with all that the node sends, saves and sets */
+enum story_detail {
+    STORY_SHORT, /* repeated rounds share a line */
+    STORY_FULL,  /* every step, with all that the node sends, saves and sets */
 };
 
 /* Initialise it with zeros. */
-struct tale {
+struct story {
     bool is_broken;         /* the run breaks the guarantee */
     unsigned broken;        /* all guarantees that it breaks */
     struct buffer headline; /* "mutual exclusion: node2 enters while node1 is inside" */
@@ -21,13 +21,13 @@ struct tale {
     size_t steps; /* before the calm ending */
 };
 
-/* Repeats the run, and tells how it breaks `guarantee`. The testbed may have a trouble afterwards. */
-void tale_tell(struct testbed *testbed, const struct course *course, int guarantee, enum tale_detail detail,
-               struct tale *tale);
+/* Repeats the run, and tells how it breaks `guarantee`. The testbed may have a fatal error afterwards. */
+void story_tell(struct testbed *testbed, const struct trace *trace, int guarantee, enum story_detail detail,
+                struct story *story);
 
 /* Appends `head` and then `text`, in lines of at most 80 columns. Later lines begin below the text. */
-void tale_wrap(struct buffer *out, const char *head, const char *text);
+void story_wrap(struct buffer *out, const char *head, const char *text);
 
-void tale_free(struct tale *tale);
+void story_free(struct story *story);
 
 #endif

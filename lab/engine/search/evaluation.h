@@ -1,0 +1,52 @@
+/* Tries a solution at all levels of an exercise: searches for failing runs on all processors, and shrinks
+ * them. The same solution, options and seed give the same evaluation, with any number of processors.
+ *
+ *     exercise_open(&exercise, "raft", &error);
+ *     solution_build(&solution, &(struct solution_options){exercise.home, files}, &fatal_error);
+ *     evaluation_run(&evaluation, &exercise, &solution, &(struct evaluation_options){.seed = 1});
+ *     story_tell(&evaluation.testbed, &evaluation.levels[0].findings[1].trace, 1, STORY_SHORT, &story);
+ *     evaluation_close(&evaluation); */
+#ifndef ORDEM_ENGINE_EVALUATION_H
+#define ORDEM_ENGINE_EVALUATION_H
+
+#include "lab/engine/search/cost.h"
+#include "lab/engine/search/search.h"
+
+struct evaluation_options {
+    uint64_t seed;    /* the student's program never gets it */
+    bool is_complete; /* goes on after a failure, for a result of each guarantee at each level */
+    unsigned levels;  /* the set of levels to try; 0 for all */
+    int processors;   /* 0 for all */
+};
+
+enum level_outcome {
+    LEVEL_NOT_TRIED,
+    LEVEL_PASSES,
+    LEVEL_PASSES_SO_FAR, /* the search ended early, because another level fails */
+    LEVEL_FAILS,
+};
+
+/* It must not be moved while it is open. */
+struct evaluation {
+    struct testbed testbed; /* if it has a fatal error, the other fields mean nothing */
+    struct level_result levels[LEVELS_MAX];
+    enum level_outcome outcomes[LEVELS_MAX];
+    struct costs costs;
+};
+
+/* It forks, and waits only for its own children. The caller closes the evaluation. */
+void evaluation_run(struct evaluation *evaluation, const struct exercise *exercise,
+                    const struct solution *solution, const struct evaluation_options *options);
+
+/* The first level that fails, which may be a challenge; or -1. */
+int evaluation_first_failure(const struct evaluation *evaluation);
+
+/* The guarantee whose story is told for a level that fails: the one with the shortest run. */
+int evaluation_first_guarantee(const struct evaluation *evaluation, int level);
+
+/* True if no level fails, except for challenges. */
+bool evaluation_passes(const struct evaluation *evaluation);
+
+void evaluation_close(struct evaluation *evaluation);
+
+#endif

@@ -1,0 +1,75 @@
+/* The numbers here were tuned on known mistakes in Paxos and Raft. No verdict depends on them: they only
+ * decide how soon a failing run is found. */
+#include "lab/engine/search/swarm.h"
+
+#define ONE_OF(...)                                                                                          \
+    ((const double[]){__VA_ARGS__}[random_below(random, COUNT_OF(((const double[]){__VA_ARGS__})))])
+
+static void draw_free(struct swarm *swarm, struct random *random, const struct exercise_level *level)
+{
+    swarm->weights[CLASS_OLD] = level->loses ? ONE_OF(0, 0.02, 0.2, 1) : ONE_OF(0.02, 0.1, 1);
+    swarm->weights[CLASS_AGAIN] = ONE_OF(0, 0, 0.03, 0.3);
+    swarm->weights[CLASS_TIMER] = ONE_OF(0.01, 0.03, 0.1, 0.3);
+    swarm->weights[CLASS_REQUEST] = ONE_OF(0.01, 0.1, 1);
+    swarm->weights[CLASS_CRASH] = ONE_OF(0, 0, 0.02, 0.1);
+    swarm->weights[CLASS_RESTART] = ONE_OF(0.02, 1, 100);
+    swarm->weights[CLASS_WAIT] = ONE_OF(0, 0.1, 1);
+    swarm->whole = ONE_OF(0, 0, 0.3, 1);
+    swarm->change = ONE_OF(0.02, 0.1, 0.2);
+    swarm->ambush = ONE_OF(0, 0.5, 0.9);
+    swarm->eager = 0.5;
+    swarm->cut = ONE_OF(0, 0, 0.1, 0.4);
+}
+
+/* A duel has few other faults, so that it gets far. */
+static void draw_duel(struct swarm *swarm, struct random *random)
+{
+    swarm->jam = ONE_OF(0, 0.5);
+    swarm->weights[CLASS_OLD] = swarm->jam > 0 ? ONE_OF(0.3, 3) : ONE_OF(0, 0, 0, 0.1);
+    swarm->weights[CLASS_REQUEST] = 0.005;
+    swarm->weights[CLASS_CRASH] = ONE_OF(0, 0, 0.03);
+    swarm->weights[CLASS_RESTART] = 100;
+    swarm->change = ONE_OF(0, 0, 0.1);
+    swarm->ambush = 0.6;
+    swarm->eager = ONE_OF(0, 0.3);
+    swarm->amnesia = ONE_OF(0, 0, 0.5);
+}
+
+/* Where delays have a bound, no group can be cut off. What counts is which links are slow, and when a node
+ * returns. */
+static void draw_timed(struct swarm *swarm, struct random *random, int size)
+{
+    swarm->has_slow_links = true;
+    for (int sender = 0; sender < size; sender++) {
+        swarm->slow_links[sender] = (unsigned)random_below(random, BIT_OF(size));
+    }
+    swarm->whole = swarm->weights[CLASS_OLD] = 1;
+    swarm->weights[CLASS_CRASH] = ONE_OF(0.03, 0.2);
+    swarm->weights[CLASS_RESTART] = ONE_OF(0.02, 0.1);
+    swarm->change = swarm->ambush = swarm->cut = 0;
+    swarm->revival = ONE_OF(0, 0.25, 0.5);
+    swarm->narrow = swarm->regroup = 0;
+}
+
+void swarm_draw(struct swarm *swarm, struct random *random, const struct exercise_level *level, int size)
+{
+    bool may_duel = size > 2 && level->within_ms == 0;
+
+    *swarm = (struct swarm){.weights[CLASS_FRESH] = 1};
+    swarm->is_duel = may_duel && random_chance(random, 0.5);
+    swarm->prefers_newest = random_chance(random, 0.5);
+    swarm->prefers_requests = random_chance(random, 0.5);
+    swarm->narrow = ONE_OF(0, 0.5);
+    swarm->regroup = ONE_OF(0, 0.6);
+    swarm->echo = ONE_OF(0, 0.7, 0.7);
+    swarm->stutter = ONE_OF(0, 0, 0, 0.5);
+    swarm->late_save = ONE_OF(0, 0.5);
+    if (swarm->is_duel) {
+        draw_duel(swarm, random);
+    } else {
+        draw_free(swarm, random, level);
+    }
+    if (level->within_ms > 0 && random_chance(random, 0.6)) {
+        draw_timed(swarm, random, size);
+    }
+}
