@@ -2,6 +2,7 @@
 
 #include "common/file.h"
 
+#include "common/log.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

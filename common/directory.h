@@ -3,7 +3,10 @@
 #define ORDEM_DIRECTORY_H
 
 #include "common/error.h"
-#include "common/log.h"
+
+#include <stdbool.h>
+
+struct log;
 
 /* As mkdir -p. ERROR_FILE names the folder and the `setting` that selects it. */
 int directory_make(const char *path, const char *setting, struct error *error);

@@ -79,7 +79,11 @@ void error_because(struct error *error, const char *reason)
 
 void error_because_errno(struct error *error, int number)
 {
-    const char *reason = strerrordesc_np(number); /* strerror follows the locale */
+#if defined(__GLIBC__) && defined(_GNU_SOURCE)
+    const char *reason = strerrordesc_np(number); /* glibc's strerror follows the locale */
+#else
+    const char *reason = strerror(number);
+#endif
     error_because(error, reason != NULL ? reason : N_("an unknown error"));
 }
 

@@ -4,25 +4,9 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-char *path_format(char path[PATH_MAX], const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    bool is_cut = vsnprintf(path, PATH_MAX, format, arguments) >= PATH_MAX;
-    va_end(arguments);
-    if (is_cut) {
-        for (char *slash = strchr(path, '/'); slash != NULL; slash = strchr(slash, '/')) {
-            *slash = '_';
-        }
-    }
-    return path;
-}
 
 int file_write(int descriptor, struct text content)
 {
@@ -39,7 +23,7 @@ int file_write(int descriptor, struct text content)
     return 0;
 }
 
-static int write_fresh(const char *path, struct text content, mode_t mode)
+static int write_fresh(const char *path, struct text content, unsigned mode)
 {
     int descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
 
@@ -68,7 +52,7 @@ int file_flush_folder(const char *path)
     return reason;
 }
 
-int file_replace(const char *path, struct text content, mode_t mode)
+int file_replace(const char *path, struct text content, unsigned mode)
 {
     char fresh[PATH_MAX];
 

@@ -3,22 +3,13 @@
 #define ORDEM_FILE_H
 
 #include "common/buffer.h"
+#include "common/path.h"
 #include "common/text.h"
-
-#include <limits.h>
-#include <sys/types.h>
-
-/* Formats a path that lives until the end of the enclosing block. For other strings, use STRING_OF.
- *
- * A path that is too long is cut, and its slashes become "_". The result is one name that is too long for any
- * file system. So the call that uses it fails with ENAMETOOLONG, and never reaches another file. */
-#define PATH_OF(...) path_format((char[PATH_MAX]){0}, __VA_ARGS__)
-char *path_format(char path[PATH_MAX], const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Replaces a file atomically, even if the power fails: writes and flushes PATH.new, renames it, and flushes
  * the folder. `mode` is as in open(2). Returns 0 or an errno. After an error the file is unchanged, unless
  * only the last step failed. */
-int file_replace(const char *path, struct text content, mode_t mode);
+int file_replace(const char *path, struct text content, unsigned mode);
 
 /* Makes a folder's entries durable. Returns 0 or an errno: EINVAL if the file system cannot do that. */
 int file_flush_folder(const char *path);

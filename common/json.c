@@ -11,6 +11,7 @@ struct json_nested {
     size_t start, end; /* offsets into the text */
     size_t name_start; /* its decoded name, an offset into the names */
     size_t name_length;
+    struct text name; /* only while the members are sorted: the names may move later */
 };
 
 /* ---- sorting the members of a nested object ---- */
@@ -21,11 +22,11 @@ static struct text nested_name(const struct buffer *names, const struct json_nes
 }
 
 /* Orders by name, then by position in the input. */
-static int nested_compare(const void *a, const void *b, void *names)
+static int nested_compare(const void *a, const void *b)
 {
     const struct json_nested *first = a;
     const struct json_nested *second = b;
-    int order = text_compare(nested_name(names, first), nested_name(names, second));
+    int order = text_compare(first->name, second->name);
 
     if (order != 0) {
         return order;
@@ -57,11 +58,13 @@ static void sort_members(struct json_object *object, size_t start, size_t first)
     if (are_sorted(names, members, count)) {
         return;
     }
-    qsort_r(members, count, sizeof *members, nested_compare, names);
+    for (size_t i = 0; i < count; i++) {
+        members[i].name = nested_name(names, &members[i]);
+    }
+    qsort(members, count, sizeof *members, nested_compare);
     buffer_clear(&object->scratch);
     for (size_t i = 0; i < count; i++) {
-        bool repeated =
-            i + 1 < count && text_equal(nested_name(names, &members[i]), nested_name(names, &members[i + 1]));
+        bool repeated = i + 1 < count && text_equal(members[i].name, members[i + 1].name);
         if (!repeated) {
             buffer_add_string(&object->scratch, object->scratch.length > 0 ? "," : "");
             buffer_add(&object->scratch, object->text.bytes + members[i].start,

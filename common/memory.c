@@ -2,17 +2,20 @@
 
 #include "common/words.h"
 
-#include <malloc.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sysexits.h>
+#ifdef __GLIBC__
+#include <malloc.h>
+#endif
+
+#define EXIT_NO_MEMORY 70 /* EX_SOFTWARE of sysexits.h */
 
 void memory_exhausted(void)
 {
     fputs(_("ordem: out of memory\n"), stderr);
-    _Exit(EX_SOFTWARE);
+    _Exit(EXIT_NO_MEMORY);
 }
 
 static void *or_exit(void *memory)
@@ -84,5 +87,7 @@ char *memory_copy_text(const char *bytes, size_t length)
 
 void memory_give_back(void)
 {
+#ifdef __GLIBC__
     malloc_trim(0);
+#endif
 }

@@ -1,35 +1,26 @@
 #include "common/rule_program.h"
 
-#include "common/clock.h"
 #include "common/config.h"
-#include "common/file.h"
 #include "common/json.h"
 #include "common/json_scan.h"
 #include "common/memory.h"
 #include "common/words.h"
 
+#include "common/dialogue.h"
+#include "common/subprocess.h"
 #include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #define START_PATIENCE_MS 15000 /* until the first answer: a virtual machine may have to start */
 #define PATIENCE_MS       5000
 #define ANSWER_MAX        (16 * 1024 * 1024) /* bytes */
-#define READ_BYTES        65536
-#define QUOTED            120 /* bytes of a line that an error shows */
-
-#define ENDED N_("the program has ended: a crash, an exit or an endless loop")
+#define QUOTED            120                /* bytes of a line that an error shows */
 
 struct rule_program {
-    int to, from; /* its standard input and output */
+    struct dialogue dialogue;
     char *node;
     bool has_answered, late;
-    struct buffer answer;
     struct rule_program *next;
 };
 
@@ -37,66 +28,17 @@ static struct rule_program *programs; /* one for each node of this process */
 
 /* ---- starting ---- */
 
-/* Waits until the parent exits, which closes `life`. Then kills the program and its children. */
-static _Noreturn void watch(int life, pid_t program)
-{
-    char byte;
-
-    dup2(life, STDIN_FILENO);
-    close_range(STDIN_FILENO + 1, ~0U, 0);
-    while (read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR) {
-    }
-    kill(-program, SIGKILL);
-    _exit(EXIT_SUCCESS);
-}
-
-static _Noreturn void exec_program(const char *command, int in, int out)
-{
-    setpgid(0, 0);
-    signal(SIGPIPE, SIG_DFL);
-    dup2(in, STDIN_FILENO);
-    dup2(out, STDOUT_FILENO);
-    execl("/bin/sh", "sh", "-c", command, (char *)NULL);
-    _exit(127);
-}
-
-/* The watcher process. It starts the program in a process group of its own, and then watches the parent. */
-static _Noreturn void run_watcher(const char *command, int in, int out, int life)
-{
-    setsid(); /* the watcher must survive Ctrl-C */
-    pid_t child = fork();
-    if (child == 0) {
-        exec_program(command, in, out);
-    }
-    if (child < 0) {
-        _exit(EXIT_FAILURE);
-    }
-    setpgid(child, child);
-    watch(life, child);
-}
-
 static struct rule_program *start(const char *command)
 {
     struct rule_program *program = memory_new_zeroed(1, sizeof *program);
-    int in[2];
-    int out[2];
-    int life[2];
+    struct dialogue_options options = {LIST_OF("/bin/sh", "-c", command), .line_max = ANSWER_MAX,
+                                       .shows_errors = true, .is_group = true};
 
-    signal(SIGPIPE, SIG_IGN);
-    bool has_pipes = pipe2(in, O_CLOEXEC) == 0 && pipe2(out, O_CLOEXEC) == 0 && pipe2(life, O_CLOEXEC) == 0;
-    pid_t watcher = has_pipes ? fork() : -1;
-    if (watcher == 0) {
-        run_watcher(command, in[0], out[1], life[0]);
-    }
-    if (watcher < 0) {
+    errno = dialogue_start(&program->dialogue, &options);
+    if (errno != 0) {
         perror(command);
         exit(EXIT_FAILURE);
     }
-    close(in[0]);
-    close(out[1]);
-    close(life[0]); /* life[1] stays open for as long as this process lives */
-    program->to = in[1];
-    program->from = out[0];
     return program;
 }
 
@@ -143,61 +85,46 @@ static _Noreturn void give_up(struct text event, struct text answer, const char 
     exit(status);
 }
 
-/* Reads one line into `program->answer`. Returns NULL, or a sentence that says what went wrong. */
-static const char *read_line(struct rule_program *program)
+/* Reads the answer to one event. Returns NULL, or a sentence that says what went wrong. */
+static const char *read_line(struct rule_program *program, struct text *answer)
 {
-    struct buffer *answer = &program->answer;
     int64_t patience_ms = program->has_answered ? PATIENCE_MS : START_PATIENCE_MS;
     static struct error error;
 
     if (config_int(RULE_PATIENCE_VARIABLE, 1, INT32_MAX, patience_ms, &patience_ms, &error) != 0) {
         return error.words;
     }
-    uint64_t end_ms = clock_monotonic_ms() + (uint64_t)patience_ms;
-    while (answer->length == 0 || answer->bytes[answer->length - 1] != '\n') {
-        uint64_t now_ms = clock_monotonic_ms();
-        struct pollfd ready = {.fd = program->from, .events = POLLIN};
-        int count = now_ms < end_ms ? poll(&ready, 1, (int)(end_ms - now_ms)) : 0;
-        if (count == 0) {
-            program->late = true;
-            if (answer->length > 0) {
-                return _("the line did not end in time");
-            }
-            return _("no answer in time: an endless loop, or output that is not flushed after each line");
-        }
-        if (count < 0) { /* interrupted by a signal */
-            continue;
-        }
-        ssize_t length = read(program->from, buffer_reserve(answer, READ_BYTES), READ_BYTES);
-        if (length <= 0) {
-            return _(ENDED);
-        }
-        answer->length += (size_t)length;
-        if (answer->length > ANSWER_MAX) {
-            return _("the line is too long");
-        }
+    enum dialogue_status status = dialogue_read_within(&program->dialogue, patience_ms, answer);
+    struct text unread = dialogue_unread(&program->dialogue);
+    if (status == DIALOGUE_ANSWERED) {
+        program->has_answered = true;
+        return unread.length > 0 ? _("more than one line for one event") : NULL;
     }
-    program->has_answered = true;
-    if (memchr(answer->bytes, '\n', answer->length) == answer->bytes + answer->length - 1) {
-        return NULL;
+    *answer = unread;
+    if (status == DIALOGUE_ENDED) {
+        return _("the program has ended: a crash, an exit or an endless loop");
     }
-    return _("more than one line for one event");
+    if (status == DIALOGUE_TOO_LONG) {
+        return _("the line is too long");
+    }
+    program->late = true;
+    if (unread.length > 0) {
+        return _("the line did not end in time");
+    }
+    return _("no answer in time: an endless loop, or output that is not flushed after each line");
 }
 
 struct text rule_program_ask(struct text node, struct text event)
 {
     struct rule_program *program = find_or_start(node);
+    struct text answer = text_of("");
 
-    buffer_clear(&program->answer);
-    if (file_write(program->to, event) != 0) {
-        give_up(event, buffer_text(&program->answer), _(ENDED), EXIT_FAILURE);
-    }
-    const char *problem = read_line(program);
+    buffer_add_text(&program->dialogue.questions, event);
+    const char *problem = read_line(program, &answer);
     if (problem != NULL) {
-        give_up(event, buffer_text(&program->answer), problem,
-                program->late ? RULE_PROGRAM_LATE : EXIT_FAILURE);
+        give_up(event, answer, problem, program->late ? RULE_PROGRAM_LATE : EXIT_FAILURE);
     }
-    return buffer_text(&program->answer);
+    return answer;
 }
 
 /* ---- answers ---- */

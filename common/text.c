@@ -311,3 +311,23 @@ bool text_to_int(struct text text, int64_t least, int64_t most, int64_t *number)
     *number = value;
     return true;
 }
+
+bool text_contains(struct text text, struct text part)
+{
+    for (size_t at = 0; at + part.length <= text.length; at++) {
+        if (part.length == 0 || memcmp(text.bytes + at, part.bytes, part.length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *text_find_last(struct text text, char mark)
+{
+    for (size_t end = text.length; end > 0; end--) {
+        if (text.bytes[end - 1] == mark) {
+            return &text.bytes[end - 1];
+        }
+    }
+    return NULL;
+}

@@ -8,7 +8,6 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-#include <strings.h>
 
 #define COUNT_OF(array) (sizeof(array) / sizeof *(array))
 
@@ -36,7 +35,17 @@ static inline bool text_is(struct text text, const char *string)
 /* As text_is, but ignores the case of ASCII letters. */
 static inline bool text_is_caseless(struct text text, const char *string)
 {
-    return text.length == strlen(string) && strncasecmp(text.bytes, string, text.length) == 0;
+    if (text.length != strlen(string)) {
+        return false;
+    }
+    for (size_t i = 0; i < text.length; i++) {
+        char lower = (char)(text.bytes[i] | 0x20);
+        bool is_letter = lower >= 'a' && lower <= 'z';
+        if (is_letter ? lower != (string[i] | 0x20) : text.bytes[i] != string[i]) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* The value of a hexadecimal digit, in any letter case; -1 for other characters. It does not depend on the
@@ -94,6 +103,12 @@ bool text_to_int(struct text text, int64_t least, int64_t most, int64_t *number)
 
 /* Returns the text before the first `mark` (all of it without one), and advances `rest` past the mark. */
 struct text text_take(struct text *rest, char mark);
+
+/* True if `part` occurs in the text. */
+bool text_contains(struct text text, struct text part);
+
+/* The last `mark` in the text, or NULL. */
+const char *text_find_last(struct text text, char mark);
 
 /* Removes `prefix` from the start of `text`. Returns false if the text does not start with it. */
 static inline bool text_skip(struct text *text, const char *prefix)

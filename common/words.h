@@ -6,8 +6,15 @@
 #ifndef ORDEM_WORDS_H
 #define ORDEM_WORDS_H
 
-#include <libintl.h>
 #include <stdbool.h>
+
+#if __has_include(<libintl.h>)
+#include <libintl.h>
+#else /* a port of the engine defines them (lab/engine/system/system.h) */
+char *gettext(const char *text) __attribute__((format_arg(1)));
+char *ngettext(const char *one, const char *many, unsigned long count)
+    __attribute__((format_arg(1), format_arg(2)));
+#endif
 
 /* _() translates a text. N_() only marks a text, for example in a table, that _() translates later. */
 #define _(text)  gettext(text)

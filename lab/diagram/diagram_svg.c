@@ -6,8 +6,8 @@
 
 #include "common/memory.h"
 
+#include "common/min_max.h"
 #include <stdlib.h>
-#include <sys/param.h>
 
 /* Sizes in pixels. */
 #define FONT_SIZE       16

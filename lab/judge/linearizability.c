@@ -3,8 +3,8 @@
 #include "common/memory.h"
 #include "common/random.h"
 
+#include "common/min_max.h"
 #include <stdlib.h>
-#include <sys/param.h>
 
 #define VALUE_INITIAL 0
 #define HEAD          0 /* the sentinel of the search's circular list */

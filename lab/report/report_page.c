@@ -1,5 +1,6 @@
 #include "lab/report/report_page.h"
 
+#include "common/wrap.h"
 #include <sys/ioctl.h>
 
 #define LINE_WIDTH 100 /* if `out` is not a terminal */
@@ -50,20 +51,11 @@ void page_print_padded(const struct page *page, const char *text, size_t width)
 static void print_between(const struct page *page, struct text text, size_t column, size_t indent,
                           size_t limit)
 {
-    while (text.length > 0) {
-        size_t length_before = text.length;
-        struct text word = text_take(&text, ' ');
-        size_t width = text_width(word);
-        if (column + width > limit && column > indent) {
-            fprintf(page->out, "\n%*s", (int)indent, "");
-            column = indent;
-        }
-        fprintf(page->out, "%.*s", (int)word.length, word.bytes);
-        column += width + 1;
-        if (length_before > word.length) { /* a space followed the word */
-            fputc(' ', page->out);
-        }
-    }
+    struct buffer lines = {0};
+
+    wrap_text(&lines, text, (struct wrapping){column, indent, limit});
+    fputs(buffer_string(&lines), page->out);
+    buffer_free(&lines);
 }
 
 /* The last column stays free: some terminals would wrap a space there into an empty line. */

@@ -4,8 +4,10 @@
 #include "lab/rules/paxos/paxos_world.h"
 #include "tests/unit/unit.h"
 
+#include "common/processors.h"
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -152,7 +154,7 @@ static int start_worker(uint64_t first, _Atomic uint64_t *end, unsigned workers)
 
 static struct share run_all(uint64_t count)
 {
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
+    long cores = processors_available(INT_MAX);
     unsigned workers = (unsigned)MIN(MAX(cores, 1), WORKERS_MAX);
     int from[WORKERS_MAX];
     struct share sum = {0};

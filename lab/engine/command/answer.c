@@ -3,13 +3,14 @@
 #include "common/json.h"
 #include "common/words.h"
 
+#include "common/wrap.h"
 #include <stdio.h>
 
 static void print_wrapped(const char *head, const char *text)
 {
     struct buffer out = {0};
 
-    story_wrap(&out, head, text);
+    wrap_paragraph(&out, head, text);
     fputs(buffer_string(&out), stdout);
     buffer_free(&out);
 }

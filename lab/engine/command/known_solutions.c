@@ -6,6 +6,7 @@
 #include "lab/engine/base/source_text.h"
 #include "lab/engine/command/answer.h"
 
+#include "common/wrap.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -123,15 +124,15 @@ static void print_outcome(struct evaluation *evaluation)
     struct story story = {0};
 
     if (level < 0) {
-        story_wrap(&out, "    ", _("It passes."));
+        wrap_paragraph(&out, "    ", _("It passes."));
     } else {
         int guarantee = evaluation_first_guarantee(evaluation, level);
         const struct exercise *exercise = evaluation->testbed.exercise;
         story_tell(&evaluation->testbed, &evaluation->levels[level].findings[guarantee].trace, guarantee,
                    STORY_SHORT, &story);
-        story_wrap(&out, "    ",
-                   STRING_OF(_("It breaks %s at the level %s: %s"), exercise->guarantees[guarantee].key,
-                             exercise->levels[level].key, story.why));
+        wrap_paragraph(&out, "    ",
+                       STRING_OF(_("It breaks %s at the level %s: %s"), exercise->guarantees[guarantee].key,
+                                 exercise->levels[level].key, story.why));
     }
     fputs(buffer_string(&out), stdout);
     buffer_free(&out);

@@ -39,9 +39,14 @@ static const char *shown(const struct symbol *json)
 /* True if a scene's line can name this type without mistaking it for something else. */
 static bool is_plain_type(const struct symbol *type)
 {
-    return type != NULL && text_is_name(symbol_text(type), KIND_MAX, "_-") &&
-           strcasecmp(type->string, "all") != 0 && strcasecmp(type->string, "from") != 0 &&
-           strcasecmp(type->string, "to") != 0 && strncasecmp(type->string, "node", strlen("node")) != 0;
+    if (type == NULL) {
+        return false;
+    }
+    struct text name = symbol_text(type);
+    bool is_keyword =
+        text_is_caseless(name, "all") || text_is_caseless(name, "from") || text_is_caseless(name, "to");
+    bool is_like_node = text_is_caseless(text_cut(name, strlen("node")), "node");
+    return text_is_name(name, KIND_MAX, "_-") && !is_keyword && !is_like_node;
 }
 
 /* A scene selects a message by its type, sender and receiver, and by its rank among such messages. */
@@ -188,7 +193,7 @@ static void add_head(struct buffer *out, const struct exercise *exercise, const 
 static bool copy_file(const char *from, const char *to)
 {
     struct buffer content = {0};
-    bool is_copied = directory_make(PATH_OF("%.*s", (int)(basename(to) - to), to), "", NULL) == 0 &&
+    bool is_copied = directory_make(FOLDER_OF(to), "", NULL) == 0 &&
                      file_read(from, 4 * SOLUTION_FILE_MAX, &content) == 0 &&
                      file_replace(to, buffer_text(&content), 0666) == 0;
 

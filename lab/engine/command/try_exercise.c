@@ -1,7 +1,5 @@
 #include "lab/engine/command/try_exercise.h"
 
-#include "common/directory.h"
-#include "common/file.h"
 #include "common/memory.h"
 #include "common/words.h"
 #include "lab/engine/base/source_text.h"
@@ -9,11 +7,12 @@
 #include "lab/engine/command/known_solutions.h"
 #include "lab/engine/command/saved_scene.h"
 
+#include "common/wrap.h"
+#include "lab/engine/system/system.h"
 #include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #define DEFAULT_SEED  1
 #define SAVED_RUN_MAX (16 * 1024 * 1024)
@@ -45,7 +44,7 @@ void exercise_print_help(void)
     if (exercise_find_home(home, NULL) == 0) {
         exercise_list(home, &names);
     }
-    story_wrap(&lines, "  ", buffer_string(&names));
+    wrap_paragraph(&lines, "  ", buffer_string(&names));
     printf(_("usage: lab try EXERCISE FILE… [options]\n"
              "Tries your node on a simulated network, and shows the smallest run that fails.\n"
              "\n"
@@ -177,22 +176,6 @@ static int find_names(struct job *job, struct error *error)
     return 0;
 }
 
-/* Appends a word as a user must type it into a shell. */
-static void add_argument(struct buffer *out, const char *word)
-{
-    const char *quote = strpbrk(word, " \t\n'\"\\$`&;|<>()*?[#~!{") != NULL ? "'" : "";
-
-    buffer_add_format(out, "%s%s", out->length > 0 ? " " : "", quote);
-    for (; *word != '\0'; word++) {
-        if (*word == '\'') {
-            buffer_add_string(out, "'\\''");
-        } else {
-            buffer_add_char(out, *word);
-        }
-    }
-    buffer_add_string(out, quote);
-}
-
 /* The command without its options. */
 static const char *repeat_command(const struct request *request)
 {
@@ -202,12 +185,13 @@ static const char *repeat_command(const struct request *request)
     if (own != NULL) {
         buffer_add_string(&out, own);
     } else {
-        add_argument(&out, program_invocation_name);
-        add_argument(&out, "try");
-        add_argument(&out, request->exercise);
+        argument_quote(system_program_name(), &out);
+        buffer_add_string(&out, " try ");
+        argument_quote(request->exercise, &out);
     }
     for (const char *const *file = request->files; *file != NULL; file++) {
-        add_argument(&out, *file);
+        buffer_add_char(&out, ' ');
+        argument_quote(*file, &out);
     }
     return symbol_take(&out)->string;
 }
@@ -217,7 +201,7 @@ static const char *repeat_command(const struct request *request)
 /* In Ordem's sources, all results are below build/. */
 static const char *find_runs_folder(void)
 {
-    bool is_in_sources = access("lab/engine/command/try_exercise.c", F_OK) == 0 && access("build", W_OK) == 0;
+    bool is_in_sources = system_is_file("lab/engine/command/try_exercise.c") && system_is_writable("build");
 
     return is_in_sources ? "build/runs" : "runs";
 }

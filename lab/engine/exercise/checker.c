@@ -40,7 +40,8 @@ static bool start(struct checker *checker)
     bool is_python = point != NULL && strcmp(point, ".py") == 0;
 
     memcpy(command + (is_python ? PYTHON_WORDS : 0), exercise->check, sizeof exercise->check);
-    int number = dialogue_start(&checker->program, command, environment, exercise->folder);
+    int number =
+        dialogue_start(&checker->program, &(struct dialogue_options){command, environment, exercise->folder});
     if (number != 0) {
         bool is_not_installed = number == ENOENT && strchr(command[0], '/') == NULL;
         error_set_errno(fatal_error_blame(checker->fatal_error,

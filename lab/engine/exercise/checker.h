@@ -3,10 +3,10 @@
 #ifndef ORDEM_ENGINE_CHECKER_H
 #define ORDEM_ENGINE_CHECKER_H
 
+#include "common/dialogue.h"
 #include "lab/engine/base/fatal_error.h"
 #include "lab/engine/base/table.h"
 #include "lab/engine/exercise/exercise.h"
-#include "lab/engine/system/dialogue.h"
 
 struct observation {
     enum observation_kind {

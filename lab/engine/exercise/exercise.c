@@ -1,15 +1,13 @@
 /* Finds exercises, and answers questions about them. settings.c reads exercise.txt. */
 #include "lab/engine/exercise/exercise.h"
 
-#include "common/file.h"
 #include "common/json.h"
 #include "lab/engine/base/source_text.h"
 
+#include "lab/engine/system/system.h"
 #include <assert.h>
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #define SETTINGS_MAX (64 * 1024)
 #define LETTERS      26
@@ -19,7 +17,7 @@
 
 static bool is_home(const char *folder, char home[PATH_MAX])
 {
-    return access(PATH_OF("%s/lib/checker", folder), R_OK) == 0 && realpath(folder, home) != NULL;
+    return system_is_folder(PATH_OF("%s/lib/checker", folder)) && system_resolve(folder, home);
 }
 
 /* Shortens `path` until `exercises` is beside it. */
@@ -47,8 +45,8 @@ int exercise_find_home(char home[PATH_MAX], struct error *error)
         }
         return 0;
     }
-    if ((realpath("/proc/self/exe", path) != NULL && find_above(path, home)) ||
-        (getcwd(path, sizeof path) != NULL && find_above(PATH_OF("%s/", path), home))) {
+    if ((system_program_path(path) && find_above(path, home)) ||
+        (system_resolve(".", path) && find_above(PATH_OF("%s/", path), home))) {
         return 0;
     }
     return error_set(error, ERROR_CONFIG,
@@ -57,23 +55,22 @@ int exercise_find_home(char home[PATH_MAX], struct error *error)
 
 static bool has_settings(const char *folder)
 {
-    return access(PATH_OF("%s/exercise.txt", folder), F_OK) == 0;
+    return system_is_file(PATH_OF("%s/exercise.txt", folder));
 }
 
 void exercise_list(const char *home, struct buffer *out)
 {
-    struct dirent **entries = NULL;
-    int count = scandir(home, &entries, NULL, alphasort);
+    struct arguments names = {0};
     const char *comma = "";
 
-    for (int i = 0; i < count; i++) {
-        if (has_settings(PATH_OF("%s/%s", home, entries[i]->d_name))) {
-            buffer_add_format(out, "%s%s", comma, entries[i]->d_name);
+    system_list(home, &names);
+    for (size_t i = 0; i < names.count; i++) {
+        if (has_settings(PATH_OF("%s/%s", home, names.items[i]))) {
+            buffer_add_format(out, "%s%s", comma, names.items[i]);
             comma = ", ";
         }
-        free(entries[i]);
     }
-    free(entries);
+    arguments_free(&names);
 }
 
 /* A bare name means the lab's exercise, even if the working directory has a folder of that name. */
@@ -82,9 +79,9 @@ static bool find_folder(const char *home, const char *name, char folder[PATH_MAX
     const char *own = PATH_OF("%s/%s", home, name);
 
     if (strchr(name, '/') == NULL && has_settings(own)) {
-        return realpath(own, folder) != NULL;
+        return system_resolve(own, folder);
     }
-    return has_settings(name) && realpath(name, folder) != NULL;
+    return has_settings(name) && system_resolve(name, folder);
 }
 
 bool exercise_exists(const char *name)
@@ -134,7 +131,7 @@ int exercise_open(struct exercise *exercise, const char *name, struct error *err
     }
     exercise->home = symbol_of_string(home)->string;
     exercise->folder = symbol_of_string(folder)->string;
-    exercise->name = strrchr(exercise->folder, '/') + 1;
+    exercise->name = path_name(exercise->folder);
     if (exercise->title.english == NULL) {
         exercise->title = (struct wording){exercise->name, exercise->name};
     }

@@ -3,9 +3,8 @@
 #define ORDEM_ENGINE_EXERCISE_H
 
 #include "common/error.h"
+#include "common/path.h"
 #include "lab/engine/base/symbol.h"
-
-#include <limits.h>
 
 #define NODES_MAX      7
 #define LEVELS_MAX     6

@@ -6,6 +6,7 @@
 #include "common/words.h"
 #include "lab/engine/base/body.h"
 
+#include "lab/engine/system/system.h"
 #include <assert.h>
 #include <stdlib.h>
 
@@ -103,7 +104,7 @@ static void refuse_end(struct host *host, const struct dialogue *program)
 
     if (program->end_signal != 0) {
         error_set(error, ERROR_PROCESS, "%.100s was ended by the signal %d (%s)", host->solution->main,
-                  program->end_signal, strsignal(program->end_signal));
+                  program->end_signal, system_signal_name(program->end_signal));
     } else {
         error_set(error, ERROR_PROCESS, "%.100s ended with the exit status %d, and did not answer",
                   host->solution->main, program->exit_status);
@@ -149,11 +150,12 @@ static bool start(struct host *host, struct dialogue *program)
 {
     const char *const *environment =
         LIST_OF("PYTHONHASHSEED=0", "PYTHONUTF8=1", "MALLOC_ARENA_MAX=1", "LC_ALL=C.UTF-8");
-    int number = dialogue_start(program, host->solution->command, environment, host->solution->folder);
+    int number = dialogue_start(program, &(struct dialogue_options){host->solution->command.items,
+                                                                    environment, host->solution->folder});
 
     if (number != 0) {
         error_set_errno(fatal_error_blame(host->fatal_error, BLAME_MACHINE), ERROR_PROCESS, number,
-                        "%.200s cannot be started", host->solution->command[0]);
+                        "%.200s cannot be started", host->solution->command.items[0]);
     }
     return number == 0;
 }
@@ -190,7 +192,7 @@ static void write_event(struct host *host, int node, struct node_event event, ui
 /* Removes ["state",N] from the end of an answer, so that equal reactions have equal texts. Returns N or 0. */
 static uint64_t take_number(struct buffer *answer)
 {
-    const char *opening = answer->length > 0 ? memrchr(answer->bytes, '[', answer->length) : NULL;
+    const char *opening = text_find_last(buffer_text(answer), '[');
     struct text parts[2];
     int64_t number;
 

@@ -6,11 +6,11 @@
 #ifndef ORDEM_ENGINE_HOST_H
 #define ORDEM_ENGINE_HOST_H
 
+#include "common/dialogue.h"
 #include "lab/engine/base/table.h"
 #include "lab/engine/exercise/exercise.h"
 #include "lab/engine/program/reaction.h"
 #include "lab/engine/program/solution.h"
-#include "lab/engine/system/dialogue.h"
 
 struct node_event {
     enum node_event_kind { ON_START, ON_MESSAGE, ON_TIMER, ON_REQUEST } kind;

@@ -1,21 +1,16 @@
 /* Knows how each language is compiled and started. */
 #include "lab/engine/program/solution.h"
 
-#include "common/directory.h"
-#include "common/file.h"
 #include "common/memory.h"
-#include "common/subprocess.h"
 #include "lab/engine/base/symbol.h"
 #include "lab/engine/base/table.h"
 #include "lab/engine/program/source_files.h"
 #include "lab/engine/system/cache.h"
 
+#include "lab/engine/system/system.h"
 #include <errno.h>
-#include <fcntl.h>
-#include <libgen.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #define COMPILER_OUTPUT_MAX (16 * 1024)
 #define C_PROGRAM           "./ordem-node"
@@ -63,23 +58,10 @@ const char *language_folder(enum language language)
     return languages[language].folder;
 }
 
-static bool is_on_path(const char *program)
-{
-    const char *path = getenv("PATH");
-
-    for (struct text rest = text_of(path != NULL ? path : "/usr/bin:/bin"); rest.length > 0;) {
-        struct text folder = text_take(&rest, ':');
-        if (access(PATH_OF("%.*s/%s", (int)folder.length, folder.bytes, program), X_OK) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool is_installed(enum language language, struct fatal_error *fatal_error)
 {
     for (const char *const *program = languages[language].programs; *program != NULL; program++) {
-        if (!is_on_path(*program)) {
+        if (!system_has_command(*program)) {
             error_set(fatal_error_blame(fatal_error, BLAME_MACHINE), ERROR_PROCESS,
                       "a solution in %s needs the program %s, which is not installed; on Debian and Ubuntu: "
                       "sudo apt install %s",
@@ -92,24 +74,10 @@ static bool is_installed(enum language language, struct fatal_error *fatal_error
 
 /* ---- commands ---- */
 
-struct words {
-    const char **items; /* symbols' strings; ends with NULL */
-    size_t count, capacity;
-};
-
-static void add_words(struct words *words, const char *const *more)
-{
-    for (; more != NULL && *more != NULL; more++) {
-        words->items = memory_grow(words->items, &words->capacity, words->count + 2, sizeof *words->items);
-        words->items[words->count++] = symbol_of_string(*more)->string;
-        words->items[words->count] = NULL;
-    }
-}
-
 /* A compiler must not take a file's name for an option. */
-static void add_file(struct words *words, const char *name)
+static void add_file(struct arguments *words, const char *name)
 {
-    add_words(words, LIST_OF(PATH_OF("%s%s", name[0] == '-' || name[0] == '@' ? "./" : "", name)));
+    arguments_add(words, LIST_OF(PATH_OF("%s%s", name[0] == '-' || name[0] == '@' ? "./" : "", name)));
 }
 
 struct builder {
@@ -117,8 +85,8 @@ struct builder {
     const struct solution_options *options;
     struct fatal_error *fatal_error;
     const struct source_files *sources;
-    const char *library;        /* the sources of the language's library */
-    struct words library_files; /* those that a compiler gets */
+    const char *library;            /* the sources of the language's library */
+    struct arguments library_files; /* those that a compiler gets */
     uint64_t library_version;
     const char *library_classes;
 };
@@ -145,7 +113,7 @@ static void visit_library(void *context, const char *path, const char *name)
 }
 
 /* Runs a compiler, and frees the words. `what` is the file that a message names. */
-static bool compile(struct builder *builder, struct words *words, const char *folder, const char *what,
+static bool compile(struct builder *builder, struct arguments *words, const char *folder, const char *what,
                     enum blame blame)
 {
     struct buffer output = {0};
@@ -168,21 +136,21 @@ static bool compile(struct builder *builder, struct words *words, const char *fo
         fatal_error_quote(builder->fatal_error, buffer_text(&output));
     }
     buffer_free(&output);
-    free(words->items);
+    arguments_free(words);
     return status == 0;
 }
 
-static void add_javac(struct words *words, const char *classes)
+static void add_javac(struct arguments *words, const char *classes)
 {
-    add_words(words, LIST_OF("javac", JAVA_FLAGS("-J"), "-encoding", "UTF-8", "-g", "-proc:none", "-nowarn",
-                             "-Xmaxerrs", "5", "-d", classes));
+    arguments_add(words, LIST_OF("javac", JAVA_FLAGS("-J"), "-encoding", "UTF-8", "-g", "-proc:none",
+                                 "-nowarn", "-Xmaxerrs", "5", "-d", classes));
 }
 
 static bool compile_java_library(struct builder *builder)
 {
     const struct solution_options *options = builder->options;
     struct cache_entry entry;
-    struct words words = {0};
+    struct arguments words = {0};
 
     if (options->library_folder != NULL) {
         builder->library_classes = options->library_folder;
@@ -195,7 +163,7 @@ static bool compile_java_library(struct builder *builder)
     bool is_complete = cache_enter(&entry, builder->library_classes, builder->library_version);
     if (!is_complete) {
         add_javac(&words, builder->library_classes);
-        add_words(&words, builder->library_files.items);
+        arguments_add(&words, builder->library_files.items);
         is_complete = compile(builder, &words, builder->library, builder->library, BLAME_MACHINE);
     }
     cache_leave(&entry, is_complete);
@@ -205,20 +173,20 @@ static bool compile_java_library(struct builder *builder)
 static bool compile_sources(struct builder *builder)
 {
     const struct solution *solution = builder->solution;
-    struct words words = {0};
+    struct arguments words = {0};
 
     if (solution->language != LANGUAGE_JAVA && solution->language != LANGUAGE_C) {
         return true;
     }
-    add_words(&words, builder->options->prefix);
+    arguments_add(&words, builder->options->prefix);
     if (solution->language == LANGUAGE_JAVA) {
         directory_make(PATH_OF("%s/classes", solution->folder), "HOME", NULL);
         add_javac(&words, "classes");
-        add_words(&words, LIST_OF("-cp", builder->library_classes));
+        arguments_add(&words, LIST_OF("-cp", builder->library_classes));
     } else {
-        add_words(&words,
-                  LIST_OF("cc", "-std=gnu11", "-O1", "-g", "-fno-optimize-sibling-calls",
-                          "-Werror=implicit-function-declaration", "-I", builder->library, "-o", C_PROGRAM));
+        arguments_add(&words, LIST_OF("cc", "-std=gnu11", "-O1", "-g", "-fno-optimize-sibling-calls",
+                                      "-Werror=implicit-function-declaration", "-I", builder->library, "-o",
+                                      C_PROGRAM));
     }
     for (size_t i = 0; i < solution->file_count; i++) {
         if (is_compiled(solution->files[i].name)) {
@@ -226,8 +194,8 @@ static bool compile_sources(struct builder *builder)
         }
     }
     if (solution->language == LANGUAGE_C) {
-        add_words(&words, builder->library_files.items);
-        add_words(&words, LIST_OF("-lm"));
+        arguments_add(&words, builder->library_files.items);
+        arguments_add(&words, LIST_OF("-lm"));
     }
     return compile(builder, &words, solution->folder, solution->main, BLAME_STUDENT);
 }
@@ -235,33 +203,33 @@ static bool compile_sources(struct builder *builder)
 static void set_command(struct builder *builder)
 {
     struct solution *solution = builder->solution;
-    struct words words = {0};
+    struct arguments words = {0};
 
-    add_words(&words, builder->options->prefix);
+    arguments_add(&words, builder->options->prefix);
     if (solution->language == LANGUAGE_PYTHON) {
-        add_words(&words, LIST_OF("python3", "-S", "-B", PATH_OF("%s/ordem.py", builder->library)));
+        arguments_add(&words, LIST_OF("python3", "-S", "-B", PATH_OF("%s/ordem.py", builder->library)));
     } else if (solution->language == LANGUAGE_JAVASCRIPT) {
-        add_words(&words, LIST_OF("node", PATH_OF("%s/ordem.js", builder->library)));
+        arguments_add(&words, LIST_OF("node", PATH_OF("%s/ordem.js", builder->library)));
     } else if (solution->language == LANGUAGE_JAVA) {
-        add_words(&words, LIST_OF("java", JAVA_FLAGS(""), JAVA_REPEATABLE_HASHES, "-cp",
-                                  PATH_OF("%s:classes", builder->library_classes), "ordem.Host", "classes"));
+        arguments_add(&words,
+                      LIST_OF("java", JAVA_FLAGS(""), JAVA_REPEATABLE_HASHES, "-cp",
+                              PATH_OF("%s:classes", builder->library_classes), "ordem.Host", "classes"));
     }
-    add_words(&words, LIST_OF(solution->language == LANGUAGE_C ? C_PROGRAM : solution->main));
-    solution->command = words.items;
+    arguments_add(&words, LIST_OF(solution->language == LANGUAGE_C ? C_PROGRAM : solution->main));
+    solution->command = words;
 }
 
 /* ---- the build folder ---- */
 
 static int write_copy(const char *path, struct text content)
 {
-    directory_make(dirname(PATH_OF("%s", path)), "HOME", NULL);
-    int descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
-    if (descriptor < 0) {
+    directory_make(FOLDER_OF(path), "HOME", NULL);
+    FILE *file = fopen(path, "wb");
+    if (file == NULL) {
         return errno;
     }
-    int number = file_write(descriptor, content);
-    close(descriptor);
-    return number;
+    bool is_written = content.length == 0 || fwrite(content.bytes, content.length, 1, file) == 1;
+    return fclose(file) == 0 && is_written ? 0 : errno;
 }
 
 static bool fill_folder(struct builder *builder)
@@ -292,7 +260,7 @@ static bool fill_cache(struct builder *builder)
         version = hash_add(version, symbol_hash_of(text_of(source->file.name)));
         version = hash_add(version, symbol_hash_of(buffer_text(&source->content)));
     }
-    (void)!realpath(sources->main->file.path, path);
+    system_resolve(sources->main->file.path, path);
     builder->solution->folder = cache_folder(symbol_hash_of(text_of(path)));
     bool is_complete = cache_enter(&entry, builder->solution->folder, version) || fill_folder(builder);
     cache_leave(&entry, is_complete);
@@ -324,37 +292,21 @@ static bool build(struct builder *builder)
     return solution->folder != NULL ? fill_folder(builder) : fill_cache(builder);
 }
 
-/* On a disk of Windows every file is executable, so this also reads its first bytes. */
-static bool is_program(const char *path)
-{
-    char start[4] = "";
-    int descriptor = access(path, X_OK) == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-
-    if (descriptor >= 0) {
-        (void)!read(descriptor, start, sizeof start);
-        close(descriptor);
-    }
-    return memcmp(start, "#!", 2) == 0 || memcmp(start, "\177ELF", sizeof start) == 0;
-}
-
 /* An executable file in another language runs where it is. A sandbox gets only sources. */
 static bool use_executable(struct solution *solution, const struct solution_options *options)
 {
     const char *file = options->files[0];
     char path[PATH_MAX];
-    struct stat status;
-    struct words words = {0};
 
     if (options->files[1] != NULL || options->prefix != NULL || language_of(file) != LANGUAGE_UNKNOWN ||
-        realpath(file, path) == NULL || stat(path, &status) != 0 || !S_ISREG(status.st_mode) ||
-        !is_program(path)) {
+        !system_resolve(file, path) || !system_is_program(path)) {
         return false;
     }
-    add_words(&words, LIST_OF(path));
-    solution->command = words.items;
-    solution->main = strrchr(words.items[0], '/') + 1;
-    solution->folder = symbol_of_string(dirname(path))->string;
-    solution->files[solution->file_count++] = (struct solution_file){words.items[0], solution->main};
+    const char *program = symbol_of_string(path)->string;
+    arguments_add(&solution->command, LIST_OF(program));
+    solution->main = path_name(program);
+    solution->folder = symbol_of_string(FOLDER_OF(program))->string;
+    solution->files[solution->file_count++] = (struct solution_file){program, solution->main};
     return true;
 }
 
@@ -367,7 +319,7 @@ bool solution_build(struct solution *solution, const struct solution_options *op
     *solution = (struct solution){.language = LANGUAGE_UNKNOWN};
     bool is_built = use_executable(solution, options) ||
                     (source_files_collect(sources, options, fatal_error) && build(&builder));
-    free(builder.library_files.items);
+    arguments_free(&builder.library_files);
     source_files_free(sources);
     free(sources);
     return is_built;
@@ -375,6 +327,5 @@ bool solution_build(struct solution *solution, const struct solution_options *op
 
 void solution_free(struct solution *solution)
 {
-    free(solution->command);
-    solution->command = NULL;
+    arguments_free(&solution->command);
 }

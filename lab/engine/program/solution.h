@@ -2,9 +2,8 @@
 #ifndef ORDEM_ENGINE_SOLUTION_H
 #define ORDEM_ENGINE_SOLUTION_H
 
+#include "common/arguments.h"
 #include "lab/engine/base/fatal_error.h"
-
-#include <limits.h>
 
 #define SOLUTION_FILES_MAX 200
 #define SOLUTION_FILE_MAX  (1024 * 1024) /* bytes */
@@ -47,7 +46,7 @@ struct solution {
         const char *name; /* relative to `folder` */
     } files[SOLUTION_FILES_MAX];
     size_t file_count;
-    const char **command; /* ends with NULL; owned */
+    struct arguments command;
 };
 
 /* Copies the files as UTF-8, with the neighbours that they import, and compiles them. Returns false after a

@@ -97,8 +97,7 @@ bool source_extends(const struct source *source, struct text base)
     while (code.length > 0) {
         struct text bases = text_take(&code, '\n');
         struct text head = text_take(&bases, '(');
-        if (text_skip(&head, "class ") &&
-            memmem(bases.bytes, bases.length, base.bytes, base.length) != NULL) {
+        if (text_skip(&head, "class ") && text_contains(bases, base)) {
             return true;
         }
     }

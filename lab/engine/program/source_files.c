@@ -1,15 +1,11 @@
 #include "lab/engine/program/source_files.h"
 
-#include "common/file.h"
 #include "lab/engine/base/source_text.h"
 #include "lab/engine/base/symbol.h"
 
-#include <dirent.h>
+#include "lab/engine/system/system.h"
 #include <errno.h>
-#include <libgen.h>
 #include <stdlib.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #define DEPTH_MAX 16 /* of folders */
 
@@ -24,47 +20,25 @@ struct collector {
 
 /* ---- folders ---- */
 
-static bool is_folder(const char *path)
-{
-    struct stat status;
-
-    return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
-}
-
-static bool is_file(const char *path)
-{
-    struct stat status;
-
-    return stat(path, &status) == 0 && S_ISREG(status.st_mode);
-}
-
-/* Compares bytes, so that the order does not depend on the locale. */
-static int compare_entries(const struct dirent **a, const struct dirent **b)
-{
-    return strcmp((*a)->d_name, (*b)->d_name);
-}
-
 /* The walk follows no link: a link could lead to files that are not the student's. */
 static void walk(const char *folder, size_t top_length, int depth,
                  void (*visit)(void *, const char *, const char *), void *context)
 {
-    struct dirent **entries = NULL;
-    int count = depth < DEPTH_MAX ? scandir(folder, &entries, NULL, compare_entries) : 0;
+    struct arguments names = {0};
 
-    for (int i = 0; i < count; i++) {
-        const char *name = entries[i]->d_name;
-        const char *path = PATH_OF("%s/%s", folder, name);
-        struct stat status;
-        if (name[0] != '.' && lstat(path, &status) == 0) {
-            if (S_ISREG(status.st_mode)) {
-                visit(context, path, path + top_length + 1);
-            } else if (S_ISDIR(status.st_mode) && !text_is_one_of(text_of(name), SKIPPED_FOLDERS)) {
-                walk(path, top_length, depth + 1, visit, context);
-            }
+    system_list(folder, &names);
+    for (size_t i = 0; depth < DEPTH_MAX && i < names.count; i++) {
+        const char *path = PATH_OF("%s/%s", folder, names.items[i]);
+        if (system_is_link(path)) {
+            continue;
         }
-        free(entries[i]);
+        if (system_is_file(path)) {
+            visit(context, path, path + top_length + 1);
+        } else if (!text_is_one_of(text_of(names.items[i]), SKIPPED_FOLDERS)) {
+            walk(path, top_length, depth + 1, visit, context);
+        }
     }
-    free(entries);
+    arguments_free(&names);
 }
 
 void source_files_walk(const char *folder, void (*visit)(void *, const char *, const char *), void *context)
@@ -72,17 +46,10 @@ void source_files_walk(const char *folder, void (*visit)(void *, const char *, c
     walk(folder, strlen(folder), 0, visit, context);
 }
 
-static const char *last_part(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-
-    return slash != NULL ? slash + 1 : path;
-}
-
 /* The folder of a path with its slash, or "". */
 static const char *folder_part(const char *path)
 {
-    return symbol_of((struct text){path, (size_t)(last_part(path) - path)})->string;
+    return symbol_of((struct text){path, (size_t)(path_name(path) - path)})->string;
 }
 
 /* ---- adding files ---- */
@@ -90,18 +57,19 @@ static const char *folder_part(const char *path)
 /* The lab uses its own library, whatever a student's copy has become. */
 static bool is_library(const struct collector *collector, const struct source *source)
 {
-    const char *name = last_part(source->file.name);
+    const char *name = path_name(source->file.name);
     struct text code = buffer_text(&source->code);
     const char *package = "";
 
     if (source->language != LANGUAGE_JAVA) {
-        return is_file(PATH_OF("%s/lib/%s/%s", collector->home, language_folder(source->language), name));
+        return system_is_file(
+            PATH_OF("%s/lib/%s/%s", collector->home, language_folder(source->language), name));
     }
     if (text_is(source_take_identifier(&code, ""), "package")) {
         package = symbol_of(source_take_identifier(&code, "."))->string;
     }
     return strcmp(name, "module-info.java") == 0 ||
-           is_file(PATH_OF("%s/lib/java/%s/%s", collector->home, package, name));
+           system_is_file(PATH_OF("%s/lib/java/%s/%s", collector->home, package, name));
 }
 
 static bool has_name(const struct source_files *sources, const char *name)
@@ -167,7 +135,7 @@ static void add_argument(struct collector *collector, const char *path, const ch
 {
     struct text below = text_of(path);
 
-    if (is_folder(path)) {
+    if (system_is_folder(path)) {
         add_folder(collector, path, "");
     } else if (language_of(path) == LANGUAGE_UNKNOWN) {
         error_set(fatal_error_blame(collector->fatal_error, BLAME_STUDENT), ERROR_CONFIG,
@@ -177,7 +145,7 @@ static void add_argument(struct collector *collector, const char *path, const ch
     } else if (text_skip(&below, folder_part(first)) && below.bytes[0] != '/' && !strstr(below.bytes, "..")) {
         add_file(collector, path, below.bytes);
     } else {
-        add_file(collector, path, last_part(path));
+        add_file(collector, path, path_name(path));
     }
 }
 
@@ -188,7 +156,7 @@ static bool add_beside(struct collector *collector, const struct source *source,
                        const char *ending)
 {
     const char *path = PATH_OF("%s%s%s", folder_part(source->file.path), stem, ending);
-    bool exists = is_file(path);
+    bool exists = system_is_file(path);
 
     if (exists) {
         add_file(collector, path, PATH_OF("%s%s%s", folder_part(source->file.name), stem, ending));
@@ -201,7 +169,8 @@ static void add_module(struct collector *collector, const struct source *source,
 {
     const char *folder = PATH_OF("%s%s", folder_part(source->file.path), stem);
 
-    if (!add_beside(collector, source, stem, ending) && is_folder(folder) && strcmp(stem, "ordem") != 0) {
+    if (!add_beside(collector, source, stem, ending) && system_is_folder(folder) &&
+        strcmp(stem, "ordem") != 0) {
         add_folder(collector, folder, PATH_OF("%s%s/", folder_part(source->file.name), stem));
     }
 }
@@ -213,7 +182,7 @@ static void add_named(struct collector *collector, const struct source *source, 
 
     switch (source->language) {
     case LANGUAGE_JAVA:
-        if (is_file(PATH_OF("%s%s.java", folder_part(source->file.path), stem)) &&
+        if (system_is_file(PATH_OF("%s%s.java", folder_part(source->file.path), stem)) &&
             !source_has_words(buffer_text(&source->code), "class record enum interface", 0, word)) {
             add_beside(collector, source, stem, ".java");
         }
@@ -235,7 +204,7 @@ static bool may_import(struct text line, enum language language)
                                         [LANGUAGE_JAVASCRIPT] = "./",
                                         [LANGUAGE_C] = ".h\""};
 
-    return memmem(line.bytes, line.length, signs[language], strlen(signs[language])) != NULL;
+    return text_contains(line, text_of(signs[language]));
 }
 
 static void add_neighbours(struct collector *collector, const struct source *source)
@@ -258,7 +227,7 @@ static void add_neighbours(struct collector *collector, const struct source *sou
 /* The class of the node may extend another class of the student, which extends Node. */
 static struct source *find_heir(struct source_files *sources, struct source *base)
 {
-    struct text name = text_of(last_part(base->file.name));
+    struct text name = text_of(path_name(base->file.name));
     struct text stem = text_take(&name, '.');
 
     for (struct source *source = sources->items; source < sources->items + sources->count; source++) {
@@ -275,7 +244,7 @@ static struct source *find_main(struct source_files *sources, const char *const 
     struct source *first = &sources->items[0];
     struct source *found = NULL;
 
-    if (!is_folder(files[0]) && (files[1] == NULL || source_defines_node(first))) {
+    if (!system_is_folder(files[0]) && (files[1] == NULL || source_defines_node(first))) {
         return first;
     }
     for (struct source *source = first; source < first + sources->count; source++) {
@@ -326,7 +295,7 @@ bool source_files_collect(struct source_files *sources, const struct solution_op
                   options->files[0]);
         return false;
     }
-    for (size_t i = 0; !is_folder(options->files[0]) && i < sources->count; i++) {
+    for (size_t i = 0; !system_is_folder(options->files[0]) && i < sources->count; i++) {
         add_neighbours(&collector, &sources->items[i]);
     }
     keep_language(sources, find_main(sources, options->files, fatal_error));

@@ -5,6 +5,7 @@
 #include "lab/engine/search/shrink.h"
 #include "lab/engine/world/replay.h"
 
+#include "common/processors.h"
 #include <assert.h>
 
 /* The work of an evaluation, for an exercise with `work 100`. Most mistakes show in the first shard. */
@@ -105,7 +106,7 @@ static bool search_shards(struct evaluation *evaluation, const struct evaluation
                           unsigned levels)
 {
     uint64_t percent = (uint64_t)evaluation->testbed.exercise->work_percent;
-    int processors = options->processors > 0 ? options->processors : shard_count_processors();
+    int processors = options->processors > 0 ? options->processors : processors_available(SHARDS);
     struct corpus corpora[LEVELS_MAX] = {0};
     struct shard first = {random_mix(options->seed, 0), FIRST_SHARD_WORK * percent / 100, levels,
                           options->is_complete, corpora};
@@ -123,12 +124,12 @@ static bool search_shards(struct evaluation *evaluation, const struct evaluation
                                levels, options->is_complete, corpora};
             shard_start(&shards[started], &evaluation->testbed);
         }
-        if (shards[next].pid != 0) {
+        if (shards[next].worker.id != 0) {
             shard_finish(&shards[next], &evaluation->testbed, evaluation->levels);
         }
     }
     for (int i = 0; i < started; i++) {
-        shard_cancel(&shards[i]);
+        worker_cancel(&shards[i].worker);
     }
     for (int level = 0; level < LEVELS_MAX; level++) {
         corpus_free(&corpora[level]);

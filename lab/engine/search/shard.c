@@ -36,9 +36,9 @@ void shard_search(const struct shard *shard, struct testbed *testbed, struct lev
     }
 }
 
-/* ---- on a testbed of its own ---- */
+/* ---- in a worker ---- */
 
-/* The child sends this struct before the details of its fatal error and its failing runs. Both processes are
+/* The worker sends this struct before the details of its fatal error and its failing runs. Both processes are
  * the same program, so it is sent as it is. The pointers in it mean nothing to the parent. */
 struct report {
     struct level_result levels[LEVELS_MAX];
@@ -59,11 +59,14 @@ static void write_report(const struct report *report, const struct exercise *exe
     }
 }
 
-void shard_work(const struct shard *shard, const struct testbed *model, struct buffer *out)
+static void search_in_worker(void *context, const volatile sig_atomic_t *is_cancelled, struct buffer *out)
 {
+    struct shard *shard = context;
+    const struct testbed *model = shard->model;
     struct testbed testbed;
     struct report report = {0};
 
+    shard->is_stopped = is_cancelled;
     testbed_open(&testbed, model->exercise, model->host.solution, model->host.mode);
     shard_search(shard, &testbed, report.levels);
     report.fatal_error = testbed.fatal_error;
@@ -75,7 +78,18 @@ void shard_work(const struct shard *shard, const struct testbed *model, struct b
     }
 }
 
-bool shard_read_report(struct text text, struct testbed *testbed, struct level_result levels[LEVELS_MAX])
+void shard_start(struct shard *shard, struct testbed *testbed)
+{
+    shard->model = testbed;
+    int number = worker_start(&shard->worker, search_in_worker, shard);
+    if (number != 0) {
+        error_set_errno(fatal_error_blame(&testbed->fatal_error, BLAME_MACHINE), ERROR_PROCESS, number,
+                        "the search cannot start a process");
+    }
+}
+
+/* Returns false if the report is cut short. */
+static bool read_report(struct text text, struct testbed *testbed, struct level_result levels[LEVELS_MAX])
 {
     const struct exercise *exercise = testbed->exercise;
     struct report report;
@@ -107,4 +121,16 @@ bool shard_read_report(struct text text, struct testbed *testbed, struct level_r
         level_result_free(result);
     }
     return is_valid;
+}
+
+void shard_finish(struct shard *shard, struct testbed *testbed, struct level_result levels[LEVELS_MAX])
+{
+    struct buffer out = {0};
+
+    worker_finish(&shard->worker, &out);
+    if (!read_report(buffer_text(&out), testbed, levels)) {
+        error_set(fatal_error_blame(&testbed->fatal_error, BLAME_MACHINE), ERROR_PROCESS,
+                  "a process of the search ended without a result; is the machine out of memory?");
+    }
+    buffer_free(&out);
 }

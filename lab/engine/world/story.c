@@ -6,6 +6,7 @@
 #include "lab/engine/base/body.h"
 #include "lab/engine/world/replay.h"
 
+#include "common/wrap.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -41,39 +42,9 @@ struct teller {
 
 /* ---- lines ---- */
 
-/* Appends `head`, and then `text`, which breaks at spaces and continues below itself. */
-static void add_wrapped(struct buffer *out, const char *head, struct text text)
-{
-    size_t indent = text_width(text_of(head));
-
-    buffer_add_string(out, head);
-    for (;;) {
-        struct text line = text_of_width(text, COLUMNS - indent);
-        if (line.length < text.length) {
-            const char *space = memrchr(text.bytes, ' ', line.length + 1);
-            line.length = space != NULL && space > text.bytes ? (size_t)(space - text.bytes) : line.length;
-        }
-        text = text_trim((struct text){text.bytes + line.length, text.length - line.length});
-        while (line.length > 0 && line.bytes[line.length - 1] == ' ') {
-            line.length--;
-        }
-        buffer_add_text(out, line);
-        buffer_add_char(out, '\n');
-        if (text.length == 0) {
-            return;
-        }
-        buffer_add_format(out, "%*s", (int)indent, "");
-    }
-}
-
-void story_wrap(struct buffer *out, const char *head, const char *text)
-{
-    add_wrapped(out, head, text_of(text));
-}
-
 static void add_remark(struct teller *teller, const char *text)
 {
-    story_wrap(&teller->story->lines, "      ", text);
+    wrap_paragraph(&teller->story->lines, "      ", text);
 }
 
 static const char *show_text(const struct teller *teller, struct text text)
@@ -340,7 +311,7 @@ static void add_details(struct teller *teller, const struct episode *episode, co
             word_action(teller, at->action, &text);
         }
         if (text.length > 0) {
-            add_wrapped(out, head, buffer_text(&text));
+            wrap_paragraph(out, head, buffer_string(&text));
         }
     }
     buffer_free(&text);
@@ -367,7 +338,7 @@ static void add_step(struct teller *teller, const struct episode *episode)
             buffer_add_format(&text, "  ⇒ %s", show(teller, at->action->body));
         }
     }
-    add_wrapped(&teller->story->lines, buffer_string(&head), buffer_text(&text));
+    wrap_paragraph(&teller->story->lines, buffer_string(&head), buffer_string(&text));
     add_details(teller, episode, STRING_OF("%*s", (int)head.length + 2, ""));
     draw(teller, episode, event);
     buffer_free(&head);
@@ -437,7 +408,7 @@ static void add_omission(struct teller *teller, size_t from, size_t to, const ch
     const char *range = first == last ? STRING_OF("%zu", first) : STRING_OF("%zu–%zu", first, last);
     int padding = first < 1000 ? 4 - (int)strcspn(range, "–") : 0; /* aligns `first` with the other numbers */
 
-    story_wrap(&teller->story->lines, STRING_OF("%*s%s  ", padding, "", range), text);
+    wrap_paragraph(&teller->story->lines, STRING_OF("%*s%s  ", padding, "", range), text);
     draw_omitted(teller, from, to, STRING_OF("%s: %s", range, text));
 }
 

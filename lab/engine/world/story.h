@@ -25,9 +25,6 @@ struct story {
 void story_tell(struct testbed *testbed, const struct trace *trace, int guarantee, enum story_detail detail,
                 struct story *story);
 
-/* Appends `head` and then `text`, in lines of at most 80 columns. Later lines begin below the text. */
-void story_wrap(struct buffer *out, const char *head, const char *text);
-
 void story_free(struct story *story);
 
 #endif

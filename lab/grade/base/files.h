@@ -4,6 +4,7 @@
 
 #include "common/error.h"
 #include "common/file.h"
+#include <sys/types.h>
 
 /* True if the path matches one of the patterns, which are separated by spaces: "*.c *.h". Letter case is
  * ignored, and * also matches a slash. */

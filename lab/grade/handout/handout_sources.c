@@ -6,6 +6,7 @@
 #include "lab/grade/task/skeletons.h"
 #include "lab/plan/run_programs.h"
 
+#include <glob.h>
 #include <stdlib.h>
 
 #define ENGINE_LIST "lab/engine/sources.txt"
@@ -114,6 +115,25 @@ static void add_with_headers(struct bundle *out, const struct task *task, struct
     free(code);
 }
 
+/* Adds the sources that match a pattern of the shell. */
+static void add_matches(struct bundle *out, const struct task *task, struct text pattern)
+{
+    const char *top = PATH_OF("%s", skeleton_source_path(task, ""));
+    struct buffer whole = {0};
+    glob_t found = {0};
+
+    for (const char *at = top; *at != '\0'; at++) { /* the folder's name is no pattern */
+        buffer_add_format(&whole, strchr("*?[\\", *at) != NULL ? "\\%c" : "%c", *at);
+    }
+    buffer_add_text(&whole, pattern);
+    glob(buffer_string(&whole), 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        add_with_headers(out, task, text_of(found.gl_pathv[i] + strlen(top)));
+    }
+    globfree(&found);
+    buffer_free(&whole);
+}
+
 void handout_add_engine(struct bundle *out, const struct grading *grading)
 {
     const struct task *task = &grading->task;
@@ -121,7 +141,7 @@ void handout_add_engine(struct bundle *out, const struct grading *grading)
     char programs[PATH_MAX];
 
     for (struct text rest = text_of(list); rest.length > 0;) {
-        add_with_headers(out, task, text_trim(text_take(&rest, '\n')));
+        add_matches(out, task, text_trim(text_take(&rest, '\n')));
     }
     free(list);
     add_sources(out, task, ENGINE_LIST, "*");

@@ -3,6 +3,7 @@
 #include "common/words.h"
 #include "lab/grade/base/dates.h"
 
+#include "common/wrap.h"
 #include <stdio.h>
 
 #define LINE_WIDTH 79
@@ -17,19 +18,11 @@ static void print_padded(const char *text, size_t width)
 
 static void print_wrapped(const char *text, int indent)
 {
-    size_t column = 0;
+    struct buffer lines = {0};
 
-    for (struct text rest = text_of(text); rest.length > 0;) {
-        struct text word = text_take(&rest, ' ');
-        if (column > 0 && column + 1 + text_width(word) > LINE_WIDTH) {
-            putchar('\n');
-            column = 0;
-        }
-        int spaces = column == 0 ? indent : 1;
-        printf("%*s%.*s", spaces, "", (int)word.length, word.bytes);
-        column += (size_t)spaces + text_width(word);
-    }
-    putchar('\n');
+    wrap_text(&lines, text_of(text), (struct wrapping){(size_t)indent, (size_t)indent, LINE_WIDTH});
+    printf("%*s%s\n", indent, "", buffer_string(&lines));
+    buffer_free(&lines);
 }
 
 void screen_print_note(const char *text)

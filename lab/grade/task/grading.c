@@ -1,7 +1,7 @@
 #include "lab/grade/task/grading.h"
 
 #include "common/directory.h"
-#include "lab/grade/base/processors.h"
+#include "common/processors.h"
 
 #include <errno.h>
 #include <getopt.h>

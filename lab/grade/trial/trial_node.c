@@ -10,6 +10,7 @@
 #include "lab/grade/task/kit.h"
 #include "lab/grade/trial/code_copy.h"
 
+#include "common/memory.h"
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -70,7 +71,8 @@ static void forbid_writing(struct solution *solution, const struct arguments *fo
 {
     assert(for_compiler->count == for_node->count);
     for (size_t i = 0; i < for_node->count; i++) {
-        solution->command[i] = symbol_of_string(for_node->items[i])->string;
+        free((char *)solution->command.items[i]);
+        solution->command.items[i] = memory_copy_text(for_node->items[i], strlen(for_node->items[i]));
     }
 }
 

@@ -27,7 +27,6 @@ struct rule_trial {
     const char *found; /* the folder of the saved runs */
     uint64_t seed;
     struct exercise exercise;
-    const char *command[5]; /* PROGRAM --adapter TASK [--prints], and NULL */
     struct solution solution;
     struct evaluation evaluation;
 };
@@ -309,7 +308,7 @@ static enum outcome try_again(struct rule_trial *trial, const char *name)
     if (state == RULE_RUN_FOREIGN) {
         replace_foreign_run(trial, guarantee, &trace);
     }
-    trial->command[3] = PRINTS_OPTION;
+    arguments_add(&trial->solution.command, LIST_OF(PRINTS_OPTION));
     testbed_open(testbed, &trial->exercise, &trial->solution, HOST_REPEATING);
     story_tell(testbed, &trace, guarantee, STORY_FULL, &story);
     bool is_broken = story.is_broken;
@@ -342,10 +341,8 @@ static int open_trial(struct rule_trial *trial, struct error *error)
     if (realpath("/proc/self/exe", program) == NULL) {
         return error_set(error, ERROR_PROCESS, "the simulation could not be built");
     }
-    trial->command[0] = program;
-    trial->command[1] = ADAPTER_OPTION;
-    trial->command[2] = trial->task;
-    trial->solution = (struct solution){LANGUAGE_UNKNOWN, trial->rule, ".", .command = trial->command};
+    trial->solution = (struct solution){LANGUAGE_UNKNOWN, trial->rule, "."};
+    arguments_add(&trial->solution.command, LIST_OF(program, ADAPTER_OPTION, trial->task));
     return 0;
 }
 
@@ -398,5 +395,6 @@ int rule_exercise_main(int argc, char **argv)
         status = refuse(fatal_error, is_graded);
     }
     evaluation_close(&trial.evaluation);
+    solution_free(&trial.solution);
     return status;
 }

@@ -1,7 +1,7 @@
 #include "lab/rules/try/lookahead.h"
 
+#include "common/processors.h"
 #include <fcntl.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -44,17 +44,16 @@ void lookahead_start(size_t count, size_t size, void (*compute)(void *context, s
                      void *context)
 {
     struct lookahead *shared = map_shared(sizeof *list + count * sizeof *list->ready);
-    cpu_set_t processors;
+    int processors = processors_available(WORKERS_MAX + 1);
 
     results = map_shared(count * size);
     result_size = size;
-    if (shared == MAP_FAILED || results == MAP_FAILED ||
-        sched_getaffinity(0, sizeof processors, &processors) != 0) {
+    if (shared == MAP_FAILED || results == MAP_FAILED) {
         return;
     }
     list = shared;
     list->back = (long long)count;
-    for (int worker = 1; worker < CPU_COUNT(&processors) && worker <= WORKERS_MAX; worker++) {
+    for (int worker = 1; worker < processors; worker++) {
         if (fork() == 0) {
             work(compute, context);
         }

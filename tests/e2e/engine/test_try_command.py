@@ -2,6 +2,7 @@
 """`lab try EXERCISE FILE`: the command, its stories, and its messages about bad programs and exercises."""
 
 import contextlib
+import glob
 import json
 import os
 import re
@@ -438,7 +439,7 @@ def test_the_judge_decides_linearizability_without_a_checker():
 
 def test_a_handout_builds_with_the_c_library_alone():
     with open(os.path.join(ROOT, "lab/engine/sources.txt"), encoding="utf-8") as file:
-        sources = [os.path.join(ROOT, name) for name in file.read().split()]
+        sources = [path for name in file.read().split() for path in glob.glob(os.path.join(ROOT, name))]
     with new_desk() as desk:
         status, headers, err = desk.run("cc", "-M", "-I", ROOT, "-D_GNU_SOURCE", *sources)
         foreign = re.findall(r"\b(?:cJSON|uv|pcre2|zlib|uthash)\.h", headers)

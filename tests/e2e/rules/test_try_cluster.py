@@ -236,9 +236,9 @@ def long_each_documented_bug_is_found():
             assert known_bug(folder, path, runs=2000), path
 
 
-def variants(header):
+def variants(simulation):
     """The number and the name of each known bug of a simulation."""
-    body = re.search(r"enum \w+_variant \{(.*?)\};", read(ROOT, f"lab/rules/{header}"), re.S).group(1)
+    body = re.search(r"enum \w+_variant \{(.*?)\};", read(ROOT, f"lab/rules/{simulation}/{simulation}_world.h"), re.S).group(1)
     return [
         (number, name)
         for number, name in enumerate(re.findall(r"^    (\w+),", body, re.M))
@@ -282,10 +282,10 @@ def long_every_seed_finds_each_bug():
                 search = compiled(folder, task, "--rule", edited(folder, solution, *edit))
                 missed[task, name] = surprising_seeds(search, 1)
 
-        for task, header in ("paxos", "paxos/paxos_world.h"), ("parte5", "chat/chat_world.h"):
+        for task, simulation in ("paxos", "paxos"), ("parte5", "chat"):
             search = compiled(folder, task)
-            assert variants(header), header
-            for number, name in variants(header):
+            assert variants(simulation), header
+            for number, name in variants(simulation):
                 missed[name] = surprising_seeds(search, 1, number)
     print(f"# {len(missed)} bugs")
     assert not any(missed.values()), {bug: seeds for bug, seeds in missed.items() if seeds}

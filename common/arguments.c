@@ -1,4 +1,4 @@
-#include "lab/grade/base/arguments.h"
+#include "common/arguments.h"
 
 #include "common/memory.h"
 
@@ -13,18 +13,27 @@ void arguments_add(struct arguments *list, const char *const *more)
     }
 }
 
+void argument_quote(const char *argument, struct buffer *out)
+{
+    bool is_plain = argument[0] != '\0' && strpbrk(argument, " \t\n'\"\\$`&;|<>()*?[#~!{") == NULL;
+    const char *quote = is_plain ? "" : "'";
+
+    buffer_add_string(out, quote);
+    for (const char *at = argument; *at != '\0'; at++) {
+        if (*at == '\'') {
+            buffer_add_string(out, "'\\''");
+        } else {
+            buffer_add_char(out, *at);
+        }
+    }
+    buffer_add_string(out, quote);
+}
+
 void arguments_quote(const struct arguments *list, struct buffer *out)
 {
     for (size_t i = 0; i < list->count; i++) {
-        buffer_add_string(out, " '");
-        for (const char *at = list->items[i]; *at != '\0'; at++) {
-            if (*at == '\'') {
-                buffer_add_string(out, "'\\''");
-            } else {
-                buffer_add_char(out, *at);
-            }
-        }
-        buffer_add_char(out, '\'');
+        buffer_add_char(out, ' ');
+        argument_quote(list->items[i], out);
     }
 }
 

@@ -1,10 +1,8 @@
-/* A child process that answers each line with one line: the student's program, or the checker. */
-#ifndef ORDEM_ENGINE_DIALOGUE_H
-#define ORDEM_ENGINE_DIALOGUE_H
+/* A child process that answers each line with one line: a student's node or rule, or a checker. */
+#ifndef ORDEM_DIALOGUE_H
+#define ORDEM_DIALOGUE_H
 
 #include "common/buffer.h"
-
-#include <sys/types.h>
 
 #define DIALOGUE_LINE_MAX (1024 * 1024)
 
@@ -18,13 +16,14 @@ enum dialogue_status {
 
 /* Initialise it with zeros. */
 struct dialogue {
-    pid_t pid;               /* 0 if it does not run */
+    int pid;                 /* 0 if it does not run */
     struct buffer questions; /* the caller appends whole lines, and dialogue_read sends them */
     struct buffer errors;    /* the end of its standard error */
     int exit_status;
     int end_signal; /* 0 if no signal ended it */
 
     /* The other fields are private. */
+    size_t line_max;
     int wait_status;
     int input, output, error_output; /* the pipes, named as the child sees them */
     size_t sent;                     /* bytes of `questions` */
@@ -33,14 +32,30 @@ struct dialogue {
     size_t taken; /* bytes of `answers` */
 };
 
-/* Starts `command` in `folder`. `environment` has NAME=value. Both lists end with NULL. Returns 0 or an
- * errno: ENOENT if the program is not installed. */
-int dialogue_start(struct dialogue *dialogue, const char *const *command, const char *const *environment,
-                   const char *folder);
+struct dialogue_options {
+    const char *const *command;     /* ends with NULL */
+    const char *const *environment; /* NAME=value, and NULL at the end; may be NULL */
+    const char *folder;             /* the working directory; may be NULL */
+    size_t line_max;                /* bytes of an answer; 0 for DIALOGUE_LINE_MAX */
+    bool shows_errors;              /* its standard error is that of this process */
 
-/* Reads the next answer, which is valid until the next call. After any other status, only the functions below
- * may follow. */
+    /* The program has children, as a shell does. They all run until this process ends, and are then killed.
+     * Such a dialogue is not stopped. */
+    bool is_group;
+};
+
+/* Returns 0 or an errno: ENOENT if the program is not installed. */
+int dialogue_start(struct dialogue *dialogue, const struct dialogue_options *options);
+
+/* Reads the next answer, which is valid until the next call. After any other status, only dialogue_interrupt
+ * and dialogue_stop may follow. The program has dialogue_patience_ms() of processor time. */
 enum dialogue_status dialogue_read(struct dialogue *dialogue, struct text *line);
+
+/* As dialogue_read, but returns DIALOGUE_WAITS after `patience_ms` of real time, and sets no exit status. */
+enum dialogue_status dialogue_read_within(struct dialogue *dialogue, int64_t patience_ms, struct text *line);
+
+/* The bytes that have arrived after the last answer. */
+struct text dialogue_unread(const struct dialogue *dialogue);
 
 /* Sends SIGTERM, and returns what the program writes in the next moment. */
 struct text dialogue_interrupt(struct dialogue *dialogue);

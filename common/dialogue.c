@@ -1,4 +1,4 @@
-#include "lab/engine/system/dialogue.h"
+#include "common/dialogue.h"
 
 #include "common/file.h"
 
@@ -44,26 +44,52 @@ void dialogue_die_with_parent(void)
 #endif
 }
 
-enum { INPUT, OUTPUT, ERRORS, REPORT, PIPES }; /* the child writes the errno of a failed exec into REPORT */
+/* The child writes the errno of a failed exec into REPORT. Only watch_group reads LIFE. */
+enum { INPUT, OUTPUT, ERRORS, REPORT, LIFE, PIPES };
 
 /* Runs in the child. */
-static _Noreturn void execute(int pipes[PIPES][2], const char *const *command, const char *const *environment,
-                              const char *folder)
+static _Noreturn void execute(int pipes[PIPES][2], const struct dialogue_options *options)
 {
     dialogue_die_with_parent(); /* an endless loop does not notice that its input has ended */
     signal(SIGPIPE, SIG_DFL);
     signal(SIGTERM, SIG_DFL);
     unsetenv("JAVA_TOOL_OPTIONS");
-    for (; *environment != NULL; environment++) {
-        putenv((char *)*environment);
+    for (size_t i = 0; options->environment != NULL && options->environment[i] != NULL; i++) {
+        putenv((char *)options->environment[i]);
     }
-    if (dup2(pipes[INPUT][0], STDIN_FILENO) >= 0 && dup2(pipes[OUTPUT][1], STDOUT_FILENO) >= 0 &&
-        dup2(pipes[ERRORS][1], STDERR_FILENO) >= 0 && chdir(folder) == 0) {
-        execvp(command[0], (char *const *)command);
+    bool is_ready = dup2(pipes[INPUT][0], STDIN_FILENO) >= 0 && dup2(pipes[OUTPUT][1], STDOUT_FILENO) >= 0 &&
+                    (options->shows_errors || dup2(pipes[ERRORS][1], STDERR_FILENO) >= 0) &&
+                    (options->folder == NULL || chdir(options->folder) == 0);
+    if (is_ready) {
+        execvp(options->command[0], (char *const *)options->command);
     }
     int number = errno;
     (void)!write(pipes[REPORT][1], &number, sizeof number);
     _exit(EXIT_FAILURE);
+}
+
+/* Runs in the child. It starts the program in a process group of its own, waits until the parent exits, which
+ * closes the pipe LIFE, and then kills the group. */
+static _Noreturn void watch_group(int pipes[PIPES][2], const struct dialogue_options *options)
+{
+    char byte;
+
+    setsid(); /* the watcher must survive Ctrl-C */
+    pid_t program = fork();
+    if (program == 0) {
+        setpgid(0, 0);
+        execute(pipes, options);
+    }
+    if (program < 0) {
+        _exit(EXIT_FAILURE);
+    }
+    setpgid(program, program);
+    dup2(pipes[LIFE][0], STDIN_FILENO);
+    close_range(STDIN_FILENO + 1, ~0U, 0);
+    while (read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR) {
+    }
+    kill(-program, SIGKILL);
+    _exit(EXIT_SUCCESS);
 }
 
 static void close_if_open(int *descriptor)
@@ -84,10 +110,9 @@ static int keep_end(int *end)
     return descriptor;
 }
 
-int dialogue_start(struct dialogue *dialogue, const char *const *command, const char *const *environment,
-                   const char *folder)
+int dialogue_start(struct dialogue *dialogue, const struct dialogue_options *options)
 {
-    int pipes[PIPES][2] = {{-1, -1}, {-1, -1}, {-1, -1}, {-1, -1}};
+    int pipes[PIPES][2] = {{-1, -1}, {-1, -1}, {-1, -1}, {-1, -1}, {-1, -1}};
     int number = 0;
 
     assert(dialogue->pid == 0);
@@ -98,14 +123,22 @@ int dialogue_start(struct dialogue *dialogue, const char *const *command, const 
         }
     }
     pid_t pid = number == 0 ? fork() : -1;
+    if (pid == 0 && options->is_group) {
+        watch_group(pipes, options);
+    }
     if (pid == 0) {
-        execute(pipes, command, environment, folder);
+        execute(pipes, options);
     }
     if (pid > 0) {
-        *dialogue = (struct dialogue){.pid = pid,
-                                      .input = keep_end(&pipes[INPUT][1]),
-                                      .output = keep_end(&pipes[OUTPUT][0]),
-                                      .error_output = keep_end(&pipes[ERRORS][0])};
+        *dialogue =
+            (struct dialogue){.pid = pid,
+                              .line_max = options->line_max > 0 ? options->line_max : DIALOGUE_LINE_MAX,
+                              .input = keep_end(&pipes[INPUT][1]),
+                              .output = keep_end(&pipes[OUTPUT][0]),
+                              .error_output = keep_end(&pipes[ERRORS][0])};
+        if (options->is_group) {
+            (void)keep_end(&pipes[LIFE][1]); /* it stays open for as long as this process lives */
+        }
         close_if_open(&pipes[REPORT][1]);
         while (read(pipes[REPORT][0], &number, sizeof number) < 0 && errno == EINTR) {
         }
@@ -311,7 +344,7 @@ enum dialogue_status dialogue_read(struct dialogue *dialogue, struct text *line)
 
     assert(dialogue->pid > 0);
     while (!take_line(dialogue, line)) {
-        if (dialogue->answers.length > DIALOGUE_LINE_MAX) {
+        if (dialogue->answers.length > dialogue->line_max) {
             return DIALOGUE_TOO_LONG;
         }
         if (dialogue->output < 0) {
@@ -324,13 +357,41 @@ enum dialogue_status dialogue_read(struct dialogue *dialogue, struct text *line)
         }
         exchange(dialogue, LOOK_EVERY_MS);
     }
-    return line->length > DIALOGUE_LINE_MAX ? DIALOGUE_TOO_LONG : DIALOGUE_ANSWERED;
+    return line->length > dialogue->line_max ? DIALOGUE_TOO_LONG : DIALOGUE_ANSWERED;
+}
+
+enum dialogue_status dialogue_read_within(struct dialogue *dialogue, int64_t patience_ms, struct text *line)
+{
+    int64_t until_ms = read_clock_ms(CLOCK_MONOTONIC) + patience_ms;
+
+    while (!take_line(dialogue, line)) {
+        if (dialogue->answers.length > dialogue->line_max) {
+            return DIALOGUE_TOO_LONG;
+        }
+        if (dialogue->output < 0) {
+            return DIALOGUE_ENDED;
+        }
+        int64_t left_ms = until_ms - read_clock_ms(CLOCK_MONOTONIC);
+        if (left_ms <= 0) {
+            return DIALOGUE_WAITS;
+        }
+        exchange(dialogue, (int)left_ms);
+    }
+    return DIALOGUE_ANSWERED;
+}
+
+struct text dialogue_unread(const struct dialogue *dialogue)
+{
+    if (dialogue->answers.length == 0) {
+        return text_of("");
+    }
+    return (struct text){dialogue->answers.bytes + dialogue->taken,
+                         dialogue->answers.length - dialogue->taken};
 }
 
 struct text dialogue_interrupt(struct dialogue *dialogue)
 {
     kill(dialogue->pid, SIGTERM);
     await_end(dialogue);
-    return (struct text){dialogue->answers.bytes + dialogue->taken,
-                         dialogue->answers.length - dialogue->taken};
+    return dialogue_unread(dialogue);
 }

@@ -1,10 +1,8 @@
 #include "lab/engine/system/cache.h"
 
-#include "common/directory.h"
-#include "common/file.h"
 #include "lab/engine/base/symbol.h"
 
-#include <dirent.h>
+#include "lab/engine/system/system.h"
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -29,19 +27,18 @@ static bool is_usable(const char *variable, const char *below, char cache[PATH_M
 
 static void remove_unused(const char *cache)
 {
-    DIR *folder = opendir(cache);
+    struct arguments names = {0};
 
-    for (const struct dirent *entry; folder != NULL && (entry = readdir(folder)) != NULL;) {
-        const char *path = PATH_OF("%s/%s", cache, entry->d_name);
+    system_list(cache, &names);
+    for (size_t i = 0; i < names.count; i++) {
+        const char *path = PATH_OF("%s/%s", cache, names.items[i]);
         struct stat status;
-        if (entry->d_name[0] != '.' && stat(PATH_OF("%s/" VERSION_FILE, path), &status) == 0 &&
+        if (stat(PATH_OF("%s/" VERSION_FILE, path), &status) == 0 &&
             time(NULL) - status.st_mtime > UNUSED_SECONDS) {
             directory_remove(path, NULL);
         }
     }
-    if (folder != NULL) {
-        closedir(folder);
-    }
+    arguments_free(&names);
 }
 
 const char *cache_folder(uint64_t key)
@@ -59,16 +56,13 @@ const char *cache_folder(uint64_t key)
 
 static void empty(const char *path)
 {
-    DIR *folder = opendir(path);
+    struct arguments names = {0};
 
-    for (const struct dirent *entry; folder != NULL && (entry = readdir(folder)) != NULL;) {
-        if (entry->d_name[0] != '.') {
-            directory_remove(PATH_OF("%s/%s", path, entry->d_name), NULL);
-        }
+    system_list(path, &names);
+    for (size_t i = 0; i < names.count; i++) {
+        directory_remove(PATH_OF("%s/%s", path, names.items[i]), NULL);
     }
-    if (folder != NULL) {
-        closedir(folder);
-    }
+    arguments_free(&names);
 }
 
 /* A file system without locks only loses the protection against two labs at once. */

@@ -1,11 +1,13 @@
-#include "lab/grade/base/processors.h"
+#include "common/processors.h"
 
 #include "common/encoding.h"
 #include "common/file.h"
 
-#include <math.h>
+#include "common/min_max.h"
 #include <sched.h>
 #include <stdlib.h>
+
+#define NO_QUOTA 1e9 /* processors */
 
 /* Returns a file's first number, and its second in `second`. A missing number is 0. */
 static double read_numbers(const char *path, double *second)
@@ -31,17 +33,17 @@ static double quota_of(const char *group)
         quota = read_numbers(PATH_OF("/sys/fs/cgroup/cpu%s/cpu.cfs_quota_us", group), &unused);
         period = read_numbers(PATH_OF("/sys/fs/cgroup/cpu%s/cpu.cfs_period_us", group), &unused);
     }
-    return quota > 0 && period > 0 ? quota / period : INFINITY;
+    return quota > 0 && period > 0 ? quota / period : NO_QUOTA;
 }
 
 /* The lowest quota of a control group and its parents. `line` is from /proc/self/cgroup, such as "0::/a/b".
  * This function shortens it. */
 static double lowest_quota(char *line)
 {
-    double lowest = INFINITY;
+    double lowest = NO_QUOTA;
 
     for (char *slash = strrchr(line, '/'); slash != NULL; slash = strrchr(line, '/')) {
-        lowest = fmin(lowest, quota_of(strchr(line, '/')));
+        lowest = MIN(lowest, quota_of(strchr(line, '/')));
         *slash = '\0';
     }
     return lowest;
@@ -53,10 +55,10 @@ int processors_available(int most)
     cpu_set_t allowed;
     double count = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 1;
 
-    count = fmin(count, quota_of(""));
+    count = MIN(count, quota_of(""));
     for (char *rest = groups, *line; (line = strsep(&rest, "\n")) != NULL;) {
-        count = fmin(count, lowest_quota(line));
+        count = MIN(count, lowest_quota(line));
     }
     free(groups);
-    return (int)fmax(1, fmin(count, most));
+    return (int)MAX(1, MIN(count, most));
 }

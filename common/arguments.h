@@ -1,6 +1,6 @@
 /* A growing list of strings, such as the arguments of a program. Initialise it with zeros. */
-#ifndef ORDEM_GRADE_ARGUMENTS_H
-#define ORDEM_GRADE_ARGUMENTS_H
+#ifndef ORDEM_ARGUMENTS_H
+#define ORDEM_ARGUMENTS_H
 
 #include "common/subprocess.h"
 
@@ -12,7 +12,10 @@ struct arguments {
 /* Appends copies of a list that ends with NULL. `more` may be NULL. */
 void arguments_add(struct arguments *list, const char *const *more);
 
-/* Writes the list as a command of the shell, with each argument in quotes. */
+/* Appends one argument as a user must type it into a shell: in quotes, if it needs them. */
+void argument_quote(const char *argument, struct buffer *out);
+
+/* Appends each argument in this way, with a space before it. */
 void arguments_quote(const struct arguments *list, struct buffer *out);
 
 void arguments_free(struct arguments *list);

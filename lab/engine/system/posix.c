@@ -1,0 +1,105 @@
+/* system.h on Linux and other POSIX systems. */
+#include "lab/engine/system/system.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* ---- files ---- */
+
+bool system_is_file(const char *path)
+{
+    struct stat status;
+
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode);
+}
+
+bool system_is_folder(const char *path)
+{
+    struct stat status;
+
+    return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
+}
+
+bool system_is_link(const char *path)
+{
+    struct stat status;
+
+    return lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
+}
+
+bool system_is_writable(const char *path)
+{
+    return access(path, W_OK) == 0;
+}
+
+bool system_resolve(const char *path, char resolved[PATH_MAX])
+{
+    return realpath(path, resolved) != NULL;
+}
+
+/* Unlike alphasort, this order does not depend on the locale. */
+static int compare_entries(const struct dirent **a, const struct dirent **b)
+{
+    return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+void system_list(const char *folder, struct arguments *names)
+{
+    struct dirent **entries = NULL;
+    int count = scandir(folder, &entries, NULL, compare_entries);
+
+    for (int i = 0; i < count; i++) {
+        if (entries[i]->d_name[0] != '.') {
+            arguments_add(names, LIST_OF(entries[i]->d_name));
+        }
+        free(entries[i]);
+    }
+    free(entries);
+}
+
+/* ---- programs ---- */
+
+/* On a disk of Windows every file is executable, so this also reads its first bytes. */
+bool system_is_program(const char *path)
+{
+    char start[4] = "";
+    int descriptor = system_is_file(path) && access(path, X_OK) == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+
+    if (descriptor >= 0) {
+        (void)!read(descriptor, start, sizeof start);
+        close(descriptor);
+    }
+    return memcmp(start, "#!", 2) == 0 || memcmp(start, "\177ELF", sizeof start) == 0;
+}
+
+bool system_has_command(const char *name)
+{
+    const char *path = getenv("PATH");
+
+    for (struct text rest = text_of(path != NULL ? path : "/usr/bin:/bin"); rest.length > 0;) {
+        struct text folder = text_take(&rest, ':');
+        if (access(PATH_OF("%.*s/%s", (int)folder.length, folder.bytes, name), X_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *system_program_name(void)
+{
+    return program_invocation_name;
+}
+
+bool system_program_path(char path[PATH_MAX])
+{
+    return system_resolve("/proc/self/exe", path);
+}
+
+const char *system_signal_name(int signal)
+{
+    return strsignal(signal);
+}

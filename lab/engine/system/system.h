@@ -1,0 +1,49 @@
+/* All that the engine needs from an operating system. The rest of the engine is ISO C, which lint checks.
+ *
+ * A port to another system implements this header, cache.h and worker.h, and these functions of common/:
+ *
+ *     dialogue.h                    a program that answers lines
+ *     subprocess.h, processors.h    a compiler; the number of workers
+ *     file.h, directory.h           file_read, file_replace, directory_make and directory_remove
+ *     encoding.h                    utf8_from
+ *     words.h                       gettext, ngettext, words_are_portuguese and words_number
+ *
+ * The engine reads no clock. Paths have "/" between their parts on every system. */
+#ifndef ORDEM_ENGINE_SYSTEM_H
+#define ORDEM_ENGINE_SYSTEM_H
+
+#include "common/arguments.h"
+#include "common/directory.h"
+#include "common/file.h"
+
+/* ---- files ---- */
+
+bool system_is_file(const char *path);
+bool system_is_folder(const char *path);
+bool system_is_link(const char *path);
+bool system_is_writable(const char *path);
+
+/* Stores the absolute path, without links. Returns false if the file does not exist. */
+bool system_resolve(const char *path, char resolved[PATH_MAX]);
+
+/* Appends the names in a folder, in the order of their bytes, without those that begin with a point. */
+void system_list(const char *folder, struct arguments *names);
+
+/* ---- programs ---- */
+
+/* True for an executable file that the system can start. */
+bool system_is_program(const char *path);
+
+/* True if a folder of PATH has a program of this name. */
+bool system_has_command(const char *name);
+
+/* The name with which the user started this program. */
+const char *system_program_name(void);
+
+/* Stores the absolute path of this program. Returns false if it is unknown. */
+bool system_program_path(char path[PATH_MAX]);
+
+/* "Segmentation fault" */
+const char *system_signal_name(int signal);
+
+#endif

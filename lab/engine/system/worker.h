@@ -1,0 +1,27 @@
+/* A computation that runs beside this process, on a copy of its memory, and returns bytes. */
+#ifndef ORDEM_ENGINE_WORKER_H
+#define ORDEM_ENGINE_WORKER_H
+
+#include "common/buffer.h"
+
+#include <signal.h>
+
+/* Initialise it with zeros. */
+struct worker {
+    int id; /* 0 if it does not run */
+    int results;
+};
+
+/* Appends its result to `out`. It should return soon after `*is_cancelled` is set. */
+typedef void worker_task(void *context, const volatile sig_atomic_t *is_cancelled, struct buffer *out);
+
+/* Returns 0 or an errno. The caller does not see what the task changes in memory. */
+int worker_start(struct worker *worker, worker_task *task, void *context);
+
+/* Waits for the end of the task, and appends its result. The result is cut short if the worker died. */
+void worker_finish(struct worker *worker, struct buffer *out);
+
+/* Ends the task, if it runs, and drops its result. */
+void worker_cancel(struct worker *worker);
+
+#endif
