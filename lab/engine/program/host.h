@@ -16,6 +16,8 @@ struct node_event {
     enum node_event_kind { ON_START, ON_MESSAGE, ON_TIMER, ON_REQUEST } kind;
     int sender;
     const struct symbol *content; /* JSON: a body, a timer's name, or the members of a start */
+    int64_t now_ms;               /* what the node's own clock shows, in milliseconds since 1970 */
+    uint32_t seed;                /* of a start: it seeds the random numbers of this life of the node */
 };
 
 struct node_state; /* NULL is a node that has not started */
