@@ -238,7 +238,9 @@ def long_each_documented_bug_is_found():
 
 def variants(simulation):
     """The number and the name of each known bug of a simulation."""
-    body = re.search(r"enum \w+_variant \{(.*?)\};", read(ROOT, f"lab/rules/{simulation}/{simulation}_world.h"), re.S).group(1)
+    body = re.search(
+        r"enum \w+_variant \{(.*?)\};", read(ROOT, f"lab/rules/{simulation}/{simulation}_world.h"), re.S
+    ).group(1)
     return [
         (number, name)
         for number, name in enumerate(re.findall(r"^    (\w+),", body, re.M))
@@ -284,7 +286,7 @@ def long_every_seed_finds_each_bug():
 
         for task, simulation in ("paxos", "paxos"), ("parte5", "chat"):
             search = compiled(folder, task)
-            assert variants(simulation), header
+            assert variants(simulation), simulation
             for number, name in variants(simulation):
                 missed[name] = surprising_seeds(search, 1, number)
     print(f"# {len(missed)} bugs")
