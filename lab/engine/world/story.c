@@ -5,6 +5,7 @@
 #include "common/words.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/world/replay.h"
+#include "lab/engine/world/story_diagram.h"
 
 #include "common/wrap.h"
 #include <inttypes.h>
@@ -19,7 +20,6 @@
 #define CALM_SHORT    24  /* lines of a calm ending that does not help; then only news follow */
 #define CALM_FULL     300
 #define CALM_NEWS_MAX 12
-#define NOT_DRAWN     SIZE_MAX
 
 struct episode {
     const struct happening *first, *end;
@@ -37,7 +37,7 @@ struct teller {
     int64_t shown_ms;
     struct episode *episodes;
     size_t count, capacity;
-    size_t *arrows; /* by packet number: its number in the diagram, or NOT_DRAWN */
+    struct story_diagram drawing;
 };
 
 /* ---- lines ---- */
@@ -135,83 +135,6 @@ static void find_episodes(struct teller *teller)
         describe(teller, &episode, last_outputs);
         *memory_add(teller->episodes, teller->count, teller->capacity) = episode;
     }
-}
-
-/* ---- the diagram ---- */
-
-static size_t arrow_of(struct teller *teller, const struct packet *packet)
-{
-    size_t *arrow = &teller->arrows[packet->number];
-
-    if (*arrow == NOT_DRAWN) {
-        *arrow = diagram_send(&teller->story->diagram, node_name(packet->from), node_name(packet->to),
-                              show(teller, packet->body));
-    }
-    return *arrow;
-}
-
-static void draw_arrival(struct teller *teller, const struct happening *happening)
-{
-    size_t arrow = arrow_of(teller, &happening->packet);
-
-    if (happening->kind == HAPPENED_LOSS || happening->is_missed) {
-        diagram_lose(&teller->story->diagram, arrow);
-    } else {
-        diagram_arrive(&teller->story->diagram, arrow);
-    }
-}
-
-static bool is_arrival(const struct happening *happening)
-{
-    return happening->kind == HAPPENED_LOSS ||
-           (happening->kind == HAPPENED_MOVE && happening->move.kind == MOVE_DELIVER);
-}
-
-/* `event` is the text of the step. */
-static void draw(struct teller *teller, const struct episode *episode, const char *event)
-{
-    struct diagram *diagram = &teller->story->diagram;
-    const struct happening *first = episode->first;
-    const char *node = node_name(first->node);
-
-    if (is_arrival(first)) {
-        arrow_of(teller, &first->packet);
-    }
-    if (episode->number > 0) {
-        diagram_set_margin(diagram, STRING_OF("%zu", episode->number));
-    }
-    if (first->move.kind == MOVE_CRASH) {
-        diagram_mark(diagram, node, DIAGRAM_CRASH, event);
-    } else if (!is_arrival(first)) {
-        bool is_restart = first->move.kind == MOVE_START && episode->number > 0;
-        diagram_mark(diagram, node, is_restart ? DIAGRAM_RESTART : DIAGRAM_EVENT, event);
-    }
-    for (const struct happening *at = first; at < episode->end; at++) {
-        if (is_arrival(at)) {
-            draw_arrival(teller, at);
-        } else if (is_action(at, NODE_SENDS)) {
-            arrow_of(teller, &at->packet);
-        } else if (is_action(at, NODE_OUTPUTS)) {
-            bool is_last = teller->story->is_broken && !episode->is_calm && at->node == first->node &&
-                           episode == &teller->episodes[teller->count - 1];
-            diagram_mark(diagram, node, is_last ? DIAGRAM_VIOLATION : DIAGRAM_EVENT,
-                         STRING_OF("⇒ %s", show(teller, at->action->body)));
-        } else if (at->kind == HAPPENED_CUT) {
-            diagram_mark(diagram, node, DIAGRAM_CRASH, _("CRASHES"));
-        }
-    }
-}
-
-/* A message that was drawn must not seem to be under way, only because its arrival has no line. */
-static void draw_omitted(struct teller *teller, size_t from, size_t to, const char *text)
-{
-    for (size_t i = from; i < to; i++) {
-        const struct happening *first = teller->episodes[i].first;
-        if (is_arrival(first) && teller->arrows[first->packet.number] != NOT_DRAWN) {
-            draw_arrival(teller, first);
-        }
-    }
-    diagram_mark(&teller->story->diagram, NULL, DIAGRAM_EVENT, text);
 }
 
 /* ---- one step ---- */
@@ -340,7 +263,7 @@ static void add_step(struct teller *teller, const struct episode *episode)
     }
     wrap_paragraph(&teller->story->lines, buffer_string(&head), buffer_string(&text));
     add_details(teller, episode, STRING_OF("%*s", (int)head.length + 2, ""));
-    draw(teller, episode, event);
+    story_diagram_step(&teller->drawing, first, episode->end, episode->number, event);
     buffer_free(&head);
     buffer_free(&text);
 }
@@ -371,7 +294,7 @@ static size_t add_losses(struct teller *teller, size_t at)
             add_remark(teller, STRING_OF(_("Lost: %s, from %s to %s."), show(teller, packet->body),
                                          node_name(packet->from), node_name(packet->to)));
         }
-        draw_arrival(teller, teller->episodes[at].first);
+        story_diagram_loss(&teller->drawing, teller->episodes[at].first);
     }
     if (count > LOSSES_MAX && !teller->is_full) {
         add_remark(teller, STRING_OF(_("Other lost messages: %zu."), count - LOSSES_MAX));
@@ -409,7 +332,8 @@ static void add_omission(struct teller *teller, size_t from, size_t to, const ch
     int padding = first < 1000 ? 4 - (int)strcspn(range, "–") : 0; /* aligns `first` with the other numbers */
 
     wrap_paragraph(&teller->story->lines, STRING_OF("%*s%s  ", padding, "", range), text);
-    draw_omitted(teller, from, to, STRING_OF("%s: %s", range, text));
+    story_diagram_omit(&teller->drawing, teller->episodes[from].first, teller->episodes[to - 1].end,
+                       STRING_OF("%s: %s", range, text));
 }
 
 static void add_repetition(struct teller *teller, size_t at, size_t length, size_t round)
@@ -547,19 +471,13 @@ void story_tell(struct testbed *testbed, const struct trace *trace, int guarante
     replay_trace(&teller.world, testbed, trace, PATIENCE_FULL);
     set_headline(&teller, guarantee);
     teller.shows_times = world->longest_timer_ms > 0;
-    teller.arrows = memory_new((world->packets_sent + 1) * sizeof *teller.arrows);
-    for (uint32_t i = 0; i <= world->packets_sent; i++) {
-        teller.arrows[i] = NOT_DRAWN;
-    }
-    for (int node = 0; node < trace->size; node++) {
-        diagram_add_process(&story->diagram, node_name(node));
-    }
+    story_diagram_begin(&teller.drawing, story, world);
     bool is_progress = testbed->exercise->guarantees[guarantee].is_progress;
     find_episodes(&teller);
     add_episodes(&teller, is_progress);
     add_ending(&teller, is_progress && story->is_broken);
     buffer_string(&story->lines);
-    free(teller.arrows);
+    story_diagram_end(&teller.drawing);
     free(teller.episodes);
     world_free(&teller.world);
 }
