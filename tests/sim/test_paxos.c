@@ -112,13 +112,14 @@ static struct share run_share(uint64_t first, _Atomic uint64_t *end, unsigned wo
         if (recorder.failed_invariant[0] != '\0' && share.failed_invariant == 0) {
             share.failed_invariant = seed;
         }
-        share.applied += world.writes_count;
-        share.leaders += world.leaders;
-        share.most_leaders = MAX(share.most_leaders, world.leaders);
-        share.snapshots += world.snapshots;
-        share.restores += world.restores;
-        share.changes += world.changes;
-        share.finished += world.finished;
+        struct world_counts counts = world_counts();
+        share.applied += counts.writes;
+        share.leaders += counts.leaders;
+        share.most_leaders = MAX(share.most_leaders, counts.leaders);
+        share.snapshots += counts.snapshots;
+        share.restores += counts.restores;
+        share.changes += counts.changes;
+        share.finished += counts.finished;
     }
     return share;
 }

@@ -1,5 +1,6 @@
-/* The answers that simulated clients get from proposers, learners and stores. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_answers.h"
+
+#include "lab/rules/paxos/paxos_checks.h"
 
 /* Returns NULL if the client has made no such write. */
 static struct world_operation *find_write(uint64_t client, uint64_t timestamp)

@@ -1,5 +1,6 @@
-/* Known bugs, which the tests must find. These functions change the input or the output of a correct role. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_bugs.h"
+
+#include "lab/rules/paxos/paxos_answers.h"
 
 static struct paxos_message *copy_message(const struct paxos_message *message, bool with_proposals)
 {

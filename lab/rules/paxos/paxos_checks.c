@@ -1,6 +1,4 @@
-/* The checks of the simulated Paxos cluster: of each message that a member sends, and of what the clients
- * saw. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_checks.h"
 
 #include "common/memory.h"
 

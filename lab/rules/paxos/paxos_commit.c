@@ -1,5 +1,6 @@
-/* A simulated learner as the coordinator of the two-phase commit at the stores. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_commit.h"
+
+#include "lab/rules/paxos/paxos_answers.h"
 
 #include <sys/param.h>
 
@@ -44,7 +45,7 @@ static void begin_next_phase(struct paxos_member *learner)
     if (learner->coordinator.phase == COORDINATOR_IDLE) {
         RECORD(RECORD_MAIN, _("%s has committed all writes up to %llu"), learner->name,
                (unsigned long long)learner->coordinator.finished);
-        world.finished++;
+        world.counts.finished++;
         commit_begin(learner);
     } else {
         send_phase(learner);

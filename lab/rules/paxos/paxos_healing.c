@@ -1,5 +1,8 @@
-/* The end of a random schedule for Paxos: the faults stop, and the cluster must finish its work. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_healing.h"
+
+#include "lab/rules/paxos/paxos_members.h"
+#include "lab/rules/paxos/paxos_network.h"
+#include "lab/rules/paxos/paxos_requests.h"
 
 #include "common/random.h"
 

@@ -1,5 +1,10 @@
-/* The members of the simulated Paxos cluster, with their disks: they carry out actions, crash and restart. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_members.h"
+
+#include "lab/rules/paxos/paxos_answers.h"
+#include "lab/rules/paxos/paxos_bugs.h"
+#include "lab/rules/paxos/paxos_checks.h"
+#include "lab/rules/paxos/paxos_commit.h"
+#include "lab/rules/paxos/paxos_stores.h"
 
 #include "common/memory.h"
 
@@ -72,7 +77,7 @@ static void offer_snapshot(const struct paxos_member *from, uint32_t id)
     if (to != NULL && to->up && install_snapshot(to, &from->saved)) {
         RECORD(RECORD_MAIN, _("%s gets a snapshot up to instance %llu"), to->name,
                (unsigned long long)from->saved.instance);
-        world.snapshots++;
+        world.counts.snapshots++;
     }
 }
 
@@ -86,7 +91,7 @@ static void carry_out(struct paxos_member *member, const struct paxos_action *ac
         offer_snapshot(member, action->number);
     } else if (action->type == PAXOS_LEAD) {
         RECORD(RECORD_MAIN, _("%s leads with ballot %llu.%u"), member->name, round, action->ballot.proposer);
-        world.leaders++;
+        world.counts.leaders++;
     } else if (action->type == PAXOS_STEP_DOWN) {
         RECORD(RECORD_DETAIL, _("%s gives up ballot %llu.%u"), member->name, round, action->ballot.proposer);
     } else {
@@ -168,7 +173,7 @@ static void exchange_backup(struct paxos_member *learner, struct paxos_member *s
         save_snapshot(&store->saved, learner);
     } else if (learner_needs_backup(&learner->learner) && install_snapshot(learner, &store->saved)) {
         RECORD(RECORD_MAIN, _("%s installs the backup of %s"), learner->name, store->name);
-        world.restores++;
+        world.counts.restores++;
     }
     learner_backed_up(&learner->learner, store->saved.instance);
 }

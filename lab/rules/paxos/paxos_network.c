@@ -1,5 +1,9 @@
-/* The simulated network of Paxos. It delivers, loses or duplicates a packet, and records it. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_network.h"
+
+#include "lab/rules/paxos/paxos_bugs.h"
+#include "lab/rules/paxos/paxos_commit.h"
+#include "lab/rules/paxos/paxos_members.h"
+#include "lab/rules/paxos/paxos_stores.h"
 
 #include <assert.h>
 

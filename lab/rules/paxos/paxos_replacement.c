@@ -1,5 +1,6 @@
-/* The operator replaces acceptors of the simulated cluster, as with `paxos members`. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_replacement.h"
+
+#include "lab/rules/paxos/paxos_members.h"
 
 #define INTERRUPTIONS 2 /* this many attempts may stop before all disks are written */
 
@@ -78,7 +79,7 @@ static void change_members(uint64_t draw)
         }
         acceptor_free(&disks[i].acceptor);
     }
-    world.changes += tries > 0;
+    world.counts.changes += tries > 0;
 }
 
 void members_replace_acceptors(uint64_t draw)

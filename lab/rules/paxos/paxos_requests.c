@@ -1,6 +1,7 @@
-/* The requests of simulated clients. A client writes a unique number or reads. It retries at other proposers,
- * and finally gives up. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_requests.h"
+
+#include "lab/rules/paxos/paxos_answers.h"
+#include "lab/rules/paxos/paxos_members.h"
 
 /* Chooses the proposer that a client asks, and prefers a leader. */
 static struct paxos_member *choose_proposer(uint64_t draw)

@@ -2,6 +2,12 @@
  * delivers it. */
 #include "lab/rules/paxos/paxos_world.h"
 
+#include "lab/rules/paxos/paxos_checks.h"
+#include "lab/rules/paxos/paxos_members.h"
+#include "lab/rules/paxos/paxos_network.h"
+#include "lab/rules/paxos/paxos_replacement.h"
+#include "lab/rules/paxos/paxos_requests.h"
+
 #include "common/random.h"
 
 #include <sys/param.h>

@@ -1,6 +1,4 @@
-/* The state of the current run, and simple operations on it. All other files of the Paxos simulation use
- * them. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_state.h"
 
 #include <assert.h>
 

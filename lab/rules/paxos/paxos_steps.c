@@ -1,8 +1,10 @@
-/* The steps of a random schedule for Paxos: deliveries, ticks, requests and faults.
- *
- * A step gets one random number, its `draw`. Each choice of the step takes some digits of that number, so
- * the removal of one step does not change the choices of the others. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_steps.h"
+
+#include "lab/rules/paxos/paxos_members.h"
+#include "lab/rules/paxos/paxos_network.h"
+#include "lab/rules/paxos/paxos_replacement.h"
+#include "lab/rules/paxos/paxos_requests.h"
+#include "lab/rules/paxos/paxos_stores.h"
 
 #include "common/random.h"
 

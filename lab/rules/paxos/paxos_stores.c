@@ -1,6 +1,4 @@
-/* The simulated stores, which take part in the two-phase commit. A store's disk holds the calls that changed
- * it. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/rules/paxos/paxos_stores.h"
 
 #include "common/memory.h"
 

@@ -1,6 +1,12 @@
 /* Runs a random schedule for the simulated Paxos cluster, and shrinks one that fails. */
 #include "lab/rules/paxos/paxos_world.h"
 
+#include "lab/rules/paxos/paxos_checks.h"
+#include "lab/rules/paxos/paxos_healing.h"
+#include "lab/rules/paxos/paxos_members.h"
+#include "lab/rules/paxos/paxos_steps.h"
+#include "lab/rules/paxos/paxos_stores.h"
+
 #include "common/random.h"
 
 #include <assert.h>
@@ -148,4 +154,12 @@ unsigned world_shrink(struct world_options *options, bool *skipped, uint64_t bud
     }
     world_run(options);
     return left;
+}
+
+struct world_counts world_counts(void)
+{
+    struct world_counts counts = world.counts;
+
+    counts.writes = world.writes_count;
+    return counts;
 }
