@@ -17,6 +17,7 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import zipfile
 from pathlib import Path
 
 import store
@@ -106,6 +107,12 @@ def test_the_chat_opens_an_old_volume(commit):
 
 def test_the_chat_opens_an_old_volume_with_its_id():
     check_the_volume("ec6f835", VOLUME_ID="12d93703-d1a9-4b29-be8c-0141ba75c67b")
+    check_the_volume("7847ec2f", VOLUME_ID="116901b0-22f6-457d-9ad1-71523c4af7e1")
+
+
+def test_the_chat_opens_an_old_volume_with_its_folder_of_ids():
+    with saved("chat-ha/volume-id", "7847ec2f") as folder:
+        check_the_volume("7847ec2f", VOLUME_ID_DIR=folder)
 
 
 @for_each_archive
@@ -125,8 +132,13 @@ def test_paxos_opens_its_old_data(commit):
 
 
 def test_the_backup_of_a_store_replaces_a_lost_learner():
+    check_the_backup("ec6f835")
+    check_the_backup("7847ec2f")
+
+
+def check_the_backup(commit):
     with Cluster(proposers=1, acceptors=3, learners=1, stores=1, USE_CLUSTER_STORE="true") as cluster:
-        unpack("paxos", cluster.folder, "ec6f835")
+        unpack("paxos", cluster.folder, commit)
         shutil.rmtree(cluster.learners[0].folder)
         cluster.start()
         assert cluster.read("x")["value"] == "2"
@@ -137,10 +149,10 @@ def test_the_backup_of_a_store_replaces_a_lost_learner():
 
 
 @contextlib.contextmanager
-def saved(part):
-    """A folder with these files of the release ec6f835."""
+def saved(part, commit="ec6f835"):
+    """A folder with these files of a release."""
     with scratch_folder() as folder:
-        unpack(part, folder, "ec6f835")
+        unpack(part, folder, commit)
         yield folder
 
 
@@ -190,14 +202,17 @@ def skip_under_a_sanitizer():
         raise Skip("rules are linked with the libraries of the plain build")
 
 
+def grades_in(folder, *columns):
+    with open(f"{folder}/grades.csv", encoding="utf-8-sig", newline="") as file:
+        return [tuple(row[column] for column in columns) for row in csv.DictReader(file)]
+
+
 def test_grading_continues_in_an_old_folder_of_grades():
     skip_under_a_sanitizer()
     with saved("grading") as folder:
         done = lab_in(folder, "grade", "parte3", "submissions/carla", TZ="UTC", TRY_MAKE="true")
         assert done.returncode == 0, done
-        with open(f"{folder}/grades/grades.csv", encoding="utf-8-sig", newline="") as file:
-            columns = ("name", "points", "most", "state", "late")
-            rows = [tuple(row[column] for column in columns) for row in csv.DictReader(file)]
+        rows = grades_in(f"{folder}/grades", "name", "points", "most", "state", "late")
         assert rows == [
             ("ana", "8", "8", "tried", "no"),
             ("bruno", "1", "8", "tried", "yes"),
@@ -218,6 +233,62 @@ def test_a_run_that_lab_try_saved_is_repeated():
         again = ("try", "parte3", "--again", "total_order", "--rule", "order.c")
         done = lab_in(folder, *again, path=own_lab, TRY_MAKE="true")
         assert done.returncode == 1 and re.search(r'node2 +receives SET x="b"', done.stderr), done
+
+
+# ---- exercises ----
+
+
+def check_the_saved_run(folder, exercise, solution, guarantee, sentence):
+    scene = f"runs/try-{os.path.basename(exercise)}-node/run.scene"
+    assert f"expect violated {guarantee}" in Path(folder, scene).read_text()
+    done = lab_in(folder, "live", "--play", scene, "--out", "played")
+    assert done.returncode == 0, done
+    done = lab_in(folder, "try", exercise, solution, "--again")
+    assert done.returncode == 1 and re.search(sentence, done.stdout), done
+
+
+def test_a_saved_run_of_an_exercise_is_repeated():
+    with saved("try", "7847ec2f") as folder:
+        check_the_saved_run(folder, "mutual-exclusion", "mutex.py", "exclusion", "node2 enters while node1")
+
+
+def test_a_saved_run_of_an_old_exercise_of_a_teacher_is_repeated():
+    with saved("own", "7847ec2f") as folder:
+        check_the_saved_run(folder, "./gather", "solutions/counts.py", "right-sum", r"node1 .*\b3\b.*\b4\b")
+
+
+def long_an_old_exercise_of_a_teacher_is_checked_and_handed_out():
+    with saved("own", "7847ec2f") as folder:
+        done = lab_in(folder, "try", "./gather", "--solutions", "solutions/solutions.txt")
+        assert done.returncode == 0 and "4 of 4" in done.stdout, done
+        done = lab_in(folder, "handout", "./gather", "--out", "handout")
+        assert done.returncode == 0, done
+        with zipfile.ZipFile(f"{folder}/handout/gather.zip") as handout:
+            names = {os.path.basename(name) for name in handout.namelist()}
+        assert "check.py" in names and not names & set(os.listdir(f"{folder}/solutions")), names
+
+
+def long_an_old_class_of_an_exercise_keeps_its_points():
+    expected = [("ana", "10", "10", "no"), ("bruno", "5", "10", "yes"), ("carla", "0", "10", "no")]
+    options = (
+        "--students",
+        "class.txt",
+        "--points",
+        "points.txt",
+        "--due",
+        "2026-12-01 23:59",
+        "--seed",
+        "7",
+    )
+    with saved("grading", "7847ec2f") as folder:
+        for out, arguments in (
+            ("grades", ("submissions/carla",)),
+            ("grades", ("submissions/bruno",)),
+            ("again", ("submissions", *options, "--out", "again")),
+        ):
+            done = lab_in(folder, "grade", "mutual-exclusion", *arguments, TZ="UTC")
+            assert done.returncode == 0, done
+            assert grades_in(f"{folder}/{out}", "name", "points", "most", "late") == expected, arguments
 
 
 # ---- groups of old and new programs ----
