@@ -10,14 +10,14 @@ import time
 
 import msgpack
 import zmq
+
+from chat import Chat, addresses_of
 from chat_client import context
 from chat_process import Process
 from chat_prompt import run_client
+from ordem import LIMIT, TimeOut, wait_until
 from ports import hold_port
 from tap import main
-
-from chat import Chat, addresses_of
-from ordem import LIMIT, TimeOut, wait_until
 
 # No time-out may expire in these tests.
 PATIENT = {

@@ -10,12 +10,12 @@ import uuid
 
 import msgpack
 import zmq
+
 from chat_client import Socket, context
 from chat_process import Process
 from logs import read_log
-from tap import main
-
 from ordem import LIMIT, program, wait_until
+from tap import main
 
 
 def test_the_broker_asks_the_servers_in_turn_and_routes_each_answer_back():

@@ -9,9 +9,8 @@ import sys
 import tempfile
 
 from node_solutions import EXERCISES, folder_of, lab_in, mistakes, read
-from tap import main
-
 from ordem import ROOT, Skip, lab
+from tap import main
 
 SEEDS = range(1, min(int(os.environ.get("SEEDS", "1")), 20) + 1)
 

@@ -26,9 +26,8 @@ from grading import (
     write,
     zipped,
 )
-from tap import main
-
 from ordem import LIMIT, ROOT, Skip, lab, program
+from tap import main
 
 WITH_LIBC = (
     HEAD,

@@ -10,9 +10,8 @@ import sys
 import tempfile
 
 from grading import column, grades_in, need_sandbox, read, write, zipped
-from tap import main
-
 from ordem import ROOT, Skip, lab
+from tap import main
 
 SOLUTIONS = os.path.join(ROOT, "tests/exercises/mutual-exclusion")
 PYTHON = read(SOLUTIONS, "ricart_agrawala.py")

@@ -13,9 +13,8 @@ import tempfile
 import zipfile
 
 from grading import need_sandbox, read, table, write, zipped
-from tap import main
-
 from ordem import BUILD, ROOT, Skip, lab, program
+from tap import main
 
 SOLUTIONS = {
     "parte3": ("order.c", "parte3-sequencer/order.c"),

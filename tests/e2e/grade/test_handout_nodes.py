@@ -12,11 +12,10 @@ import tempfile
 
 from grading import read, write
 from node_solutions import EXERCISES
+from ordem import ROOT, lab
 from tap import main
 from test_grade_nodes import ALL_POINTS, BOTH_ENTER, JAVA, PYTHON, grade, need_languages, quick_exercise
 from test_handout import borrow_build, gradescope, shell, unpack
-
-from ordem import ROOT, lab
 
 
 def hand_out(folder, task, *options):

@@ -10,7 +10,6 @@ import subprocess
 import tempfile
 
 from browser import shared_browser
-
 from ordem import LIMIT, ROOT, alive, lab, program, wait_until
 
 SCENES = os.path.join(ROOT, "docs", "scenes")

@@ -11,9 +11,8 @@ import uuid
 from pathlib import Path
 
 from logs import read_log
-from tap import main
-
 from ordem import LIMIT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
+from tap import main
 
 GUARANTEES = [
     "delivery",

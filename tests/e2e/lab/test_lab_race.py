@@ -11,16 +11,15 @@ import subprocess
 import sys
 import tempfile
 
+from chat import Chat
 from house import copied_house, type_in
+from ordem import BUILD, LIMIT, ROOT, Skip, TimeOut, environment_without, lab, program, wait_until
 from parte1_group import Group
+from paxos import Cluster
 from rabbitmq import shared_broker
 from race_screen import WRITTEN, RaceScreen
 from store import Store
 from tap import main
-
-from chat import Chat
-from ordem import BUILD, LIMIT, ROOT, Skip, TimeOut, environment_without, lab, program, wait_until
-from paxos import Cluster
 
 NODES = ["node1", "node2", "node3"]
 

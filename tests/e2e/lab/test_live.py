@@ -11,11 +11,10 @@ from pathlib import Path
 
 from clone import lab_of_clone
 from live import FIRST, SCENES, Live, texts, with_scene
+from ordem import BUILD, ROOT, Skip, lab, wait_until
 from proposed_bugs import broken_source
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import BUILD, ROOT, Skip, lab, wait_until
 
 
 def need_plain_build():

@@ -8,9 +8,8 @@ import sys
 import tempfile
 
 from live import ENTER, FIRST, PAGE_DOWN, PAGE_UP, Live, see, text_of, visit, with_scene
-from tap import main
-
 from ordem import ROOT, lab, wait_until
+from tap import main
 
 # ---- during a lesson ----
 

@@ -9,10 +9,9 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
 from live import SCENES
+from ordem import lab
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import lab
 
 PATHS = sorted(glob.glob(f"{SCENES}/*.scene"))
 

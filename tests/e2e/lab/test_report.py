@@ -17,10 +17,9 @@ import tempfile
 
 from browser import shared_browser
 from logs import read_log
+from ordem import lab, wait_until
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import lab, wait_until
 
 # The page rebuilds all fields of these events, except the level.
 REBUILT_EVENTS = ("send", "receive", "deliver", "hold", "invoke")

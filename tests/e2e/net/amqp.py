@@ -11,9 +11,8 @@ import uuid
 from pathlib import Path
 
 from logs import read_lines, read_log
-from rabbitmq import shared_broker
-
 from ordem import LIMIT, Skip, early_exit, environment_without, program, wait_until
+from rabbitmq import shared_broker
 
 MANY = 10000
 

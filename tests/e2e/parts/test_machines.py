@@ -12,9 +12,8 @@ import uuid
 from pathlib import Path
 
 from logs import read_log
-from tap import main
-
 from ordem import LIMIT, ROOT, Skip, environment_without, program, scratch_folder, succeeds, wait_until
+from tap import main
 
 
 class Machine(contextlib.ExitStack):

@@ -11,11 +11,10 @@ import time
 import uuid
 
 from logs import read_log
+from ordem import LIMIT, Skip, environment_without, program, succeeds, wait_until
 from parte1_group import Group, command
 from pseudo_terminal import PseudoTerminal
 from tap import main
-
-from ordem import LIMIT, Skip, environment_without, program, succeeds, wait_until
 
 
 def test_three_nodes_apply_the_commands_of_each():

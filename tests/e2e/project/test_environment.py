@@ -11,13 +11,12 @@ import sys
 import tempfile
 
 from logs import read_log
+from ordem import BUILD, LIMIT, ROOT, Skip, program, wait_until
 from parte1_group import Group, command
+from paxos import Cluster
 from ports import reserved_port
 from tap import main
 from terminal import Terminal
-
-from ordem import BUILD, LIMIT, ROOT, Skip, program, wait_until
-from paxos import Cluster
 
 
 def script(path, text):

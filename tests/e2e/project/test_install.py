@@ -9,9 +9,8 @@ import subprocess
 import sys
 import tempfile
 
-from tap import main
-
 from ordem import BUILD, LIMIT, ROOT, Skip, environment_without
+from tap import main
 
 NOBODY = 65534
 

@@ -11,11 +11,10 @@ import re
 import sys
 
 from house import copied_house, type_in
+from ordem import BUILD, ROOT
 from parte1_group import Group
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import BUILD, ROOT
 
 PARTS = ["parte1-multicast", "parte2-multipub", "parte3-sequencer", "parte4-leader"]
 PAGES = sorted(

@@ -20,20 +20,19 @@ import tarfile
 import zipfile
 from pathlib import Path
 
+import ordem
 import store
+from chat import Chat
 from chat_prompt import run_client
 from chat_steps import posts_in, texts
 from chat_volume import SharedChat
 from clone import lab_of_clone
+from ordem import BUILD, LIMIT, ROOT, Skip, environment_without, program, scratch_folder, wait_until
 from parte1_group import Group
+from paxos import Cluster
 from rabbitmq import shared_broker
 from released import ARCHIVES, unpack
 from tap import main
-
-import ordem
-from chat import Chat
-from ordem import BUILD, LIMIT, ROOT, Skip, environment_without, program, scratch_folder, wait_until
-from paxos import Cluster
 
 COMMIT = "c1e9455"
 

@@ -13,10 +13,9 @@ import sys
 from pathlib import Path
 
 from house import copied_house, type_in
+from ordem import BUILD, ROOT, Skip, wait_until
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import BUILD, ROOT, Skip, wait_until
 
 # A fenced block, and the output that follows it directly, if there is one.
 STEP = re.compile(

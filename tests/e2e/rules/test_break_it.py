@@ -12,11 +12,10 @@ import re
 import sys
 
 from house import copied_house, type_in
+from ordem import BUILD, ROOT, Skip
 from proposed_bugs import CHAT_RULES, EDITS, PAXOS_RULES, broken_source, source_of
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import BUILD, ROOT, Skip
 
 # These comments name no command, and no test makes their changes.
 NOT_TRIED = {"parte5-chat/rules/accounts.c", "parte5-chat/rules/reference.c"}

@@ -10,10 +10,9 @@ import sys
 import tempfile
 
 from grading import column, need_sandbox, read, table, write
+from ordem import BUILD, ROOT, Skip, program
 from proposed_bugs import CHAT_RULES, PAXOS_RULES, broken_source
 from tap import main
-
-from ordem import BUILD, ROOT, Skip, program
 
 ACCEPTOR = "tests/exercises/paxos-acceptor/textbook.c"
 PROPOSER = "tests/exercises/paxos-proposer/highest_ballot.c"

@@ -8,7 +8,6 @@ import tempfile
 import threading
 
 from logs import read_log
-
 from ordem import LIMIT, early_exit, environment_without, program, wait_until
 
 

@@ -13,7 +13,6 @@ import tempfile
 from collections import namedtuple
 
 from logs import read_log
-
 from ordem import LIMIT, early_exit, environment_without, program, wait_until
 
 GET = b'{"key":"x"}'

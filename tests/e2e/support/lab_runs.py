@@ -11,7 +11,6 @@ from collections import Counter
 from pathlib import Path
 
 from logs import read_log
-
 from ordem import LIMIT, alive, program, wait_until
 
 

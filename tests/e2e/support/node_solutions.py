@@ -13,7 +13,6 @@ import os
 import re
 
 from edits import apply_edits, read_edits
-
 from ordem import ROOT, lab
 
 EXERCISES = sorted(

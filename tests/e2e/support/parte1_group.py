@@ -12,7 +12,6 @@ import time
 import uuid
 
 from logs import read_log
-
 from ordem import LIMIT, early_exit, environment_without, program, wait_until
 
 

@@ -22,9 +22,8 @@ import time
 import urllib.parse
 
 from logs import read_log
-from ports import hold_ports
-
 from ordem import LIMIT, TimeOut, early_exit, environment_without, program, wait_until
+from ports import hold_ports
 
 ROLES = ("acceptor", "learner", "store", "proposer", "client")
 TIMES = {"HEARTBEAT_MS": "50", "TIMEOUT_MS": "500"}

@@ -14,8 +14,8 @@ import uuid
 
 import grpc
 import pika
-from logs import read_log
 
+from logs import read_log
 from ordem import LIMIT, early_exit, environment_without, program, wait_until
 
 

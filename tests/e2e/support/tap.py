@@ -9,7 +9,6 @@ import threading
 import traceback
 
 from logs import GrowingFile
-
 from ordem import PortBusy, Skip, TimeOut
 
 
