@@ -215,6 +215,30 @@ static bool fire_timer(struct cast *cast, const struct cue *cue)
     return make_move(cast, world_timeout(cue->card, chosen));
 }
 
+/* Of the nodes in the list `minority`, those that are down stay down, and the others are cut off. */
+static bool end_calmly(struct cast *cast, const char *minority)
+{
+    struct exercise_nodes *nodes = cast->processes;
+    struct world *world = &nodes->world;
+    struct buffer cut_off = {0};
+
+    for (int node = 0; node < world->trace.size; node++) {
+        struct move move = {world->nodes[node].is_up ? MOVE_CUT_OFF : MOVE_STOP, (int8_t)node};
+        if (!schedule_is_named(minority, node_name(node))) {
+            continue;
+        }
+        nodes->is_beyond_level |= !world_may_join_minority(world, move);
+        world_take(world, move);
+        if (move.kind == MOVE_CUT_OFF) {
+            buffer_add_format(&cut_off, "%s%s", cut_off.length > 0 ? "," : "", node_name(node));
+        }
+    }
+    board_set_partition(&cast->board, buffer_string(&cut_off));
+    buffer_free(&cut_off);
+    calm_play(world, PATIENCE_FULL);
+    return show_world(cast);
+}
+
 static bool act(struct cast *cast, const struct cue *cue)
 {
     struct exercise_nodes *nodes = cast->processes;
@@ -254,9 +278,7 @@ static bool act(struct cast *cast, const struct cue *cue)
         }
         return make_move(cast, (struct move){.kind = MOVE_WAIT});
     default: /* CUE_CALM */
-        board_set_partition(&cast->board, "");
-        calm_play(world, PATIENCE_FULL);
-        return show_world(cast);
+        return end_calmly(cast, cue->text);
     }
 }
 

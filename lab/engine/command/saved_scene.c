@@ -109,6 +109,18 @@ static const char *request_of(const struct world *world, const struct move *move
     return shown(world_make_request(world, form, move->peer));
 }
 
+/* Adds a line with `head` and the names of a set of nodes. */
+static void add_nodes(struct buffer *out, const char *head, unsigned nodes)
+{
+    buffer_add_string(out, head);
+    for (int node = 0; node < NODES_MAX; node++) {
+        if (has_bit(nodes, node)) {
+            buffer_add_format(out, " %s", node_name(node));
+        }
+    }
+    buffer_add_char(out, '\n');
+}
+
 /* Describes a step before the world takes it. */
 static void describe_move(const struct world *world, const struct move *move, struct buffer *caption,
                           struct buffer *lines)
@@ -138,6 +150,16 @@ static void describe_move(const struct world *world, const struct move *move, st
         buffer_add_format(caption, _("%s crashes."), node);
         buffer_add_format(lines, "  kill %s\n", node);
         break;
+    case MOVE_STOP:
+        buffer_add_format(caption, _("%s is down for good."), node);
+        if (world->nodes[move->node].is_up) {
+            buffer_add_format(lines, "  kill %s\n", node);
+        }
+        break;
+    case MOVE_CUT_OFF:
+        buffer_add_format(caption, _("%s is cut off from the majority for good."), node);
+        add_nodes(lines, "  cut", world->cut_off | BIT_OF(move->node));
+        break;
     case MOVE_START:
         buffer_add_format(caption, _("%s restarts with its disk."), node);
         buffer_add_format(lines, "  start %s\n", node);
@@ -166,7 +188,8 @@ static void add_steps(struct buffer *out, struct testbed *testbed, const struct 
     }
     if (taken->ends_calmly && !world_has_stopped(&world)) {
         add_caption(out, "step", text_of(_("From now on nothing fails, and time passes.")));
-        buffer_add_string(out, "  calm\n");
+        unsigned minority = world.stopped | world.cut_off;
+        add_nodes(out, minority != 0 ? "  calm without" : "  calm", minority);
     }
     buffer_free(&caption);
     buffer_free(&lines);

@@ -54,7 +54,8 @@ static bool start(struct checker *checker)
 
 static void write_question(struct buffer *out, const struct observations *observations)
 {
-    static const char *const kinds[] = {"level", "start", "request", "finally", "output", "crash", "end"};
+    static const char *const kinds[] = {"level",  "start", "request", "finally",
+                                        "output", "crash", "end",     "cut-off"};
 
     for (size_t i = 0; i < observations->count; i++) {
         const struct observation *item = &observations->items[i];

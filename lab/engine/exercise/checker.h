@@ -17,6 +17,7 @@ struct observation {
         OBSERVED_OUTPUT,
         OBSERVED_CRASH,
         OBSERVED_END,
+        OBSERVED_CUT_OFF,
     } kind;
     int node;                  /* -1 for the level and the end */
     const struct symbol *type; /* of a request or an output */

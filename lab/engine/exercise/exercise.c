@@ -177,6 +177,18 @@ bool exercise_is_optional(const struct exercise *exercise, const struct symbol *
     return form != NULL && form->is_optional;
 }
 
+bool level_adds_only_minority(const struct exercise *exercise, int level)
+{
+    const struct exercise_level *own = &exercise->levels[level];
+
+    if (level == 0 || !level_has_minority(own)) {
+        return false;
+    }
+    const struct exercise_level *before = own - 1;
+    return own->crashes <= before->crashes && own->loses <= before->loses &&
+           own->duplicates <= before->duplicates && own->is_fifo >= before->is_fifo;
+}
+
 unsigned exercise_progress(const struct exercise *exercise)
 {
     unsigned progress = 0;

@@ -75,6 +75,9 @@ struct exercise_level {
     bool may_restart, must_restart;
     unsigned spared; /* nodes that never crash */
 
+    /* What may happen to any minority of the nodes, and last through the calm ending. */
+    bool minority_stops, minority_is_cut_off;
+
     const struct symbol *givens[GIVENS_MAX]; /* JSON objects; each node gets one */
     int given_count;
     struct exercise_client clients[CLIENTS_MAX];
@@ -82,6 +85,11 @@ struct exercise_level {
     struct request_form finally;
     int steps, calm_ms;
 };
+
+static inline bool level_has_minority(const struct exercise_level *level)
+{
+    return level->minority_stops || level->minority_is_cut_off;
+}
 
 struct exercise_output {
     const struct symbol *type;
@@ -135,6 +143,9 @@ const struct exercise_output *exercise_find_output(const struct exercise *exerci
 
 /* True for the type of an output that a node need not give. */
 bool exercise_is_optional(const struct exercise *exercise, const struct symbol *type);
+
+/* True if the level has a minority line, and otherwise the faults of the level before it. */
+bool level_adds_only_minority(const struct exercise *exercise, int level);
 
 /* The set of its progress guarantees. */
 unsigned exercise_progress(const struct exercise *exercise);

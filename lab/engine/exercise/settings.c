@@ -384,6 +384,24 @@ static int read_crashes(struct reader *reader, struct text rest)
     return 0;
 }
 
+/* down|cut-off|down or cut-off|none */
+static int read_minority(struct reader *reader, struct text rest)
+{
+    struct exercise_level *level = reader->level;
+
+    level->minority_stops = source_take_if(&rest, "down");
+    bool has_or = level->minority_stops && source_take_if(&rest, "or");
+    level->minority_is_cut_off = source_take_if(&rest, "cut-off");
+    bool is_joined_wrongly = has_or != (level->minority_stops && level->minority_is_cut_off);
+    if (!level_has_minority(level)) {
+        source_take_if(&rest, "none");
+    }
+    if (is_joined_wrongly || rest.length > 0) {
+        return refuse_form(reader, "minority down|cut-off|down or cut-off|none");
+    }
+    return 0;
+}
+
 /* NAME VALUE… */
 static int read_given(struct reader *reader, struct text rest)
 {
@@ -477,6 +495,7 @@ static const struct setting {
     {"given", read_given},         {"client", read_client},
     {"finally", read_finally},     {"steps", read_steps},
     {"calm", read_calm},           {"skip", read_skip},
+    {"minority", read_minority},
 };
 
 static int refuse_setting(struct reader *reader, struct text name)
@@ -529,6 +548,16 @@ static int finish_level(const struct exercise *exercise, struct exercise_level *
     level->demanded &= BIT_OF(exercise->guarantee_count) - 1;
     if (level->size_count == 0) {
         return error_set(error, ERROR_CONFIG, "the level %s needs a line such as: nodes 3", level->key);
+    }
+    if (level_has_minority(level) && level->crashes > 0 && !level->must_restart) {
+        return error_set(
+            error, ERROR_CONFIG,
+            "the level %s has a minority line, so other nodes must come back: crashes %d restart", level->key,
+            level->crashes);
+    }
+    if (level_has_minority(level) && level->sizes[level->size_count - 1] < 3) {
+        return error_set(error, ERROR_CONFIG, "the level %s has a minority line, so it needs 3 nodes or more",
+                         level->key);
     }
     for (const struct exercise_client *client = level->clients; client < level->clients + level->client_count;
          client++) {

@@ -5,7 +5,10 @@
 #include "lab/engine/world/replay.h"
 
 /* Of so many units of work, the steps of calm endings get at most one. */
-#define WORK_PER_CALM 7
+#define WORK_PER_CALM          7
+#define WORK_PER_MINORITY_CALM 2
+
+#define CHANCE_OF_MINORITY 0.85 /* for each node that it has room for */
 
 /* Timers that do nothing visible do not count as steps, until a run is so many times its length. */
 #define LENGTH_FACTOR_MAX 4
@@ -132,6 +135,8 @@ static void record(struct search *search, unsigned broken)
 
     result->runs++;
     result->calm_runs += world->is_calm;
+    result->clean_runs += broken == 0;
+    result->clean_calm_runs += broken == 0 && world->is_calm;
     result->steps += world->trace.count;
     for (size_t i = 0; i < world->observations.count; i++) {
         result->outputs += world->observations.items[i].kind == OBSERVED_OUTPUT;
@@ -179,8 +184,32 @@ static bool is_calm_due(const struct search *search)
 {
     const struct testbed *testbed = search->testbed;
     unsigned safety = search->level->demanded & ~exercise_progress(testbed->exercise) & ~BIT_OF(NO_ERROR);
+    uint64_t work_per_calm = level_adds_only_minority(testbed->exercise, search->options->level)
+                                 ? WORK_PER_MINORITY_CALM
+                                 : WORK_PER_CALM;
 
-    return safety == 0 || search->calm_work * WORK_PER_CALM <= testbed_work(testbed) - search->first_work;
+    return safety == 0 || search->calm_work * work_per_calm <= testbed_work(testbed) - search->first_work;
+}
+
+/* Chooses the nodes that the calm ending must do without. */
+static void strike_minority(struct search *search)
+{
+    struct world *world = &search->world;
+    int room = level_has_minority(search->level) ? (world->trace.size - 1) / 2 : 0;
+
+    for (; room > 0 && random_chance(&search->random, CHANCE_OF_MINORITY); room--) {
+        struct move allowed[2 * NODES_MAX];
+        int count = 0;
+        for (int node = 0; node < world->trace.size; node++) {
+            for (enum move_kind kind = MOVE_STOP; kind <= MOVE_CUT_OFF; kind++) {
+                allowed[count] = (struct move){kind, (int8_t)node};
+                count += world_may_join_minority(world, allowed[count]);
+            }
+        }
+        if (count > 0) {
+            world_take(world, allowed[draw(search, count)]);
+        }
+    }
 }
 
 static void try_run(struct search *search)
@@ -191,6 +220,7 @@ static void try_run(struct search *search)
     play_run(search, ends_calmly);
     if (ends_calmly && !world_has_stopped(&search->world)) {
         uint64_t before = work_of_steps(testbed);
+        strike_minority(search);
         record(search, calm_play(&search->world, PATIENCE_FULL));
         search->calm_work += work_of_steps(testbed) - before;
     } else {
@@ -229,6 +259,8 @@ void level_result_add(struct level_result *result, const struct level_result *mo
 {
     result->runs += more->runs;
     result->calm_runs += more->calm_runs;
+    result->clean_runs += more->clean_runs;
+    result->clean_calm_runs += more->clean_calm_runs;
     result->steps += more->steps;
     result->outputs += more->outputs;
     for (int i = 0; i < GUARANTEES_MAX; i++) {

@@ -9,8 +9,9 @@
 /* Initialise it with zeros. */
 struct level_result {
     uint64_t runs, calm_runs, steps;
-    uint64_t outputs; /* 0 for a program that does nothing */
-    unsigned broken;  /* a set of guarantees */
+    uint64_t clean_runs, clean_calm_runs; /* those of them that broke no guarantee */
+    uint64_t outputs;                     /* 0 for a program that does nothing */
+    unsigned broken;                      /* a set of guarantees */
     struct finding {
         uint64_t runs;      /* that broke the guarantee */
         struct trace trace; /* one of them */

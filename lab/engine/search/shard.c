@@ -3,10 +3,14 @@
 #include "common/random.h"
 
 /* A level with more kinds of faults has more runs to try. Its runs include those of the easier levels. */
-static unsigned weigh_level(const struct exercise_level *level)
+static unsigned weigh_level(const struct exercise *exercise, int index)
 {
+    const struct exercise_level *level = &exercise->levels[index];
     unsigned weight = 1 + (level->loses || level->duplicates);
 
+    if (level_adds_only_minority(exercise, index)) { /* only its calm endings are new */
+        return 1;
+    }
     return level->crashes > 0 && !level->is_challenge ? 4 * weight : weight;
 }
 
@@ -16,13 +20,13 @@ void shard_search(const struct shard *shard, struct testbed *testbed, struct lev
     unsigned total = 0;
 
     for (int level = 0; level < exercise->level_count; level++) {
-        total += weigh_level(&exercise->levels[level]);
+        total += weigh_level(exercise, level);
     }
     for (int level = 0; level < exercise->level_count; level++) {
         struct search_options options = {
             .level = level,
             .seed = random_mix(shard->seed, (uint64_t)level),
-            .work = shard->work * weigh_level(&exercise->levels[level]) / total,
+            .work = shard->work * weigh_level(exercise, level) / total,
             .wanted = shard->is_complete ? 0 : ~0U,
             .is_stopped = shard->is_stopped,
             .corpus = &shard->corpora[level],

@@ -1,4 +1,4 @@
-/* A round of the calm ending has two halves, and each running node gets the request `finally` between them.
+/* A round of the calm ending has two halves, and each reachable node gets the request `finally` between them.
  * A half ends after a time or after a number of steps, because nodes need not come to rest. */
 #include "lab/engine/world/calm.h"
 
@@ -127,7 +127,7 @@ static void ask_finally(struct world *world)
     const struct request_form *form = &world->level->finally;
 
     for (int node = 0; form->type != NULL && node < world->trace.size && !world_has_stopped(world); node++) {
-        if (world->nodes[node].is_up) {
+        if (world_is_reachable(world, node)) {
             int other = form->names_other ? (node + 1) % world->trace.size : node;
             world_take(world, (struct move){MOVE_FINALLY, (int8_t)node, (int8_t)other});
         }
@@ -148,7 +148,7 @@ unsigned calm_play(struct world *world, enum patience patience)
 
     world_become_calm(world);
     for (int node = 0; world->level->must_restart && node < world->trace.size; node++) {
-        if (!world->nodes[node].is_up && !world_has_stopped(world)) {
+        if (!world->nodes[node].is_up && !has_bit(world->stopped, node) && !world_has_stopped(world)) {
             world_take(world, (struct move){MOVE_START, (int8_t)node});
         }
     }

@@ -18,13 +18,23 @@ static int fit(const struct move *offer, const struct move *planned)
 static bool replay_finally(struct world *world, const struct move *planned)
 {
     bool is_possible = world->level->finally.type != NULL && planned->node < world->trace.size &&
-                       planned->peer < world->trace.size && world->nodes[planned->node].is_up &&
+                       planned->peer < world->trace.size && world_is_reachable(world, planned->node) &&
                        planned->cut == 0 && !world_has_stopped(world);
 
     if (is_possible) {
         world_take(world, *planned);
     }
     return is_possible;
+}
+
+static bool replay_minority(struct world *world, const struct move *planned)
+{
+    bool is_allowed = planned->cut == 0 && world_may_join_minority(world, *planned);
+
+    if (is_allowed) {
+        world_take(world, *planned);
+    }
+    return is_allowed;
 }
 
 bool replay_move(struct world *world, const struct move *planned)
@@ -34,6 +44,9 @@ bool replay_move(struct world *world, const struct move *planned)
 
     if (planned->kind == MOVE_FINALLY) {
         return replay_finally(world, planned);
+    }
+    if (planned->kind == MOVE_STOP || planned->kind == MOVE_CUT_OFF) {
+        return replay_minority(world, planned);
     }
     world_offer(world);
     for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {

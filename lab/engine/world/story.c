@@ -173,6 +173,10 @@ static const char *word_event(const struct teller *teller, const struct happenin
         buffer_add_format(&out, _("timer %s"), show(teller, first->content));
     } else if (move->kind == MOVE_CRASH) {
         buffer_add_string(&out, _("CRASHES"));
+    } else if (move->kind == MOVE_STOP) {
+        buffer_add_string(&out, first->is_missed ? _("STAYS DOWN") : _("CRASHES, and stays down"));
+    } else if (move->kind == MOVE_CUT_OFF) {
+        buffer_add_string(&out, _("is CUT OFF from the majority, and stays so"));
     } else if (move->kind == MOVE_START) {
         word_start(teller, first, &out);
     } else {
@@ -367,6 +371,16 @@ static void add_news(struct teller *teller, size_t at)
     }
 }
 
+static void add_calm(struct teller *teller)
+{
+    if ((teller->world.stopped | teller->world.cut_off) != 0) {
+        add_remark(teller, _("From here on, nothing else fails. The majority must go on alone."));
+    } else {
+        add_remark(teller, _("From here on, nothing fails and every message arrives."));
+    }
+    diagram_mark(&teller->story->diagram, NULL, DIAGRAM_EVENT, _("from here on, nothing fails"));
+}
+
 static void add_episodes(struct teller *teller, bool lacks_progress)
 {
     size_t calm_lines = 0;
@@ -379,8 +393,7 @@ static void add_episodes(struct teller *teller, bool lacks_progress)
         if (episode->first->kind == HAPPENED_LOSS) {
             at = add_losses(teller, at);
         } else if (episode->first->kind == HAPPENED_CALM) {
-            add_remark(teller, _("From here on, nothing fails and every message arrives."));
-            diagram_mark(&teller->story->diagram, NULL, DIAGRAM_EVENT, _("from here on, nothing fails"));
+            add_calm(teller);
             at++;
         } else if (repeated > 0) {
             add_repetition(teller, at, repeated, round);

@@ -10,8 +10,10 @@ enum move_kind {
     MOVE_REQUEST, /* the next request of a client's script */
     MOVE_FINALLY, /* the request of the calm ending */
     MOVE_CRASH,
-    MOVE_START, /* the first start of a node, or a restart */
-    MOVE_WAIT,  /* time passes, where delays have a bound */
+    MOVE_START,   /* the first start of a node, or a restart */
+    MOVE_WAIT,    /* time passes, where delays have a bound */
+    MOVE_STOP,    /* a node of the minority crashes, unless it is down, and never restarts */
+    MOVE_CUT_OFF, /* a node of the minority loses contact with the majority for good */
     MOVE_KINDS
 };
 

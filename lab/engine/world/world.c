@@ -26,6 +26,11 @@ bool world_has_stopped(const struct world *world)
     return world->fault.kind != FAULT_NONE || testbed_has_fatal_error(world->testbed);
 }
 
+bool world_is_reachable(const struct world *world, int node)
+{
+    return world->nodes[node].is_up && !has_bit(world->cut_off, node);
+}
+
 static void write_journal(struct world *world, struct happening happening)
 {
     happening.time_ms = has_common_clock(world) ? world->clock_ms : -1;
@@ -120,6 +125,11 @@ void world_duplicate(struct world *world, uint32_t number)
     add_packet(world, *packet);
 }
 
+static bool crosses_partition(const struct world *world, const struct packet *packet)
+{
+    return has_bit(world->cut_off, packet->from) != has_bit(world->cut_off, packet->to);
+}
+
 static void make_room(struct world *world)
 {
     for (size_t at = 0; world->packet_count >= PACKETS_KEPT && at < world->packet_count; at++) {
@@ -153,7 +163,11 @@ static void send(struct world *world, const struct move *move, const struct node
                                                                     .type = action->name,
                                                                     .body = action->body});
     world->messages += action->to != move->node;
-    NOTE(world, HAPPENED_ACTION, move->node, .action = action, .packet = *packet);
+    bool is_dropped = crosses_partition(world, packet);
+    NOTE(world, HAPPENED_ACTION, move->node, .action = action, .packet = *packet, .is_missed = is_dropped);
+    if (is_dropped) {
+        remove_packet(world, world->packet_count - 1);
+    }
 }
 
 static void save(struct world *world, int index, const struct node_action *action)
@@ -318,6 +332,32 @@ static void crash(struct world *world, int index)
     host_crash(&world->testbed->host, index);
 }
 
+static void stop(struct world *world, int node)
+{
+    world->stopped |= BIT_OF(node);
+    if (world->nodes[node].is_up) {
+        crash(world, node);
+    }
+}
+
+static void cut_off(struct world *world, int node)
+{
+    world->cut_off |= BIT_OF(node);
+    world->had_faults = true;
+    observe(world, OBSERVED_CUT_OFF, node, NULL, NULL);
+}
+
+static void drop_across_partition(struct world *world)
+{
+    for (size_t at = 0; at < world->packet_count;) {
+        if (crosses_partition(world, &world->packets[at])) {
+            drop_packet(world, at);
+        } else {
+            at++;
+        }
+    }
+}
+
 static void react(struct world *world, const struct move *move, struct node_event event)
 {
     struct world_node *node = &world->nodes[move->node];
@@ -442,7 +482,10 @@ bool world_is_possible(const struct world *world, struct move move)
     case MOVE_FINALLY:
         return node->is_up && form_of(world, &move)->type != NULL;
     case MOVE_CRASH:
+    case MOVE_CUT_OFF:
         return node->is_up;
+    case MOVE_STOP:
+        return true;
     case MOVE_START:
         return !node->is_up;
     default:
@@ -522,6 +565,7 @@ static void perform(struct world *world, const struct move *move)
 {
     struct node_event event = event_of(world, move);
     const struct symbol *content = event.content;
+    bool was_down = !world->nodes[move->node].is_up;
 
     begin_step(world);
     if (move->kind == MOVE_DELIVER) {
@@ -536,11 +580,19 @@ static void perform(struct world *world, const struct move *move)
         content = world->keeps_journal ? disk_of(world, move->node) : NULL;
     } else if (move->kind == MOVE_CRASH) {
         crash(world, move->node);
+    } else if (move->kind == MOVE_STOP) {
+        stop(world, move->node);
+    } else if (move->kind == MOVE_CUT_OFF) {
+        cut_off(world, move->node);
     } else {
         world->clock_ms = world_horizon(world, 0);
     }
     if (move->kind != MOVE_DELIVER) {
-        NOTE(world, HAPPENED_MOVE, move->node, .move = *move, .content = content);
+        NOTE(world, HAPPENED_MOVE, move->node, .move = *move, .content = content,
+             .is_missed = move->kind == MOVE_STOP && was_down);
+    }
+    if (move->kind == MOVE_CUT_OFF) {
+        drop_across_partition(world);
     }
     if (event.content != NULL) {
         react(world, move, event);
@@ -600,6 +652,7 @@ static void reset(struct world *world)
     world->calm_from = 0;
     world->clock_ms = 0;
     world->longest_timer_ms = world->crashes = 0;
+    world->stopped = world->cut_off = 0;
     world->requests = world->packets_sent = world->messages = 0;
     world->fault = (struct node_fault){0};
     memset(world->scripts_begun, 0, sizeof world->scripts_begun);

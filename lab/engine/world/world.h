@@ -80,7 +80,7 @@ struct happening {
     int64_t time_ms; /* -1 without a common clock */
     struct move move;
     const struct symbol *content; /* JSON, of a move: a body, a timer's name, or the disk at a start */
-    bool is_missed;               /* the receiver is down */
+    bool is_missed;               /* the step finds its node down, or a partition drops what is sent */
     const struct node_action *action;
     struct packet packet; /* that is sent, delivered or lost */
 };
@@ -100,6 +100,7 @@ struct world {
     int64_t clock_ms; /* if delays have a bound, and in the calm ending */
     int longest_timer_ms;
     int crashes;
+    unsigned stopped, cut_off; /* the sets of nodes after MOVE_STOP and MOVE_CUT_OFF */
     unsigned requests;
     int scripts_begun[CLIENTS_MAX];
     uint32_t packets_sent;
@@ -141,6 +142,13 @@ struct node_event world_start_event(struct world *world, int node);
 
 /* True if the level allows this node to crash now. */
 bool world_may_crash(const struct world *world, int node);
+
+/* True if the level allows this MOVE_STOP or MOVE_CUT_OFF now. These steps are no offers: they belong just
+ * before the calm ending. */
+bool world_may_join_minority(const struct world *world, struct move move);
+
+/* True if the node is up and not cut off. */
+bool world_is_reachable(const struct world *world, int node);
 
 /* Steps, for a caller that chooses without offers. */
 struct move world_delivery(const struct packet *packet);

@@ -59,7 +59,7 @@ bool world_client_is_ready(const struct world *world, int client, int node)
     const struct exercise_client *settings = &world->level->clients[client];
     int at = world->nodes[node].script_at[client];
 
-    if (!world->nodes[node].is_up || settings->script[at].request.type == NULL) {
+    if (!world_is_reachable(world, node) || settings->script[at].request.type == NULL) {
         return false;
     }
     bool is_its_node = settings->node == ANY_NODE || settings->node == node;
@@ -105,6 +105,17 @@ bool world_may_crash(const struct world *world, int node)
            !has_bit(world->level->spared, node);
 }
 
+bool world_may_join_minority(const struct world *world, struct move move)
+{
+    const struct exercise_level *level = world->level;
+    unsigned minority = world->stopped | world->cut_off;
+    bool is_allowed = move.kind == MOVE_STOP ? level->minority_stops : level->minority_is_cut_off;
+    bool has_room = 2 * (__builtin_popcount(minority) + 1) < world->trace.size;
+
+    return is_allowed && has_room && move.node < world->trace.size &&
+           !has_bit(minority | level->spared, move.node) && world_is_possible(world, move);
+}
+
 size_t world_offer(struct world *world)
 {
     world->offer_count = 0;
@@ -122,7 +133,7 @@ size_t world_offer(struct world *world)
         if (world->nodes[node].is_up) {
             offer_timers(world, node);
             offer_requests(world, node);
-        } else if (world->level->may_restart) {
+        } else if (world->level->may_restart && !has_bit(world->stopped, node)) {
             offer(world, (struct move){MOVE_START, (int8_t)node});
         }
         if (world_may_crash(world, node)) {

@@ -186,6 +186,17 @@ static int read_cut(const struct scene *scene, struct text rest, struct cue *cue
     return 0;
 }
 
+/* calm [without NODE…] */
+static int read_calm(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
+{
+    struct text nodes = rest;
+
+    if (text_is_caseless(cue_take_word(&nodes), "without")) {
+        return read_cut(scene, nodes, cue, error);
+    }
+    return read_nothing(scene, rest, cue, error);
+}
+
 /* ---- filters, which select messages ---- */
 
 static bool has_equals_sign(struct text text)
@@ -534,7 +545,7 @@ static const struct cue_form {
     {"heal", read_nothing, CUE_CUT},
     {"time", read_time, CUE_TIME},
     {"wait", read_nothing, CUE_WAIT, .only_in_exercises = true},
-    {"calm", read_nothing, CUE_CALM, .only_in_exercises = true},
+    {"calm", read_calm, CUE_CALM, .only_in_exercises = true},
     {"ask", read_ask, CUE_ASK},
     {"answer", read_answer, CUE_ANSWER},
     {"choose", read_selector, CUE_CHOOSE},
