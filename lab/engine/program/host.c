@@ -3,10 +3,9 @@
 #include "common/json.h"
 #include "common/memory.h"
 #include "common/subprocess.h"
-#include "common/words.h"
 #include "lab/engine/base/body.h"
+#include "lab/engine/program/host_errors.h"
 
-#include "lab/engine/system/system.h"
 #include <assert.h>
 #include <stdlib.h>
 
@@ -16,7 +15,15 @@
 #define WORK_OF_FAST_EVENT 5 /* in a language that is compiled to machine code, before or while it runs */
 #define BYTES_PER_WORK     24
 
-#define QUOTE_COLUMNS 200
+/* The frozen clock shows a time in 2025. The racing clock starts 400 days later, and gains an hour, a minute,
+ * a second and a millisecond with each event, so that each part of a date differs. */
+#define FROZEN_MS       1735732800000
+#define RACING_FROM_MS  (FROZEN_MS + 400 * INT64_C(86400000))
+#define RACING_STEP_MS  3661001
+#define RACING_EVENTS   1000 /* the host may spend so many events on the racing clock, */
+#define RACING_ONE_FROM 16   /* and one more for so many new transitions */
+
+#define SEED_MASK ((UINT64_C(1) << 48) - 1) /* every reader of JSON holds such a number exactly */
 
 /* A state of one node, with one way to reach it. */
 struct node_state {
@@ -25,119 +32,10 @@ struct node_state {
     const struct reaction *reaction; /* to that event */
     const struct node_state *result; /* this one, or an earlier state with the same number */
     uint64_t number;                 /* the library's; 0 if it gave none */
+    bool has_read_clock;             /* on the way to this state */
 };
 
 static const struct reaction no_reaction;
-
-/* ---- troubles ---- */
-
-static void quote_event(struct host *host, int node, struct node_event event)
-{
-    struct buffer *details = &host->fatal_error->details;
-    struct buffer content = {0};
-
-    if (event.kind != ON_START) {
-        body_show(&content, symbol_text(event.content));
-    }
-    struct text shown = text_of_width(buffer_text(&content), QUOTE_COLUMNS);
-    const char *what = symbol_of(shown)->string;
-    switch (event.kind) {
-    case ON_START:
-        buffer_add_format(details, _("The last event: %s starts."), node_name(node));
-        break;
-    case ON_MESSAGE:
-        buffer_add_format(details, _("The last event: %s gets %s from %s."), node_name(node), what,
-                          node_name(event.sender));
-        break;
-    case ON_TIMER:
-        buffer_add_format(details, _("The last event: the timer %s fires at %s."), what, node_name(node));
-        break;
-    case ON_REQUEST:
-        buffer_add_format(details, _("The last event: %s is asked: %s."), node_name(node), what);
-        break;
-    }
-    buffer_add_char(details, '\n');
-    buffer_free(&content);
-}
-
-/* The file and line that a library reports for an endless loop, or NULL. */
-static const struct symbol *find_stuck(const struct reaction *reaction, bool *is_stuck)
-{
-    for (size_t i = 0; reaction != NULL && i < reaction->count; i++) {
-        if (reaction->actions[i].kind == NODE_STUCK) {
-            *is_stuck = true;
-            return reaction->actions[i].target;
-        }
-    }
-    return NULL;
-}
-
-static const struct symbol *ask_where_stuck(struct dialogue *program)
-{
-    const struct symbol *place = NULL;
-    bool is_stuck = false;
-    struct text wrong;
-
-    for (struct text rest = dialogue_interrupt(program); !is_stuck && rest.length > 0;) {
-        struct reaction *reaction = reaction_parse(text_take(&rest, '\n'), &wrong);
-        place = find_stuck(reaction, &is_stuck);
-        free(reaction);
-    }
-    return place;
-}
-
-static const char *place_or_main(const struct host *host, const struct symbol *place)
-{
-    return place != NULL && place->length > 0 ? place->string : host->solution->main;
-}
-
-static void refuse_loop(struct host *host, const struct symbol *place)
-{
-    error_set(fatal_error_blame(host->fatal_error, BLAME_STUDENT), ERROR_PROCESS,
-              "%.100s: an endless loop? A node must return from each call, and wait with a timer",
-              place_or_main(host, place));
-}
-
-static void refuse_end(struct host *host, const struct dialogue *program)
-{
-    struct error *error = fatal_error_blame(host->fatal_error, BLAME_STUDENT);
-
-    if (program->end_signal != 0) {
-        error_set(error, ERROR_PROCESS, "%.100s was ended by the signal %d (%s)", host->solution->main,
-                  program->end_signal, system_signal_name(program->end_signal));
-    } else {
-        error_set(error, ERROR_PROCESS, "%.100s ended with the exit status %d, and did not answer",
-                  host->solution->main, program->exit_status);
-    }
-    fatal_error_quote(host->fatal_error, buffer_text(&program->errors));
-}
-
-static void refuse_silence(struct host *host, struct dialogue *program, enum dialogue_status status)
-{
-    if (status == DIALOGUE_ENDED) {
-        refuse_end(host, program);
-    } else if (status == DIALOGUE_COMPUTES) {
-        refuse_loop(host, ask_where_stuck(program));
-    } else if (status == DIALOGUE_WAITS) {
-        error_set(
-            fatal_error_blame(host->fatal_error, BLAME_WAITING), ERROR_PROCESS,
-            "%.100s: the program waits, and does not answer. A node must not sleep or read: use a timer",
-            place_or_main(host, ask_where_stuck(program)));
-    } else {
-        error_set(fatal_error_blame(host->fatal_error, BLAME_STUDENT), ERROR_TOO_LONG,
-                  "%.100s sends, saves and prints more than the limit of 1 MiB in one step",
-                  host->solution->main);
-    }
-}
-
-void host_refuse_inconsistency(struct host *host)
-{
-    host->is_inconsistent = host->fatal_error->blame == BLAME_NONE;
-    error_set(fatal_error_blame(host->fatal_error, BLAME_STUDENT), ERROR_PROCESS,
-              "%.100s does not do the same twice. A node must not use random numbers, a clock, files or "
-              "threads; for a random time-out, give the timer two times",
-              host->solution->main);
-}
 
 /* ---- asking ---- */
 
@@ -149,7 +47,7 @@ static struct dialogue *program_of(struct host *host, int node)
 static bool start(struct host *host, struct dialogue *program)
 {
     const char *const *environment =
-        LIST_OF("PYTHONHASHSEED=0", "PYTHONUTF8=1", "MALLOC_ARENA_MAX=1", "LC_ALL=C.UTF-8");
+        LIST_OF("PYTHONHASHSEED=0", "PYTHONUTF8=1", "MALLOC_ARENA_MAX=1", "LC_ALL=C.UTF-8", "TZ=UTC");
     int number = dialogue_start(program, &(struct dialogue_options){host->solution->command.items,
                                                                     environment, host->solution->folder});
 
@@ -167,6 +65,12 @@ static uint64_t work_of_event(enum language language)
     return is_fast ? WORK_OF_FAST_EVENT : WORK_OF_EVENT;
 }
 
+/* A program that speaks the protocol itself may refuse members that it does not know. */
+static bool gets_clock(const struct host *host)
+{
+    return host->solution->language != LANGUAGE_UNKNOWN || host->has_asked_for_clock;
+}
+
 /* With a `number`, the event begins in that state. */
 static void write_event(struct host *host, int node, struct node_event event, uint64_t number)
 {
@@ -178,6 +82,11 @@ static void write_event(struct host *host, int node, struct node_event event, ui
     json_add_value(out, ",\"event\":", text_of(kinds[event.kind]));
     if (number != 0) {
         json_add_int(out, "\"state\":", (int64_t)number);
+        buffer_add_char(out, ',');
+    }
+    if (gets_clock(host)) {
+        json_add_int(out, "\"now\":", event.now_ms);
+        json_add_int(out, ",\"seed\":", (int64_t)(event.seed & SEED_MASK));
         buffer_add_char(out, ',');
     }
     if (event.kind == ON_MESSAGE) {
@@ -213,10 +122,9 @@ static uint64_t take_number(struct buffer *answer)
 
 static const struct reaction *parse(struct host *host, struct text answer)
 {
-    uint64_t key = symbol_hash_of(answer);
+    uint64_t key = hash_add(symbol_hash_of(answer), host->mode == HOST_FROZEN);
     struct reaction *reaction = table_get(&host->reactions, key);
     struct text wrong;
-    bool is_stuck = false;
 
     if (reaction != NULL) {
         return reaction;
@@ -228,13 +136,9 @@ static const struct reaction *parse(struct host *host, struct text answer)
         fatal_error_quote(host->fatal_error, wrong);
         return NULL;
     }
+    reaction->reads_clock = reaction->has_clock_mark && host->mode != HOST_FROZEN;
     table_put(&host->reactions, key, reaction);
-    const struct symbol *place = find_stuck(reaction, &is_stuck);
-    if (is_stuck) {
-        refuse_loop(host, place);
-        return NULL;
-    }
-    return reaction;
+    return host_accepts(host, reaction) ? reaction : NULL;
 }
 
 /* Reads the answer to `event`. Returns NULL after a fatal error. */
@@ -253,10 +157,10 @@ static const struct reaction *read_reaction(struct host *host, int node, struct 
         host->work += host->answer.length / BYTES_PER_WORK;
         reaction = parse(host, buffer_text(&host->answer));
     } else {
-        refuse_silence(host, program, status);
+        host_refuse_silence(host, program, status);
     }
     if (reaction == NULL) {
-        quote_event(host, node, event);
+        host_quote_event(host, node, event);
     }
     return reaction;
 }
@@ -267,9 +171,15 @@ static bool is_repeated(struct host *host, int node, const struct node_state *kn
 {
     if (reaction != NULL && reaction->digest != known->reaction->digest) {
         host_refuse_inconsistency(host);
-        quote_event(host, node, known->event);
+        host_quote_event(host, node, known->event);
     }
     return host->fatal_error->blame == BLAME_NONE;
+}
+
+static void add_to_path(struct host *host, const struct node_state *state)
+{
+    host->path = memory_grow(host->path, &host->path_capacity, host->path_length + 1, sizeof(void *));
+    host->path[host->path_length++] = state;
 }
 
 /* Fills `path` with the states from `state` back to one that the program can return to. Returns the number
@@ -281,8 +191,7 @@ static uint64_t find_path(struct host *host, int node, const struct node_state *
         if (state->number != 0) {
             return state->number;
         }
-        host->path = memory_grow(host->path, &host->path_capacity, host->path_length + 1, sizeof(void *));
-        host->path[host->path_length++] = state;
+        add_to_path(host, state);
     }
     return 0;
 }
@@ -308,7 +217,70 @@ static const struct reaction *ask(struct host *host, int node, const struct node
             return NULL;
         }
     }
-    return read_reaction(host, node, event, number);
+    const struct reaction *reaction = read_reaction(host, node, event, number);
+    if (reaction != NULL && !gets_clock(host) && (reaction->has_clock_mark || reaction->draws_random)) {
+        host->has_asked_for_clock = true;
+        host->current[node] = NULL;
+        return ask(host, node, state, event, number);
+    }
+    return reaction;
+}
+
+/* ---- the frozen clock ---- */
+
+/* Repeats the node's way to `state` with a racing clock. Returns true if only its prints change. */
+static bool ignores_racing_clock(struct host *host, int node, const struct node_state *state)
+{
+    int64_t now_ms = RACING_FROM_MS;
+    uint64_t number;
+    bool is_same = true;
+
+    for (host->path_length = 0; state != NULL; state = state->parent) {
+        add_to_path(host, state);
+    }
+    for (size_t i = host->path_length; i-- > 0; now_ms += RACING_STEP_MS) {
+        struct node_event event = host->path[i]->event;
+        event.now_ms = now_ms;
+        write_event(host, node, event, 0);
+    }
+    for (size_t i = host->path_length; i-- > 0 && is_same;) {
+        const struct reaction *reaction = read_reaction(host, node, host->path[i]->event, &number);
+        is_same = reaction != NULL && reaction->digest == host->path[i]->reaction->digest;
+    }
+    host->current[node] = NULL;
+    host->racing_events += host->path_length;
+    return is_same;
+}
+
+static bool prints(const struct reaction *reaction)
+{
+    for (size_t i = 0; i < reaction->count; i++) {
+        if (reaction->actions[i].kind == NODE_PRINTS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Checks that the clock serves only for prints on the way to a new state. A start may also keep its time, to
+ * print the time since then. */
+static void check_frozen_clock(struct host *host, int node, const struct node_state *state)
+{
+    bool is_for_no_print =
+        state->reaction->has_clock_mark && state->event.kind != ON_START && !prints(state->reaction);
+    bool is_sampled = host->racing_events < RACING_EVENTS + host->transitions.count / RACING_ONE_FROM;
+
+    if (is_for_no_print || (is_sampled && !ignores_racing_clock(host, node, state))) {
+        host_refuse_inconsistency(host);
+        host->is_inconsistent = true; /* also if the racing clock has caused another fatal error */
+    }
+}
+
+void host_thaw(struct host *host)
+{
+    if (host->mode == HOST_FROZEN) {
+        host->mode = HOST_NUMBERED;
+    }
 }
 
 /* ---- remembering ---- */
@@ -320,6 +292,8 @@ static const struct node_state *remember(struct host *host, int node, uint64_t k
 
     *state = made;
     state->result = state;
+    state->has_read_clock =
+        made.reaction->has_clock_mark || (made.parent != NULL && made.parent->has_read_clock);
     table_put(&host->transitions, key, state);
     if (state->number != 0) {
         uint64_t number_key = hash_add(state->number, (uint64_t)node);
@@ -335,30 +309,56 @@ static const struct node_state *remember(struct host *host, int node, uint64_t k
     return state;
 }
 
+/* Returns the remembered transition, or else NULL and the key for it. The first transition from a state by an
+ * event may have used the time or the seed. For other values of those, the search goes on with a new key. */
+static const struct node_state *find_transition(const struct host *host, int node,
+                                                const struct node_state *state, struct node_event event,
+                                                uint64_t *key)
+{
+    uint64_t source = (uint64_t)node << 16 | (uint64_t)event.sender << 8 | event.kind;
+    const struct node_state *known;
+
+    *key = hash_add(hash_add((uintptr_t)state, event.content->hash), source);
+    while ((known = table_get(&host->transitions, *key)) != NULL) {
+        int64_t now_ms = known->reaction->has_clock_mark ? event.now_ms : known->event.now_ms;
+        uint64_t seed = known->reaction->draws_random ? event.seed : known->event.seed;
+        if (now_ms == known->event.now_ms && seed == known->event.seed) {
+            break;
+        }
+        *key = hash_add(hash_add(*key, (uint64_t)now_ms), seed);
+    }
+    return known;
+}
+
 const struct reaction *host_react(struct host *host, int node, const struct node_state **state,
                                   struct node_event event)
 {
-    uint64_t source = (uint64_t)node << 16 | (uint64_t)event.sender << 8 | event.kind;
-    uint64_t key = hash_add(hash_add((uintptr_t)*state, event.content->hash), source);
-    const struct node_state *known = table_get(&host->transitions, key);
-    bool must_ask = known == NULL || host->is_verifying || host->mode == HOST_APART;
+    uint64_t key;
     uint64_t number = 0;
 
     assert((*state == NULL) == (event.kind == ON_START) || host->fatal_error->blame != BLAME_NONE);
     if (host->fatal_error->blame != BLAME_NONE) {
         return &no_reaction;
     }
-    if (must_ask) {
+    if (host->mode == HOST_FROZEN) {
+        event.now_ms = FROZEN_MS;
+    }
+    const struct node_state *known = find_transition(host, node, *state, event, &key);
+    bool is_new = known == NULL;
+    if (is_new || host->is_verifying || host->mode == HOST_APART) {
         const struct reaction *reaction = ask(host, node, *state, event, &number);
-        if (reaction == NULL || (known != NULL && !is_repeated(host, node, known, reaction))) {
+        if (reaction == NULL || (!is_new && !is_repeated(host, node, known, reaction))) {
             return &no_reaction;
         }
-        if (known == NULL) {
-            struct node_state made = {*state, event, reaction,
-                                      .number = host->mode == HOST_NUMBERED ? number : 0};
+        if (is_new) {
+            bool uses_numbers = host->mode == HOST_FROZEN || host->mode == HOST_NUMBERED;
+            struct node_state made = {*state, event, reaction, .number = uses_numbers ? number : 0};
             known = remember(host, node, key, made);
         }
         host->current[node] = known->result;
+    }
+    if (is_new && known->has_read_clock && host->mode == HOST_FROZEN) {
+        check_frozen_clock(host, node, known);
     }
     *state = known->result;
     return known->reaction;

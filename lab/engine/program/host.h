@@ -2,7 +2,12 @@
  *
  * A node is a function: the same state and the same event give the same reaction. So the host asks the
  * program once, and remembers the answer. To ask for a new reaction, it first brings the program's node into
- * the state: by the state's number, if the library gives numbers, or else by repeating the node's events. */
+ * the state: by the state's number, if the library gives numbers, or else by repeating the node's events.
+ *
+ * An event also has the time and a seed for random numbers. A reaction that used neither is remembered for
+ * all their values. A time stamp in a print would make each reaction depend on the time, so the first mode
+ * freezes the clock. It checks on a sample that a racing clock changes only prints. If the clock changes
+ * more, the host reports an inconsistency, and the caller begins again in the next mode. */
 #ifndef ORDEM_ENGINE_HOST_H
 #define ORDEM_ENGINE_HOST_H
 
@@ -17,12 +22,13 @@ struct node_event {
     int sender;
     const struct symbol *content; /* JSON: a body, a timer's name, or the members of a start */
     int64_t now_ms;               /* what the node's own clock shows, in milliseconds since 1970 */
-    uint32_t seed;                /* of a start: it seeds the random numbers of this life of the node */
+    uint64_t seed;                /* of the random numbers that the node draws in this step */
 };
 
 struct node_state; /* NULL is a node that has not started */
 
 enum host_mode {
+    HOST_FROZEN,    /* as HOST_NUMBERED, but all events have the same time */
     HOST_NUMBERED,  /* one process; it uses state numbers */
     HOST_REPEATING, /* one process; it ignores state numbers */
     HOST_APART,     /* a process for each node, which gets every event and is killed in a crash */
@@ -44,6 +50,8 @@ struct host {
     const struct node_state *current[NODES_MAX]; /* of the nodes in the program */
     struct table transitions, numbered_states, reactions;
     struct buffer answer;
+    bool has_asked_for_clock;       /* a program without a library has used the time or the seed */
+    size_t racing_events;           /* that have checked the frozen clock */
     const struct node_state **path; /* the events that are being repeated, the last one first */
     size_t path_length, path_capacity;
 };
@@ -51,6 +59,9 @@ struct host {
 /* Gives the node an event, and advances `*state`. After a fatal error, the reaction is empty. */
 const struct reaction *host_react(struct host *host, int node, const struct node_state **state,
                                   struct node_event event);
+
+/* Changes HOST_FROZEN to HOST_NUMBERED, and no other mode. Call it only between runs. */
+void host_thaw(struct host *host);
 
 void host_crash(struct host *host, int node);
 

@@ -8,14 +8,14 @@
 
 #include <stdlib.h>
 
-#define PARTS_MAX 4 /* of an action, with its name */
+#define PARTS_MAX 5 /* of an action, with its name */
 
 static const struct {
     const char *name;
     int least, most; /* parts */
 } forms[] = {
     [NODE_SENDS] = {"\"send\"", 3, 3},           [NODE_SAVES] = {"\"save\"", 3, 3},
-    [NODE_OUTPUTS] = {"\"output\"", 2, 2},       [NODE_SETS_TIMER] = {"\"timer\"", 3, 4},
+    [NODE_OUTPUTS] = {"\"output\"", 2, 2},       [NODE_SETS_TIMER] = {"\"timer\"", 3, 5},
     [NODE_CANCELS_TIMER] = {"\"cancel\"", 2, 2}, [NODE_PRINTS] = {"\"print\"", 2, 2},
     [NODE_FAILS] = {"\"error\"", 2, 4},          [NODE_FORBIDDEN] = {"\"forbidden\"", 2, 3},
     [NODE_STUCK] = {"\"stuck\"", 1, 2},
@@ -46,9 +46,13 @@ static bool read_ms(struct text json, int *ms)
 
 static bool read_timer(struct node_action *action, const struct text *parts, int count)
 {
-    if (!read_ms(parts[2], &action->low_ms) || !read_ms(parts[count - 1], &action->high_ms)) {
+    struct text longer = parts[count > 3 ? 3 : 2];
+
+    if (!read_ms(parts[2], &action->low_ms) || !read_ms(longer, &action->high_ms)) {
         return false;
     }
+    action->target = body_string(parts[4]);
+    action->written_ms = action->target != NULL ? symbol_of(longer) : NULL;
     if (action->high_ms < action->low_ms) {
         action->high_ms = action->low_ms;
     }
@@ -61,10 +65,8 @@ static void read_body(struct node_action *action, struct text json)
     action->name = name_of(body_member(json, "type"));
 }
 
-static bool read_action(struct node_action *action, struct text json)
+static bool read_action(struct node_action *action, const struct text *parts, int count)
 {
-    struct text parts[PARTS_MAX] = {0};
-    int count = body_items(json, parts, PARTS_MAX);
     size_t kind = 0;
 
     while (kind < COUNT_OF(forms) && !text_is(parts[0], forms[kind].name)) {
@@ -111,6 +113,26 @@ static uint64_t digest_of(const struct node_action *action, struct text json)
     return action->kind == NODE_FAILS ? 1 : symbol_hash_of(json);
 }
 
+/* Reads one item of an answer: an action, or a mark that says what the node has used. */
+static bool read_item(struct reaction *reaction, struct text json)
+{
+    struct text parts[PARTS_MAX] = {0};
+    int count = body_items(json, parts, PARTS_MAX);
+    struct node_action *action = &reaction->actions[reaction->count];
+
+    if (count == 1 && text_is(parts[0], "\"clock\"")) {
+        reaction->has_clock_mark = reaction->reads_clock = true;
+    } else if (count == 1 && text_is(parts[0], "\"random\"")) {
+        reaction->draws_random = true;
+    } else if (read_action(action, parts, count)) {
+        reaction->count++;
+        reaction->digest += digest_of(action, json);
+    } else {
+        return false;
+    }
+    return true;
+}
+
 struct reaction *reaction_parse(struct text answer, struct text *wrong)
 {
     int count = text_is_utf8(answer) ? body_items(answer, NULL, 0) : -1;
@@ -124,12 +146,10 @@ struct reaction *reaction_parse(struct text answer, struct text *wrong)
     *reaction = (struct reaction){0};
     json_scan_enter(&scan, '[');
     while (json_scan_item(&scan) && json_scan_skip(&scan, wrong)) {
-        struct node_action *action = &reaction->actions[reaction->count++];
-        if (!read_action(action, *wrong)) {
+        if (!read_item(reaction, *wrong)) {
             free(reaction);
             return NULL;
         }
-        reaction->digest += digest_of(action, *wrong);
     }
     return reaction;
 }

@@ -21,18 +21,22 @@ enum node_action_kind {
 
 struct node_action {
     enum node_action_kind kind;
-    int to;              /* the receiver; -1 if `target` names no node */
-    int low_ms, high_ms; /* of a timer */
+    int to;                          /* the receiver; -1 if `target` names no node */
+    int low_ms, high_ms;             /* of a timer */
+    const struct symbol *written_ms; /* a timer's longer time, as the node wrote it; only with a `target` */
 
     /* A body's type (NULL without one), a key, a timer, a printed line, an error, or a forbidden thing. */
     const struct symbol *name;
     const struct symbol *body;       /* JSON: what is sent, saved or output, or a timer's name */
-    const struct symbol *target;     /* the receiver as the node wrote it; or the file and line of an error */
+    const struct symbol *target;     /* the receiver as the node wrote it; or a file and line; may be NULL */
     const struct symbol *portuguese; /* an error in Portuguese; may be NULL */
 };
 
 struct reaction {
-    uint64_t digest; /* equal for the same actions in any order, without prints */
+    uint64_t digest;     /* equal for the same actions in any order, without prints */
+    bool has_clock_mark; /* the node read the clock */
+    bool reads_clock;    /* the same, unless the clock is frozen: another time may give another reaction */
+    bool draws_random;   /* another seed may give another reaction */
     size_t count;
     struct node_action actions[];
 };
