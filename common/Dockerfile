@@ -30,18 +30,18 @@ RUN make --keep-going build/lab >/dev/null 2>&1 || true
 
 # ---- any lab command (common/docker-compose.yml), and the dev container ----
 
-# RabbitMQ for parts 2 to 4, and the languages of the exercises.
+# RabbitMQ for parts 2 to 4, the languages of the exercises, the grader's sandbox, and the tools of the pages.
 FROM toolchain AS languages
 RUN apt-get update -qq \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-        rabbitmq-server python3 nodejs default-jdk-headless >/dev/null \
+        rabbitmq-server python3 nodejs default-jdk-headless bubblewrap curl git jq less >/dev/null \
     && rm -rf /var/lib/apt/lists/*
 ENV LANG=C.UTF-8
 
 FROM languages AS dev
 RUN apt-get update -qq \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-        bash-completion ca-certificates curl gdb git less sudo >/dev/null \
+        bash-completion ca-certificates gdb sudo >/dev/null \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --create-home --uid 1000 --shell /bin/bash student \
     && echo 'student ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/student

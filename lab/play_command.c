@@ -2,6 +2,7 @@
  *
  * The lab executes lines such as "kill node2" itself (play/failures.h). It passes all other lines to the
  * part's own client (play/seats.h). Answers and log lines (play/log_view.h) appear above the prompt. */
+#include "common/arguments.h"
 #include "common/config.h"
 #include "common/container_of.h"
 #include "common/words.h"
@@ -11,6 +12,7 @@
 #include "lab/play/seats.h"
 #include "lab/report/report_page.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <unistd.h>
@@ -280,6 +282,15 @@ static void finish(struct play *play)
     buffer_free(&play->login);
 }
 
+static void suggest_judging(const char *directory)
+{
+    struct buffer quoted = {0};
+
+    argument_quote(directory, &quoted);
+    printf(_("To judge this session: %s compare %s\n"), program_invocation_name, buffer_string(&quoted));
+    buffer_free(&quoted);
+}
+
 int play_command(const struct lab_options *options, struct error *error)
 {
     static struct play play;
@@ -291,7 +302,7 @@ int play_command(const struct lab_options *options, struct error *error)
     }
     finish(&play);
     if (has_played) {
-        printf(_("To judge this session: lab compare %s\n"), options->run.directory);
+        suggest_judging(options->run.directory);
     }
     *error = play.host.error;
     return error->code;

@@ -2,6 +2,7 @@
 #include "lab/demo/demo.h"
 
 #include "common/container_of.h"
+#include "common/program.h"
 #include "common/words.h"
 
 #include <signal.h>
@@ -85,7 +86,10 @@ void demo_print_end(const struct demo *demo, enum demo_outcome outcome, const ch
     fputs("\n  ", stdout);
     page_print_line(&page, text_of(_(sentences[outcome])), 2, 2);
     fputc('\n', stdout);
-    if (!demo->has_rabbitmq) {
+    struct error in_image;
+    if (!demo->has_rabbitmq && program_is_missing_in_image("RabbitMQ", &in_image)) {
+        printf("  %s\n", in_image.words);
+    } else if (!demo->has_rabbitmq) {
         fputs(_("  For parts 2 to 4: sudo apt-get install rabbitmq-server. Without root, set\n"
                 "  AMQP_URL to a broker on another machine (there: lab broker --host ADDRESS).\n"),
               stdout);

@@ -2,6 +2,8 @@
 #include "common/words.h"
 #include "lab/live/server.h"
 
+#include <unistd.h>
+
 /* The loop may still call the server after classroom_run has returned. */
 static struct live_server server;
 
@@ -11,7 +13,7 @@ static void publish(struct player *player)
     live_server_publish(&server);
 }
 
-static void print_welcome(const struct session *session)
+static void print_addresses(void)
 {
     printf("%s/#%s\n", server.address, server.key);
     puts(_("Open this address on the projector, and press Space. Keep it to yourself."));
@@ -20,11 +22,28 @@ static void print_welcome(const struct session *session)
         puts(_("Only this computer can connect. For phones, add --host 0.0.0.0"));
     }
     putchar('\n');
+}
+
+static void print_scenes(const struct session *session)
+{
     for (size_t i = 0; i < session->scenes.count; i++) {
         const struct scene *scene = &session->scenes.items[i];
         printf("  %-31s %s\n", basename(scene->path), phrase_choose(&scene->title));
     }
-    printf(_("\nLogs: %s. Ctrl-C stops all processes.\n"), session->options.directory);
+    putchar('\n');
+}
+
+/* A script reads the address from the first line. At a terminal, the scenes would push it off the screen. */
+static void print_welcome(const struct session *session)
+{
+    if (isatty(STDOUT_FILENO)) {
+        print_scenes(session);
+        print_addresses();
+    } else {
+        print_addresses();
+        print_scenes(session);
+    }
+    printf(_("Logs: %s. Ctrl-C stops all processes.\n"), session->options.directory);
     fflush(stdout);
 }
 

@@ -261,8 +261,7 @@ static void on_request(struct http_server *http, struct http_exchange *exchange,
     } else if (route->path == NULL) {
         http_fail(exchange, HTTP_NOT_FOUND, "there is no such page");
     } else if (route->needs_key && !has_key(server, request)) {
-        http_fail(exchange, HTTP_FORBIDDEN,
-                  _("this needs the teacher's address, the first line that lab live printed"));
+        http_fail(exchange, HTTP_FORBIDDEN, _("this needs the teacher's address, which lab live printed"));
     } else if (!text_is(request->method, route->method)) {
         http_add_header(exchange, "Allow", text_of(route->method));
         http_fail(exchange, HTTP_METHOD_NOT_ALLOWED, "wrong method");
@@ -323,7 +322,7 @@ int live_server_open(struct live_server *server, struct error *error)
     const struct session_arguments *arguments = &server->session->arguments;
     const char *public_url =
         arguments->public_url != NULL ? arguments->public_url : config_text("LAB_PUBLIC_URL", NULL);
-    const char *host = arguments->host;
+    const char *host = arguments->host != NULL ? arguments->host : config_text("LAB_LIVE_HOST", NULL);
     unsigned char secret[sizeof server->key / 2];
 
     if (host == NULL || strcmp(host, "localhost") == 0) {

@@ -4,6 +4,7 @@
 #include "common/container_of.h"
 #include "common/directory.h"
 #include "common/file.h"
+#include "common/program.h"
 #include "common/uuid.h"
 #include "common/words.h"
 
@@ -499,6 +500,9 @@ int broker_start(struct rabbitmq *broker, uv_loop_t *loop, const struct broker_o
     unsigned nodes = options->nodes;
 
     if (!find_program(broker->program)) {
+        if (program_is_missing_in_image("RabbitMQ", error)) {
+            return ERROR_PROCESS;
+        }
         return error_set(error, ERROR_PROCESS,
                          "RabbitMQ is not installed: apt-get install rabbitmq-server, or set AMQP_URL to a "
                          "running broker");

@@ -1,6 +1,7 @@
 #include "lab/engine/command/answer.h"
 
 #include "common/json.h"
+#include "common/program.h"
 #include "common/words.h"
 
 #include "common/wrap.h"
@@ -116,7 +117,9 @@ static void print_failure(const struct exercise_answer *answer)
         printf(_("The diagram: %s\nEvery step:  %s --again\n"), answer->diagram, answer->command);
     }
     if (answer->scene != NULL) {
-        printf(_("For lab live: %s\n"), answer->scene);
+        const char *lab = program_lab_for_live(NULL);
+        printf(_("For lab live: %s\n"),
+               lab != NULL ? PATH_OF("%s live %s", lab, answer->scene) : answer->scene);
     }
 }
 

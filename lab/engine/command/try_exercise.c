@@ -106,6 +106,17 @@ static int read_option(struct request *request, int letter, const char *word, st
     }
 }
 
+/* PowerShell completes a file's name to .\mutex.py. */
+static void accept_backslashes(char *path)
+{
+    if (system_is_file(path)) {
+        return;
+    }
+    for (char *at = strchr(path, '\\'); at != NULL; at = strchr(at, '\\')) {
+        *at = '/';
+    }
+}
+
 static int read_arguments(struct request *request, int argc, char **argv, struct error *error)
 {
     static const struct option known[] = {
@@ -139,6 +150,9 @@ static int read_arguments(struct request *request, int argc, char **argv, struct
     }
     if (request->is_json && (request->is_again || request->checks_solutions)) {
         return error_set(error, ERROR_CONFIG, "--json does not work with --again or --solutions");
+    }
+    for (int i = optind; i < argc; i++) {
+        accept_backslashes(argv[i]);
     }
     request->exercise = argv[optind];
     request->files = (const char *const *)&argv[optind + 1];

@@ -3,6 +3,7 @@
 
 #include "common/config.h"
 #include "common/file.h"
+#include "common/program.h"
 
 #include <inttypes.h>
 
@@ -64,7 +65,8 @@ static void print_smallest(const struct cluster_search *search, unsigned propert
     }
     printf(_("\n  Picture:   %s\n"), cluster_saved_path(search, about->name, ".html"));
     if (cluster_scene_obstacle(search, property) == NULL) {
-        printf(_("  Scene:     %s live %s\n"), lab, cluster_saved_path(search, about->name, ".scene"));
+        printf(_("  Scene:     %s live %s\n"), program_lab_for_live(lab),
+               cluster_saved_path(search, about->name, ".scene"));
     } else {
         printf(_("  No scene:  %s\n"), cluster_scene_obstacle(search, property));
     }

@@ -1,6 +1,7 @@
 #include "lab/rules/try/try_answer.h"
 
 #include "common/file.h"
+#include "common/program.h"
 #include "common/words.h"
 #include "lab/rules/kit/checks.h"
 #include "lab/rules/try/log_story.h"
@@ -94,13 +95,15 @@ static void print_commands(struct search *search, unsigned finding)
                                    search->folder));
     }
     if (access(saved_run_path(search, finding, "/run.scene"), R_OK) == 0) {
-        fprintf(out, "%s    %s", _("\n  Step by step, with real processes:\n"), lab);
+        fprintf(out, "%s    %s", _("\n  Step by step, with real processes:\n"), program_lab_for_live(lab));
         try_print_argument(out, "live", saved_run_path(search, finding, "/run.scene"));
         if (program) {
             try_print_argument(out, "--program", search->rule);
         }
     } else if (finding < FINDING_PROBLEM && own_rule && search->task->processes != NULL) {
-        fprintf(out, "%s    make %s && %s %s", _("\n  With real processes:\n"), search->task->name, lab,
+        bool lab_compiles = strstr(lab, "docker ") == lab; /* and the host may have no make */
+        fprintf(out, "%s    %s%s %s", _("\n  With real processes:\n"),
+                lab_compiles ? "" : STRING_OF("make %s && ", search->task->name), lab,
                 search->task->processes);
     }
     fputc('\n', out);

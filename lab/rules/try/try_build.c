@@ -1,5 +1,6 @@
 #include "lab/rules/try/try_build.h"
 
+#include "common/program.h"
 #include "common/subprocess.h"
 #include "common/words.h"
 #include "lab/plan/run_options.h"
@@ -144,6 +145,9 @@ int task_compile(const struct task *task, const char *how, const char *rule, con
     }
     const char *const *command = task->cluster != NULL ? for_cluster : for_part;
     int status = subprocess_run(&(struct subprocess){.arguments = command, .output = STREAM_TO_ERRORS});
+    if (status == NO_COMPILER && program_is_missing_in_image("gcc", error)) {
+        return ERROR_PROCESS;
+    }
     if (status == NO_COMPILER) {
         return error_set(error, ERROR_PROCESS, "there is no C compiler here: sudo apt install gcc libc6-dev");
     }

@@ -318,7 +318,7 @@ def test_sources_from_windows_and_their_neighbours_give_the_same_answer():
             desk.write("work/greeter.py", source, encoding, "\r\n")
             desk.write("work/names.py", 'TARGET = "node2"  # ção\n', encoding, "\r\n")
             desk.write("work/ordem.py", "raise SystemExit('a changed copy of the library')")
-            for argument in ("work/greeter.py", "work"):
+            for argument in ("work/greeter.py", "work", ".\\work\\greeter.py"):
                 _, out, err = desk.lab("./greetings", argument, "--json")
                 assert json.loads(out).get("failure") == expected, (encoding, argument, err)
         desk.write("work/other.py", NAIVE)
