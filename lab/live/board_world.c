@@ -190,7 +190,8 @@ const struct symbol *world_offered_request(const struct world *world, const stru
 {
     int at = world->nodes[offer->node].script_at[offer->client];
 
-    return world_make_request(world, &world->level->clients[offer->client].script[at].request, offer->peer);
+    return world_make_request(world, &world->level->clients[offer->client].script[at].request, offer->node,
+                              offer->peer);
 }
 
 void board_read_world(struct board *board, struct world *world, size_t from)

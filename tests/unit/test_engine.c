@@ -40,7 +40,9 @@ static void each_level_starts_from_the_defaults(void **state)
     assert_int_equal(hard->demanded, BIT_OF(0) | BIT_OF(2)); /* all guarantees but `done` */
     assert_true(hard->client_count == 1 && hard->clients[0].is_exact);
     assert_string_equal(
-        request_make(&hard->clients[0].script[0].request, 0, 2, 5)->string,
+        request_make(&hard->clients[0].script[0].request,
+                     (struct request_variables){.other = 2, .running = 5})
+            ->string,
         "{\"type\":\"go\",\"to\":\"node3\",\"n\":7,\"word\":\"x\",\"up\":[\"node1\",\"node3\"]}");
 
     assert_true(easy->is_challenge && !easy->loses && easy->crashes == 0);
@@ -53,8 +55,10 @@ static void unique_values_never_repeat(void **state)
 {
     (void)state;
     parse(HEAD "finally put value=$unique");
-    assert_non_null(strstr(request_make(&exercise.levels[0].finally, 25, 0, 0)->string, "\"z\""));
-    assert_non_null(strstr(request_make(&exercise.levels[0].finally, 26, 0, 0)->string, "\"aa\""));
+    assert_non_null(
+        strstr(request_make(&exercise.levels[0].finally, (struct request_variables){25})->string, "\"z\""));
+    assert_non_null(
+        strstr(request_make(&exercise.levels[0].finally, (struct request_variables){26})->string, "\"aa\""));
 }
 
 static void a_mistake_is_reported_with_its_line(void **state)
@@ -76,6 +80,7 @@ static void a_mistake_is_reported_with_its_line(void **state)
         {HEAD "client 2 at all: ask", ":4: this line must look like: client"},
         {HEAD "client 2 at any: await x", ":4: a client must begin with a request"},
         {HEAD "client 2 at any: ask v=$random", ":4: $random is unknown"},
+        {HEAD "given id $unique", ":4: $unique is a variable, and only a request"},
         {HEAD "guarantee safe progress", ":4: safe is defined twice"},
         {HEAD "guarantee other: text", ":4: this line must look like: guarantee"},
         {HEAD "skip unsafe", ":4: no guarantee line above defines unsafe"},

@@ -4,6 +4,7 @@
 #include "common/file.h"
 #include "common/words.h"
 #include "lab/engine/base/body.h"
+#include "lab/engine/system/system.h"
 #include "lab/engine/world/replay.h"
 
 #define PROGRAM_FOLDER  "program"
@@ -106,7 +107,7 @@ static const char *request_of(const struct world *world, const struct move *move
         int at = world->nodes[move->node].script_at[move->client];
         form = &world->level->clients[move->client].script[at].request;
     }
-    return shown(world_make_request(world, form, move->peer));
+    return shown(world_make_request(world, form, move->node, move->peer));
 }
 
 /* Adds a line with `head` and the names of a set of nodes. */
@@ -198,15 +199,49 @@ static void add_steps(struct buffer *out, struct testbed *testbed, const struct 
 
 /* ---- the file ---- */
 
+/* The path from one absolute folder to another. It has a slash, so a scene does not take it for a name. */
+static void add_relative_path(struct buffer *out, const char *from, const char *to)
+{
+    struct text up = text_of(PATH_OF("%s/", from));
+    struct text down = text_of(PATH_OF("%s/", to));
+    size_t common = 0;
+
+    for (size_t i = 0; i < up.length && i < down.length && up.bytes[i] == down.bytes[i]; i++) {
+        if (up.bytes[i] == '/') {
+            common = i + 1;
+        }
+    }
+    for (size_t i = common; i < up.length; i++) {
+        buffer_add_string(out, up.bytes[i] == '/' ? "../" : "");
+    }
+    buffer_add_string(out, down.bytes + common);
+}
+
+/* A teacher's exercise is named from the scene's folder, so that the two can be moved together. */
+static void add_exercise(struct buffer *out, const struct exercise *exercise, int size, const char *folder)
+{
+    bool is_ours = strcmp(exercise->folder, PATH_OF("%s/%s", exercise->home, exercise->name)) == 0;
+    char resolved[PATH_MAX];
+
+    buffer_add_string(out, "exercise ");
+    if (is_ours) {
+        buffer_add_string(out, exercise->name);
+    } else if (system_resolve(folder, resolved)) {
+        add_relative_path(out, resolved, exercise->folder);
+    } else {
+        buffer_add_string(out, exercise->folder);
+    }
+    buffer_add_format(out, " %d\n", size);
+}
+
 static void add_head(struct buffer *out, const struct exercise *exercise, const struct trace *trace,
-                     int guarantee)
+                     int guarantee, const char *folder)
 {
     const struct exercise_level *level = &exercise->levels[trace->level];
-    bool is_ours = strcmp(exercise->folder, PATH_OF("%s/%s", exercise->home, exercise->name)) == 0;
 
     add_caption(out, "title",
                 text_of(STRING_OF("✗ %s", wording_choose(exercise->guarantees[guarantee].title))));
-    buffer_add_format(out, "exercise %s %d\n", is_ours ? exercise->name : exercise->folder, trace->size);
+    add_exercise(out, exercise, trace->size, folder);
     buffer_add_format(out, "level %s\n", level->key);
     for (int node = 0; level->given_count > 0 && node < trace->size; node++) {
         buffer_add_format(out, "given %s %s\n", node_name(node), shown(level->givens[trace->givens[node]]));
@@ -252,7 +287,7 @@ bool exercise_scene_save(struct testbed *testbed, const struct solution *solutio
     replay_record(&world, &taken);
     world_free(&world);
 
-    add_head(&scene, testbed->exercise, trace, guarantee);
+    add_head(&scene, testbed->exercise, trace, guarantee, folder);
     bool is_saved = add_program(&scene, solution, folder);
     add_caption(&scene, "\nstep", text_of(_("The nodes start.")));
     add_steps(&scene, testbed, &taken);

@@ -226,8 +226,8 @@ static void add_nodes(struct buffer *out, unsigned nodes)
     buffer_add_char(out, ']');
 }
 
-static void add_value(struct buffer *out, const struct request_field *field, unsigned number, int other,
-                      unsigned running)
+static void add_value(struct buffer *out, const struct request_field *field,
+                      struct request_variables variables)
 {
     switch (field->kind) {
     case FIELD_LITERAL:
@@ -235,26 +235,25 @@ static void add_value(struct buffer *out, const struct request_field *field, uns
         break;
     case FIELD_UNIQUE:
         buffer_add_char(out, '"');
-        add_letters(out, number);
+        add_letters(out, variables.unique);
         buffer_add_char(out, '"');
         break;
     case FIELD_NUMBER:
-        buffer_add_int(out, number + 1);
+        buffer_add_int(out, variables.number + 1);
         break;
     case FIELD_POWER:
-        buffer_add_int(out, 1 << (number % POWERS));
+        buffer_add_int(out, 1 << (variables.number % POWERS));
         break;
     case FIELD_OTHER:
-        json_write_string(out, text_of(node_name(other)));
+        json_write_string(out, text_of(node_name(variables.other)));
         break;
     case FIELD_RUNNING:
-        add_nodes(out, running);
+        add_nodes(out, variables.running);
         break;
     }
 }
 
-const struct symbol *request_make(const struct request_form *form, unsigned number, int other,
-                                  unsigned running)
+const struct symbol *request_make(const struct request_form *form, struct request_variables variables)
 {
     struct buffer body = {0};
 
@@ -262,7 +261,7 @@ const struct symbol *request_make(const struct request_form *form, unsigned numb
     for (int i = 0; i < form->field_count; i++) {
         json_add_string(&body, ",", text_of(form->fields[i].name));
         buffer_add_char(&body, ':');
-        add_value(&body, &form->fields[i], number, other, running);
+        add_value(&body, &form->fields[i], variables);
     }
     buffer_add_char(&body, '}');
     return symbol_take(&body);

@@ -47,6 +47,7 @@ struct request_form {
     } fields[FIELDS_MAX];
     int field_count;
     bool names_other; /* a field is FIELD_OTHER */
+    bool has_unique;  /* a field is FIELD_UNIQUE */
 };
 
 /* A client runs its script at one node, item by item. */
@@ -150,10 +151,15 @@ bool level_adds_only_minority(const struct exercise *exercise, int level);
 /* The set of its progress guarantees. */
 unsigned exercise_progress(const struct exercise *exercise);
 
-/* The body of a run's request with this number, from 0. `other` is the node for $other, and `running`
- * the set of nodes for $running. */
-const struct symbol *request_make(const struct request_form *form, unsigned number, int other,
-                                  unsigned running);
+struct request_variables {
+    unsigned unique;  /* 0 for "a" */
+    unsigned number;  /* of the request in its run, from 0: for $number and $power */
+    int other;        /* a node */
+    unsigned running; /* a set of nodes */
+};
+
+/* The body of a request. */
+const struct symbol *request_make(const struct request_form *form, struct request_variables variables);
 
 /* "node1" for 0; and the reverse, which returns -1 for any other text. */
 const char *node_name(int node);

@@ -139,6 +139,7 @@ static int read_request(struct reader *reader, struct text rest, struct request_
             return ERROR_CONFIG;
         }
         form->names_other = form->names_other || field->kind == FIELD_OTHER;
+        form->has_unique = form->has_unique || field->kind == FIELD_UNIQUE;
     }
     return 0;
 }
@@ -416,9 +417,16 @@ static int read_given(struct reader *reader, struct text rest)
         if (level->given_count == GIVENS_MAX) {
             return refuse_more(reader, GIVENS_MAX);
         }
+        struct text value = source_take_word(&rest);
+        if (value.bytes[0] == '$') {
+            return error_set(reader->error, ERROR_CONFIG,
+                             "%s is a variable, and only a request may have one: list the values, as in "
+                             "\"given id 1 2 3\"",
+                             quote(value));
+        }
         json_add_string(&object, "{", name);
         buffer_add_char(&object, ':');
-        add_literal(&object, source_take_word(&rest));
+        add_literal(&object, value);
         buffer_add_char(&object, '}');
         level->givens[level->given_count] = symbol_take(&object);
     }

@@ -38,7 +38,7 @@ static struct node_event find_common_event(const struct world *world, int node, 
         if (world->nodes[node].script_at[client] == 0 && world_client_is_ready(world, client, node)) {
             const struct request_form *form = &world->level->clients[client].script[0].request;
             int other = (node + 1) % world->trace.size;
-            return (struct node_event){ON_REQUEST, .content = world_make_request(world, form, other)};
+            return (struct node_event){ON_REQUEST, .content = world_make_request(world, form, node, other)};
         }
     }
     return (struct node_event){0};

@@ -428,14 +428,37 @@ static const struct request_form *form_of(const struct world *world, const struc
     return &world->level->clients[move->client].script[at].request;
 }
 
-const struct symbol *world_make_request(const struct world *world, const struct request_form *form, int other)
+static bool was_requested(const struct world *world, const struct symbol *body)
 {
-    unsigned running = 0;
-
-    for (int node = 0; node < world->trace.size; node++) {
-        running |= world->nodes[node].is_up ? BIT_OF(node) : 0;
+    for (size_t i = 0; i < world->observations.count; i++) {
+        if (world->observations.items[i].body == body) {
+            return true;
+        }
     }
-    return request_make(form, world->requests, other, running);
+    return false;
+}
+
+/* Each node has its own values for $unique: with three nodes, node1 gets a, d, g. Values in the order of all
+ * requests would tell the nodes that order, and they could agree on it without an algorithm. */
+const struct symbol *world_make_request(const struct world *world, const struct request_form *form, int node,
+                                        int other)
+{
+    unsigned size = (unsigned)world->trace.size;
+    struct request_variables variables = {
+        .unique = world->nodes[node].requests * size + (unsigned)node,
+        .number = world->requests,
+        .other = other,
+    };
+
+    for (int each = 0; each < world->trace.size; each++) {
+        variables.running |= world->nodes[each].is_up ? BIT_OF(each) : 0;
+    }
+    const struct symbol *body = request_make(form, variables);
+    while (form->has_unique && was_requested(world, body)) { /* a scene chooses its own values */
+        variables.unique += size;
+        body = request_make(form, variables);
+    }
+    return body;
 }
 
 /* The event that a step gives its node. It has no content if the node gets none. */
@@ -455,8 +478,8 @@ static struct node_event event_of(struct world *world, const struct move *move)
     case MOVE_REQUEST:
     case MOVE_FINALLY:
         assert(node->is_up && form_of(world, move)->type != NULL);
-        return (struct node_event){ON_REQUEST,
-                                   .content = world_make_request(world, form_of(world, move), move->peer)};
+        return (struct node_event){ON_REQUEST, .content = world_make_request(world, form_of(world, move),
+                                                                             move->node, move->peer)};
     case MOVE_START:
         assert(!node->is_up);
         return world_start_event(world, move->node);
@@ -520,6 +543,9 @@ static void deliver(struct world *world, const struct move *move)
 
     NOTE(world, HAPPENED_MOVE, move->node, .move = *move, .content = packet->body, .packet = *packet,
          .is_missed = !world->nodes[move->node].is_up);
+    if (world->nodes[move->node].is_up && !world->nodes[packet->from].is_up) {
+        world->settled = world->observations.count;
+    }
     if (world->level->duplicates && !world->is_calm) {
         packet->was_delivered = true;
     } else {
@@ -547,6 +573,7 @@ static void request(struct world *world, const struct move *move, const struct s
     observe(world, is_final ? OBSERVED_FINALLY : OBSERVED_REQUEST, move->node, form_of(world, move)->type,
             body);
     world->requests++;
+    world->nodes[move->node].requests++;
     if (!is_final) {
         world->scripts_begun[move->client] += world->nodes[move->node].script_at[move->client] == 0;
         advance_script(world, move->client, move->node);
@@ -619,6 +646,7 @@ void world_request(struct world *world, int node, const struct symbol *body)
     begin_step(world);
     observe(world, OBSERVED_REQUEST, node, body_string(body_member(symbol_text(body), "type")), body);
     world->requests++;
+    world->nodes[node].requests++;
     NOTE(world, HAPPENED_MOVE, node, .move = move, .content = body);
     react(world, &move, (struct node_event){ON_REQUEST, .content = body});
 }
@@ -649,7 +677,7 @@ static void reset(struct world *world)
     world->observations.count = 0;
     world->observations.hash = 0;
     world->trace.ends_calmly = world->is_calm = world->had_faults = false;
-    world->calm_from = 0;
+    world->calm_from = world->settled = 0;
     world->clock_ms = 0;
     world->longest_timer_ms = world->crashes = 0;
     world->stopped = world->cut_off = 0;

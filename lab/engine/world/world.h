@@ -37,6 +37,7 @@ struct world_node {
     bool is_up, has_started;
     int64_t clock_ms; /* its own time, if the world has no common clock */
     int script_at[CLIENTS_MAX];
+    unsigned requests; /* also those before a crash */
     int timer_count, key_count;
     struct node_timer {
         const struct symbol *name, *json; /* the name, and the same as the node wrote it */
@@ -102,6 +103,7 @@ struct world {
     int crashes;
     unsigned stopped, cut_off; /* the sets of nodes after MOVE_STOP and MOVE_CUT_OFF */
     unsigned requests;
+    size_t settled; /* the number of observations when a message of a crashed node last arrived */
     int scripts_begun[CLIENTS_MAX];
     uint32_t packets_sent;
     uint32_t messages;               /* sent to another node */
@@ -157,8 +159,8 @@ struct move world_timeout(int node, const struct node_timer *timer);
 /* True if the client's next item at this node is a request that it may make now. */
 bool world_client_is_ready(const struct world *world, int client, int node);
 
-/* The request that a form gives now. `other` is the node for $other. */
-const struct symbol *world_make_request(const struct world *world, const struct request_form *form,
+/* The request that a form gives a node now. `other` is the node for $other. */
+const struct symbol *world_make_request(const struct world *world, const struct request_form *form, int node,
                                         int other);
 
 /* Gives a node any request, a JSON object. No script moves on, and the trace does not record it. */

@@ -12,6 +12,20 @@ static bool has_end(const struct world *world)
     return world->is_calm && world->fault.kind == FAULT_NONE;
 }
 
+/* "settled" is an index into the events without the level. Only checkers that rely on time-outs need it, and
+ * elsewhere it would make equal runs differ. */
+static const struct symbol *end_of(const struct world *world)
+{
+    struct buffer body = {0};
+
+    buffer_add_format(&body, "{\"troubled\":%s", world->had_faults ? "true" : "false");
+    if (world->level->within_ms > 0 && world->settled > 0) {
+        buffer_add_format(&body, ",\"settled\":%zu", world->settled - 1);
+    }
+    buffer_add_char(&body, '}');
+    return symbol_take(&body);
+}
+
 /* The checker sees an end after each round of the calm ending, and never an earlier one. The result borrows
  * the world's array. */
 static struct observations observations_of(struct world *world)
@@ -20,8 +34,7 @@ static struct observations observations_of(struct world *world)
     struct observations before = *own;
 
     if (has_end(world)) {
-        const char *body = world->had_faults ? "{\"troubled\":true}" : "{\"troubled\":false}";
-        observations_add(own, (struct observation){OBSERVED_END, -1, .body = symbol_of_string(body)});
+        observations_add(own, (struct observation){OBSERVED_END, -1, .body = end_of(world)});
     }
     struct observations with_end = *own;
     own->count = before.count;
