@@ -23,16 +23,27 @@ def check_decisions(run: Run) -> Findings:
                 yield (
                     "validity",
                     f"{node} decides {value}, which no client has proposed",
-                    f"{node} decide {value}, que nenhum cliente propôs",
+                    f"{node} decide “{value}”, que nenhum cliente propôs",
                 )
             if value != first_value:
                 yield (
                     "agreement",
                     f"{first_node} decides {first_value}, and {node} decides {value}",
-                    f"{first_node} decide {first_value}, e {node} decide {value}",
+                    f"{first_node} decide “{first_value}”, e {node} decide “{value}”",
                 )
-    if run.ended and first_node is None:
+
+
+def check_progress(run: Run) -> Findings:
+    decided = {node for node, _ in run.outputs("decide")}
+    undecided = [node for node in run.connected if node not in decided]
+    if not decided:
         yield "progress", "no node decides", "nenhum nó decide"
+    elif undecided:
+        yield (
+            "progress",
+            f"{min(decided)} decides, but {undecided[0]} never does",
+            f"{min(decided)} decide, mas {undecided[0]} nunca decide",
+        )
 
 
 class Acceptors:
@@ -76,7 +87,7 @@ class Acceptors:
             yield (
                 "agreement",
                 f"ballot {ballot} has two values, {self.values[ballot]} and {value}",
-                f"a proposta {ballot} tem dois valores, {self.values[ballot]} e {value}",
+                f"a proposta {ballot} tem dois valores, “{self.values[ballot]}” e “{value}”",
             )
         self.accepted[node] = max(ballot, self.accepted.get(node, ballot))
         self.voters.setdefault(ballot, set()).add(node)
@@ -93,7 +104,7 @@ class Acceptors:
                     yield (
                         "agreement",
                         f"a majority accepted {first} in ballot {chosen}, but ballot {later} has {value}",
-                        f"a maioria aceitou {first} na proposta {chosen}, mas a {later} traz {value}",
+                        f"a maioria aceitou “{first}” na proposta {chosen}, mas a {later} traz “{value}”",
                     )
 
     def decide(self, node: str, value: object) -> Findings:
@@ -105,7 +116,7 @@ class Acceptors:
             yield (
                 "agreement",
                 f"{node} decides {value}, but no majority has accepted it in one ballot",
-                f"{node} decide {value}, mas nenhuma maioria o aceitou em uma mesma proposta",
+                f"{node} decide “{value}”, mas nenhuma maioria o aceitou em uma mesma proposta",
             )
 
 
@@ -125,6 +136,8 @@ def check_steps(run: Run) -> Findings:
 def check(run: Run) -> Findings:
     yield from check_decisions(run)
     yield from check_steps(run)
+    if run.ended:
+        yield from check_progress(run)
 
 
 serve(check)

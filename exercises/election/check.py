@@ -22,28 +22,47 @@ def check_takeovers(run: Run) -> Findings:
                 )
 
 
-def owes_election(run: Run) -> bool:
-    """Whether a running node was alerted, by `suspect` or by its restart, after the last leader failed.
+def alerts(run: Run) -> list[tuple[int, str]]:
+    """The events that demand an election, as (index, node): a `suspect` or a restart.
 
-    The nodes need no heartbeats, so they need not notice a leader's crash without such an alert.
+    An alert does not count if its node crashes afterwards, or if a message of a crashed node arrives
+    afterwards, which may be an announcement. No output changes which alerts count.
     """
-    leaders = {max(run.nodes)}
-    alerted: set[str] = set()
-    down: set[str] = set()
-    for node, kind, body in run.events:
-        if kind == "output":
-            leaders.add(body["id"])
-            if body["id"] in down:  # the late announcement of a crashed node may end an election
-                alerted.clear()
+    found: list[tuple[int, str]] = []
+    crashed: set[str] = set()
+    for index, (node, kind, _) in enumerate(run.events):
+        is_alert = kind == "request" or (kind == "start" and node in crashed)
+        if is_alert and index >= run.settled:
+            found.append((index, node))
         elif kind == "crash":
-            down.add(node)
-            alerted.discard(node)
-            if node in leaders:
-                alerted.clear()
-        elif kind == "request" or (kind == "start" and node in down):
-            down.discard(node)
-            alerted.add(node)
-    return bool(alerted)
+            crashed.add(node)
+            found = [(at, alerted) for at, alerted in found if alerted != node]
+    return found
+
+
+def last_crash_of_a_possible_leader(run: Run) -> int:
+    """Its index, or -1. By `no-takeover`, a node may lead only after all higher nodes have crashed."""
+    never_crashed = set(run.nodes)
+    last = -1
+    for index, (node, kind, _) in enumerate(run.events):
+        if kind == "crash":
+            never_crashed.discard(node)
+            if node > max(never_crashed, default=""):
+                last = index
+    return last
+
+
+def check_election_ends(run: Run, index: int, node: str) -> Findings:
+    """The winner may crash unnoticed, but the alerted node must not keep a leader that was down already."""
+    leaders = [body["id"] for each, body in run.outputs("leader") if each == node]
+    leader = leaders[-1] if leaders else max(run.nodes)
+    has_run_since = any(each == leader and kind == "crash" for each, kind, _ in run.events[index:])
+    if leader not in run.running and not has_run_since:
+        yield (
+            "highest",
+            f"the election of {node} never ends: it still follows {leader}, which had crashed before",
+            f"a eleição de {node} nunca termina: ele ainda segue {leader}, que já tinha caído",
+        )
 
 
 def check_final_leaders(run: Run) -> Findings:
@@ -67,8 +86,15 @@ def check_final_leaders(run: Run) -> Findings:
 
 def check(run: Run) -> Findings:
     yield from check_takeovers(run)
-    if run.ended and owes_election(run):
+    counted = alerts(run)
+    if not run.ended or not counted:
+        return
+    # The nodes need no heartbeats, so they need not notice a leader's crash after the last alert.
+    index, node = counted[-1]
+    if index > last_crash_of_a_possible_leader(run):
         yield from check_final_leaders(run)
+    else:
+        yield from check_election_ends(run, index, node)
 
 
 serve(check)

@@ -88,7 +88,7 @@ class Logs:
             yield (
                 "in-order",
                 f"{node} applies {value}, which no client has appended",
-                f"{node} aplica {value}, que nenhum cliente pediu",
+                f"{node} aplica “{value}”, que nenhum cliente pediu",
             )
         if index != expected:
             yield (
@@ -104,7 +104,7 @@ class Logs:
             yield (
                 "same-entries",
                 f"at index {index}, {first} applies {other} and {node} applies {value}",
-                f"no índice {index}, {first} aplica {other} e {node} aplica {value}",
+                f"no índice {index}, {first} aplica “{other}” e {node} aplica “{value}”",
             )
 
     def report(self, node: str, body: Body) -> Findings:
@@ -156,7 +156,7 @@ class Logs:
                     "same-entries",
                     f"{applier} applied {value} at index {index}, but {node} lacks that entry "
                     f"and could be elected by {', '.join(voters)}",
-                    f"{applier} aplicou {value} no índice {index}, mas {node} não tem essa entrada "
+                    f"{applier} aplicou “{value}” no índice {index}, mas {node} não tem essa entrada "
                     f"e poderia ser eleito por {', '.join(voters)}",
                 )
 
@@ -170,7 +170,7 @@ class Logs:
             yield (
                 "same-entries",
                 f"{node} leads term {term} without {value}, which {applier} applied at index {index}",
-                f"{node} lidera o mandato {term} sem {value}, que {applier} aplicou no índice {index}",
+                f"{node} lidera o mandato {term} sem “{value}”, que {applier} aplicou no índice {index}",
             )
 
 
@@ -187,10 +187,17 @@ def is_entry(entry: object) -> bool:
 
 
 def check_progress(run: Run, elections: Elections, logs: Logs) -> Findings:
-    if not elections.leaders:
+    leaders = set(elections.leaders.values())
+    if not leaders:
         yield "elects", "no node becomes the leader", "nenhum nó se torna líder"
+    elif leaders.isdisjoint(run.connected):
+        yield (
+            "elects",
+            f"the majority has lost its leader {min(leaders)}, and elects no other",
+            f"a maioria perdeu seu líder {min(leaders)} e não elege outro",
+        )
     last_requests = [body["value"] for _, body in run.of("finally")]
-    for node in run.running:
+    for node in run.connected:
         if last_requests and not any(value in last_requests for value in logs.applied[node]):
             yield (
                 "progress",

@@ -17,13 +17,13 @@ def check(run: Run) -> Findings:
             yield (
                 "agreement",
                 f"{node} delivers {value}, but {missing[0]} never does",
-                f"{node} entrega {value}, mas {missing[0]} nunca o entrega",
+                f"{node} entrega “{value}”, mas {missing[0]} nunca o entrega",
             )
         elif missing:
             yield (
                 "uniform",
                 f"{node} delivers {value} and crashes, and {missing[0]} never delivers it",
-                f"{node} entrega {value} e cai, e {missing[0]} nunca o entrega",
+                f"{node} entrega “{value}” e cai, e {missing[0]} nunca o entrega",
             )
 
 

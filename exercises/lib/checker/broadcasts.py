@@ -18,10 +18,10 @@ def check_integrity(run: Run) -> Findings:
                 yield (
                     "no-creation",
                     f"{node} delivers {value}, which no client has broadcast",
-                    f"{node} entrega {value}, que nenhum cliente difundiu",
+                    f"{node} entrega “{value}”, que nenhum cliente difundiu",
                 )
             if (node, value) in delivered:
-                yield "no-duplicates", f"{node} delivers {value} twice", f"{node} entrega {value} duas vezes"
+                yield "no-duplicates", f"{node} delivers {value} twice", f"{node} entrega “{value}” duas vezes"
             delivered.add((node, value))
 
 
@@ -38,5 +38,5 @@ def check_delivery(run: Run) -> Findings:
                 yield (
                     "delivery",
                     f"{sender} broadcasts {value}, but {node} never delivers it",
-                    f"{sender} difunde {value}, mas {node} nunca o entrega",
+                    f"{sender} difunde “{value}”, mas {node} nunca o entrega",
                 )

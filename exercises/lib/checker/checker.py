@@ -28,7 +28,8 @@ class Run:
     """What happened in one run, in order.
 
     An event is (node, kind, body). The kinds are "start" (the body is what the node was given), "request",
-    "finally" (a request in the calm ending), "output", "crash", and "end" as the last event of a calm ending.
+    "finally" (a request in the calm ending), "output", "crash", "cut-off" (from the majority, for good), and
+    "end" as the last event of a calm ending.
     """
 
     def __init__(self, events: list[tuple[str, str, Body]]) -> None:
@@ -39,6 +40,8 @@ class Run:
         self.ended = bool(events) and events[-1][1] == "end"
         # A node may have had a reason to give up: a crash, a loss, or a time-out before the calm ending.
         self.troubled: bool = not self.ended or events[-1][2]["troubled"]
+        # From this index of `events` on, no message of a crashed node arrives. Only with a bound on delays.
+        self.settled: int = events[-1][2].get("settled", 0) if self.ended else 0
 
     def of(self, kind: str, type: str | None = None) -> list[tuple[str, Body]]:
         """The events of one kind, as (node, body); with `type`, only the bodies of that type."""
@@ -65,6 +68,12 @@ class Run:
         """The nodes that are up at the end."""
         last = {node: kind for node, kind, _ in self.events if kind in ("start", "crash")}
         return sorted(node for node, kind in last.items() if kind == "start")
+
+    @property
+    def connected(self) -> list[str]:
+        """The running nodes that are not cut off. Only they can owe progress."""
+        cut_off = {node for node, _ in self.of("cut-off")}
+        return [node for node in self.running if node not in cut_off]
 
     @property
     def correct(self) -> list[str]:

@@ -5,6 +5,7 @@
 #include "common/words.h"
 #include "lab/engine/base/source_text.h"
 #include "lab/engine/command/answer.h"
+#include "lab/engine/program/lazy_programs.h"
 
 #include "common/wrap.h"
 #include <stdio.h>
@@ -13,7 +14,8 @@
 #define LIST_MAX  (256 * 1024)
 #define FILES_MAX 16 /* in one line */
 
-/* A line of the list:  right|wrong [at LEVEL] [breaks GUARANTEE]: FILE… */
+/* A line of the list:  right|wrong|cheat [at LEVEL] [breaks GUARANTEE]: FILE…
+ * A cheat is a wrong solution that does not attempt the algorithm. */
 struct claim {
     const char *line;
     bool is_right;
@@ -40,7 +42,7 @@ static bool read_head(const struct exercise *exercise, struct text head, struct 
             return false;
         }
     }
-    return head.length == 0 && (claim->is_right || text_is(kind, "wrong"));
+    return head.length == 0 && (claim->is_right || text_is_one_of(kind, "wrong cheat"));
 }
 
 static bool read_claim(const struct exercise *exercise, const char *list, struct text line,
@@ -76,11 +78,11 @@ static int read_list(const struct exercise *exercise, const char *list, struct c
         struct text line = text_take(&rest, '\n');
         line = text_trim(text_take(&line, '#'));
         if (line.length > 0 && !read_claim(exercise, list, line, memory_add(*claims, *count, capacity))) {
-            code =
-                error_set(error, ERROR_CONFIG,
-                          "%.150s:%d: this line must look like: right|wrong [at LEVEL] [breaks GUARANTEE]: "
-                          "FILE, with names that exercise.txt defines",
-                          list, line_number);
+            code = error_set(
+                error, ERROR_CONFIG,
+                "%.150s:%d: this line must look like: right|wrong|cheat [at LEVEL] [breaks GUARANTEE]: "
+                "FILE, with names that exercise.txt defines",
+                list, line_number);
         }
     }
     if (code == 0 && *count == 0) {
@@ -117,25 +119,31 @@ static bool is_true(const struct claim *claim, const struct evaluation *evaluati
            (claim->guarantee < 0 || has_bit(evaluation->levels[level].broken, claim->guarantee));
 }
 
+static void print_paragraph(const char *prefix, const char *text)
+{
+    struct buffer out = {0};
+
+    wrap_paragraph(&out, prefix, text);
+    fputs(buffer_string(&out), stdout);
+    buffer_free(&out);
+}
+
 static void print_outcome(struct evaluation *evaluation)
 {
     int level = evaluation_first_failure(evaluation);
-    struct buffer out = {0};
     struct story story = {0};
 
     if (level < 0) {
-        wrap_paragraph(&out, "    ", _("It passes."));
+        print_paragraph("    ", _("It passes."));
     } else {
         int guarantee = evaluation_first_guarantee(evaluation, level);
         const struct exercise *exercise = evaluation->testbed.exercise;
         story_tell(&evaluation->testbed, &evaluation->levels[level].findings[guarantee].trace, guarantee,
                    STORY_SHORT, &story);
-        wrap_paragraph(&out, "    ",
-                       STRING_OF(_("It breaks %s at the level %s: %s"), exercise->guarantees[guarantee].key,
-                                 exercise->levels[level].key, story.why));
+        print_paragraph("    ",
+                        STRING_OF(_("It breaks %s at the level %s: %s"), exercise->guarantees[guarantee].key,
+                                  exercise->levels[level].key, story.why));
     }
-    fputs(buffer_string(&out), stdout);
-    buffer_free(&out);
     story_free(&story);
 }
 
@@ -181,6 +189,52 @@ static enum exercise_status check(const struct exercise *exercise, const struct 
     return status;
 }
 
+/* ---- lazy programs ---- */
+
+static enum exercise_status try_lazy_program(const struct exercise *exercise, size_t index, uint64_t seed)
+{
+    struct evaluation *evaluation = memory_new_zeroed(1, sizeof *evaluation);
+    struct evaluation_options options = {seed, .levels = levels_of(exercise, &(struct claim){.level = -1})};
+    struct solution solution;
+    enum exercise_status status = EXERCISE_NO_VERDICT;
+
+    if (lazy_program_build(&solution, exercise, index, &evaluation->testbed.fatal_error)) {
+        evaluation_run(evaluation, exercise, &solution, &options);
+    }
+    if (testbed_has_fatal_error(&evaluation->testbed)) {
+        print_paragraph("? ", STRING_OF(_("There is no verdict for a program that %s."),
+                                        lazy_program_description(index)));
+        exercise_print_fatal_error(&evaluation->testbed.fatal_error, false);
+    } else if (evaluation_passes(evaluation)) {
+        print_paragraph("! ", STRING_OF(_("The exercise passes a program that %s."),
+                                        lazy_program_description(index)));
+        status = EXERCISE_PASSES;
+    } else {
+        status = EXERCISE_FAILS;
+    }
+    evaluation_close(evaluation);
+    free(evaluation);
+    solution_free(&solution);
+    return status;
+}
+
+/* Only warns: in a very simple exercise, such a program may be a right solution. */
+static void report_lazy_programs(const struct exercise *exercise, uint64_t seed)
+{
+    size_t counts[EXERCISE_NO_VERDICT + 1] = {0};
+
+    for (size_t i = 0; i < LAZY_PROGRAM_COUNT && counts[EXERCISE_NO_VERDICT] == 0; i++) {
+        counts[try_lazy_program(exercise, i, seed)]++;
+    }
+    printf(_("Lazy programs that the exercise refutes: %zu of %d.\n"), counts[EXERCISE_FAILS],
+           LAZY_PROGRAM_COUNT);
+    if (counts[EXERCISE_PASSES] > 0) {
+        print_paragraph("",
+                        _("If a program that passes does not solve the problem, add a guarantee or a level "
+                          "that it breaks."));
+    }
+}
+
 enum exercise_status exercise_check_solutions(const struct exercise *exercise, const char *list,
                                               uint64_t seed)
 {
@@ -199,6 +253,7 @@ enum exercise_status exercise_check_solutions(const struct exercise *exercise, c
     }
     printf(_("\nAs the list says: %zu of %zu.\n"), counts[EXERCISE_PASSES], count);
     free(claims);
+    report_lazy_programs(exercise, seed);
     if (counts[EXERCISE_FAILS] > 0) {
         return EXERCISE_FAILS;
     }

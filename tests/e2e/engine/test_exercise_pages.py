@@ -15,6 +15,7 @@ from tap import main
 LANGUAGES = ["", ".pt-BR"]
 PAGES = [f"exercises/{name}/README" for name in EXERCISES]
 PAGES += [f"docs/exercises/{name}" for name in ("README", "node", "writing", "rules")]
+LAZY_PASS = "! The exercise passes a program that does nothing."
 
 
 def settings(exercise, *names):
@@ -111,14 +112,24 @@ def test_the_exercise_that_a_page_builds_from_nothing_works():
     page = read("docs/exercises/writing.md")
     files = re.findall(r"[Cc]reate\s+`([^`]*)`:\n\n```\w+\n(.*?)^```$", page, re.S | re.M)
     wrong, listed = (text.split()[1:] for kind, text in blocks(page) if kind == "sh")
-    assert len(files) == 5
+    assert len(files) == 6
     with tempfile.TemporaryDirectory() as folder:
         for name, text in files:
             write(os.path.join(folder, name), text)
         status, out, err = lab_in(folder, *wrong)
         assert status == 1 and re.search(r"node\d leaves before node\d arrives", out), out + err
+
+        cheat = re.search(r"`(cheat at .*?)`", page)[1]
+        write(os.path.join(folder, "solutions.txt"), dict(files)["solutions.txt"] + cheat)
         status, out, err = lab_in(folder, *listed)
-        assert status == 0, out + err
+        assert status == 0 and "says: 3 of 3" in out and "refutes: 7 of 7" in out, out + err
+
+        # Without its guarantee of progress, the barrier passes the program in which no client leaves.
+        settings = dict(files)["barrier/exercise.txt"]
+        write(os.path.join(folder, "barrier/exercise.txt"), settings.replace("steps", "skip all-leave\nsteps"))
+        write(os.path.join(folder, "solutions.txt"), cheat)
+        status, out, err = lab_in(folder, *listed)
+        assert status == 0 and re.findall("^! .*", out, re.M) == [LAZY_PASS], out + err
 
 
 def test_the_example_of_each_language_runs_and_prints_into_the_story():

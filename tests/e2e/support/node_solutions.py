@@ -1,7 +1,8 @@
 """The known solutions of the exercises, each in its folder of tests/exercises.
 
-solutions.txt lists whole files, in the format of `lab try --solutions`. mistakes.txt has small changes of
-them, in the format of edits.py, each under a head line such as this:
+solutions.txt lists whole files, in the format of `lab try --solutions`: right solutions, wrong ones, and
+cheats, which try to pass without the algorithm. mistakes.txt has small changes of the right ones, in the format
+of edits.py, each under a head line such as this:
 
     no-tie-break: ricart_agrawala.py at fifo breaks exclusion
 
@@ -38,6 +39,19 @@ def lab_in(folder, *arguments):
 
 def folder_of(exercise):
     return os.path.join(ROOT, "tests/exercises", exercise)
+
+
+def listed(exercise, kind):
+    """The lines of solutions.txt that begin with "right", "wrong" or "cheat", as (claim, paths)."""
+    lines = re.findall(rf"^({kind}\b[^:]*):(.*)", read(folder_of(exercise), "solutions.txt"), re.M)
+    return [
+        (claim, [os.path.join(folder_of(exercise), file) for file in files.split()]) for claim, files in lines
+    ]
+
+
+def cheats(exercise):
+    """Their paths. Each cheat is one file."""
+    return [path for _, (path,) in listed(exercise, "cheat")]
 
 
 @dataclasses.dataclass

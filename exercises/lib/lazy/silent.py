@@ -1,0 +1,7 @@
+"""Does nothing."""
+
+from ordem import Node
+
+
+class Lazy(Node):
+    pass
