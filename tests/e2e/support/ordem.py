@@ -7,6 +7,7 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import time
 
@@ -18,6 +19,8 @@ LIMIT = 180  # seconds: for a slow machine that is busy, under a sanitizer
 os.environ["LANG"] = os.environ["LC_ALL"] = "C.UTF-8"  # programs speak English to tests, in any locale
 os.environ.pop("LANGUAGE", None)
 os.environ.pop("PYTHONPATH", None)  # tests/run sets it; programs under test must not import these modules
+# The lab starts python3 thousands of times. The shim of a version manager needs ten times as long to start.
+os.environ["PATH"] = os.path.dirname(sys.executable) + os.pathsep + os.environ["PATH"]
 signal.signal(signal.SIGHUP, signal.SIG_DFL)  # programs would inherit the effect of nohup
 os.environ["CI"] = "true"  # the lab then stops its RabbitMQ with each run
 
