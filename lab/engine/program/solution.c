@@ -2,6 +2,7 @@
 #include "lab/engine/program/solution.h"
 
 #include "common/memory.h"
+#include "common/program.h"
 #include "lab/engine/base/symbol.h"
 #include "lab/engine/base/table.h"
 #include "lab/engine/program/source_files.h"
@@ -31,7 +32,7 @@ static const struct {
 } languages[] = {
     [LANGUAGE_PYTHON] = {"Python", "python", "py", {"python3"}, "python3"},
     [LANGUAGE_JAVA] = {"Java", "java", "java", {"javac", "java"}, "default-jdk-headless"},
-    [LANGUAGE_JAVASCRIPT] = {"JavaScript", "javascript", "js cjs", {"node"}, "nodejs"},
+    [LANGUAGE_JAVASCRIPT] = {"JavaScript", "javascript", "js cjs mjs", {"node"}, "nodejs"},
     [LANGUAGE_C] = {"C", "c", "c h", {"cc"}, "gcc"},
     [LANGUAGE_UNKNOWN] = {"?", "other"},
 };
@@ -62,6 +63,9 @@ static bool is_installed(enum language language, struct fatal_error *fatal_error
 {
     for (const char *const *program = languages[language].programs; *program != NULL; program++) {
         if (!system_has_command(*program)) {
+            if (program_is_missing_in_image(*program, fatal_error_blame(fatal_error, BLAME_MACHINE))) {
+                return false;
+            }
             error_set(fatal_error_blame(fatal_error, BLAME_MACHINE), ERROR_PROCESS,
                       "a solution in %s needs the program %s, which is not installed; on Debian and Ubuntu: "
                       "sudo apt install %s",
@@ -84,7 +88,7 @@ struct builder {
     struct solution *solution;
     const struct solution_options *options;
     struct fatal_error *fatal_error;
-    const struct source_files *sources;
+    const struct source_choice *sources;
     const char *library;            /* the sources of the language's library */
     struct arguments library_files; /* those that a compiler gets */
     uint64_t library_version;
@@ -170,14 +174,12 @@ static bool compile_java_library(struct builder *builder)
     return is_complete;
 }
 
-static bool compile_sources(struct builder *builder)
+/* `option` may be NULL. */
+static bool compile_with(struct builder *builder, const char *option)
 {
     const struct solution *solution = builder->solution;
     struct arguments words = {0};
 
-    if (solution->language != LANGUAGE_JAVA && solution->language != LANGUAGE_C) {
-        return true;
-    }
     arguments_add(&words, builder->options->prefix);
     if (solution->language == LANGUAGE_JAVA) {
         directory_make(PATH_OF("%s/classes", solution->folder), "HOME", NULL);
@@ -188,6 +190,7 @@ static bool compile_sources(struct builder *builder)
                                       "-Werror=implicit-function-declaration", "-I", builder->library, "-o",
                                       C_PROGRAM));
     }
+    arguments_add(&words, LIST_OF(option));
     for (size_t i = 0; i < solution->file_count; i++) {
         if (is_compiled(solution->files[i].name)) {
             add_file(&words, solution->files[i].name);
@@ -198,6 +201,26 @@ static bool compile_sources(struct builder *builder)
         arguments_add(&words, LIST_OF("-lm"));
     }
     return compile(builder, &words, solution->folder, solution->main, BLAME_STUDENT);
+}
+
+/* A node in C may have its own now() or random(), as it could before the library had them. */
+static bool has_own_names(const struct source_choice *sources)
+{
+    for (const struct chosen_source *file = sources->items; file < sources->items + sources->count; file++) {
+        if (source_find_definition(file->source, text_of("now")) != NULL ||
+            source_find_definition(file->source, text_of("random")) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool compile_sources(struct builder *builder)
+{
+    if (builder->solution->language == LANGUAGE_C) {
+        return compile_with(builder, has_own_names(builder->sources) ? "-DORDEM_OWN_NAMES" : NULL);
+    }
+    return builder->solution->language != LANGUAGE_JAVA || compile_with(builder, NULL);
 }
 
 static void set_command(struct builder *builder)
@@ -234,11 +257,11 @@ static int write_copy(const char *path, struct text content)
 
 static bool fill_folder(struct builder *builder)
 {
-    const struct source_files *sources = builder->sources;
+    const struct source_choice *sources = builder->sources;
 
-    for (const struct source *source = sources->items; source < sources->items + sources->count; source++) {
-        const char *path = PATH_OF("%s/%s", builder->solution->folder, source->file.name);
-        int number = write_copy(path, buffer_text(&source->content));
+    for (const struct chosen_source *file = sources->items; file < sources->items + sources->count; file++) {
+        const char *path = PATH_OF("%s/%s", builder->solution->folder, file->name);
+        int number = write_copy(path, buffer_text(&file->source->content));
         if (number != 0) {
             error_set_errno(fatal_error_blame(builder->fatal_error, BLAME_MACHINE), ERROR_FILE, number,
                             "%s cannot be written", path);
@@ -251,16 +274,16 @@ static bool fill_folder(struct builder *builder)
 /* Each main file has one folder in the cache, which each change replaces. */
 static bool fill_cache(struct builder *builder)
 {
-    const struct source_files *sources = builder->sources;
+    const struct source_choice *sources = builder->sources;
     uint64_t version = builder->library_version;
     char path[PATH_MAX] = "";
     struct cache_entry entry;
 
-    for (const struct source *source = sources->items; source < sources->items + sources->count; source++) {
-        version = hash_add(version, symbol_hash_of(text_of(source->file.name)));
-        version = hash_add(version, symbol_hash_of(buffer_text(&source->content)));
+    for (const struct chosen_source *file = sources->items; file < sources->items + sources->count; file++) {
+        version = hash_add(version, symbol_hash_of(text_of(file->name)));
+        version = hash_add(version, symbol_hash_of(buffer_text(&file->source->content)));
     }
-    system_resolve(sources->main->file.path, path);
+    system_resolve(sources->items[0].source->path, path);
     builder->solution->folder = cache_folder(symbol_hash_of(text_of(path)));
     bool is_complete = cache_enter(&entry, builder->solution->folder, version) || fill_folder(builder);
     cache_leave(&entry, is_complete);
@@ -270,13 +293,14 @@ static bool fill_cache(struct builder *builder)
 static bool build(struct builder *builder)
 {
     struct solution *solution = builder->solution;
-    const struct source_files *sources = builder->sources;
+    const struct source_choice *sources = builder->sources;
 
-    solution->language = sources->main->language;
-    solution->main = sources->main->file.name;
+    solution->language = sources->items[0].source->language;
+    solution->main = sources->items[0].name;
     solution->folder = builder->options->build_folder;
     for (; solution->file_count < sources->count; solution->file_count++) {
-        solution->files[solution->file_count] = sources->items[solution->file_count].file;
+        const struct chosen_source *file = &sources->items[solution->file_count];
+        solution->files[solution->file_count] = (struct solution_file){file->source->path, file->name};
     }
     if (!is_installed(solution->language, builder->fatal_error)) {
         return false;
@@ -314,11 +338,11 @@ bool solution_build(struct solution *solution, const struct solution_options *op
                     struct fatal_error *fatal_error)
 {
     struct source_files *sources = memory_new_zeroed(1, sizeof *sources);
-    struct builder builder = {solution, options, fatal_error, sources};
+    struct builder builder = {solution, options, fatal_error, &sources->choice};
 
     *solution = (struct solution){.language = LANGUAGE_UNKNOWN};
     bool is_built = use_executable(solution, options) ||
-                    (source_files_collect(sources, options, fatal_error) && build(&builder));
+                    (source_files_collect(sources, options->files, fatal_error) && build(&builder));
     arguments_free(&builder.library_files);
     source_files_free(sources);
     free(sources);

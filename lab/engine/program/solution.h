@@ -20,7 +20,7 @@ const char *language_folder(enum language language);
 
 struct solution_options {
     const char *home;         /* the folder `exercises` */
-    const char *const *files; /* ends with NULL; a folder stands for all sources in it and below it */
+    const char *const *files; /* ends with NULL; the solution in a folder may lie below it */
 
     /* An absolute path for the copies and the compiler's results. With NULL they go into the user's cache,
      * and are made again only after a change. */

@@ -1,17 +1,17 @@
-/* Collects the files of a solution, and finds the one that defines the node. */
+/* Reads the files of a solution from the disk. source_choice.h decides which ones they are. */
 #ifndef ORDEM_ENGINE_SOURCE_FILES_H
 #define ORDEM_ENGINE_SOURCE_FILES_H
 
-#include "lab/engine/program/source_code.h"
+#include "lab/engine/program/source_choice.h"
 
 struct source_files {
-    struct source items[SOLUTION_FILES_MAX];
-    size_t count;
-    const struct source *main; /* all items are in its language */
+    struct source_pool pool;  /* owns all files that were read */
+    struct arguments folders; /* those whose files are in the pool */
+    struct source_choice choice;
 };
 
-/* Fills zeroed `sources`. Returns false after a fatal error. */
-bool source_files_collect(struct source_files *sources, const struct solution_options *options,
+/* Fills zeroed `sources`. See solution_options for `files`. Returns false after a fatal error. */
+bool source_files_collect(struct source_files *sources, const char *const *files,
                           struct fatal_error *fatal_error);
 
 /* Calls `visit` for each file in a folder and below it, in the order of their names. `name` is the file's

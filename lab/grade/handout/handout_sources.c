@@ -163,7 +163,7 @@ static bool imports(const struct code *code, const char *path)
     if (!path_matches(path, "*.py") || !text_is_name(text_of(module), NAME_MAX, "_")) {
         return false;
     }
-    return code_matches(code, STRING_OF("^\\s*(from|import)\\s+(\\w+,\\s*)*%s\\b", module), NULL);
+    return code_matches(code, STRING_OF("^\\s*(from|import)\\s+(\\w+,\\s*)*%s\\b", module));
 }
 
 /* Adds a file of the checker, and the files beside it that it names. A teacher's folder may also hold

@@ -73,9 +73,9 @@ void skeletons_load(struct grading *grading)
     struct codes codes = codes_read(&grading->skeletons);
     for (size_t i = 0; i < codes.count; i++) {
         const struct code *code = &codes.items[i];
-        uint64_t *fingerprint = &grading->skeleton_fingerprints[code->language];
+        uint64_t *fingerprint = &grading->skeleton_fingerprints[code->source.language];
         if (*fingerprint == 0 || code_implements(code, grading->interface)) {
-            *fingerprint = code_fingerprint(code);
+            *fingerprint = code_fingerprint(&code->source);
         }
     }
     codes_free(&codes);

@@ -1,5 +1,4 @@
-/* Copies a solution, with the files that it uses, into WORK/rule. Tests, old versions and other programs of
- * the submission stay behind, so they cannot break the build. */
+/* Copies a solution, with the files that it uses, into WORK/rule. */
 #ifndef ORDEM_CODE_COPY_H
 #define ORDEM_CODE_COPY_H
 
@@ -7,7 +6,7 @@
 #include "lab/grade/task/result.h"
 
 /* Sets the result's language, main file and fingerprint; and its file, if all was written. */
-void code_copy(const struct grading *grading, const struct codes *codes, const struct code *solution,
+void code_copy(const struct grading *grading, struct codes *codes, const struct code *main,
                struct result *result);
 
 /* Appends the copied sources, the main file first. Each path starts with `folder`. */

@@ -9,7 +9,7 @@
 
 #define LISTED_MAX 30 /* files that a student's page lists when there is no solution */
 
-#define NO_SOLUTIONS "*/src/test/* */tests/exercises/* */docs/scenes/* */docs/languages/*"
+#define NO_SOLUTIONS "*/docs/scenes/* */docs/languages/*"
 
 /* ---- choosing the solution ---- */
 
@@ -49,8 +49,14 @@ static bool implements_task(const struct grading *grading, const struct code *co
     if (cluster == NULL) {
         return code_implements(code, grading->interface);
     }
-    return code->language == LANGUAGE_C && code_has_word(code, cluster->key_function) &&
+    return code->source.language == LANGUAGE_C && code_has_word(code, cluster->key_function) &&
            !code_has_word(code, "main");
+}
+
+/* The file with the expected name may hold only the base class of the student's node. */
+static bool is_base_class(const struct code *code)
+{
+    return source_defines_node(&code->source) && !code->source.is_main;
 }
 
 /* Only rules in C and nodes are tried even if they do not look right, so that the compiler explains why. */
@@ -59,7 +65,7 @@ static bool may_be_solution(const struct grading *grading, const struct code *co
     if (path_matches(code->file->path, "*.h *.h.txt")) {
         return false;
     }
-    if (grading->interface == INTERFACE_RULE && code->language != LANGUAGE_C) {
+    if (grading->interface == INTERFACE_RULE && code->source.language != LANGUAGE_C) {
         return looks_right && grading->task.cluster == NULL;
     }
     return looks_right || code->has_ending;
@@ -71,17 +77,19 @@ static struct candidate examine(const struct grading *grading, const struct code
     const char *path = code->file->path;
     const char *inside = path + strcspn(path, "/"); /* the student's name is no clue */
     const char *task_folder = task->is_exercise ? task->name : task->folder;
-    bool is_changed = !grading_is_skeleton(grading, code_fingerprint(code));
+    bool is_changed = !grading_is_skeleton(grading, code_fingerprint(&code->source));
     bool is_in_handout = strstr(inside, PATH_OF("/%s.zip/", task->name)) != NULL;
     /* A handout has skeletons in several languages. An unchanged one must not hide the student's file. */
-    bool is_handout = !is_changed &&
-                      (is_in_handout || grading->interface == INTERFACE_NODE || code->language != LANGUAGE_C);
+    bool is_handout = !is_changed && (is_in_handout || grading->interface == INTERFACE_NODE ||
+                                      code->source.language != LANGUAGE_C);
     bool is_other_skeleton =
         path_matches(inside, "*/exercises/*/skeleton/*") && strstr(inside, task->name) == NULL;
     struct candidate candidate = {0};
 
-    candidate.clues[CLUE_LOOKS_RIGHT] = implements_task(grading, code) || has_expected_name(grading, path);
-    candidate.clues[CLUE_OWN_WORK] = !is_handout && !is_other_skeleton && !path_matches(inside, NO_SOLUTIONS);
+    candidate.clues[CLUE_LOOKS_RIGHT] =
+        implements_task(grading, code) || (has_expected_name(grading, path) && !is_base_class(code));
+    candidate.clues[CLUE_OWN_WORK] =
+        !is_handout && !is_other_skeleton && !code->source.is_aside && !path_matches(inside, NO_SOLUTIONS);
     candidate.clues[CLUE_IN_TASK_FOLDER] =
         strstr(inside, PATH_OF("/%s/%s", task_folder, basename(inside))) != NULL;
     candidate.clues[CLUE_NAMES_TASK] = strcasestr(inside, task->name) != NULL;
@@ -110,8 +118,9 @@ static int compare_candidates(const struct candidate *a, const struct candidate 
  * src/, and the others above it. */
 static bool are_rivals(const struct candidate *a, const struct candidate *b)
 {
-    if (a->code->language == b->code->language) {
-        return compare_candidates(a, b) == 0 && code_fingerprint(a->code) != code_fingerprint(b->code);
+    if (a->code->source.language == b->code->source.language) {
+        return compare_candidates(a, b) == 0 &&
+               code_fingerprint(&a->code->source) != code_fingerprint(&b->code->source);
     }
     if (!a->clues[CLUE_LOOKS_RIGHT]) {
         return compare_candidates(a, b) == 0;
@@ -138,7 +147,8 @@ static struct candidate choose(const struct grading *grading, const struct codes
         if (candidate.code == NULL || !are_rivals(&best, &candidate)) {
             continue;
         }
-        bool replaces_skeleton = !best.clues[CLUE_CHANGED] && candidate.code->language != best.code->language;
+        bool replaces_skeleton =
+            !best.clues[CLUE_CHANGED] && candidate.code->source.language != best.code->source.language;
         if (replaces_skeleton) {
             best = candidate;
         } else {
@@ -182,7 +192,8 @@ static const struct bundle_file *find_unsupported(const struct bundle *files, bo
 {
     for (size_t i = 0; i < files->count; i++) {
         const struct bundle_file *file = &files->files[i];
-        if (file->is_unsupported && (!has_solution || path_matches(file->path, "*.[ch] *.py *.java *.js"))) {
+        if (file->is_unsupported &&
+            (!has_solution || path_matches(file->path, "*.[ch] *.py *.java *.js *.[cm]js"))) {
             return file;
         }
     }

@@ -50,9 +50,7 @@ final class Solution {
         } else if (path.getName().endsWith(".class")) {
             try (InputStream in = new FileInputStream(path)) {
                 ClassFile file = new ClassFile(in.readAllBytes());
-                if (!file.name().startsWith("ordem/") && !file.name().equals("Node")) {
-                    files.put(file.name(), file);
-                }
+                files.put(file.name(), file);
             }
         }
     }
