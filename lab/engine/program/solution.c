@@ -63,10 +63,11 @@ static bool is_installed(enum language language, struct fatal_error *fatal_error
 {
     for (const char *const *program = languages[language].programs; *program != NULL; program++) {
         if (!system_has_command(*program)) {
-            if (program_is_missing_in_image(*program, fatal_error_blame(fatal_error, BLAME_MACHINE))) {
+            struct error *error = fatal_error_blame(fatal_error, BLAME_MACHINE);
+            if (program_is_missing_in_image(*program, error)) {
                 return false;
             }
-            error_set(fatal_error_blame(fatal_error, BLAME_MACHINE), ERROR_PROCESS,
+            error_set(error, ERROR_PROCESS,
                       "a solution in %s needs the program %s, which is not installed; on Debian and Ubuntu: "
                       "sudo apt install %s",
                       languages[language].title, *program, languages[language].package);
