@@ -3,6 +3,7 @@
 #include "common/file.h"
 
 #include <assert.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -270,22 +271,79 @@ static int64_t read_clock_ms(clockid_t clock)
     return (int64_t)time.tv_sec * 1000 + time.tv_nsec / 1000000;
 }
 
-/* The processor time of a process and, where /proc lists them, its descendants: a sandbox is their parent. */
-static int64_t processor_ms(pid_t pid)
+/* What a process and, where /proc lists them, its descendants do: a sandbox or a script is their parent. */
+struct activity {
+    int64_t used_ms;  /* of processor time */
+    bool is_runnable; /* a thread runs, or waits for a processor or the disk */
+};
+
+/* Returns a field of a file `stat` in /proc, by its number in proc(5). The second one may contain spaces. */
+static struct text stat_field(struct text stat, int number)
 {
+    const char *name_end = text_find_last(stat, ')');
+    struct text field = text_of("");
+
+    if (name_end != NULL) {
+        struct text rest = {name_end, (size_t)(stat.bytes + stat.length - name_end)};
+        for (int i = 2; i <= number; i++) {
+            field = text_take(&rest, ' ');
+        }
+    }
+    return field;
+}
+
+/* The processor time of the children that have ended. */
+static int64_t ended_children_ms(struct text stat)
+{
+    enum { CUTIME = 16, CSTIME = 17 };
+    int64_t user = 0;
+    int64_t system = 0;
+
+    text_to_int(stat_field(stat, CUTIME), 0, INT32_MAX, &user);
+    text_to_int(stat_field(stat, CSTIME), 0, INT32_MAX, &system);
+    return (user + system) * 1000 / sysconf(_SC_CLK_TCK);
+}
+
+static bool has_runnable_thread(pid_t pid)
+{
+    enum { STATE = 3 };
+    DIR *threads = opendir(PATH_OF("/proc/%d/task", (int)pid));
+    struct buffer stat = {0};
+    bool is_runnable = false;
+
+    for (struct dirent *thread; threads != NULL && !is_runnable && (thread = readdir(threads)) != NULL;) {
+        buffer_clear(&stat);
+        file_read(PATH_OF("/proc/%d/task/%s/stat", (int)pid, thread->d_name), CHUNK, &stat);
+        is_runnable =
+            thread->d_name[0] != '.' && text_is_one_of(stat_field(buffer_text(&stat), STATE), "R D");
+    }
+    if (threads != NULL) {
+        closedir(threads);
+    }
+    buffer_free(&stat);
+    return is_runnable;
+}
+
+static void add_activity(struct activity *activity, pid_t pid)
+{
+    struct buffer stat = {0};
     struct buffer children = {0};
     clockid_t clock;
     int64_t child;
-    int64_t sum = clock_getcpuclockid(pid, &clock) == 0 ? read_clock_ms(clock) : 0;
+
+    file_read(PATH_OF("/proc/%d/stat", (int)pid), CHUNK, &stat);
+    activity->used_ms += clock_getcpuclockid(pid, &clock) == 0 ? read_clock_ms(clock) : 0;
+    activity->used_ms += ended_children_ms(buffer_text(&stat));
+    activity->is_runnable = activity->is_runnable || has_runnable_thread(pid);
 
     file_read(PATH_OF("/proc/%d/task/%d/children", (int)pid, (int)pid), CHUNK, &children);
     for (struct text rest = buffer_text(&children); rest.length > 0;) {
         if (text_to_int(text_take(&rest, ' '), 1, INT32_MAX, &child)) {
-            sum += processor_ms((pid_t)child);
+            add_activity(activity, (pid_t)child);
         }
     }
+    buffer_free(&stat);
     buffer_free(&children);
-    return sum;
 }
 
 /* The wait for one answer. Only processor time can prove an endless loop, because the machine may be busy. */
@@ -308,9 +366,13 @@ static enum dialogue_status look(struct vigil *vigil, pid_t pid)
         return DIALOGUE_ANSWERED;
     }
     int64_t patience_ms = dialogue_patience_ms();
-    int64_t used_ms = processor_ms(pid);
+    struct activity activity = {0};
+    add_activity(&activity, pid);
+    int64_t used_ms = activity.used_ms;
     vigil->looked_ms = now_ms;
-    vigil->idle_ms += LOOK_EVERY_MS; /* not more: the lab itself may have been stopped */
+    if (!activity.is_runnable) {
+        vigil->idle_ms += LOOK_EVERY_MS; /* not more: the lab itself may have been stopped */
+    }
     if (vigil->first_used_ms < 0) {
         vigil->first_used_ms = vigil->used_before_idle = used_ms;
     }
