@@ -125,8 +125,18 @@ static void show_items(struct buffer *out, struct text json)
     }
 }
 
+/* A library wraps a value whose type JSON lacks: {"$":"tuple","value":[1,2]}. Returns the value in it. */
+static struct text unwrap(struct text json)
+{
+    struct text rest = json;
+    bool is_wrapped = text_skip(&rest, "{\"$\":") && body_member(json, "value").bytes != NULL;
+
+    return is_wrapped ? body_member(json, "value") : json;
+}
+
 static void show_value(struct buffer *out, struct text json)
 {
+    json = unwrap(json);
     if (is_string(json)) {
         show_string(out, json);
     } else if (json.bytes[0] == '[') {
@@ -144,6 +154,7 @@ static void show_value(struct buffer *out, struct text json)
 
 void body_show(struct buffer *out, struct text json)
 {
+    json = unwrap(json);
     struct text type = body_member(json, "type");
 
     if (is_string(type)) {

@@ -50,7 +50,9 @@ static void add_value(struct shape *shape, struct json_scan *scan)
     } else if (first == '{') {
         json_scan_enter(scan, first);
         while (json_scan_member(scan, &text)) {
-            if (!text_is(text, "type")) {
+            if (text_skip(&text, "$")) { /* a library's note on the type of a value */
+                json_scan_skip(scan, &text);
+            } else if (!text_is(text, "type")) {
                 add_value(shape, scan);
             } else if (json_scan_skip(scan, &text)) {
                 shape->hash = hash_add(shape->hash, symbol_hash_of(text));
