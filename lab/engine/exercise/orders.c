@@ -8,8 +8,10 @@
 #include <assert.h>
 #include <stdlib.h>
 
-/* The search for a linearization stops after so many configurations. The run then counts as right. */
+/* The search for a linearization stops after so many configurations, or so many matchings of answers to
+ * requests. The run then counts as right. */
 #define CONFIGURATIONS_MAX 20000
+#define MATCHINGS_MAX      256
 
 static bool is_request(const struct observation *item, const char *type)
 {
@@ -162,42 +164,42 @@ static bool judge_deliveries(enum decider order, const struct observations *obse
 
 /* ---- linearizability ---- */
 
+/* The time of an observation is its index. */
 struct call {
     int node;
     const struct symbol *key, *value;
-    bool is_open; /* its node may still answer it */
+    uint32_t lost_at; /* the time of its node's next crash */
     struct register_operation operation;
 };
 
-/* Returns the number of calls. The time of an observation is its index. */
-static size_t collect_calls(struct call *calls, const struct observations *observations)
-{
-    size_t count = 0;
+struct matching {
+    const struct observations *observations;
+    struct call *calls; /* with room for all observations */
+    size_t count;
+    unsigned tried; /* the complete matchings that were judged */
+    struct buffer *why;
+};
 
-    for (uint32_t time = 0; time < observations->count; time++) {
-        const struct observation *item = &observations->items[time];
+static void collect_calls(struct matching *matching)
+{
+    for (uint32_t time = 0; time < matching->observations->count; time++) {
+        const struct observation *item = &matching->observations->items[time];
         bool is_write = is_request(item, "write");
         if (is_write || is_request(item, "read")) {
-            calls[count++] =
+            matching->calls[matching->count++] =
                 (struct call){.node = item->node,
                               .key = member_of(item, "key"),
                               .value = member_of(item, "value"),
-                              .is_open = true,
+                              .lost_at = REGISTER_NEVER,
                               .operation = {time, REGISTER_NEVER, REGISTER_NO_SEQ, .is_write = is_write}};
         }
-        for (struct call *call = calls; call < calls + count; call++) {
-            if (!call->is_open || call->node != item->node) {
-                continue;
-            }
-            call->is_open = item->kind != OBSERVED_CRASH && !is_output(item, "answer");
-            if (is_output(item, "answer")) {
-                call->operation.completed = time;
-                call->value = call->operation.is_write ? call->value : member_of(item, "value");
-                break;
+        for (size_t i = 0; item->kind == OBSERVED_CRASH && i < matching->count; i++) {
+            struct call *call = &matching->calls[i];
+            if (call->node == item->node && call->lost_at == REGISTER_NEVER) {
+                call->lost_at = time;
             }
         }
     }
-    return count;
 }
 
 /* Equal values get equal numbers; null, the initial value, gets 0. */
@@ -244,20 +246,66 @@ static bool judge_key(const struct call *calls, size_t count, const struct symbo
     return verdict.outcome != REGISTER_NOT_LINEARIZABLE;
 }
 
-static bool judge_calls(const struct observations *observations, struct buffer *why)
+/* The reason is that of the first matching, in which each node answers its oldest request first. */
+static bool judge_matching(struct matching *matching)
 {
-    struct call *calls = memory_new(observations->count * sizeof *calls);
-    size_t count = collect_calls(calls, observations);
+    const struct call *calls = matching->calls;
+    struct buffer later_why = {0};
+    struct buffer *why = matching->tried++ == 0 ? matching->why : &later_why;
     bool holds = true;
 
-    for (size_t i = 0; holds && i < count; i++) {
+    for (size_t i = 0; holds && i < matching->count; i++) {
         size_t first = 0;
         while (calls[first].key != calls[i].key) {
             first++;
         }
-        holds = first < i || judge_key(calls, count, calls[i].key, why);
+        holds = first < i || judge_key(calls, matching->count, calls[i].key, why);
     }
-    free(calls);
+    buffer_free(&later_why);
+    return holds;
+}
+
+static bool may_be_answered(const struct call *call, int node, uint32_t time)
+{
+    return call->node == node && call->operation.invoked < time && time < call->lost_at &&
+           call->operation.completed == REGISTER_NEVER;
+}
+
+/* An answer does not name its request, and a node may have several open ones. Returns true if the answers
+ * from `time` on can be matched to requests so that the run is linearizable. */
+static bool match_answers(struct matching *matching, uint32_t time)
+{
+    for (; time < matching->observations->count; time++) {
+        const struct observation *item = &matching->observations->items[time];
+        bool has_request = false;
+        for (size_t i = 0; is_output(item, "answer") && i < matching->count; i++) {
+            struct call *call = &matching->calls[i];
+            if (!may_be_answered(call, item->node, time)) {
+                continue;
+            }
+            has_request = true;
+            call->operation.completed = time;
+            call->value = call->operation.is_write ? call->value : member_of(item, "value");
+            if (matching->tried == MATCHINGS_MAX || match_answers(matching, time + 1)) {
+                return true;
+            }
+            call->operation.completed = REGISTER_NEVER;
+        }
+        if (has_request) {
+            return false;
+        }
+    }
+    return judge_matching(matching);
+}
+
+static bool judge_calls(const struct observations *observations, struct buffer *why)
+{
+    struct matching matching = {observations, memory_new(observations->count * sizeof(struct call)),
+                                .why = why};
+
+    collect_calls(&matching);
+    bool holds = match_answers(&matching, 0);
+    free(matching.calls);
     return holds;
 }
 

@@ -430,7 +430,18 @@ def test_the_judge_decides_linearizability_without_a_checker():
         desk.write("greetings/exercise.txt", textwrap.dedent(settings) + "network fifo\n")
         assert desk.result(textwrap.dedent(source).replace("OWNER", '"node1"'))["outcome"] == "holds"
         failure = desk.result(textwrap.dedent(source).replace("OWNER", "self.id"))["failure"]
-        assert "reads null, although a had replaced it" in failure["why"], failure
+        assert re.search("reads null, although [ab] had replaced it", failure["why"]), failure
+
+        # A node now answers its two clients in any order.
+        desk.write("greetings/exercise.txt", textwrap.dedent(settings) + "network reorders\n")
+        assert desk.result(textwrap.dedent(source).replace("OWNER", '"node1"'))["outcome"] == "holds"
+
+
+def test_a_saved_scene_can_be_moved_together_with_its_exercise():
+    with new_desk() as desk:
+        assert desk.attempt(NAIVE)[0] == 1
+        scene = desk.read("runs/try-greetings-node/run.scene")
+        assert "\nexercise ../../greetings/ 2\n" in scene and desk.folder not in scene, scene
 
 
 # ---- the engine alone ----
