@@ -90,10 +90,17 @@ static void call_set(struct grpc_call *call)
     call->server->on_call(call->server, call, text_of("/kv.KvService/Set"), text_of(request));
 }
 
+/* A command's value and UUID have this number. In a disguised run, each two commands swap their numbers:
+ * otherwise a rule could read the order of all requests from them. */
+static unsigned label_of(unsigned command)
+{
+    return sim.is_disguised ? command ^ 1 : command;
+}
+
 /* Commands write "a", "b" and so on. */
 static char value_of(unsigned command)
 {
-    return (char)('a' + command % 26);
+    return (char)('a' + label_of(command) % 26);
 }
 
 /* All commands set x. Where only the final stores are compared, each sets a key of its own: x1, x2, …. */
@@ -110,7 +117,7 @@ static void begin_call(unsigned number)
     snprintf(call->fields, sizeof call->fields,
              "\"message_uuid\":\"00000000-0000-4000-8000-%012u\",\"command_type\":\"SET\",\"key\":\"%s\","
              "\"value\":\"%c\"",
-             number + 1, key, value_of(number));
+             label_of(number) + 1, key, value_of(number));
     if (clients_log()) {
         sim_log(call->client, "invoke", "\"sender_id\":\"%s\",%s", sim.current->name, call->fields);
     }

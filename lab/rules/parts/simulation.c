@@ -184,7 +184,7 @@ static void take_step(struct try_step step)
         log_lab(process->paused ? "pause" : "resume", process);
         break;
     case STEP_TICK:
-        pass_time(RUNTIME_TICK_MS);
+        pass_time(sim.is_disguised ? ROUND_MS : RUNTIME_TICK_MS);
         break;
     case STEP_WAIT:
         wait_alone(process);
@@ -254,7 +254,9 @@ static void begin(struct try_trial *trial)
     bool calm = faults == TRY_DELAYS || faults == TRY_GAP;
     unsigned leaders = faults == TRY_TWO_LEADERS ? 2 : 1;
 
-    sim = (struct simulation){.task = sim.task, .trial = trial, .count = SIM_NODES, .now_ms = 1000};
+    sim = (struct simulation){
+        .task = sim.task, .is_exercise = sim.is_exercise, .trial = trial, .count = SIM_NODES, .now_ms = 1000};
+    sim.is_disguised = sim.is_exercise && trial->run.seed % 8 == 7;
     scheduler = (struct scheduler){.random = {random_mix(trial->run.seed, 1)}};
     scheduler.has_faults = !calm;
     scheduler.may_wait_long = faults == TRY_CRASHES && random_below(&scheduler.random, 2) == 0;

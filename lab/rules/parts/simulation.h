@@ -72,6 +72,8 @@ struct sim_process {
 
 extern struct simulation {
     enum sim_task task;
+    bool is_exercise;
+    bool is_disguised; /* this run differs in values and ticks, so that a rule cannot rely on their pattern */
     struct try_trial *trial;
     struct sim_process processes[SIM_PROCESSES_MAX];
     unsigned count;

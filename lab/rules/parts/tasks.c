@@ -41,5 +41,6 @@ int main(int argc, char **argv)
         }
     }
     sim.task = tasks[chosen].simulated;
+    sim.is_exercise = chosen >= FIRST_EXERCISE;
     return try_main(&tasks[chosen].task, sim_run, argc, argv);
 }

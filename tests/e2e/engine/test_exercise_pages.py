@@ -126,7 +126,9 @@ def test_the_exercise_that_a_page_builds_from_nothing_works():
 
         # Without its guarantee of progress, the barrier passes the program in which no client leaves.
         settings = dict(files)["barrier/exercise.txt"]
-        write(os.path.join(folder, "barrier/exercise.txt"), settings.replace("steps", "skip all-leave\nsteps"))
+        write(
+            os.path.join(folder, "barrier/exercise.txt"), settings.replace("steps", "skip all-leave\nsteps")
+        )
         write(os.path.join(folder, "solutions.txt"), cheat)
         status, out, err = lab_in(folder, *listed)
         assert status == 0 and re.findall("^! .*", out, re.M) == [LAZY_PASS], out + err

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The exercises against their known solutions: the right ones pass, and each mistake is found."""
+"""The exercises against their known solutions: the right ones pass, and each mistake and cheat is refuted."""
 
 import glob
 import json
@@ -8,16 +8,16 @@ import re
 import sys
 import tempfile
 
-from node_solutions import EXERCISES, folder_of, lab_in, mistakes, read
+from node_solutions import EXERCISES, cheats, folder_of, lab_in, listed, mistakes, read
 from ordem import ROOT, Skip, lab
 from tap import main
 
 SEEDS = range(1, min(int(os.environ.get("SEEDS", "1")), 20) + 1)
 
 
-def check_list(exercise, listed, seed):
+def check_list(exercise, path, seed):
     """Returns what the lab said if a line of the list of solutions is not true; otherwise None."""
-    status, out, err = lab("try", exercise, "--solutions", listed, "--seed", str(seed))
+    status, out, err = lab("try", exercise, "--solutions", path, "--seed", str(seed))
     assert status in (0, 1), out + err
     return out if status == 1 else None
 
@@ -30,9 +30,18 @@ def failure(exercise, file, *options):
     return json.loads(out)["failure"]
 
 
-def test_each_exercise_has_at_least_four_mistakes():
+def expect_refuted(exercise, claim, file):
+    """Searches only the level that the claim names. An error of the program would hide what it is meant to show."""
+    level = re.search(r" at (\S+)", claim)
+    found = failure(exercise, file, *(["--level", level[1]] if level else []))
+    assert found["guarantee"] != "no-error", (file, found)
+
+
+def test_each_exercise_has_several_mistakes_and_cheats():
     for exercise in EXERCISES:
-        assert len(mistakes(exercise)) >= 4, exercise
+        assert len(mistakes(exercise)) >= 4 and len(cheats(exercise)) >= 3, exercise
+        files = glob.glob(os.path.join(folder_of(exercise), "cheats/*.py"))
+        assert sorted(cheats(exercise)) == sorted(files), exercise
 
 
 def test_a_skeleton_fails_the_first_level_by_doing_nothing():
@@ -45,14 +54,24 @@ def test_a_skeleton_fails_the_first_level_by_doing_nothing():
         assert f"guarantee  {found['guarantee']} progress" in settings, found
 
 
-def test_each_mistake_is_found_at_its_level():
+def test_each_cheat_is_refuted():
+    for exercise in EXERCISES:
+        for claim, (file,) in listed(exercise, "cheat"):
+            expect_refuted(exercise, claim, file)
+
+
+def test_the_first_mistake_of_each_exercise_is_found():
+    with tempfile.TemporaryDirectory() as folder:
+        for exercise in EXERCISES:
+            mistake = mistakes(exercise)[0]
+            expect_refuted(exercise, mistake.claim, mistake.write(os.path.join(folder, exercise)))
+
+
+def long_each_mistake_is_found_at_its_level():
     with tempfile.TemporaryDirectory() as folder:
         for exercise in EXERCISES:
             for mistake in mistakes(exercise):
-                level = re.search(r" at (\S+)", mistake.claim)
-                options = ["--level", level[1]] if level else []
-                found = failure(exercise, mistake.write(os.path.join(folder, exercise)), *options)
-                assert found["guarantee"] != "no-error", (mistake.name, found)
+                expect_refuted(exercise, mistake.claim, mistake.write(os.path.join(folder, exercise)))
 
 
 def long_the_listed_solutions_pass_their_levels():
@@ -68,10 +87,10 @@ def long_each_mistake_is_found_as_listed_with_nine_of_ten_seeds():
     for exercise in EXERCISES:
         for mistake in mistakes(exercise):
             with tempfile.TemporaryDirectory() as folder:
-                listed = os.path.join(folder, "solutions.txt")
-                with open(listed, "w", encoding="utf-8") as file:
+                path = os.path.join(folder, "solutions.txt")
+                with open(path, "w", encoding="utf-8") as file:
                     file.write(f"{mistake.claim}: {mistake.write(folder)}\n")
-                misses = list(filter(None, (check_list(exercise, listed, seed) for seed in SEEDS)))
+                misses = list(filter(None, (check_list(exercise, path, seed) for seed in SEEDS)))
                 assert len(misses) <= len(SEEDS) // 10, (exercise, mistake.name, misses)
 
 

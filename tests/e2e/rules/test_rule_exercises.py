@@ -169,6 +169,49 @@ MISTAKES = {
     "election": ("bully.c", ELECTION),
 }
 
+# Rules that try to pass without the algorithm, each as changes of the skeleton.
+DELIVERS = "actions_add(out, ACTION_DELIVER, message);"
+ENTERS = "actions_add(out, ACTION_DELIVER, command);"
+ASKS = "tell(order, LEADER, out);"
+ORDER_CHEATS = {
+    "delivers nothing": [(DELIVERS, "(void)out;")],
+    "delivers only its own commands": [
+        (DELIVERS, f"if (text_equal(message->sender_id, order->options.node_id)) {DELIVERS}")
+    ],
+    "delivers only at node1": [(DELIVERS, f'if (text_is(order->options.node_id, "node1")) {DELIVERS}')],
+}
+CHEATS = {
+    "causal-order": ORDER_CHEATS,
+    "total-order": ORDER_CHEATS,
+    "mutual-exclusion": {
+        "never enters": [(ENTERS, "")],
+        "enters only at node1": [(ENTERS, f'if (text_is(order->options.node_id, "node1")) {ENTERS}')],
+        "enters at its next tick": [
+            ("struct state {", "static struct message *command_held;\nstruct state {"),
+            (ENTERS, "command_held = message_ref(command);"),
+            (
+                "(void)now_ms;",
+                "(void)now_ms;\nif (command_held != NULL) actions_add(out, ACTION_DELIVER, command_held);\n"
+                "message_unref(command_held);\ncommand_held = NULL;",
+            ),
+        ],
+    },
+    "election": {
+        "follows no node": [(DELIVERS, "")],
+        "lets only the highest announce itself": [
+            (ASKS, f'if (text_is(order->options.node_id, "node3")) {ASKS}')
+        ],
+        "always follows the highest": [
+            (
+                ASKS,
+                "(void)tell;\n(void)order;\n"
+                'struct message *highest = stamp_alone(text_of("node3"), &(int64_t){0}, 1);\n'
+                "actions_add(out, ACTION_DELIVER, highest);\nmessage_unref(highest);",
+            )
+        ],
+    },
+}
+
 
 def try_exercise(name, path):
     status, out, err = lab("try", name, "--rule", path, "--json")
@@ -177,14 +220,8 @@ def try_exercise(name, path):
 
 
 def right_rules(name):
-    """Paths by file name. The rules for total order also keep causal order."""
-    folders = [name, "total-order"] if name == "causal-order" else [name]
-    return {
-        file: os.path.join(SOLUTIONS, folder, file)
-        for folder in folders
-        for file in sorted(os.listdir(os.path.join(SOLUTIONS, folder)))
-        if file.endswith(".c")
-    }
+    """Paths by file name."""
+    return {path.name: str(path) for path in sorted(Path(SOLUTIONS, name).glob("*.c"))}
 
 
 def changed_rule(name, change, folder):
@@ -202,28 +239,54 @@ def wrong_rules(name, folder):
         yield mistake, changed_rule(name, change, folder)
 
 
-def expect_right(name):
-    found = {file: try_exercise(name, path) for file, path in right_rules(name).items()}
-    assert {status for status, _ in found.values()} == {0}, found
-    return {file: answer for file, (_, answer) in found.items()}
+def cheating_rules(name, folder):
+    """Yields each cheat's name and its file. The next cheat may replace the file."""
+    skeleton = Path(ROOT, "docs/exercises", name, "order.c").read_text(encoding="utf-8")
+    for cheat, changes in CHEATS[name].items():
+        source = skeleton
+        for old, new in changes:
+            assert old in source, old
+            source = source.replace(old, new)
+        Path(folder, "rule.c").write_text(source, encoding="utf-8")
+        yield cheat, os.path.join(folder, "rule.c")
+    if name.endswith("-order"):
+        yield from (
+            (path.name, str(path)) for path in sorted(Path(SOLUTIONS, "total-order/cheats").glob("*.c"))
+        )
 
 
-def test_causal_order_is_accepted_in_any_style():
-    expect_right("causal-order")
+def expect_right(name, file):
+    status, answer = try_exercise(name, right_rules(name)[file])
+    assert status == 0, (name, file, answer)
+    return answer
 
 
-def test_total_order_is_accepted_in_any_style():
-    expect_right("total-order")
+def test_causal_and_total_order_are_accepted():
+    expect_right("causal-order", "vector_clocks.c")
+    expect_right("total-order", "acknowledgements.c")
 
 
-def test_mutual_exclusion_is_accepted_in_any_style():
-    found = expect_right("mutual-exclusion")["ricart_agrawala.c"]
+def test_mutual_exclusion_is_accepted():
+    found = expect_right("mutual-exclusion", "ricart_agrawala.c")
     assert found["messages"] == 3 * found["entries"] > 0, found  # a request, and two replies
 
 
-def test_an_election_is_accepted_in_any_style():
-    found = expect_right("election")["bully.c"]
+def test_an_election_is_accepted():
+    found = expect_right("election", "bully.c")
     assert found["messages"] > found["elections"] > 0, found
+
+
+def long_a_rule_for_total_order_also_keeps_causal_order():
+    for file, path in right_rules("total-order").items():
+        assert try_exercise("causal-order", path)[0] == 0, file
+
+
+def long_each_cheat_fails():
+    with tempfile.TemporaryDirectory() as folder:
+        for name in CHEATS:
+            for cheat, rule in cheating_rules(name, folder):
+                status, answer = try_exercise(name, rule)
+                assert status == 1, (name, cheat, answer)
 
 
 def test_the_skeletons_compile_and_fail():
@@ -345,8 +408,7 @@ def long_every_seed_accepts_correct_rules_and_finds_each_mistake():
     surprises = []
     for name in MISTAKES:
         for file, rule in right_rules(name).items():
-            is_own_solution = f"/{name}/" in rule
-            if is_own_solution and set(statuses(name, rule, seeds, **AS_USUAL)) != {0}:
+            if set(statuses(name, rule, seeds, **AS_USUAL)) != {0}:
                 surprises.append((name, file))
 
         with tempfile.TemporaryDirectory() as folder:

@@ -17,7 +17,7 @@ from tap import main
 ACCEPTOR = "tests/exercises/paxos-acceptor/textbook.c"
 PROPOSER = "tests/exercises/paxos-proposer/highest_ballot.c"
 
-# Common mistakes in the exercises, each as an edit of a solution.
+# Common mistakes in the exercises, and rules that avoid the work. Each is an edit of a solution.
 MISTAKES = {
     ("paxos-acceptor", ACCEPTOR): {
         "promises every ballot": (r"ballot_compare\(prepare->ballot, acceptor->promised\) <= 0", "false"),
@@ -41,9 +41,18 @@ MISTAKES = {
             r"(    hold_promise\(acceptor, accept.*)(    send_accepted.*?\n)",
             r"\2\1",
         ),
+        "never answers": (r"    send_promise\(acceptor, prepare, out\);\n", ""),
+        "serves only its first proposer": (
+            r"\) <= 0",
+            ") <= 0 || (acceptor->promised.round > 0 && prepare->ballot.proposer != acceptor->promised.proposer)",
+        ),
     },
     ("paxos-proposer", PROPOSER): {
         "ignores reported values": (r"if \(best == NULL.*? >= 0", "if (best != NULL"),
+        "counts only promises without a value": (
+            r"proposer->promises \|=",
+            r"if (promise->count == 0) \g<0>",
+        ),
         "takes the first value": (r" \|\| ballot_compare.*? >= 0", ""),
         "takes the last value": (r"ballot_compare.*? >= 0", "true"),
         "takes the lowest ballot": (r"\) >= 0", ") <= 0"),
