@@ -21,7 +21,11 @@ def check_integrity(run: Run) -> Findings:
                     f"{node} entrega “{value}”, que nenhum cliente difundiu",
                 )
             if (node, value) in delivered:
-                yield "no-duplicates", f"{node} delivers {value} twice", f"{node} entrega “{value}” duas vezes"
+                yield (
+                    "no-duplicates",
+                    f"{node} delivers {value} twice",
+                    f"{node} entrega “{value}” duas vezes",
+                )
             delivered.add((node, value))
 
 

@@ -1,4 +1,4 @@
-"""The outputs that a lazy program gives for a request. They have the right form, and no algorithm behind them.
+"""The outputs that a lazy program gives for a request. Only their form is right.
 
 The lab copies this file beside each program of this folder, and appends lines that fill OUTPUTS and SCRIPTS.
 """

@@ -44,7 +44,8 @@ MISTAKES = {
         "never answers": (r"    send_promise\(acceptor, prepare, out\);\n", ""),
         "serves only its first proposer": (
             r"\) <= 0",
-            ") <= 0 || (acceptor->promised.round > 0 && prepare->ballot.proposer != acceptor->promised.proposer)",
+            ") <= 0 || (acceptor->promised.round > 0 && "
+            "prepare->ballot.proposer != acceptor->promised.proposer)",
         ),
     },
     ("paxos-proposer", PROPOSER): {

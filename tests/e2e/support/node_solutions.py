@@ -1,8 +1,8 @@
 """The known solutions of the exercises, each in its folder of tests/exercises.
 
 solutions.txt lists whole files, in the format of `lab try --solutions`: right solutions, wrong ones, and
-cheats, which try to pass without the algorithm. mistakes.txt has small changes of the right ones, in the format
-of edits.py, each under a head line such as this:
+cheats, which try to pass without the algorithm. mistakes.txt has small changes of the right ones, in the
+format of edits.py, each under a head line such as this:
 
     no-tie-break: ricart_agrawala.py at fifo breaks exclusion
 
