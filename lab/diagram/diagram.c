@@ -1,17 +1,25 @@
-/* Records the events of a sequence diagram as rows. */
-#include "lab/diagram/diagram_rows.h"
+/* Records the events of a sequence diagram. */
+#include "lab/diagram/diagram_events.h"
 
 #include "common/memory.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
+#define TEXT_COLUMNS 4000 /* a longer text is cut, even where the reader asks for all of it */
+
 static char *printable_copy(const char *text)
 {
-    char *copy = memory_copy_text(text, strlen(text));
+    struct buffer copy = {0};
 
-    text_make_printable(copy);
-    return copy;
+    buffer_add_string(&copy, text);
+    text_make_printable(buffer_string(&copy));
+    size_t length = text_of_width(buffer_text(&copy), TEXT_COLUMNS).length;
+    if (length < copy.length) {
+        copy.length = length;
+        buffer_add_string(&copy, "…");
+    }
+    return buffer_string(&copy);
 }
 
 static size_t find_or_add_process(struct diagram *diagram, const char *name)
@@ -30,29 +38,30 @@ static size_t find_or_add_process(struct diagram *diagram, const char *name)
     return diagram->process_count++;
 }
 
-static void add_row(struct diagram *diagram, struct diagram_row row)
+static void add_event(struct diagram *diagram, struct diagram_event event)
 {
-    memcpy(row.margin, diagram->margin, sizeof row.margin);
+    memcpy(event.margin, diagram->margin, sizeof event.margin);
     diagram->margin[0] = '\0';
-    *memory_add(diagram->rows, diagram->row_count, diagram->row_capacity) = row;
+    *memory_add(diagram->events, diagram->event_count, diagram->event_capacity) = event;
 }
 
-/* True if a message of this process can start in the last row, at the event that caused it. */
+/* True if a message of this process can start at the last event, which caused it. */
 static bool acted_last(const struct diagram *diagram, size_t process)
 {
-    if (diagram->row_count == 0 || diagram->margin[0] != '\0') {
+    if (diagram->event_count == 0 || diagram->margin[0] != '\0') {
         return false;
     }
-    const struct diagram_row *last = &diagram->rows[diagram->row_count - 1];
-    return last->process == process && last->type != ROW_LOSS;
+    const struct diagram_event *last = &diagram->events[diagram->event_count - 1];
+    return last->process == process && last->type != DRAWN_LOSS;
 }
 
-static void end_message(struct diagram *diagram, size_t message, enum diagram_row_type type)
+static void end_message(struct diagram *diagram, size_t message, enum diagram_event_type type)
 {
     assert(message < diagram->message_count);
     diagram->messages[message].has_ended = true;
-    add_row(diagram,
-            (struct diagram_row){.type = type, .process = diagram->messages[message].to, .message = message});
+    add_event(diagram, (struct diagram_event){.type = type,
+                                              .process = diagram->messages[message].to,
+                                              .message = message});
 }
 
 void diagram_add_process(struct diagram *diagram, const char *name)
@@ -66,43 +75,72 @@ size_t diagram_send(struct diagram *diagram, const char *from, const char *to, c
     size_t receiver = find_or_add_process(diagram, to);
 
     if (!acted_last(diagram, sender)) {
-        add_row(diagram, (struct diagram_row){.type = ROW_SENDING, .process = sender});
+        add_event(diagram, (struct diagram_event){.type = DRAWN_SENDING, .process = sender});
     }
     *memory_add(diagram->messages, diagram->message_count, diagram->message_capacity) =
         (struct diagram_message){.from = sender,
                                  .to = receiver,
-                                 .sent = diagram->row_count - 1,
+                                 .sent = diagram->event_count - 1,
                                  .text = printable_copy(text)};
     return diagram->message_count - 1;
 }
 
 void diagram_arrive(struct diagram *diagram, size_t message)
 {
-    end_message(diagram, message, ROW_ARRIVAL);
+    end_message(diagram, message, DRAWN_ARRIVAL);
 }
 
 void diagram_lose(struct diagram *diagram, size_t message)
 {
-    end_message(diagram, message, ROW_LOSS);
+    end_message(diagram, message, DRAWN_LOSS);
 }
 
 void diagram_mark(struct diagram *diagram, const char *process, enum diagram_mark mark, const char *text)
 {
-    struct diagram_row row = {.type = ROW_MARK,
-                              .process = DIAGRAM_ALL,
-                              .mark = mark,
-                              .text = printable_copy(text)};
+    struct diagram_event event = {.type = DRAWN_MARK,
+                                  .process = DIAGRAM_ALL,
+                                  .mark = mark,
+                                  .text = printable_copy(text)};
 
     if (process != NULL) {
-        row.process = find_or_add_process(diagram, process);
+        event.process = find_or_add_process(diagram, process);
     }
-    add_row(diagram, row);
+    add_event(diagram, event);
 }
 
 void diagram_set_margin(struct diagram *diagram, const char *text)
 {
     text_copy(diagram->margin, sizeof diagram->margin, text_of(text));
     text_make_printable(diagram->margin);
+}
+
+void diagram_cite(struct diagram *diagram)
+{
+    if (diagram->event_count > 0) {
+        diagram->events[diagram->event_count - 1].is_cited = true;
+    }
+}
+
+void diagram_add_escaped(struct buffer *out, struct text text)
+{
+    for (size_t i = 0; i < text.length; i++) {
+        switch (text.bytes[i]) {
+        case '<':
+            buffer_add_string(out, "&lt;");
+            break;
+        case '>':
+            buffer_add_string(out, "&gt;");
+            break;
+        case '&':
+            buffer_add_string(out, "&amp;");
+            break;
+        case '"':
+            buffer_add_string(out, "&quot;");
+            break;
+        default:
+            buffer_add_char(out, text.bytes[i]);
+        }
+    }
 }
 
 void diagram_free(struct diagram *diagram)
@@ -113,11 +151,11 @@ void diagram_free(struct diagram *diagram)
     for (size_t i = 0; i < diagram->message_count; i++) {
         free(diagram->messages[i].text);
     }
-    for (size_t i = 0; i < diagram->row_count; i++) {
-        free(diagram->rows[i].text);
+    for (size_t i = 0; i < diagram->event_count; i++) {
+        free(diagram->events[i].text);
     }
     free(diagram->processes);
     free(diagram->messages);
-    free(diagram->rows);
-    *diagram = (struct diagram){.rows_max = diagram->rows_max};
+    free(diagram->events);
+    *diagram = (struct diagram){.events_max = diagram->events_max};
 }

@@ -1,10 +1,16 @@
 #include "lab/live/board.h"
 
 #include "common/memory.h"
+#include "lab/diagram/label.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <utlist.h>
+
+/* The labels on a card. */
+#define LABEL_COLUMNS   48 /* two lines */
+#define CROWDED_COLUMNS 28 /* one line, if the card has more than ROOMY_MESSAGES in transit */
+#define ROOMY_MESSAGES  2
 
 /* ---- changing ---- */
 
@@ -56,7 +62,8 @@ bool board_put(struct board *board, enum item_place place, const struct board_it
     struct board_item *known = board_find(board, item->card, place, item->name);
     struct board_item fresh = *item;
 
-    if (known != NULL && strcmp(known->content.text, item->content.text) != 0) {
+    if (known != NULL &&
+        (known->whole != item->whole || strcmp(known->content.text, item->content.text) != 0)) {
         APPEND(fresh.old, known->content.text);
     } else if (known != NULL && strcmp(known->content.label, item->content.label) == 0 &&
                strcmp(known->content.kind, item->content.kind) == 0) {
@@ -208,6 +215,35 @@ bool board_shows(const struct board *board, const struct cue *cue)
 
 /* ---- for the page ---- */
 
+/* The reader compares a variable across the cards, and any other row with those of its own card. */
+static bool is_neighbour(const struct board_item *item, const struct board_item *other)
+{
+    bool is_variable = item->place == PLACE_VALUE || item->place == PLACE_FACT;
+
+    return other->whole != NULL && other->place == item->place && (is_variable || other->card == item->card);
+}
+
+/* Adds "brief", which is HTML, and "whole" if that omits a part of the text. */
+static void describe_label(const struct board *board, const struct board_item *item, cJSON *row)
+{
+    struct label label = {item->whole, item->content.from};
+    struct buffer html = {0};
+    size_t count = 0;
+
+    for (const struct board_item *other = board->items; other != NULL; other = other->next) {
+        if (is_neighbour(item, other)) {
+            label_add_neighbour(&label, other->whole);
+            count++;
+        }
+    }
+    label.columns = item->place == PLACE_TRANSIT && count > ROOMY_MESSAGES ? CROWDED_COLUMNS : LABEL_COLUMNS;
+    if (label_write(&label, &html)) {
+        cJSON_AddStringToObject(row, "whole", item->whole);
+    }
+    cJSON_AddStringToObject(row, "brief", buffer_string(&html));
+    buffer_free(&html);
+}
+
 static void describe_items(const struct board *board, int card, enum item_place place, cJSON *list)
 {
     for (const struct board_item *item = board->items; item != NULL; item = item->next) {
@@ -225,6 +261,9 @@ static void describe_items(const struct board *board, int card, enum item_place 
         document_add_int(row, "number", item->content.number);
         cJSON_AddStringToObject(row, "old", item->old);
         cJSON_AddBoolToObject(row, "fresh", item->moment == board->moment);
+        if (item->whole != NULL) {
+            describe_label(board, item, row);
+        }
         if (place == PLACE_TRANSIT) {
             document_add_int(row, "source", item->source);
             document_add_int(row, "shortcut", item->shortcut);

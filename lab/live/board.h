@@ -30,6 +30,7 @@ struct board_item {
     int card;
     char name[SCENE_TEXT_MAX];  /* identifies it within its place: a UUID, a key, an instance */
     struct log_message content; /* the number of a tally counts its answers */
+    const char *whole;          /* of an exercise: the text before it was cut. It belongs to a symbol */
     char old[SCENE_TEXT_MAX];   /* the text that it replaced */
     unsigned moment;            /* board.moment at its last change */
     unsigned answered;          /* of a tally: a bit for each card */

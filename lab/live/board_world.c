@@ -6,10 +6,11 @@
 
 #define OUTPUTS_SHOWN   30 /* on each card; older ones are removed */
 #define VARIABLES_SHOWN 4
+#define WHOLE_COLUMNS   4000
 #define DRAWN_ENTRIES   800 /* the diagram has the messages of so many entries at the journal's end */
 
-/* Writes `before` and a JSON value, which may be NULL, as stories show them. A long text is cut. */
-static void write_value(char out[MESSAGE_TEXT_MAX], const char *before, const struct symbol *json)
+/* Returns `before` and a JSON value, which may be NULL, as stories show them. It belongs to a symbol. */
+static const char *show(const char *before, const struct symbol *json)
 {
     struct buffer whole = {0};
     struct buffer shown = {0};
@@ -18,10 +19,24 @@ static void write_value(char out[MESSAGE_TEXT_MAX], const char *before, const st
     if (json != NULL) {
         body_show(&whole, symbol_text(json));
     }
-    body_show_text(&shown, buffer_text(&whole), MESSAGE_TEXT_MAX - sizeof "…");
-    text_copy(out, MESSAGE_TEXT_MAX, text_cut(buffer_text(&shown), MESSAGE_TEXT_MAX - 1));
+    body_show_text(&shown, buffer_text(&whole), WHOLE_COLUMNS);
     buffer_free(&whole);
+    return symbol_take(&shown)->string;
+}
+
+static void write_cut(char out[MESSAGE_TEXT_MAX], const char *text)
+{
+    struct buffer shown = {0};
+
+    body_show_text(&shown, text_of(text), MESSAGE_TEXT_MAX - sizeof "…");
+    text_copy(out, MESSAGE_TEXT_MAX, text_cut(buffer_text(&shown), MESSAGE_TEXT_MAX - 1));
     buffer_free(&shown);
+}
+
+static void set_text(struct board_item *item, const char *before, const struct symbol *json)
+{
+    item->whole = show(before, json);
+    write_cut(item->content.text, item->whole);
 }
 
 static void keep_newest(struct board *board, int card, enum item_place place, size_t most)
@@ -43,7 +58,7 @@ static void add_row(struct board *board, int card, const char *kind, const struc
     struct board_item item = {.card = card};
 
     APPEND(item.content.kind, kind);
-    write_value(item.content.text, "", body);
+    set_text(&item, "", body);
     board_add(board, PLACE_DELIVERED, &item);
     keep_newest(board, card, PLACE_DELIVERED, OUTPUTS_SHOWN);
 }
@@ -54,7 +69,7 @@ static void put_print(struct board *board, int card, const struct symbol *line)
 {
     struct board_item item = {.card = card};
 
-    write_value(item.content.text, line->string, NULL);
+    set_text(&item, line->string, NULL);
     const char *sign = strstr(item.content.text, " = ");
     if (sign != NULL) {
         text_copy(item.name, sizeof item.name,
@@ -76,7 +91,9 @@ static bool is_action(const struct happening *entry, enum node_action_kind kind)
 
 static bool is_crash(const struct happening *entry)
 {
-    return is_move(entry, MOVE_CRASH) || entry->kind == HAPPENED_CUT;
+    bool stops = is_move(entry, MOVE_STOP) && !entry->is_missed;
+
+    return is_move(entry, MOVE_CRASH) || stops || entry->kind == HAPPENED_CUT;
 }
 
 static bool is_request(const struct happening *entry)
@@ -105,7 +122,7 @@ static void add_packet(struct board *board, const struct packet *packet)
 
     APPEND(item.content.kind, packet->type != NULL ? packet->type->string : "");
     APPEND(item.content.from, node_name(packet->from));
-    write_value(item.content.text, "", packet->body);
+    set_text(&item, "", packet->body);
     board_add(board, packet->was_delivered ? PLACE_PAST : PLACE_TRANSIT, &item);
 }
 
@@ -173,14 +190,14 @@ static void read_node(struct board *board, const struct world *world, int card)
     board_set_state(board, card, state, false);
     for (int i = 0; i < node->key_count; i++) {
         struct board_item item = {.card = card};
-        write_value(item.name, node->disk[i].name->string, NULL);
-        write_value(item.content.text, STRING_OF("%s = ", item.name), node->disk[i].value);
+        write_cut(item.name, node->disk[i].name->string);
+        set_text(&item, STRING_OF("%s = ", item.name), node->disk[i].value);
         board_put(board, PLACE_VALUE, &item);
     }
     board_clear(board, card, PLACE_TIMER);
     for (int i = 0; i < node->timer_count; i++) {
         struct board_item item = {.card = card};
-        write_value(item.content.text, node->timers[i].name->string, NULL);
+        set_text(&item, node->timers[i].name->string, NULL);
         board_add(board, PLACE_TIMER, &item);
     }
     board_clear(board, card, PLACE_OFFER);
@@ -207,7 +224,7 @@ void board_read_world(struct board *board, struct world *world, size_t from)
     for (const struct move *offer = world->offers; offer < world->offers + offer_count; offer++) {
         if (offer->kind == MOVE_REQUEST) {
             struct board_item item = {.card = offer->node};
-            write_value(item.content.text, "", world_offered_request(world, offer));
+            set_text(&item, "", world_offered_request(world, offer));
             board_add(board, PLACE_OFFER, &item);
         }
     }
@@ -219,9 +236,7 @@ void board_read_world(struct board *board, struct world *world, size_t from)
 static size_t draw_sending(const struct packet *packet, struct journal_arrows *arrows,
                            struct diagram *diagram)
 {
-    char text[MESSAGE_TEXT_MAX];
-
-    write_value(text, "", packet->body);
+    const char *text = show("", packet->body);
     size_t number = diagram_send(diagram, node_name(packet->from), node_name(packet->to), text);
     *memory_add(arrows->items, arrows->count, arrows->capacity) = (struct journal_arrow){packet, number};
     return number;
@@ -249,30 +264,28 @@ static size_t find_arrow(const struct packet *packet, struct journal_arrows *arr
 
 static void draw_event(const struct happening *entry, struct journal_arrows *arrows, struct diagram *diagram)
 {
-    char text[MESSAGE_TEXT_MAX] = "";
-
     if (is_action(entry, NODE_SENDS)) {
-        draw_sending(&entry->packet, arrows, diagram);
+        size_t arrow = draw_sending(&entry->packet, arrows, diagram);
+        if (entry->is_missed) { /* a partition drops it */
+            diagram_lose(diagram, arrow);
+        }
     } else if (entry->kind == HAPPENED_LOSS || (is_move(entry, MOVE_DELIVER) && entry->is_missed)) {
         diagram_lose(diagram, find_arrow(&entry->packet, arrows, diagram));
     } else if (is_move(entry, MOVE_DELIVER)) {
         diagram_arrive(diagram, find_arrow(&entry->packet, arrows, diagram));
     } else if (is_request(entry)) {
-        write_value(text, "", entry->content);
+        diagram_mark(diagram, node_name(entry->node), DIAGRAM_EVENT, show("", entry->content));
     } else if (is_move(entry, MOVE_TIMER)) {
-        write_value(text, "timer ", entry->content);
+        diagram_mark(diagram, node_name(entry->node), DIAGRAM_EVENT, show("timer ", entry->content));
     } else if (is_action(entry, NODE_OUTPUTS)) {
-        write_value(text, "⇒ ", entry->action->body);
+        diagram_mark(diagram, node_name(entry->node), DIAGRAM_OUTPUT, show("", entry->action->body));
     } else if (entry->kind == HAPPENED_CALM) {
         diagram_mark(diagram, NULL, DIAGRAM_EVENT, _("from now on, nothing fails"));
     }
-    if (text[0] != '\0') {
-        diagram_mark(diagram, node_name(entry->node), DIAGRAM_EVENT, text);
-    }
 }
 
-void journal_draw(const struct world *world, size_t first, size_t end, struct journal_arrows *arrows,
-                  struct diagram *diagram)
+void journal_draw(const struct world *world, size_t first, size_t end, const bool *cited,
+                  struct journal_arrows *arrows, struct diagram *diagram)
 {
     for (size_t i = first; i < end; i++) {
         const struct happening *entry = &world->journal[i];
@@ -281,8 +294,13 @@ void journal_draw(const struct world *world, size_t first, size_t end, struct jo
             diagram_mark(diagram, node_name(entry->node), DIAGRAM_CRASH, _("is killed"));
         } else if (is_restart) {
             diagram_mark(diagram, node_name(entry->node), DIAGRAM_RESTART, _("starts again"));
+        } else if (is_move(entry, MOVE_CUT_OFF)) {
+            diagram_mark(diagram, node_name(entry->node), DIAGRAM_CUT, _("is cut off"));
         } else if (world->journal_count - i <= DRAWN_ENTRIES) {
             draw_event(entry, arrows, diagram);
+            if (cited[i]) {
+                diagram_cite(diagram);
+            }
         }
     }
 }

@@ -24,7 +24,7 @@ struct journal_arrows {
 };
 
 /* Draws the entries of the journal from `first` to before `end`. */
-void journal_draw(const struct world *world, size_t first, size_t end, struct journal_arrows *arrows,
-                  struct diagram *diagram);
+void journal_draw(const struct world *world, size_t first, size_t end, const bool *cited,
+                  struct journal_arrows *arrows, struct diagram *diagram);
 
 #endif

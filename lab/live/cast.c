@@ -2,7 +2,7 @@
 
 #include "common/words.h"
 
-#define DIAGRAM_ROWS 120 /* a longer scene shows its end */
+#define DIAGRAM_EVENTS 120 /* a longer scene shows its end */
 
 static void add_verdict(struct cast *cast, const char *language)
 {
@@ -11,6 +11,7 @@ static void add_verdict(struct cast *cast, const char *language)
 
     verdict.kept = cJSON_AddArrayToObject(object, "kept");
     verdict.violated = cJSON_AddArrayToObject(object, "violated");
+    verdict.blocked = cJSON_AddArrayToObject(object, "blocked");
     cast->kind->judge(cast, &verdict);
     cJSON_AddStringToObject(object, "sentence", buffer_string(&verdict.sentence));
     cast->is_violated = cJSON_GetArraySize(verdict.violated) > 0;
@@ -34,16 +35,16 @@ static void update_verdict(struct cast *cast)
 
 static void add_diagram(struct cast *cast, cJSON *object, const char *language)
 {
-    struct diagram diagram = {.rows_max = DIAGRAM_ROWS};
-    struct buffer svg = {0};
+    struct diagram diagram = {.events_max = DIAGRAM_EVENTS};
+    struct buffer html = {0};
 
     for (int card = 0; card < cast->scene->card_count; card++) {
         diagram_add_process(&diagram, cast->scene->cards[card].name);
     }
     cast->kind->draw(cast, &diagram);
-    diagram_write_svg(&diagram, _("Sequence diagram"), &svg);
-    cJSON_AddStringToObject(object, language, buffer_string(&svg));
-    buffer_free(&svg);
+    diagram_write_html(&diagram, _("Sequence diagram"), &html);
+    cJSON_AddStringToObject(object, language, buffer_string(&html));
+    buffer_free(&html);
     diagram_free(&diagram);
 }
 

@@ -17,6 +17,7 @@ struct cast;
 /* A verdict in one language. */
 struct cast_verdict {
     cJSON *kept, *violated; /* arrays of titles */
+    cJSON *blocked; /* the same for progress that is missing while a node is down and no message travels */
     struct buffer sentence; /* explains the first violation */
     struct buffer names;    /* of the violated guarantees, separated by spaces */
 };
@@ -63,7 +64,7 @@ struct cast {
     bool is_client_waiting;    /* the latest request has no answer */
     bool is_violated;
     struct buffer violated; /* as cast_verdict.names */
-    struct buffer diagram;  /* JSON: {"en": SVG, "pt": SVG} */
+    struct buffer diagram;  /* JSON: {"en": HTML, "pt": HTML} */
 
     /* For the kinds. */
     const struct cast_kind *kind;

@@ -5,6 +5,7 @@
 #include "common/words.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/world/calm.h"
+#include "lab/engine/world/citation.h"
 #include "lab/live/board_world.h"
 #include "lab/live/cast.h"
 
@@ -291,12 +292,27 @@ static bool look(struct cast *cast)
 
 /* ---- the verdict and the diagram ---- */
 
+/* True if a node is down, and no message is in transit that could help the others. */
+static bool is_stalled(const struct cast *cast)
+{
+    bool has_down_node = false;
+
+    for (int card = 0; card < cast->scene->card_count; card++) {
+        if (board_find(&cast->board, card, PLACE_TRANSIT, NULL) != NULL) {
+            return false;
+        }
+        has_down_node = has_down_node || board_is_down(&cast->board, card);
+    }
+    return has_down_node;
+}
+
 static void judge_world(struct cast *cast, struct cast_verdict *out)
 {
     struct exercise_nodes *nodes = cast->processes;
     struct world *world = &nodes->world;
     struct ruling ruling = {0};
 
+    unsigned unmet = is_stalled(cast) ? world_unmet_progress(world) : 0;
     world_explain(world, &ruling);
     if (testbed_has_fatal_error(&nodes->testbed)) {
         cast->notice = nodes->testbed.fatal_error.error;
@@ -313,6 +329,8 @@ static void judge_world(struct cast *cast, struct cast_verdict *out)
             }
             buffer_add_format(&out->names, "%s ", guarantee->key);
             cJSON_AddItemToArray(out->violated, cJSON_CreateString(title));
+        } else if (has_bit(unmet, i)) {
+            cJSON_AddItemToArray(out->blocked, cJSON_CreateString(title));
         } else if (is_checked) {
             cJSON_AddItemToArray(out->kept, cJSON_CreateString(title));
         }
@@ -333,19 +351,34 @@ static void draw_aside(const struct cast *cast, const struct aside *aside, struc
     }
 }
 
+/* The guarantee of which the verdict's sentence speaks; NO_ERROR if none is broken. */
+static int first_of(unsigned broken)
+{
+    for (int guarantee = 0; guarantee < GUARANTEES_MAX; guarantee++) {
+        if (has_bit(broken, guarantee)) {
+            return guarantee;
+        }
+    }
+    return NO_ERROR;
+}
+
 static void draw(struct cast *cast, struct diagram *diagram)
 {
-    const struct exercise_nodes *nodes = cast->processes;
+    struct exercise_nodes *nodes = cast->processes;
+    unsigned broken = world_judge(&nodes->world);
+    bool *cited = citation_find(&nodes->world, first_of(broken));
     struct journal_arrows arrows = {0};
     size_t drawn = 0;
 
+    diagram->is_failure = broken != 0;
     for (size_t i = 0; i < nodes->aside_count; i++) {
-        journal_draw(&nodes->world, drawn, nodes->asides[i].at, &arrows, diagram);
+        journal_draw(&nodes->world, drawn, nodes->asides[i].at, cited, &arrows, diagram);
         drawn = nodes->asides[i].at;
         draw_aside(cast, &nodes->asides[i], diagram);
     }
-    journal_draw(&nodes->world, drawn, nodes->world.journal_count, &arrows, diagram);
+    journal_draw(&nodes->world, drawn, nodes->world.journal_count, cited, &arrows, diagram);
     free(arrows.items);
+    free(cited);
 }
 
 static void mark_step(struct cast *cast, const char *number)

@@ -1,5 +1,7 @@
 #include "lab/live/recording.h"
 
+#include "lab/diagram/diagram.h"
+
 #include <sodium.h>
 
 extern const char live_page_html[], live_page_style[], live_page_script[]; /* page/page.S */
@@ -82,13 +84,18 @@ static void add_hash(struct buffer *out, const char *text)
 
 void recording_write_page(const struct recording *recording, struct buffer *out)
 {
+    struct buffer style = {0};
+
+    diagram_add_style(&style);
+    buffer_add_string(&style, live_page_style);
     buffer_add_string(out, "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
                            "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; "
                            "base-uri 'none'; img-src data:; connect-src 'self'; style-src ");
-    add_hash(out, live_page_style);
-    buffer_add_string(out, "; script-src ");
+    add_hash(out, buffer_string(&style));
+    buffer_add_string(out, "; " DIAGRAM_POLICY "; script-src ");
     add_hash(out, live_page_script);
-    buffer_add_format(out, "\">\n<style>%s</style>\n%s", live_page_style, live_page_html);
+    buffer_add_format(out, "\">\n<style>%s</style>\n%s", buffer_string(&style), live_page_html);
+    buffer_free(&style);
     if (recording != NULL) {
         add_frames(recording, out);
     }

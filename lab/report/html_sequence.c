@@ -8,7 +8,7 @@
 
 #define SHORT_RUN_EVENTS 300
 #define LOGS_BYTES_MAX   ((size_t)8 * 1024 * 1024)
-#define ROWS_MAX         400
+#define EVENTS_MAX       400
 
 /* Appends all logs. Returns false if they are too large. */
 static bool read_logs(const struct log_sources *sources, struct buffer *out)
@@ -63,14 +63,14 @@ void html_add_sequence(const struct report *report, cJSON *summary)
         }
     }
     if (traffic.has_messages) {
-        struct diagram diagram = {.rows_max = ROWS_MAX};
-        struct buffer svg = {0};
+        struct diagram diagram = {.events_max = EVENTS_MAX};
+        struct buffer html = {0};
         traffic_draw(&traffic, &diagram);
-        diagram_write_svg(&diagram, _("Sequence diagram"), &svg);
-        document_add_text(summary, "sequence", buffer_text(&svg));
+        diagram_write_html(&diagram, _("Sequence diagram"), &html);
+        document_add_text(summary, "sequence", buffer_text(&html));
         cJSON_AddBoolToObject(summary, "isSequencePartial",
-                              traffic.is_partial || diagram.row_count > ROWS_MAX);
-        buffer_free(&svg);
+                              traffic.is_partial || diagram.event_count > EVENTS_MAX);
+        buffer_free(&html);
         diagram_free(&diagram);
     }
     traffic_free(&traffic);

@@ -9,9 +9,7 @@ static const struct {
     {"lead",
      N_("What each process did, when, and what the judge concluded from it. All of it comes from the logs.")},
     {"sequence", N_("Sequence diagram")},
-    {"sequence_note",
-     N_("Time runs downwards. An arrow is a message, from its sending to its arrival. It ends "
-        "in ✕ if the message is lost, and is dashed if it has not arrived.")},
+    {"sequence_note", N_("Time runs downwards. An arrow is a message, from its sending to its arrival.")},
     {"sequence_partial", N_("Only the end of the run is shown.")},
     {"theme", N_("Light or dark")},
     {"print", N_("Print")},

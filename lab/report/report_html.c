@@ -1,6 +1,7 @@
 #include "lab/report/report_html.h"
 
 #include "common/words.h"
+#include "lab/diagram/diagram.h"
 #include "lab/report/html_run.h"
 #include "lab/report/html_words.h"
 
@@ -38,21 +39,26 @@ static int open_file(struct report_html *html, const char *path, struct error *e
 {
     bool is_portuguese = strstr(gettext(""), "Language: pt_BR") != NULL; /* the head of gettext's catalogue */
     unsigned char digests[2][DIGEST_LENGTH + 1];
+    struct buffer style = {0};
 
     *html = (struct report_html){.out = fopen(path, "we"), .path = path};
     if (html->out == NULL) {
         error_set_errno(error, ERROR_FILE, errno, "%s", path);
         return ERROR_FILE;
     }
+    diagram_add_style(&style);
+    buffer_add_string(&style, page_style);
     fprintf(html->out,
             "<!DOCTYPE html>\n<html lang=\"%s\">\n<meta charset=\"utf-8\">\n"
             "<meta http-equiv=\"Content-Security-Policy\" "
-            "content=\"default-src 'none'; style-src 'sha256-%s'; script-src 'sha256-%s'\">\n"
+            "content=\"default-src 'none'; style-src 'sha256-%s'; " DIAGRAM_POLICY
+            "; script-src 'sha256-%s'\">\n"
             "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
             "<title>%s</title>\n<style>%s</style>\n<noscript>%s</noscript>\n<main id=\"page\"></main>\n",
-            is_portuguese ? "pt-BR" : "en", digest_of(digests[0], page_style),
-            digest_of(digests[1], page_script), _("Ordem: report"), page_style,
+            is_portuguese ? "pt-BR" : "en", digest_of(digests[0], buffer_string(&style)),
+            digest_of(digests[1], page_script), _("Ordem: report"), buffer_string(&style),
             _("This page draws with JavaScript."));
+    buffer_free(&style);
     html_put_document(html->out, "words", html_translate_words());
     return 0;
 }

@@ -484,7 +484,7 @@ void story_tell(struct testbed *testbed, const struct trace *trace, int guarante
     replay_trace(&teller.world, testbed, trace, PATIENCE_FULL);
     set_headline(&teller, guarantee);
     teller.shows_times = world->longest_timer_ms > 0;
-    story_diagram_begin(&teller.drawing, story, world);
+    story_diagram_begin(&teller.drawing, story, &teller.world, guarantee);
     bool is_progress = testbed->exercise->guarantees[guarantee].is_progress;
     find_episodes(&teller);
     add_episodes(&teller, is_progress);

@@ -3,6 +3,7 @@
 #include "common/memory.h"
 #include "common/words.h"
 #include "lab/engine/base/body.h"
+#include "lab/engine/world/citation.h"
 
 #include <stdlib.h>
 
@@ -49,9 +50,11 @@ static void draw_arrival(struct story_diagram *drawing, const struct happening *
     }
 }
 
-void story_diagram_begin(struct story_diagram *drawing, struct story *story, const struct world *world)
+void story_diagram_begin(struct story_diagram *drawing, struct story *story, struct world *world,
+                         int guarantee)
 {
-    *drawing = (struct story_diagram){story, world};
+    *drawing = (struct story_diagram){story, world, .cited = citation_find(world, guarantee)};
+    story->diagram.is_failure = story->is_broken;
     drawing->arrows = memory_new((world->packets_sent + 1) * sizeof *drawing->arrows);
     for (uint32_t i = 0; i <= world->packets_sent; i++) {
         drawing->arrows[i] = NOT_DRAWN;
@@ -61,14 +64,22 @@ void story_diagram_begin(struct story_diagram *drawing, struct story *story, con
     }
 }
 
+static enum diagram_mark mark_of(const struct happening *step, size_t number)
+{
+    if (step->move.kind == MOVE_CRASH || (step->move.kind == MOVE_STOP && !step->is_missed)) {
+        return DIAGRAM_CRASH;
+    }
+    if (step->move.kind == MOVE_CUT_OFF) {
+        return DIAGRAM_CUT;
+    }
+    return step->move.kind == MOVE_START && number > 0 ? DIAGRAM_RESTART : DIAGRAM_EVENT;
+}
+
 void story_diagram_step(struct story_diagram *drawing, const struct happening *first,
                         const struct happening *end, size_t number, const char *event)
 {
-    const struct world *world = drawing->world;
     struct diagram *diagram = &drawing->story->diagram;
     const char *node = node_name(first->node);
-    bool is_last = end == world->journal + world->journal_count;
-    bool is_violation = drawing->story->is_broken && is_last && !world->is_calm;
 
     if (is_arrival(first)) {
         arrow_of(drawing, &first->packet);
@@ -76,11 +87,8 @@ void story_diagram_step(struct story_diagram *drawing, const struct happening *f
     if (number > 0) {
         diagram_set_margin(diagram, STRING_OF("%zu", number));
     }
-    if (first->move.kind == MOVE_CRASH) {
-        diagram_mark(diagram, node, DIAGRAM_CRASH, event);
-    } else if (!is_arrival(first)) {
-        bool is_restart = first->move.kind == MOVE_START && number > 0;
-        diagram_mark(diagram, node, is_restart ? DIAGRAM_RESTART : DIAGRAM_EVENT, event);
+    if (!is_arrival(first)) {
+        diagram_mark(diagram, node, mark_of(first, number), event);
     }
     for (const struct happening *at = first; at < end; at++) {
         if (is_arrival(at)) {
@@ -88,10 +96,17 @@ void story_diagram_step(struct story_diagram *drawing, const struct happening *f
         } else if (is_action(at, NODE_SENDS)) {
             arrow_of(drawing, &at->packet);
         } else if (is_action(at, NODE_OUTPUTS)) {
-            diagram_mark(diagram, node, is_violation ? DIAGRAM_VIOLATION : DIAGRAM_EVENT,
-                         STRING_OF("⇒ %s", show(at->action->body)));
+            diagram_mark(diagram, node, DIAGRAM_OUTPUT, show(at->action->body));
         } else if (at->kind == HAPPENED_CUT) {
             diagram_mark(diagram, node, DIAGRAM_CRASH, _("CRASHES"));
+        }
+        if (drawing->cited[at - drawing->world->journal]) {
+            diagram_cite(diagram);
+        }
+    }
+    for (const struct happening *at = first; at < end; at++) {
+        if (is_action(at, NODE_SENDS) && at->is_missed) { /* a partition drops it */
+            draw_arrival(drawing, at);
         }
     }
 }
@@ -116,4 +131,5 @@ void story_diagram_omit(struct story_diagram *drawing, const struct happening *f
 void story_diagram_end(struct story_diagram *drawing)
 {
     free(drawing->arrows);
+    free(drawing->cited);
 }

@@ -8,10 +8,12 @@ struct story_diagram {
     struct story *story;
     const struct world *world;
     size_t *arrows; /* owned; by packet number: its number in the diagram */
+    bool *cited;    /* owned; see citation.h */
 };
 
 /* The world has finished its run, and the story has its headline. */
-void story_diagram_begin(struct story_diagram *drawing, struct story *story, const struct world *world);
+void story_diagram_begin(struct story_diagram *drawing, struct story *story, struct world *world,
+                         int guarantee);
 
 /* Draws the step from `first` to before `end`. `number` is 0 for a first start. `event` is its text. */
 void story_diagram_step(struct story_diagram *drawing, const struct happening *first,

@@ -193,6 +193,9 @@ unsigned world_judge(struct world *world);
 /* The same with reasons, in the user's language. */
 void world_explain(struct world *world, struct ruling *ruling);
 
+/* The guarantees of progress that the run would break if it ended now. */
+unsigned world_unmet_progress(struct world *world);
+
 void world_free(struct world *world);
 
 #endif

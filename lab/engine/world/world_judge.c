@@ -63,6 +63,16 @@ unsigned world_judge(struct world *world)
     return keep_relevant(world, checker_judge(&world->testbed->checker, &observations));
 }
 
+unsigned world_unmet_progress(struct world *world)
+{
+    bool was_calm = world->is_calm;
+
+    world->is_calm = true;
+    unsigned broken = world_judge(world);
+    world->is_calm = was_calm;
+    return broken & exercise_progress(world->testbed->exercise);
+}
+
 /* ---- faults ---- */
 
 static const char *word_forbidden(const struct symbol *what)

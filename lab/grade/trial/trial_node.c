@@ -164,7 +164,7 @@ static void add_story(const struct grading *grading, const struct result *result
                       exercise->levels[criterion->level].key, exercise->guarantees[criterion->guarantee].key);
     cJSON_AddStringToObject(found, "story", buffer_string(&text));
     buffer_clear(&text);
-    diagram_write_svg(&story.diagram, buffer_string(&story.headline), &text);
+    diagram_write_html(&story.diagram, buffer_string(&story.headline), &text);
     cJSON_AddStringToObject(found, "diagram", buffer_string(&text));
     buffer_free(&text);
     story_free(&story);

@@ -215,10 +215,22 @@ function drawPaxos(state) {
 
 /* ---- exercises ---- */
 
+const isList = (item) => item.text.startsWith(`${item.name} = [`);
+
+/* A list may grow, and must not move the other variables. */
+function listsLast(items) {
+  return [...items].sort((a, b) => isList(a) - isList(b) || byName(a, b));
+}
+
+function drawChip(item, marksChanges) {
+  const marks = classesOf({ fresh: marksChanges && item.fresh, list: isList(item) });
+  return withWholeText(box("span", `chip ${marks}`, drawLabel(item, ""), drawOpener(item)), item);
+}
+
 function drawVariables(classes, title, items) {
   if (items.length === 0) return null;
   const marksChanges = classes !== "timers"; // the board replaces all timers at every step
-  const chips = items.map((item) => box("b", classesOf({ fresh: marksChanges && item.fresh }), item.text));
+  const chips = items.map((item) => drawChip(item, marksChanges));
   return box("p", `variables ${classes}`, title && box("small", "", title), ...chips);
 }
 
@@ -229,9 +241,9 @@ function drawNode(state, card) {
     drawHead(state, card, given && box("span", "given", given)),
     drawNetwork(state, card),
     drawSection(state, card, "log", say("outputs"), "delivered"),
-    drawVariables("prints", "", [...card.facts].sort(byName)),
+    drawVariables("prints", "", listsLast(card.facts)),
     drawVariables("timers", say("timers"), card.timers),
-    drawVariables("disk", say("disk"), [...card.values].sort(byName)),
+    drawVariables("disk", say("disk"), listsLast(card.values)),
   );
 }
 

@@ -6,7 +6,6 @@ live_page_html:
     .byte 0
 live_page_style:
     .incbin "common/web/colours.css"
-    .incbin "common/web/diagram.css"
     .incbin "lab/live/page/page.css"
     .byte 0
 live_page_script:

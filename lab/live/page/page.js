@@ -43,6 +43,9 @@ function showTools(commands, labelOfNext) {
 
 const PAGE_ACTIONS = {
   close() {},
+  whole(text) {
+    openDialog("", box("div", "whole", decodeURIComponent(text)));
+  },
   view() {
     page.showsDiagram = !page.showsDiagram;
   },

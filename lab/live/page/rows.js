@@ -93,6 +93,21 @@ function drawRowEnd(state, card, item, place) {
   return needsOrdinal ? box("small", "", sayOrdinal(card.delivered.indexOf(item) + 1)) : null;
 }
 
+/* The server shortens the texts of an exercise, and escapes them. */
+function drawLabel(item, classes) {
+  return make("span", { className: classes, title: item.whole ?? item.text, innerHTML: item.brief });
+}
+
+/* A click on the element will show the whole text of a shortened item. */
+function withWholeText(element, item) {
+  if (item.whole) element.dataset.do = `!whole ${encodeURIComponent(item.whole)}`;
+  return element;
+}
+
+function drawOpener(item) {
+  return item.whole && withWholeText(box("span", "opener"), item);
+}
+
 function drawRow(state, card, item, place) {
   const { owner, tone, sign, kind, ballot, seq, text = "" } = contentOf(state, item, place);
   const isButton = place === "transit" && state.controls && !isBlocked(item);
@@ -108,12 +123,14 @@ function drawRow(state, card, item, place) {
     kind && box("span", "kind", kind),
     ballot && badge(state, ballot),
     seq && box("span", "seq", `#${seq}`),
-    make("span", { className: "text", title: text }, text),
+    state.exercise ? drawLabel(item, "text") : make("span", { className: "text", title: text }, text),
+    drawOpener(item),
     drawRowEnd(state, card, item, place),
   );
   row.dataset.moves = `${card.name}/${item.name || item.id}`;
   row.dataset.source = state.cards[item.source]?.name ?? "";
-  if (isButton) row.dataset.do = `let @${item.id}`;
+  if (!isButton) return withWholeText(row, item);
+  row.dataset.do = `let @${item.id}`;
   return row;
 }
 
@@ -138,6 +155,28 @@ function fitRows(list) {
     rows.at(-hidden).classList.add("spare");
     more.textContent = say("more", hidden);
     if (!overflows(list)) break;
+  }
+}
+
+/* A log shows its end, and no row in part. Its title counts the earlier rows, to which the reader can
+ * scroll. */
+function fitLog(list) {
+  if (overflows(list)) list.classList.add("small");
+  if (!overflows(list)) return;
+  list.scrollTop = list.scrollHeight;
+  const { top, bottom } = list.getBoundingClientRect();
+  const isAbove = (row) => row.getBoundingClientRect().top < top;
+  const earlier = [...list.children].filter(isAbove);
+  list.style.maxHeight = `${Math.max(0, bottom - earlier.at(-1).getBoundingClientRect().bottom)}px`;
+  list.classList.toggle("spare", earlier.length === list.children.length);
+  list.scrollTop = list.scrollHeight;
+  list.previousSibling.append(box("small", "earlierRows", `↑ ${earlier.length}`));
+}
+
+/* Variables are never cut off. They get smaller before they take the last row of a card's log. */
+function fitVariables(card) {
+  for (const size of ["small", "smaller"]) {
+    if (overflows(card)) card.classList.add(size);
   }
 }
 

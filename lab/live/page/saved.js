@@ -1,6 +1,8 @@
 /* The saved page: it plays the frames of a scene without a server. A student answers each question before the
  * votes of the class and the result appear. */
 
+const PAPER_ROWS = 24; // of the diagram on one sheet
+
 class SavedScene {
   at = 0;
   answers = new Map(); // the student's, by the id of the question
@@ -58,6 +60,25 @@ class SavedScene {
     return this.frames.filter((frame, index) => frame.state.moment !== this.frames[index - 1]?.state.moment);
   }
 
+  /* A sheet has the rows of its own step, and as many earlier ones as fit. */
+  keepLastRows(figure, step) {
+    const rows = [...figure.querySelectorAll(".event")];
+    const own = rows.findLastIndex((row) => row.firstChild.textContent === String(step));
+    const first = Math.min(own < 0 ? rows.length : own, rows.length - PAPER_ROWS);
+    if (first <= 0) return;
+    const firstRow = Number(rows[first].style.gridRowStart);
+    for (const row of rows.slice(0, first)) {
+      figure.querySelector(`.notes [value="${row.querySelector("sup")?.textContent}"]`)?.remove();
+      row.remove();
+    }
+    for (const shape of figure.querySelectorAll(".picture > svg")) {
+      const isFlat = shape.matches(".leader, .divider");
+      const row = Number(isFlat ? shape.style.gridRowStart : shape.style.gridRowEnd);
+      if (row < firstRow) shape.remove();
+      else if (Number(shape.style.gridRowStart) < firstRow) shape.style.gridRowStart = 1;
+    }
+  }
+
   /* A sheet asks the question that its step opens. The answers are on the last sheet. */
   drawSheet({ state, diagram }) {
     const question = state.question?.counts ? undefined : state.question;
@@ -66,6 +87,7 @@ class SavedScene {
     const figure = sheet.querySelector("#diagram");
     figure.replaceChildren(parseDiagram(diagram) ?? "");
     figure.hidden = false;
+    this.keepLastRows(figure, state.step);
     sheet.id = "";
     sheet.append(figure);
     return sheet;

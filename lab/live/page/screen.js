@@ -1,13 +1,6 @@
 /* Draws one state on the screen: for the projector, a phone, or a saved page. */
 
-/* A diagram scrolls rather than shrinks: students at the back of the room must be able to read it. Only its
- * width may force it below the usual scale. */
-const DIAGRAM_SCALE_MIN = 0.85;
-const DIAGRAM_SCALE_USUAL = 1.15;
-const DIAGRAM_SCALE_MAX = 1.4;
-
 const LONG_SENTENCE = 150; // characters; a longer one gets a smaller font
-const PROJECTOR_REM = 20; // pixels at 1280x720; a larger screen magnifies the diagram
 
 /* Prevents a line break inside "x = 1". */
 const unbroken = (text) => text?.replaceAll(" = ", "\u00a0=\u00a0");
@@ -57,28 +50,28 @@ function showCards(state) {
   cards.className = `${kind} of${state.cards.length} ${classesOf({ flows })}`;
   if (!fill("cards", ...drawCards(state))) return;
   for (const copy of document.querySelectorAll(".flying")) copy.remove();
+  for (const card of cards.querySelectorAll(".card:has(.variables)")) fitVariables(card);
   for (const list of cards.querySelectorAll(":is(.network, .queue) .rows")) fitRows(list);
-  for (const list of cards.querySelectorAll(".log .rows")) list.scrollTop = list.scrollHeight;
+  for (const list of cards.querySelectorAll(".log .rows")) fitLog(list);
   if (state.animates && !matchMedia("(prefers-reduced-motion: reduce)").matches) animateRows(positions);
 }
 
 /* The server draws the diagram, and escapes its texts. */
 function parseDiagram(diagram) {
-  if (!diagram) return null;
-  return new DOMParser().parseFromString(diagram[language], "image/svg+xml").documentElement;
+  return diagram ? make("div", { innerHTML: diagram[language] }).firstChild : null;
 }
 
-/* Shows all of the diagram if it stays legible, and otherwise its end. */
+/* A diagram scrolls rather than shrinks: students at the back of the room must be able to read it. */
 function showDiagram(diagram) {
   const figure = byId("diagram");
-  const picture = parseDiagram(diagram);
-  if (!fill("diagram", picture) || !picture) return;
-  const { width, height } = picture.viewBox.baseVal;
-  const unit = Math.max(1, parseFloat(getComputedStyle(document.documentElement).fontSize) / PROJECTOR_REM);
-  const fitsWidth = Math.min(figure.clientWidth / width / unit - 0.02, DIAGRAM_SCALE_MAX);
-  const fitsHeight = figure.clientHeight / height / unit;
-  const scale = Math.max(DIAGRAM_SCALE_MIN, Math.min(fitsWidth, Math.max(fitsHeight, DIAGRAM_SCALE_USUAL)));
-  picture.style.width = `${Math.floor(width * scale * unit)}px`;
+  if (!fill("diagram", parseDiagram(diagram)) || !diagram) return;
+  figure.scrollTop = figure.scrollHeight;
+
+  // A gap at the end moves a row that the names would cut in half out of sight.
+  const edge = figure.querySelector(".names").getBoundingClientRect().bottom;
+  const rows = [...figure.querySelectorAll(".event")].map((row) => row.getBoundingClientRect());
+  const cut = rows.find(({ top, bottom }) => top < edge - 1 && bottom > edge);
+  if (cut) figure.querySelector(".picture").style.marginBottom = `${cut.bottom - edge}px`;
   figure.scrollTop = figure.scrollHeight;
 }
 
@@ -124,6 +117,9 @@ function verdictOf(state) {
   if (primaries.length > 1) {
     const names = primaries.map((card) => card.name).join(", ");
     return { tone: "doubt", headline: say("twoPrimaries", names), sentence: say("twoHistories") };
+  }
+  if (verdict?.blocked.length > 0) {
+    return { tone: "doubt", headline: say("blocked", verdict.blocked.join(", ")), sentence: say("stalled") };
   }
   if (state.decided?.length > 0) return decisionsOf(state);
   if (!verdict?.kept.length || !hasResults(state)) {

@@ -56,6 +56,11 @@ const WORDS = {
   holds: ["Held: {0}", "Retidas: {0}"],
   violated: ["Violated: {0}", "Garantia violada: {0}"],
   kept: ["No violation so far", "Nenhuma violação até agora"],
+  blocked: ["Not reached: {0}", "Falta cumprir: {0}"],
+  stalled: [
+    "A node is down, and no message is in transit. No other guarantee is violated so far.",
+    "Há um nó fora do ar e nenhuma mensagem em trânsito. Nenhuma outra garantia foi violada até agora.",
+  ],
   nothing: ["Nothing to judge yet", "Ainda não há o que julgar"],
   undecided: ["Nothing is decided yet", "Nada foi decidido ainda"],
   decided: ["Decided: {0}", "Decidido: {0}"],

@@ -3,7 +3,6 @@
     .global page_style, page_script
 page_style:
     .incbin "common/web/colours.css"
-    .incbin "common/web/diagram.css"
     .incbin "lab/report/page/page.css"
     .byte 0
 page_script:

@@ -23,7 +23,7 @@ function sequenceSection(runs) {
   const drawn = runs.filter((run) => run.sequence !== undefined);
   if (drawn.length === 0) return "";
   const figures = drawn.map((run) => {
-    const picture = new DOMParser().parseFromString(run.sequence, "image/svg+xml").documentElement;
+    const picture = make("div", { innerHTML: run.sequence });
     const note = run.isSequencePartial ? word("sequence_partial") : "";
     const heading = make("h3", {}, logText(run.name), " ", make("small", {}, note));
     return make("figure", {}, heading, picture);

@@ -3,6 +3,7 @@
 
 import contextlib
 import glob
+import html
 import json
 import os
 import re
@@ -12,7 +13,6 @@ import subprocess
 import sys
 import tempfile
 import textwrap
-from xml.etree import ElementTree
 
 from ordem import BUILD, LIMIT, ROOT, Skip, program
 from tap import main
@@ -184,7 +184,7 @@ def test_the_diagram_has_every_message_and_keeps_text_as_text():
     with new_desk() as desk:
         failure = desk.result(source, "--level", "twice")["failure"]
         page = desk.read(failure["diagram"])
-    texts = "".join(ElementTree.fromstring(re.search(r"<svg.*</svg>", page, re.S)[0]).itertext())
+    texts = html.unescape(re.sub("<[^>]*>", "", page))
     assert "tell value=a" in texts and "<b>&? value=x" in texts, texts
     assert "\x1b" not in failure["story"]
 

@@ -131,7 +131,7 @@ def test_a_class_in_four_languages_gets_points_stories_and_an_overview():
         assert rows["Ana"]["messages.acquire"] == "4" != rows["Gil"]["messages.acquire"], rows
 
         page = read(folder, "out/pages/Fabio/index.html")
-        assert page.count("<svg") == 2 and "/tmp/" not in page, page
+        assert page.count('class="sequence"') == 2 and "/tmp/" not in page, page
         feedback = read(folder, "out/pages/Fabio/feedback.txt")
         story_and_command = r"\n✗ [^\n]*\n\n(.*?)\nTo repeat.*?\./lab try ([^\n]*)"
         story, command = re.search(story_and_command, feedback, re.S).groups()

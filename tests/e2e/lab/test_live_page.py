@@ -197,7 +197,7 @@ def test_a_rehearsal_saves_a_page_that_prints_one_step_on_a_sheet():
         assert lab("live", "--play", "--save", folder, "--out", f"{folder}/logs", "raft-election")[0] == 0
         browser = visit(f"file://{folder}/raft-election.html")
         paper = base64.b64decode(browser.devtools("Page.printToPDF")["data"])
-        assert len(re.findall(rb"/Type /Page\b", paper)) == 7 + 1  # the steps, and the answers
+        assert len(re.findall(rb"/Type /Page\b", paper)) == 9 + 1  # the steps, and the answers
 
         with open(f"{folder}/raft-election.html", encoding="utf-8") as file:
             assert "def on_message" not in file.read()
@@ -217,7 +217,7 @@ def test_the_report_draws_the_protocol_messages():
         assert lab("report", f"{folder}/logs", "--out", f"{folder}/report.html")[0] == 0
         browser = visit(f"file://{folder}/report.html")
         for text in ("prepare 1.1", "promise 2.2 #1 x = 1 (1.1)", "accept 2.2 #2 x = 2", "is killed"):
-            see(browser, "#sequence svg", text)
+            see(browser, "#sequence .picture", text)
 
 
 # No sanitizer: other tests reach the same code in C.

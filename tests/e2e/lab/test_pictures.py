@@ -1,0 +1,209 @@
+#!/usr/bin/python3
+"""Diagrams and cards stay readable. collisions.js measures their texts on a projector and on a phone."""
+
+import glob
+import json
+import os
+import re
+import shutil
+import sys
+import tempfile
+from pathlib import Path
+
+from live import SCENES, text_of, visit
+from node_solutions import EXERCISES, lab_in, mistakes
+from ordem import lab
+from rabbitmq import shared_broker
+from tap import main
+
+HERE = Path(__file__).resolve().parent
+PROJECTOR, PHONE = (1280, 720), (360, 740)
+MEASURE = (HERE / "collisions.js").read_text(encoding="utf-8")
+RAFT = (HERE / "paper_raft.py").read_text(encoding="utf-8")
+COMPARES_LOGS = r'\s+and \[m\["lastLogTerm"\], m\["lastLogIndex"\]\] >= self\.last\(\)'
+
+# After step 2, four messages are on their way to node2 that differ only in their last fields.
+THREE_ENTRIES = """title Three entries
+exercise raft 3
+program paper_raft.py
+step node1 wins.
+  time node1 election
+  let all RequestVote
+  let all RequestVoteReply
+step It appends three values.
+  node1 append value=a
+  node1 append value=b
+  node1 append value=c
+step The followers answer.
+  let all AppendEntries
+step node1 commits.
+  let all
+"""
+
+
+def failure(folder, exercise, file, *options):
+    """The failure that `lab try` finds. Its files are below `folder`."""
+    status, out, err = lab_in(folder, "try", exercise, file, "--json", *options)
+    assert status in (0, 1) and "failure" in json.loads(out), (exercise, file, out + err)
+    return json.loads(out)["failure"]
+
+
+def save_pages(folder, *scenes, **environment):
+    """Plays the scenes, and returns the addresses of their pages."""
+    options = ["--play", "--save", f"{folder}/pages", "--out", f"{folder}/logs"]
+    status, out, err = lab("live", *options, *scenes, **environment)
+    assert status == 0, out + err
+    return [f"file://{folder}/pages/{Path(scene).stem}.html" for scene in scenes]
+
+
+def measure(browser, script, *arguments):
+    return browser.run(MEASURE + script, *arguments)
+
+
+def check_diagrams(pages):
+    """`pages` has the HTML of each page, by name. Replacing the document is cheaper than a visit."""
+    script = """
+        return Object.entries(arguments[0]).flatMap(([name, html]) => {
+          document.documentElement.innerHTML = html;
+          return faultsOfDiagram(document.querySelector(".sequence")).map((fault) => `${name}: ${fault}`);
+        })"""
+    for size in (PROJECTOR, PHONE):
+        faults = measure(visit("data:text/html,<!doctype html>", *size), script, pages)
+        assert faults == [], (size, faults[:20])
+
+
+def check_scenes(addresses):
+    faults = []
+    for address in addresses:
+        browser = visit(address)
+        for size in (PHONE, PROJECTOR):
+            browser.resize(*size)
+            faults += [
+                (Path(address).stem, size, each) for each in measure(browser, "return faultsOfScene()")
+            ]
+        assert browser.errors() == []
+    assert faults == [], faults[:40]
+
+
+def show_step(browser, step, shows_diagram=False):
+    browser.run(
+        """source.at = source.frames.findIndex((frame) => frame.state.step === arguments[0]);
+           page.showsDiagram = arguments[1];
+           refresh()""",
+        step,
+        shows_diagram,
+    )
+
+
+def visible_text(browser, selector):
+    script = "return [...document.querySelectorAll(arguments[0])].filter((each) => each.checkVisibility())"
+    return browser.run(script + ".map((each) => each.innerText).join('|')", selector)
+
+
+def test_the_diagram_of_a_raft_with_long_messages():
+    source, count = re.subn(COMPARES_LOGS, "", RAFT)
+    assert count == 1
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "raft.py").write_text(source, encoding="utf-8")
+        found = failure(folder, "raft", "raft.py", "--level", "replication", "--guarantee", "same-entries")
+        diagram = Path(folder, found["diagram"])
+        check_diagrams({"raft": diagram.read_text(encoding="utf-8")})
+        browser = visit(f"file://{diagram}", *PHONE)
+
+    # The two outputs that contradict each other are highlighted.
+    assert len(set(re.findall(r"apply index=1 value=\w+", visible_text(browser, ".event.cited")))) == 2
+    assert "in the verdict" in visible_text(browser, ".signs")
+
+    # The whole text appears on a click, and on paper below the picture.
+    assert "candidateId" not in visible_text(browser, ".sequence")
+    browser.click("summary")
+    assert "candidateId" in visible_text(browser, "details p")
+    browser.devtools("Emulation.setEmulatedMedia", media="print")
+    notes = visible_text(browser, ".notes")
+    browser.devtools("Emulation.setEmulatedMedia", media="")
+    assert "leaderId" in notes
+
+    # The names stay in view.
+    browser.resize(PHONE[0], 200)
+    top = "scrollTo(0, 400); return document.querySelector('.names').getBoundingClientRect().top"
+    assert browser.run(top) == 0
+
+    # The measurement notices each kind of fault.
+    for style, fault in [
+        (".label{margin-top:-1em}", "covers"),
+        (".label{position:relative;left:-5em}", "a line crosses"),
+        (".label{white-space:nowrap}", "leaves the picture"),
+        (".arrives{margin-left:1em}", "ends beside the lines"),
+    ]:
+        script = """const style = document.head.appendChild(document.createElement("style"));
+                    style.textContent = arguments[0];
+                    const faults = faultsOfDiagram(document.querySelector(".sequence"));
+                    style.remove();
+                    return faults.join()"""
+        assert fault in measure(browser, script, style), fault
+
+
+def test_cards_tell_long_messages_apart_and_keep_every_variable_in_sight():
+    with tempfile.TemporaryDirectory() as folder:
+        shutil.copy(HERE / "paper_raft.py", folder)
+        Path(folder, "entries.scene").write_text(THREE_ENTRIES, encoding="utf-8")
+        (address,) = save_pages(folder, f"{folder}/entries.scene")
+        check_scenes([address])
+        browser = visit(address)
+
+    show_step(browser, 2)
+    assert len(set(visible_text(browser, "[data-name=node2] .transit .text").split("|"))) == 4
+    assert visible_text(browser, "[data-name=node1] .disk i") == "1 a|1 b|1 c"
+    browser.click("[data-name=node2] .transit:last-child")
+    assert "{term=1 value=c}] leaderCommit=0" in visible_text(browser, "#menu")
+
+    size = "return getComputedStyle(document.querySelector(arguments[0])).fontSize"
+    on_cards = browser.run(size, ".disk .chip")
+    show_step(browser, 4, shows_diagram=True)
+    assert browser.run(size, ".label") == on_cards
+
+
+def test_a_blocked_commit_shows_on_the_cards_and_in_the_verdict():
+    with tempfile.TemporaryDirectory() as folder:
+        browser = visit(*save_pages(folder, "two-phase-commit-blocks"))
+    show_step(browser, 4)
+    assert text_of(browser, "#cards").count("BLOCKED") == 2
+    assert "every node decides" in text_of(browser, "#verdict.doubt")
+    show_step(browser, 5)
+    assert "BLOCKED" not in text_of(browser, "#cards") and text_of(browser, "#verdict.good")
+
+    # A message that is flying to its card when the printing begins is on no sheet.
+    browser.devtools("Emulation.setEmulatedMedia", media="print")
+    shown = browser.run(
+        """const row = document.querySelector('.row');
+           flyRow(row, new DOMRect(), new DOMRect(0, 0, 99, 20));
+           return document.querySelector('.flying').checkVisibility()"""
+    )
+    browser.devtools("Emulation.setEmulatedMedia", media="")
+    assert not shown
+
+
+def long_no_label_collides_in_the_failing_run_of_any_known_mistake():
+    pages = {}
+    for exercise in EXERCISES:
+        for mistake in mistakes(exercise):
+            level = re.search(r" at (\S+)", mistake.claim)
+            with tempfile.TemporaryDirectory() as folder:
+                found = failure(
+                    folder, exercise, mistake.write(folder), *(["--level", level[1]] if level else [])
+                )
+                pages[f"{exercise} {mistake.name}"] = Path(folder, found["diagram"]).read_text(
+                    encoding="utf-8"
+                )
+    check_diagrams(pages)
+
+
+def long_no_label_collides_in_any_step_of_any_scene():
+    with tempfile.TemporaryDirectory() as folder:
+        scenes = sorted(glob.glob(os.path.join(SCENES, "*.scene")))
+        check_scenes(save_pages(folder, *scenes, AMQP_URL=shared_broker().url))
+
+
+# No sanitizer: other tests reach the same code in C.
+if __name__ == "__main__":
+    main(sys.modules[__name__])
