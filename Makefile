@@ -86,5 +86,8 @@ lessons: ## what changes in order.c from part to part; PART=parte3 shows one cha
 # The rules of the other folders. A handout or a Docker image has only some of these files.
 -include lab/lab.mk tests/tests.mk $(wildcard lab/*/*.mk lab/rules/*/*.mk tools/*.mk)
 
-# The headers that each object was compiled from.
--include $(shell test -d $(OUT) && find $(OUT) -name '*.d')
+# The headers that each object was compiled from. Another make may be writing the files of other goals.
+dependency_folders := $(OUT)/obj
+dependency_folders += $(if $(filter lint build/lint/%,$(MAKECMDGOALS)),build/lint)
+dependency_folders += $(if $(filter fuzz build/fuzz/%,$(MAKECMDGOALS)),build/fuzz/obj)
+-include $(shell find $(dependency_folders) -name '*.d' 2>/dev/null)

@@ -27,7 +27,14 @@ stored_CFLAGS := $(file <$(OUT)/obj/CFLAGS)
 ifeq ($(origin CC),default)
 CC := $(or $(stored_CC),cc)
 endif
-CFLAGS ?= $(or $(stored_CFLAGS),-g $(if $(DEBUG),-O0,-O2))
+optimisation := -O2
+ifdef SANITIZE
+optimisation := -Og # with sanitizers, -O2 takes three times as long to compile
+endif
+ifdef DEBUG
+optimisation := -O0
+endif
+CFLAGS ?= $(or $(stored_CFLAGS),-g $(optimisation))
 chosen_CC := $(strip $(CC))
 chosen_CFLAGS := $(strip $(CFLAGS))
 CFLAGS := $(chosen_CFLAGS)

@@ -27,15 +27,16 @@ c_tests := $(shell ONLY='$(ONLY)' tests/run --list $(c_tests))
 endif
 
 ##@ Testing
-.PHONY: test test-long sim test-docker test-seeds fuzz bench
-test test-long test-seeds: setup_groups = build run test
-test test-long test-seeds: $(programs) $(tool_programs) $(try_libraries)
+.PHONY: test-programs test test-long sim test-docker test-seeds fuzz bench
+test-programs test test-long test-seeds: setup_groups = build run test
+test-programs test test-long test-seeds: $(programs) $(tool_programs) $(try_libraries)
+test-programs: $(c_tests)
 
 test: $(c_tests) ## unit tests, simulations, real programs; ONLY=text selects by file or name
 	@BUILD=$(OUT) tests/run $(tests)
 
 test-long: $(OUT)/tests/sim/test_judge_differential
-test-long: ## what takes minutes: clusters of brokers, very large logs
+test-long: ## the slower tests: whole searches, classes, clusters of brokers
 	@BUILD=$(OUT) ORDEM_LONG=yes tests/run $(script_tests)
 
 sim: setup_groups = build test
@@ -91,8 +92,12 @@ $(call objects,$(wildcard tests/unit/*.c tests/tools/*.c)): CFLAGS += -O0
 # ---- the fuzzers ----
 
 # clang builds the fuzzers and the code under test, with coverage instrumentation.
-fuzz_flags := -std=c11 -g -O1 -fno-sanitize-recover=all
+fuzz_flags := -std=c11 -gline-tables-only -O1 -fno-sanitize-recover=all
 fuzzed_sources := $(core_sources) $(net_sources) $(lab_sources) $(paxos_sources) $(chat_sources)
+
+# No fuzzer links these parts of the lab.
+not_fuzzed := compose demo play rules run engine/command engine/search grade/handout grade/results grade/trial
+fuzzed_sources := $(filter-out $(not_fuzzed:%=lab/%/%) $(wildcard lab/*.c lab/live/*.c),$(fuzzed_sources))
 
 build/fuzz/libfuzzed.a: $(patsubst %.c,build/fuzz/obj/%.o,$(fuzzed_sources))
 	$(archive)

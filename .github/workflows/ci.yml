@@ -14,8 +14,13 @@ concurrency:
 
 jobs:
   ci:
+    name: ${{ matrix.step }}
+    strategy:
+      fail-fast: false
+      matrix:
+        step: [lint, test, long, sim, address, thread, fuzz]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 45
     container:
       # The sources are formatted with Debian 12's clang-format and black.
       image: debian:12
@@ -31,4 +36,4 @@ jobs:
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Let ThreadSanitizer start, which needs at most 28 random bits in addresses
         run: echo 28 >/proc/sys/vm/mmap_rnd_bits
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.step }}
