@@ -66,7 +66,7 @@ def demonstrate():
     return {row["part"]: row for row in demo["rows"]}
 
 
-def test_each_part_keeps_its_promises_and_the_weak_parts_show_violations():
+def long_each_part_keeps_its_promises_and_the_weak_parts_show_violations():
     for part, row in demonstrate().items():
         for column, wanted in zip(GUARANTEES + SURVIVAL, PROMISED[part]):
             cell = row["cells"][column]
@@ -84,7 +84,7 @@ def test_each_part_keeps_its_promises_and_the_weak_parts_show_violations():
                 assert "nothing acknowledged was missing" in cell["counterexample"]["story"], context
 
 
-def test_every_run_and_every_counterexample_is_where_the_matrix_says():
+def long_every_run_and_every_counterexample_is_where_the_matrix_says():
     rows = demonstrate()
     for row in rows.values():
         for run in row["runs"]:
@@ -126,7 +126,7 @@ def check_cell(name, cell):
             assert json.loads(proof["evidence"][0]["text"])["event"] == "kill"
 
 
-def test_the_matrix_leads_to_its_counterexamples():
+def long_the_matrix_leads_to_its_counterexamples():
     rows = demonstrate()
     browser = shared_browser()
     browser.open(f"{folder()}/demo/report.html", width=1024, height=768)
@@ -178,7 +178,7 @@ def install_small_lab(path):
     os.chmod(f"{path}/parte3", 0o755)
 
 
-def test_the_table_on_a_terminal_is_redrawn_in_place():
+def long_the_table_on_a_terminal_is_redrawn_in_place():
     with scratch_folder() as path:
         install_small_lab(path)
         command = [f"{path}/lab", "demo", "--quick", "--out"]
@@ -239,7 +239,7 @@ def check_piped(out, err, path):
     assert os.path.getsize(f"{path}/piped/report.html") > 10000
 
 
-def test_without_rabbitmq_the_other_parts_run():
+def long_without_rabbitmq_the_other_parts_run():
     with scratch_folder() as path:
         install_small_lab(path)
         done = subprocess.run(

@@ -100,7 +100,7 @@ def check_demo(programs):
         assert "runs/demo-seed42/report.html" in files(folder), files(folder)
 
 
-def test_make_install_gives_a_working_lab_and_make_uninstall_removes_it():
+def long_make_install_gives_a_working_lab_and_make_uninstall_removes_it():
     with tempfile.TemporaryDirectory(prefix="ordem-image-") as image:
         os.chmod(image, 0o755)
         make("install", f"DESTDIR={image}", "PREFIX=/opt/ordem")
@@ -124,7 +124,7 @@ def test_make_install_gives_a_working_lab_and_make_uninstall_removes_it():
         assert files(image) == []
 
 
-def test_make_install_recovers_from_a_failed_attempt():
+def long_make_install_recovers_from_a_failed_attempt():
     make("all")
     with tempfile.TemporaryDirectory() as folder:
         os.symlink(shutil.which("false"), f"{folder}/strip")
@@ -151,7 +151,7 @@ def unpacked():
         yield package, image
 
 
-def test_the_debian_package_works_and_names_its_dependencies():
+def long_the_debian_package_works_and_names_its_dependencies():
     with unpacked() as (package, image):
         check_use(f"{image}/usr/bin")
         depends = subprocess.check_output(["dpkg-deb", "--field", package, "Depends"], cwd=ROOT, text=True)

@@ -186,21 +186,21 @@ def type_commands(pages):
             assert words in " ".join(printed.split()), (line, words, printed)
 
 
-def test_the_commands_of_the_lesson_work():
+def long_the_commands_of_the_lesson_work():
     type_commands(LESSON)
     commands = "\n".join(blocks(read("docs/lesson"), "sh")).splitlines()
     assert set(LESSON_OUTPUT) <= set(commands), "the lesson has other commands now"
 
 
-def test_the_commands_of_paxos_and_the_chat_work():
+def long_the_commands_of_paxos_and_the_chat_work():
     type_commands(LARGE)
 
 
-def test_the_commands_of_all_other_pages_work():
+def long_the_commands_of_all_other_pages_work():
     type_commands([page for page in PAGES if page not in LESSON + LARGE + ["docs/tutorial"]])
 
 
-def test_the_experiments_print_what_the_pages_say():
+def long_the_experiments_print_what_the_pages_say():
     ran = 0
     for part in PARTS:
         for line, expected in EXPERIMENT.findall(read(part + "/README")):

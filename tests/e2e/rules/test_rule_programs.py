@@ -46,7 +46,7 @@ def write_rule(folder, receive):
     return write_program(folder, MULTIPUB.format(receive))
 
 
-def test_the_sequencers_rule_in_python_keeps_the_promises_of_parte3():
+def long_the_sequencers_rule_in_python_keeps_the_promises_of_parte3():
     status, guarantees = try_program("parte3", f"/usr/bin/python3 {LANGUAGES}/sequencer.py")
     assert status == 0, guarantees
     assert guarantees["total_order"]["outcome"] == "holds", guarantees
@@ -89,7 +89,7 @@ def test_an_invalid_answer_is_quoted_with_a_valid_one():
     assert '{"event":"init","node_id":"node1","members":["node1","node2","node3"]}' in out, out
 
 
-def test_real_nodes_take_rules_in_python_and_java():
+def long_real_nodes_take_rules_in_python_and_java():
     python = f"/usr/bin/python3 {LANGUAGES}/sequencer.py"
     with tempfile.TemporaryDirectory() as folder:
         programs = ["--program", python]
@@ -164,7 +164,7 @@ public class Clocks extends Ordem.Rule {
 """
 
 
-def test_a_rule_in_java_may_stamp_with_an_array():
+def long_a_rule_in_java_may_stamp_with_an_array():
     with tempfile.TemporaryDirectory() as folder:
         rule = os.path.join(folder, "Clocks.java")
         with open(rule, "w", encoding="utf-8") as file:
@@ -193,7 +193,7 @@ class Rule(ordem.Rule):
 """
 
 
-def test_rules_may_talk_to_each_other():
+def long_rules_may_talk_to_each_other():
     """Stamps and a rule's own messages reach the other rules, but never a store."""
     with tempfile.TemporaryDirectory() as folder:
         program = write_program(folder, SENDS_ITS_OWN_MESSAGES)

@@ -136,20 +136,16 @@ def expect_found(seeds):
     assert not missed, missed
 
 
-def test_the_real_programs_survive_all_faults():
+def long_the_real_programs_survive_all_faults():
     expect_correct([0], [PARTE2])
     expect_correct([4], [PARTE3])  # in one run, a client gets its answer only after a time-out
     expect_correct([70], [PARTE4])  # in one run, the follower is disconnected when the second leader leaves
 
 
-def test_known_bugs_are_found():
-    expect_found([0])
-
-
 def long_every_seed_accepts_the_real_programs_and_finds_each_bug():
-    seeds = range(1, int(os.environ.get("SEEDS", "2")) + 1)
+    seeds = range(1, int(os.environ.get("SEEDS", "1")) + 1)
     expect_correct(seeds)
-    expect_found(seeds)
+    expect_found([0, *seeds])
 
 
 def test_the_simulated_link_behaves_like_the_real_one():

@@ -124,7 +124,7 @@ def known_bug(folder, path, **options):
     return violations(folder, task_of(path), broken(folder, path), **options)
 
 
-def test_correct_rules_pass():
+def long_correct_rules_pass():
     with tempfile.TemporaryDirectory() as folder:
         for arguments in CORRECT:
             status, text = run(folder, "try", *arguments)
@@ -175,7 +175,7 @@ def test_a_proposer_must_take_the_highest_ballot():
         assert "agreement" in violations(folder, "paxos-proposer", rule, runs=500)
 
 
-def test_a_failed_invariant_does_not_end_the_search():
+def long_a_failed_invariant_does_not_end_the_search():
     with tempfile.TemporaryDirectory() as folder:
         always_promises = MISTAKES["paxos-acceptor", ACCEPTOR]["promises every ballot"]
         rule = edited(folder, ACCEPTOR, *always_promises)
@@ -185,14 +185,14 @@ def test_a_failed_invariant_does_not_end_the_search():
         assert "an invariant fails: ballot_compare(acceptor->promised, promised)" in text, text
 
 
-def test_rules_with_the_names_of_version_1_1_still_work():
+def long_rules_with_the_names_of_version_1_1_still_work():
     with tempfile.TemporaryDirectory() as folder:
         rule = write(folder, "old.c", read(ROOT, PROPOSER).replace("proposal_map_", "kept_"))
         status, text = run(folder, "try", "paxos-proposer", "--rule", rule, runs=20)
         assert status == 0 and "warning" not in text, text
 
 
-def test_one_core_gives_the_same_answer():
+def long_one_core_gives_the_same_answer():
     with tempfile.TemporaryDirectory() as folder:
         found = known_bug(folder, "paxos/rules/acceptor.c")
         cores = os.sched_getaffinity(0)
@@ -203,7 +203,7 @@ def test_one_core_gives_the_same_answer():
             os.sched_setaffinity(0, cores)
 
 
-def test_a_long_run_says_why_it_has_no_scene():
+def long_a_long_run_says_why_it_has_no_scene():
     with tempfile.TemporaryDirectory() as folder:
         path = "paxos/rules/coordinator.c"
         status, text = run(folder, "try", "paxos", "--rule", broken(folder, path))
@@ -225,7 +225,7 @@ def test_unusable_rules_get_a_reason():
             assert status == 2 and reason in text, text
 
 
-def test_the_acceptor_is_graded():
+def long_the_acceptor_is_graded():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/right.c", read(ROOT, ACCEPTOR))

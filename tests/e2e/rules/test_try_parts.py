@@ -78,7 +78,7 @@ def test_a_second_search_for_one_task_waits():
     assert second.returncode == 0 and "Everything that is promised held" in out, out
 
 
-def test_the_answer_is_the_same_on_one_processor():
+def long_the_answer_is_the_same_on_one_processor():
     def answer(*prefix):
         shutil.rmtree(os.path.join(BUILD, "try-parte1-own.found"), ignore_errors=True)
         return subprocess.run(
@@ -92,7 +92,7 @@ def test_the_answer_is_the_same_on_one_processor():
     assert answer() == answer("taskset", "-c", str(min(os.sched_getaffinity(0))))
 
 
-def test_every_way_to_break_it_is_found():
+def long_every_way_to_break_it_is_found():
     """Makes the bugs that the comments at the heads of the rules suggest."""
     status, guarantees, _ = try_rule(
         "parte1",
@@ -167,7 +167,7 @@ def test_the_story_is_short_and_the_suggested_command_repeats_it():
         assert 'receives SET x="b"' in result.stderr, result
 
 
-def test_compiler_errors_crashes_and_loops_are_reported():
+def long_compiler_errors_crashes_and_loops_are_reported():
     status, out, err = try_rule("parte1", ("ACTION_SEND", "ACTION_SENT"))
     assert status == 2 and out == "" and "ACTION_SENT" in err and "does not compile" in err, err
     status, out, _ = try_rule(
@@ -190,7 +190,7 @@ def test_the_bug_of_the_readme_is_shown_without_recovery():
     assert '"c"' not in story, out
 
 
-def test_the_scene_breaks_the_same_guarantee_with_real_processes():
+def long_the_scene_breaks_the_same_guarantee_with_real_processes():
     guarantees = json.loads(lab("try", "parte1", "--json")[1])["guarantees"]
     for name in ("delivery", "no_duplicates", "total_order"):
         with open(os.path.join(ROOT, guarantees[name]["scene"]), encoding="utf-8") as scene:
@@ -205,7 +205,7 @@ def test_recovery_does_not_hide_a_rule_that_delivers_one_held_command():
     assert status == 1 and "delivery" in broken(guarantees), guarantees
 
 
-def test_invariants_hold_in_the_right_rules_and_do_not_stop_a_broken_one():
+def long_invariants_hold_in_the_right_rules_and_do_not_stop_a_broken_one():
     checked = {"TRY_INVARIANTS": "yes", "TRY_RUNS": "300"}
     for name in ("order.c", "sequencer.c"):
         with changed_rule(f"parte3-sequencer/{name}", name=name) as path:
