@@ -26,13 +26,14 @@ def alerts(run: Run) -> list[tuple[int, str]]:
     """The events that demand an election, as (index, node): a `suspect` or a restart.
 
     An alert does not count if its node crashes afterwards, or if a message of a crashed node arrives
-    afterwards, which may be an announcement. No output changes which alerts count.
+    afterwards, which may be an announcement. Those of the calm ending always count, because the lab repeats
+    them. No output changes which alerts count.
     """
     found: list[tuple[int, str]] = []
     crashed: set[str] = set()
     for index, (node, kind, _) in enumerate(run.events):
         is_alert = kind == "request" or (kind == "start" and node in crashed)
-        if is_alert and index >= run.settled:
+        if kind == "finally" or (is_alert and index >= run.settled):
             found.append((index, node))
         elif kind == "crash":
             crashed.add(node)

@@ -31,7 +31,7 @@ def failure(exercise, file, *options):
 
 
 def expect_refuted(exercise, claim, file):
-    """Searches only the level that the claim names. The program must break a guarantee, not raise an error."""
+    """Searches only the claim's level. The program must break a guarantee, not raise an error."""
     level = re.search(r" at (\S+)", claim)
     found = failure(exercise, file, *(["--level", level[1]] if level else []))
     assert found["guarantee"] != "no-error", (file, found)
