@@ -119,16 +119,17 @@ def test_the_exercise_that_a_page_builds_from_nothing_works():
         status, out, err = lab_in(folder, *wrong)
         assert status == 1 and re.search(r"node\d leaves before node\d arrives", out), out + err
 
+        # From here on a short search suffices.
+        settings = "work 5\n" + dict(files)["barrier/exercise.txt"]
         cheat = re.search(r"`(cheat at .*?)`", page)[1]
+        write(os.path.join(folder, "barrier/exercise.txt"), settings)
         write(os.path.join(folder, "solutions.txt"), dict(files)["solutions.txt"] + cheat)
         status, out, err = lab_in(folder, *listed)
         assert status == 0 and "says: 3 of 3" in out and "refutes: 7 of 7" in out, out + err
 
         # Without its guarantee of progress, the barrier passes the program in which no client leaves.
-        settings = dict(files)["barrier/exercise.txt"]
-        write(
-            os.path.join(folder, "barrier/exercise.txt"), settings.replace("steps", "skip all-leave\nsteps")
-        )
+        settings = settings.replace("steps", "skip all-leave\nsteps")
+        write(os.path.join(folder, "barrier/exercise.txt"), settings)
         write(os.path.join(folder, "solutions.txt"), cheat)
         status, out, err = lab_in(folder, *listed)
         assert status == 0 and re.findall("^! .*", out, re.M) == [LAZY_PASS], out + err

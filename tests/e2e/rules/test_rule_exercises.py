@@ -294,7 +294,7 @@ def test_the_skeletons_compile_and_fail():
         assert try_exercise(name, os.path.join(ROOT, "docs/exercises", name, "order.c"))[0] == 1
 
 
-def test_the_textbook_passes_and_gets_duplicates_as_a_challenge():
+def long_the_textbook_passes_and_gets_duplicates_as_a_challenge():
     with tempfile.TemporaryDirectory() as folder:
         rule = changed_rule("mutual-exclusion", TEXTBOOK_EXCLUSION, folder)
         status, out, _ = lab("try", "mutual-exclusion", "--rule", rule, **AS_USUAL)
@@ -318,7 +318,7 @@ def test_the_story_shows_a_message_to_oneself():
     assert status == 1 and re.search(r"(node\d) +gets message .* from \1", out), out
 
 
-def test_a_short_time_out_fails_without_a_crash():
+def long_a_short_time_out_fails_without_a_crash():
     with tempfile.TemporaryDirectory() as folder:
         rule = changed_rule("election", ELECTION["waits for one delay, not for two"], folder)
         status, out, _ = lab("try", "election", "--rule", rule, **AS_USUAL)
@@ -365,7 +365,7 @@ def test_a_crash_of_a_rule_is_reported_with_its_line():
     assert status == 2 and re.search(r"rule\.c:\d+", out), out
 
 
-def test_a_rule_for_the_engine_is_graded():
+def long_a_rule_for_the_engine_is_graded():
     with tempfile.TemporaryDirectory() as folder:
         os.mkdir(f"{folder}/class")
         os.rename(changed_rule("mutual-exclusion", TEXTBOOK_EXCLUSION, folder), f"{folder}/class/ana.c")
