@@ -25,6 +25,12 @@
 /* Gives all plain objects and enums one hash code, so that a HashSet of them has the same order each time. */
 #define JAVA_REPEATABLE_HASHES "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2"
 
+/* The library reads the fields of these packages' objects, to return to an earlier state of a node. */
+#define JAVA_OPEN(package) "--add-opens=java.base/" package "=ALL-UNNAMED"
+#define JAVA_OPEN_PACKAGES                                                                                   \
+    JAVA_OPEN("java.util"), JAVA_OPEN("java.util.concurrent"), JAVA_OPEN("java.util.concurrent.atomic"),     \
+        JAVA_OPEN("java.util.concurrent.locks")
+
 static const struct {
     const char *title, *folder, *endings;
     const char *programs[3]; /* that must be installed */
@@ -145,10 +151,11 @@ static bool compile(struct builder *builder, struct arguments *words, const char
     return status == 0;
 }
 
+/* By default, the first "+" between strings costs each start of Java 30 ms. */
 static void add_javac(struct arguments *words, const char *classes)
 {
     arguments_add(words, LIST_OF("javac", JAVA_FLAGS("-J"), "-encoding", "UTF-8", "-g", "-proc:none",
-                                 "-nowarn", "-Xmaxerrs", "5", "-d", classes));
+                                 "-XDstringConcat=inline", "-nowarn", "-Xmaxerrs", "5", "-d", classes));
 }
 
 static bool compile_java_library(struct builder *builder)
@@ -236,7 +243,7 @@ static void set_command(struct builder *builder)
         arguments_add(&words, LIST_OF("node", PATH_OF("%s/ordem.js", builder->library)));
     } else if (solution->language == LANGUAGE_JAVA) {
         arguments_add(&words,
-                      LIST_OF("java", JAVA_FLAGS(""), JAVA_REPEATABLE_HASHES, "-cp",
+                      LIST_OF("java", JAVA_FLAGS(""), JAVA_REPEATABLE_HASHES, JAVA_OPEN_PACKAGES, "-cp",
                               PATH_OF("%s:classes", builder->library_classes), "ordem.Host", "classes"));
     }
     arguments_add(&words, LIST_OF(solution->language == LANGUAGE_C ? C_PROGRAM : solution->main));

@@ -154,11 +154,14 @@ def test_each_node_has_its_own_global_variables_until_it_restarts():
 
 def test_each_mistake_is_reported_with_its_line():
     forbidden = ["sleep", "thread", "random", "clock", "exit"]
-    misuses = {"no-node": "9", "no-type": "hello", "no-json": "", "bad-time": "3600000", "flood": "1000"}
+    misuses = {"no-node": "9", "no-type": "hello", "no-json": "", "bad-time": "ms", "flood": "1000"}
     marks = ["exception", *forbidden, *misuses]
     for language in LANGUAGES:
         got = answers(probe(language), *(event for mark in marks for event in (start(), timer(mark))))
         for mark, answer in zip(marks, got[1::2]):
+            if language == "java" and mark in ("random", "clock"):
+                assert answer == [[mark]], answer
+                continue
             kind, text, where, *portuguese = answer[-1]
             assert where == marked_line(language, mark), (language, mark, answer[-1])
             assert kind == ("forbidden" if mark in forbidden else "error"), (language, answer[-1])

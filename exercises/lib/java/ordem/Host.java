@@ -12,8 +12,6 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
-import java.util.Map;
 
 /**
  * Hosts all nodes of a solution in one process: reads the lab's events, and writes one answer for each. The
@@ -22,10 +20,14 @@ import java.util.Map;
  */
 public final class Host {
     private final Solution solution;
-    private final Map<String, Node> nodes = new HashMap<>();
     private final Prints prints = new Prints();
     private final PrintStream answers =
             new PrintStream(new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16));
+
+    private States states; // made at the first event
+
+    /** Memory for the report of a loop that has filled the heap. */
+    private byte[] reserve = new byte[1 << 20];
 
     private Host(Solution solution) {
         this.solution = solution;
@@ -43,18 +45,17 @@ public final class Host {
         PrintStream story = new PrintStream(prints, false, StandardCharsets.UTF_8);
         System.setOut(story);
         System.setErr(story);
+        // The usual format of java.util.logging has the time of the real clock.
+        System.setProperty("java.util.logging.SimpleFormatter.format", "%4$s: %5$s%6$s%n");
         Runtime.getRuntime().addShutdownHook(new StuckReport(Thread.currentThread()));
         BufferedReader events =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8), 1 << 16);
         for (String line; (line = events.readLine()) != null; ) {
-            try {
-                react((Node.Body) Json.read(line));
-                prints.finishLine();
-            } catch (Throwable error) {
-                prints.line.reset();
-                report(error);
+            Node.Body event = (Node.Body) Json.read(line);
+            int ticks = event.containsKey("ticks") ? event.number("ticks") : 1;
+            while (answer(event, line.length(), --ticks > 0)) {
+                event.remove("state");
             }
-            write(Step.finish());
             if (!events.ready()) {
                 answers.flush();
             }
@@ -66,44 +67,85 @@ public final class Host {
         answers.writeBytes(line.getBytes(StandardCharsets.UTF_8));
     }
 
-    private void react(Node.Body event) throws ReflectiveOperationException {
-        String name = event.text("node");
-        switch (event.text("event")) {
-            case "message" -> nodes.get(name).onMessage(event.text("sender"), event.body("body"));
-            case "timer" -> nodes.get(name).onTimer(event.text("name"));
-            case "request" -> nodes.get(name).onRequest(event.body("body"));
-            default -> {
-                Step.start = event;
-                Node node = solution.newNode();
-                nodes.put(name, node);
-                node.onStart();
-            }
+    /** Returns true if the answer announces the same event once more, which only an idle tick may do. */
+    private boolean answer(Node.Body event, int eventLength, boolean mayRepeat) {
+        String name = String.valueOf(event.asRead(event.containsKey("copy") ? "copy" : "node"));
+        Throwable failure = null;
+        Step.begin(event);
+        try {
+            react(name, event);
+            prints.finishLine();
+        } catch (Throwable error) {
+            prints.line.reset();
+            failure = cause(error);
+        }
+        if (failure instanceof OutOfMemoryError) { // each repetition of this step would take seconds
+            reserve = null;
+            Step.begin(event);
+            write(Step.answer(new Object[] {"stuck", Solution.place(failure.getStackTrace())}));
+            return false;
+        }
+        failure = Step.refusal() != null ? Step.refusal() : failure;
+        int number = states == null ? 0 : states.suspend(name, eventLength + Step.length());
+        if (failure != null) {
+            write(Step.answer(explain(failure)));
+            return false;
+        }
+        boolean repeats = mayRepeat && Step.isIdleTick();
+        if (repeats) {
+            Step.add("more");
+        }
+        write(Step.answer(number != 0 ? new Object[] {"state", number} : null));
+        return repeats;
+    }
+
+    private void react(String name, Node.Body event) throws ReflectiveOperationException {
+        if (states == null) {
+            states = new States(solution);
+            prints.line.reset();
+        }
+        String kind = event.text("event");
+        if (kind.equals("start")) {
+            states.start(name).onStart();
+            return;
+        }
+        Step.node = states.resume(name, event.containsKey("state") ? event.number("state") : 0);
+        switch (kind) {
+            case "message" -> Step.node.onMessage(event.text("sender"), event.body("body"));
+            case "timer" -> Step.node.onTimer(event.text("name"));
+            default -> Step.node.onRequest(event.body("body"));
         }
     }
 
-    /** Adds the action that reports an exception, with the solution's innermost line. */
-    private void report(Throwable error) {
+    private static Throwable cause(Throwable error) {
         boolean isWrapper =
                 error instanceof InvocationTargetException || error instanceof ExceptionInInitializerError;
-        if (isWrapper && error.getCause() != null) {
-            report(error.getCause());
-            return;
-        }
-        if (error instanceof OutOfMemoryError) {
-            nodes.clear();
-        }
+        return isWrapper && error.getCause() != null ? cause(error.getCause()) : error;
+    }
+
+    /** The action that reports an exception, with the solution's innermost line. */
+    private static Object[] explain(Throwable error) {
         String where = Solution.place(error.getStackTrace());
-        String reason = ClassFile.forbiddenReason(error);
-        if (reason != null) {
-            Step.add("forbidden", reason, where);
-        } else if (error instanceof Misuse misuse) {
-            Step.add("error", misuse.getMessage(), where, misuse.portuguese);
-        } else {
-            // A failed cast names the class loaders in brackets, with an address that differs between runs.
-            String message = error.getMessage() == null ? "" : ": " + error.getMessage();
-            String shown = error instanceof ClassCastException ? message.replaceFirst(" \\(.*", "") : message;
-            Step.add("error", error.getClass().getSimpleName() + shown, where);
+        if (error instanceof Misuse misuse) {
+            return misuse.portuguese == null
+                    ? new Object[] {"forbidden", misuse.getMessage(), where}
+                    : new Object[] {"error", misuse.getMessage(), where, misuse.portuguese};
         }
+        String text = error.getClass().getSimpleName()
+                + (error.getMessage() == null ? "" : ": " + error.getMessage());
+        if (!(error instanceof ClassCastException)) {
+            return new Object[] {"error", text, where};
+        }
+        // A failed cast names the class loaders in brackets, with an address that differs between runs.
+        String cast = text.replaceFirst(" \\(.*", "");
+        if (!cast.matches(".*: class (ordem\\.Node\\$Body|java\\.(lang|util)\\.\\w+) cannot .*")) {
+            return new Object[] {"error", cast, where};
+        }
+        String examples = "body.get(\"x\", long.class), body.list(\"log\", Entry.class)";
+        return new Object[] {
+            "error", cast + ". For a field of a body, name the type: " + examples, where,
+            cast + ". Para um campo de um corpo, informe o tipo: " + examples
+        };
     }
 
     /** Turns printed lines into actions, so that they appear in the story. */
@@ -128,7 +170,7 @@ public final class Host {
         private void print() {
             String text = line.toString(StandardCharsets.UTF_8);
             line.reset();
-            Step.act("print", text);
+            Step.act("print", text.endsWith("\r") ? text.substring(0, text.length() - 1) : text);
         }
     }
 
@@ -142,9 +184,10 @@ public final class Host {
 
         @Override
         public void run() {
+            reserve = null;
             String where = Solution.place(host.getStackTrace());
             if (!where.isEmpty()) {
-                write(Json.write(new Object[][] {{"stuck", where}}) + "\n");
+                write(Encoder.plain(new Object[][] {{"stuck", where}}) + "\n");
                 answers.flush();
             }
         }

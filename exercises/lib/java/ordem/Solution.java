@@ -8,37 +8,34 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/**
- * Loads the classes of a solution, and makes its nodes. If a static field can change, each start of a node
- * gets a new copy of the classes, so that nodes share nothing and a crash loses the field. That is slower.
- */
+/** Loads the classes of a solution, and finds its subclass of Node. */
 final class Solution {
     private static final String LOADER_NAME = "solution";
 
-    /** Classes of the JDK whose objects keep no state of a node. */
-    private static final Set<String> CONSTANT_CLASSES = Set.of(
-            "String", "Integer", "Long", "Double", "Float", "Short", "Byte", "Boolean", "Character", "Object",
-            "BigInteger", "BigDecimal", "Duration", "Pattern", "Logger", "Class", "PrintStream");
-
     private final String mainFile;
-    private final Map<String, byte[]> classFiles = new TreeMap<>(); // by name, without forbidden calls
+    private final Map<String, byte[]> classFiles = new TreeMap<>(); // by name, with their calls redirected
+    private final Set<String> classesOfMainFile = new HashSet<>();
     private String mainClass; // null before the first node
-    private Constructor<?> shared; // null if each node needs its own classes
 
     Solution(File folder, File mainSource) throws IOException {
         mainFile = mainSource.getName();
         Map<String, ClassFile> files = new HashMap<>();
         read(folder, files);
         for (ClassFile file : files.values()) {
-            byte[] renamed = file.withoutForbiddenCalls(name -> isThread(name, files));
-            classFiles.put(file.name().replace('/', '.'), renamed);
+            String name = file.name().replace('/', '.');
+            if (file.mentions(mainFile)) {
+                classesOfMainFile.add(name);
+            }
+            Reading.examine(file, files.keySet());
+            classFiles.put(name, Calls.redirect(file, files));
         }
     }
 
@@ -50,14 +47,12 @@ final class Solution {
         } else if (path.getName().endsWith(".class")) {
             try (InputStream in = new FileInputStream(path)) {
                 ClassFile file = new ClassFile(in.readAllBytes());
-                files.put(file.name(), file);
+                boolean isLibrary = file.name().equals("ordem/Node") || file.name().equals("ordem/Node$Body");
+                if (!isLibrary) {
+                    files.put(file.name(), file);
+                }
             }
         }
-    }
-
-    private static boolean isThread(String name, Map<String, ClassFile> files) {
-        ClassFile own = files.get(name);
-        return own == null ? name.equals("java/lang/Thread") : isThread(own.superclass(), files);
     }
 
     /** The solution's innermost line in a stack, as "Raft.java:12"; "" if it has none. */
@@ -70,38 +65,47 @@ final class Solution {
         return "";
     }
 
-    Node newNode() throws ReflectiveOperationException {
+    Node newNode(Loader loader) throws ReflectiveOperationException {
         if (mainClass == null) {
-            Loader loader = new Loader();
-            List<Class<?>> classes = new ArrayList<>();
-            for (String name : classFiles.keySet()) {
-                classes.add(loader.loadClass(name));
-            }
-            Class<?> main = findMain(classes);
-            shared = hasStaticState(classes) ? null : constructor(main);
-            mainClass = main.getName();
+            mainClass = findMain(loader.classes()).getName();
         }
-        Constructor<?> constructor = shared != null ? shared : constructor(new Loader().loadClass(mainClass));
-        return (Node) constructor.newInstance();
+        return (Node) constructor(loader.loadClass(mainClass)).newInstance();
     }
 
-    /** The subclass of Node that is named as the main file is, or else the most derived one. */
+    /**
+     * The subclass of Node that is named as the main file is, or else the only one there that none extends.
+     */
     private Class<?> findMain(List<Class<?>> classes) {
-        Class<?> found = null;
+        List<Class<?>> nodes = new ArrayList<>();
         for (Class<?> type : classes) {
-            if (Node.class.isAssignableFrom(type) && !Modifier.isAbstract(type.getModifiers())) {
-                if (mainFile.equals(type.getSimpleName().concat(".java"))) {
+            boolean isNode = Node.class.isAssignableFrom(type) && !Modifier.isAbstract(type.getModifiers());
+            if (isNode && classesOfMainFile.contains(type.getName()) && !type.isAnonymousClass()) {
+                if (mainFile.equals(type.getSimpleName() + ".java")) {
                     return type;
                 }
-                found = found == null || found.isAssignableFrom(type) ? type : found;
+                nodes.add(type);
             }
         }
-        if (found == null) {
+        for (Class<?> type : List.copyOf(nodes)) {
+            for (Class<?> parent = type.getSuperclass(); parent != null; parent = parent.getSuperclass()) {
+                nodes.remove(parent);
+            }
+        }
+        if (nodes.isEmpty()) {
             throw new Misuse(
                     mainFile + " has no subclass of Node. Write: class Solution extends Node",
                     mainFile + " não tem uma subclasse de Node. Escreva: class Solution extends Node");
         }
-        return found;
+        if (nodes.size() > 1) {
+            String first = nodes.get(0).getSimpleName();
+            String second = nodes.get(1).getSimpleName();
+            throw new Misuse(
+                    mainFile + " has two nodes, " + first + " and " + second + "."
+                            + " All nodes run the same class: keep one, and choose a node's role by its id",
+                    mainFile + " tem dois nós, " + first + " e " + second + ". Todos os nós executam a"
+                            + " mesma classe: deixe só uma, e escolha o papel de cada nó pelo id");
+        }
+        return nodes.get(0);
     }
 
     private static Constructor<?> constructor(Class<?> type) {
@@ -111,56 +115,17 @@ final class Solution {
             return constructor;
         } catch (NoSuchMethodException missing) {
             throw new Misuse(
-                    type.getSimpleName() + " needs a constructor without parameters",
-                    type.getSimpleName() + " precisa de um construtor sem parâmetros");
+                    type.getSimpleName() + " needs a constructor without parameters. It can use id and nodes",
+                    type.getSimpleName()
+                            + " precisa de um construtor sem parâmetros. Ele pode usar id e nodes");
         }
-    }
-
-    private static boolean hasStaticState(List<Class<?>> classes) {
-        for (Class<?> type : classes) {
-            for (Field field : type.getDeclaredFields()) {
-                boolean isStatic = Modifier.isStatic(field.getModifiers()) && !field.isSynthetic();
-                if (isStatic && canChange(field, null)) {
-                    return true;
-                }
-            }
-        }
-        return false;
-    }
-
-    private static boolean canChange(Field field, Object owner) {
-        if (!Modifier.isFinal(field.getModifiers())) {
-            return true;
-        }
-        if (field.getType().isPrimitive() || field.getType() == String.class) {
-            return false;
-        }
-        field.setAccessible(true);
-        return canChange(Convert.valueOf(field, owner));
-    }
-
-    private static boolean canChange(Object value) {
-        if (value == null || value.getClass().isHidden()) {
-            return false; // a hidden class is a lambda
-        }
-        Class<?> type = value.getClass();
-        if (type.isArray()) {
-            return true;
-        }
-        if (Convert.isOwn(type)) {
-            // A field that refers to another object of the solution may close a cycle, so it is not followed.
-            return Convert.fields(type).stream()
-                    .anyMatch(field -> Convert.isOwn(field.getType()) || canChange(field, value));
-        }
-        if (type.getName().startsWith("java.util.ImmutableCollections")) {
-            Collection<?> items = value instanceof Map<?, ?> map ? map.values() : (Collection<?>) value;
-            return items.stream().anyMatch(Solution::canChange);
-        }
-        return !(value instanceof Enum<?>) && !CONSTANT_CLASSES.contains(type.getSimpleName());
     }
 
     /** Defines one copy of the solution's classes, with their `assert` statements on. */
     final class Loader extends ClassLoader {
+        private List<Class<?>> classes; // null before their first use
+        private Map<String, Class<?>> bySimpleName;
+
         Loader() {
             super(LOADER_NAME, Solution.class.getClassLoader());
             setDefaultAssertionStatus(true);
@@ -168,12 +133,60 @@ final class Solution {
 
         @Override
         protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            return classFiles.containsKey(name) ? own(name) : super.loadClass(name, resolve);
+        }
+
+        private Class<?> own(String name) {
             Class<?> loaded = findLoadedClass(name);
-            if (loaded != null) {
-                return loaded;
-            }
             byte[] file = classFiles.get(name);
-            return file == null ? super.loadClass(name, resolve) : defineClass(name, file, 0, file.length);
+            return loaded != null ? loaded : defineClass(name, file, 0, file.length);
+        }
+
+        List<Class<?>> classes() {
+            if (classes == null) {
+                classes = new ArrayList<>();
+                for (String name : classFiles.keySet()) {
+                    classes.add(own(name));
+                }
+            }
+            return classes;
+        }
+
+        /**
+         * The first class with this simple name, or null. A class without a package comes before all others.
+         */
+        Class<?> classNamed(String simpleName) {
+            if (bySimpleName == null) {
+                bySimpleName = new HashMap<>();
+                for (Class<?> type : classes()) {
+                    if (!type.isAnonymousClass()) {
+                        bySimpleName.putIfAbsent(type.getSimpleName(), type);
+                    }
+                }
+            }
+            return classFiles.containsKey(simpleName) ? own(simpleName) : bySimpleName.get(simpleName);
+        }
+
+        /** The name of a static final field that holds the comparator, as "Mutex.BY_TIME"; or null. */
+        String nameOfConstant(Comparator<?> comparator) {
+            for (Class<?> type : classes()) {
+                for (Field field : type.getDeclaredFields()) {
+                    boolean isConstant =
+                            Modifier.isStatic(field.getModifiers()) && Modifier.isFinal(field.getModifiers());
+                    if (isConstant && field.getType() == Comparator.class && field.trySetAccessible()
+                            && Types.valueOf(field, null) == comparator) {
+                        return type.getName() + "." + field.getName();
+                    }
+                }
+            }
+            return null;
+        }
+
+        Comparator<?> constantNamed(String name) throws ReflectiveOperationException {
+            int point = name.lastIndexOf('.');
+            Field field = loadClass(name.substring(0, point)).getDeclaredField(name.substring(point + 1));
+            field.setAccessible(true);
+            return (Comparator<?>) field.get(null);
         }
     }
 }

@@ -1,16 +1,65 @@
 package ordem;
 
-/** The step that is running: collects a node's actions for the answer to the current event. */
+import java.util.SplittableRandom;
+
+/** The step that is running: its clock, its random numbers, and the node's actions for the answer. */
 final class Step {
     private static final int MOST_ACTIONS = 1000;
 
-    /** The event for the node that is being constructed. */
-    static Node.Body start;
+    static Node.Body event;
+    static Node node;
 
     private static final StringBuilder actions = new StringBuilder();
     private static int count;
+    private static Misuse refusal; // the first one; it ends the actions
+    private static boolean hasTimer;
+    private static boolean hasOtherEffect; // than timers and prints
+    private static boolean hasReadClock;
+    private static SplittableRandom random; // null before the first draw
 
     private Step() {}
+
+    /** Begins a step, or forgets what the current one has done. */
+    static void begin(Node.Body next) {
+        event = next;
+        actions.setLength(0);
+        count = 0;
+        refusal = null;
+        hasTimer = false;
+        hasOtherEffect = false;
+        hasReadClock = false;
+        random = null;
+    }
+
+    static long now() {
+        hasReadClock = true;
+        return numberOfEvent("now");
+    }
+
+    static SplittableRandom random() {
+        if (random == null) {
+            random = new SplittableRandom(numberOfEvent("seed"));
+        }
+        return random;
+    }
+
+    private static long numberOfEvent(String name) {
+        return event.asRead(name) instanceof Number number ? number.longValue() : 0;
+    }
+
+    static boolean usesClockOrRandom() {
+        return hasReadClock || random != null;
+    }
+
+    static void refuse(Misuse misuse) {
+        if (refusal == null) {
+            refusal = misuse;
+        }
+    }
+
+    static Misuse refusal() {
+        return refusal;
+    }
 
     static void act(Object... action) {
         if (count >= MOST_ACTIONS - 1) {
@@ -20,20 +69,40 @@ final class Step {
                     "um passo atingiu o limite de " + MOST_ACTIONS + " ações e linhas impressas."
                             + " Este laço é infinito?");
         }
-        add(action);
+        if (refusal == null) {
+            add(action);
+            hasTimer |= action[0].equals("timer");
+            hasOtherEffect |= !action[0].equals("timer") && !action[0].equals("print");
+        }
     }
 
-    /** Adds an action, also the one that reports the limit. */
+    /** Whether the step has only set timers, as a node does that counts ticks. */
+    static boolean isIdleTick() {
+        return hasTimer && !hasOtherEffect && !usesClockOrRandom();
+    }
+
+    /** Adds an action or a mark, whatever the limit is. */
     static void add(Object... action) {
-        String json = Json.write(action); // first, because it may throw
+        String json = Encoder.plain(action); // first, because it may throw
         actions.append(count++ == 0 ? "" : ",").append(json);
     }
 
-    /** Returns the answer's line, and begins the next step. */
-    static String finish() {
-        String line = actions.insert(0, '[').append("]\n").toString();
-        actions.setLength(0);
-        count = 0;
-        return line;
+    /** The characters of the actions so far. */
+    static int length() {
+        return actions.length();
+    }
+
+    /** The answer's line. {@code ending} is an error or the number of the state; it may be null. */
+    static String answer(Object[] ending) {
+        if (hasReadClock) {
+            add("clock");
+        }
+        if (random != null) {
+            add("random");
+        }
+        if (ending != null) {
+            add(ending);
+        }
+        return actions.insert(0, '[').append("]\n").toString();
     }
 }
