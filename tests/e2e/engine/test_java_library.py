@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What only the library for Java does, through its protocol. The programs are in tests/exercises/libraries."""
+"""What only the library for Java does, with the programs in tests/exercises/libraries/java-only."""
 
 import functools
 import json

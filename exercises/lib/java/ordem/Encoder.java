@@ -152,9 +152,9 @@ final class Encoder {
 
     private static Misuse cannotTravel(String what) {
         return new Misuse(
-                what + " cannot be sent or saved. Use strings, numbers, arrays, lists, maps and your own classes",
+                what + " cannot be sent or saved. Use strings, numbers, arrays, lists, maps and your classes",
                 "não é possível enviar nem gravar " + what + ". Use strings, números, arrays, listas,"
-                        + " mapas e suas próprias classes");
+                        + " mapas e suas classes");
     }
 
     // ---- arrays and scalars ----

@@ -82,8 +82,8 @@ final class Layout {
     final Slot[] slots;
 
     /**
-     * The objects of this class that the current snapshot has met, after those that never change. It is a list
-     * because the lab gives all objects one identity hash code.
+     * The objects of this class that the current snapshot has met, after those that never change. It is a
+     * list because the lab gives all objects one identity hash code.
      */
     private Object[] met = new Object[8];
 

@@ -54,7 +54,7 @@ final class Reading {
         String cast = file.opcode(after) == ClassFile.CHECKCAST ? file.classAt(after) : "java/lang/Object";
         boolean lacksType = false;
         if (call.startsWith("load(Ljava/lang/String;Ljava/lang/Object;)")) { // the default gives the type
-            lacksType = file.opcode(before) == ClassFile.ACONST_NULL || isVague(cast);
+            lacksType = file.opcode(before) == ClassFile.ACONST_NULL || cast.startsWith("java/util/");
         } else if (method.owner().equals("ordem/Node$Body")) {
             for (String start : UNTYPED) {
                 lacksType |= call.startsWith(start);

@@ -39,7 +39,7 @@ public class Clocks extends Node {
         double first = random();
         Collections.shuffle(shuffled);
         return List.of(first, Math.random(), SHARED.nextInt(), new Random().nextLong(), local.nextGaussian(),
-                ThreadLocalRandom.current().nextInt(150, 30000), new SecureRandom().nextInt(), UUID.randomUUID(),
-                new SplittableRandom().nextInt(), shuffled);
+                ThreadLocalRandom.current().nextInt(150, 30000), new SecureRandom().nextInt(),
+                UUID.randomUUID(), new SplittableRandom().nextInt(), shuffled);
     }
 }

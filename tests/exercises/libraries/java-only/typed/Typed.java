@@ -99,7 +99,7 @@ public class Typed extends Node {
             List<String> classes = mixed.stream().map(Typed::withClass).toList();
             return List
                     .of(reversed, byConstant.peek(), byClass, byLambda, natural.peek(), byEntry, byRole,
-                            roles, ((Request) messages[0]).number, ((Message) messages[0]).number, classes,
+                            roles, ((Request) messages[0]).number, messages[0].number, classes,
                             at, amount, count)
                     .toString();
         }
