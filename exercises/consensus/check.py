@@ -91,21 +91,22 @@ class Acceptors:
             )
         self.accepted[node] = max(ballot, self.accepted.get(node, ballot))
         self.voters.setdefault(ballot, set()).add(node)
-        yield from self.check_chosen_stays()
+        yield from self.check_chosen_stays(ballot)
 
-    def check_chosen_stays(self) -> Findings:
-        """Once a majority has accepted a value in a ballot, all higher ballots must have that value."""
-        for chosen, voters in self.voters.items():
-            if not self.is_majority(voters):
-                continue
-            first = self.values[chosen]
-            for later, value in self.values.items():
-                if later > chosen and value != first:
-                    yield (
-                        "agreement",
-                        f"a majority accepted {first} in ballot {chosen}, but ballot {later} has {value}",
-                        f"a maioria aceitou “{first}” na proposta {chosen}, mas a {later} traz “{value}”",
-                    )
+    def check_chosen_stays(self, changed: int) -> Findings:
+        """Once a majority has accepted a value in a ballot, all higher ballots must have that value.
+
+        Only pairs with the ballot that has changed are new. A proposer that never finishes makes hundreds.
+        """
+        for other in self.values:
+            chosen, later = min(changed, other), max(changed, other)
+            first, value = self.values[chosen], self.values[later]
+            if value != first and self.is_majority(self.voters[chosen]):
+                yield (
+                    "agreement",
+                    f"a majority accepted {first} in ballot {chosen}, but ballot {later} has {value}",
+                    f"a maioria aceitou “{first}” na proposta {chosen}, mas a {later} traz “{value}”",
+                )
 
     def decide(self, node: str, value: object) -> Findings:
         ballots = [ballot for ballot, its_value in self.values.items() if its_value == value]
