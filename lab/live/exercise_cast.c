@@ -455,7 +455,9 @@ static int choose_trace(const struct scene *scene, const struct exercise *exerci
             return error_set(error, ERROR_CONFIG, "%s gives no node \"%s\"", exercise->name, wanted);
         }
         trace->givens[card] = (uint8_t)given;
+        trace->clock_leads_ms[card] = scene->clock_leads_ms[card];
     }
+    trace->seed = scene->seed;
     return 0;
 }
 

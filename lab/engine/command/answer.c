@@ -123,6 +123,41 @@ static void print_failure(const struct exercise_answer *answer)
     }
 }
 
+static void word_complete_sizes(const struct level_result *result, struct buffer *out)
+{
+    for (int i = 0; i < result->complete_count; i++) {
+        const struct complete_size *size = &result->complete[i];
+        const char *nodes =
+            STRING_OF(i == 0 ? _("every run with %d nodes") : _("with %d nodes"), size->nodes);
+        const char *requests =
+            size->requests == 1 ? _("1 request") : STRING_OF(_("%d requests"), size->requests);
+        buffer_add_format(out, "%s%s", i > 0 ? "; " : "", nodes);
+        if (size->faults == ANY_FAULTS) {
+            buffer_add_format(out, _(" and %s"), requests);
+        } else if (size->faults == 0) {
+            buffer_add_format(out, _(", %s and no time-out"), requests);
+        } else {
+            buffer_add_format(out, _(", %s and at most one time-out or fault"), requests);
+        }
+    }
+}
+
+static void print_complete_sizes(const struct evaluation *evaluation)
+{
+    const struct exercise *exercise = evaluation->testbed.exercise;
+    struct buffer sizes = {0};
+
+    for (int level = 0; level < exercise->level_count; level++) {
+        buffer_clear(&sizes);
+        word_complete_sizes(&evaluation->levels[level], &sizes);
+        if (evaluation->outcomes[level] == LEVEL_PASSES && sizes.length > 0) {
+            print_wrapped("  ", STRING_OF(_("Complete at %s: %s."), exercise->levels[level].key,
+                                          buffer_string(&sizes)));
+        }
+    }
+    buffer_free(&sizes);
+}
+
 static void print_pass(const struct exercise_answer *answer)
 {
     const struct evaluation *evaluation = answer->evaluation;
@@ -138,6 +173,19 @@ static void print_pass(const struct exercise_answer *answer)
                                     "--seed %lu tries other runs."),
                                   answer->solution->main, (unsigned long)totals.runs,
                                   (unsigned long)totals.steps, (unsigned long)(answer->seed + 1)));
+    print_complete_sizes(evaluation);
+}
+
+static void print_fifo_pass(const struct exercise_answer *answer)
+{
+    const struct evaluation *evaluation = answer->evaluation;
+
+    if (evaluation_fifo_levels(evaluation) != 0 && evaluation->outcomes[0] == LEVEL_PASSES) {
+        print_wrapped(
+            "", STRING_OF(_("%s is right on FIFO channels, as far as the search can tell. This "
+                            "exercise also demands an algorithm for messages that overtake each other."),
+                          answer->solution->main));
+    }
 }
 
 void exercise_answer_print(const struct exercise_answer *answer)
@@ -155,6 +203,8 @@ void exercise_answer_print(const struct exercise_answer *answer)
     }
     if (answer->passes) {
         print_pass(answer);
+    } else {
+        print_fifo_pass(answer);
     }
 }
 
@@ -196,6 +246,21 @@ static void add_guarantees(struct buffer *out, const struct evaluation *evaluati
     }
 }
 
+static void add_complete_sizes(struct buffer *out, const struct level_result *result)
+{
+    buffer_add_string(out, ",\"complete\":[");
+    for (int i = 0; i < result->complete_count; i++) {
+        const struct complete_size *size = &result->complete[i];
+        json_add_int(out, i > 0 ? ",{\"nodes\":" : "{\"nodes\":", size->nodes);
+        json_add_int(out, ",\"requests\":", size->requests);
+        if (size->faults != ANY_FAULTS) {
+            json_add_int(out, ",\"faults\":", size->faults);
+        }
+        buffer_add_char(out, '}');
+    }
+    buffer_add_char(out, ']');
+}
+
 static void add_levels(struct buffer *out, const struct evaluation *evaluation)
 {
     static const char *const outcomes[] = {[LEVEL_NOT_TRIED] = "unknown",
@@ -209,6 +274,7 @@ static void add_levels(struct buffer *out, const struct evaluation *evaluation)
         json_add_string(out, ":{\"outcome\":", text_of(outcomes[evaluation->outcomes[i]]));
         add_flag(out, ",\"challenge\":", exercise->levels[i].is_challenge);
         json_add_int(out, ",\"runs\":", (int64_t)evaluation->levels[i].runs);
+        add_complete_sizes(out, &evaluation->levels[i]);
         buffer_add_string(out, ",\"guarantees\":{");
         add_guarantees(out, evaluation, i);
         buffer_add_string(out, "}}");

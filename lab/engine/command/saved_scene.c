@@ -6,6 +6,7 @@
 #include "lab/engine/base/body.h"
 #include "lab/engine/system/system.h"
 #include "lab/engine/world/replay.h"
+#include "lab/engine/world/ticks.h"
 
 #define PROGRAM_FOLDER  "program"
 #define CAPTION_COLUMNS 95 /* at four bytes each, they fit into a scene's text */
@@ -171,6 +172,20 @@ static void describe_move(const struct world *world, const struct move *move, st
     }
 }
 
+/* Takes the ticks of a step one by one, because a scene has a line for each. */
+static void take_ticks(struct world *world, const struct move *move, struct buffer *caption,
+                       struct buffer *lines)
+{
+    struct move tick;
+    int count = 0;
+
+    for (; count < move->ticks && ticks_find_next(world, move->node, &tick); count++) {
+        buffer_add_format(lines, "  time %s %s\n", node_name(tick.node), timer_of(world, &tick));
+        world_take(world, tick);
+    }
+    buffer_add_format(caption, _("Time passes. Idle ticks: %d."), count);
+}
+
 /* `taken` has the steps as a world took them, so each is possible. */
 static void add_steps(struct buffer *out, struct testbed *testbed, const struct trace *taken)
 {
@@ -182,10 +197,14 @@ static void add_steps(struct buffer *out, struct testbed *testbed, const struct 
     for (size_t i = 0; i < taken->count && !world_has_stopped(&world); i++) {
         buffer_clear(&caption);
         buffer_clear(&lines);
-        describe_move(&world, &taken->moves[i], &caption, &lines);
+        if (taken->moves[i].kind == MOVE_TICKS) {
+            take_ticks(&world, &taken->moves[i], &caption, &lines);
+        } else {
+            describe_move(&world, &taken->moves[i], &caption, &lines);
+            world_take(&world, taken->moves[i]);
+        }
         add_caption(out, "step", buffer_text(&caption));
         buffer_add_text(out, buffer_text(&lines));
-        world_take(&world, taken->moves[i]);
     }
     if (taken->ends_calmly && !world_has_stopped(&world)) {
         add_caption(out, "step", text_of(_("From now on nothing fails, and time passes.")));
@@ -245,6 +264,14 @@ static void add_head(struct buffer *out, const struct exercise *exercise, const 
     buffer_add_format(out, "level %s\n", level->key);
     for (int node = 0; level->given_count > 0 && node < trace->size; node++) {
         buffer_add_format(out, "given %s %s\n", node_name(node), shown(level->givens[trace->givens[node]]));
+    }
+    for (int node = 0; node < trace->size; node++) {
+        if (trace->clock_leads_ms[node] > 0) {
+            buffer_add_format(out, "clock %s %d\n", node_name(node), trace->clock_leads_ms[node]);
+        }
+    }
+    if (trace->seed > 0) {
+        buffer_add_format(out, "seed %lu\n", (unsigned long)trace->seed);
     }
 }
 

@@ -9,10 +9,6 @@
 
 #include <errno.h>
 
-/* The work of one question, and of each observation in it. */
-#define WORK_OF_QUESTION    50
-#define WORK_OF_OBSERVATION 4
-
 #define VIOLATIONS_MAX 64 /* the engine ignores later ones in an answer */
 #define PYTHON_WORDS   3  /* of the command that precedes a checker in Python */
 
@@ -118,7 +114,6 @@ static void ask(struct checker *checker, const struct observations *observations
     if (checker->program.pid == 0 && !start(checker)) {
         return;
     }
-    checker->work += WORK_OF_QUESTION + WORK_OF_OBSERVATION * observations->count;
     write_question(&checker->program.questions, observations);
     enum dialogue_status status = dialogue_read(&checker->program, &line);
     if (status == DIALOGUE_ANSWERED) {
@@ -144,7 +139,6 @@ void checker_explain(struct checker *checker, const struct observations *observa
         if (decider == BY_CHECKER || decider == BY_ENGINE) {
             continue;
         }
-        checker->work += observations->count;
         buffer_clear(&why);
         if (!orders_judge(decider, observations, &why)) {
             const char *reason = symbol_of(buffer_text(&why))->string;

@@ -41,7 +41,6 @@ struct ruling {
 struct checker {
     const struct exercise *exercise;
     struct fatal_error *fatal_error;
-    uint64_t work; /* see testbed.h */
 
     /* The other fields are private. */
     struct dialogue program;

@@ -1,11 +1,33 @@
 #include "lab/engine/search/amnesia.h"
 
-/* A hash of the messages that the node sends after the event. */
-static uint64_t probe(struct world *world, int node, const struct node_state *state, struct node_event event)
+#include "lab/engine/world/ticks.h"
+
+/* The time to which a tick sets its own timer again, or -1. */
+static int find_period(const struct world_node *node, const struct reaction *reaction,
+                       struct node_event event)
 {
-    const struct reaction *reaction = host_react(&world->testbed->host, node, &state, event);
+    bool is_tick = event.kind == ON_TIMER && ticks_include(node, reaction);
+
+    for (size_t i = 0; is_tick && i < reaction->count; i++) {
+        if (reaction->actions[i].kind == NODE_SETS_TIMER && reaction->actions[i].body == event.content) {
+            return reaction->actions[i].low_ms;
+        }
+    }
+    return -1;
+}
+
+/* A hash of the messages that the node sends after the event. */
+static uint64_t probe(struct world *world, int node, struct node_memory memory, struct node_event event,
+                      int ticks_max)
+{
+    const struct reaction *reaction = testbed_react(world->testbed, node, &memory, event);
     uint64_t sum = 0;
 
+    for (int period; ticks_max > 0 && (period = find_period(&world->nodes[node], reaction, event)) >= 0;
+         ticks_max--) {
+        event.now_ms += period;
+        reaction = testbed_react(world->testbed, node, &memory, event);
+    }
     for (size_t i = 0; i < reaction->count; i++) {
         if (reaction->actions[i].kind == NODE_SENDS) {
             sum += reaction->actions[i].body->hash;
@@ -56,12 +78,11 @@ static bool has_failed(const struct reaction *reaction)
 
 /* A node that sends nothing in one of the two cases has only another role, such as a leader or a node that
  * has decided. A restart may change that. */
-bool amnesia_threatens(struct world *world, int node)
+bool amnesia_threatens(struct world *world, int node, int ticks_max)
 {
-    const struct node_state *copy = NULL;
-    const struct reaction *start =
-        host_react(&world->testbed->host, node, &copy, world_start_event(world, node));
-    struct node_event event = find_common_event(world, node, start);
+    struct node_memory copy = {0};
+    const struct reaction *start = testbed_react(world->testbed, node, &copy, world_start_event(world, node));
+    struct node_event event = world_stamp(world, node, find_common_event(world, node, start));
 
     if (has_failed(start)) {
         return true;
@@ -69,10 +90,10 @@ bool amnesia_threatens(struct world *world, int node)
     if (event.content == NULL) {
         return false;
     }
-    uint64_t forgetful = probe(world, node, copy, event);
+    uint64_t forgetful = probe(world, node, copy, event, ticks_max);
     if (forgetful == 0) {
         return false;
     }
-    uint64_t own = probe(world, node, world->nodes[node].state, event);
+    uint64_t own = probe(world, node, world->nodes[node].memory, event, ticks_max);
     return own != 0 && own != forgetful;
 }

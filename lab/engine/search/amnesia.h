@@ -8,7 +8,8 @@
 
 #include "lab/engine/world/world.h"
 
-/* True if the node, which is up, would send other messages after a restart. It does not change the world. */
-bool amnesia_threatens(struct world *world, int node);
+/* True if the node, which is up, would send other messages after a restart. It does not change the world.
+ * A timer fires up to `ticks_max` times, until the node sends. */
+bool amnesia_threatens(struct world *world, int node, int ticks_max);
 
 #endif

@@ -58,18 +58,20 @@ static struct place *find_or_add(struct corpus *corpus, struct situation situati
 
 /* Runs to one situation differ in what it leaves out, such as the messages under way. So a run that is nearly
  * as short as the shortest may replace the one that the corpus has. */
-void corpus_visit(struct corpus *corpus, struct situation situation, const struct world *world,
-                  struct random *random)
+void corpus_add(struct corpus *corpus, const struct corpus_visit *visit, const struct trace *trace,
+                struct random *random)
 {
-    struct place *place = find_or_add(corpus, situation);
-    size_t cost = world->trace.count + COST_OF_CRASH * (size_t)world->crashes;
+    struct place *place = find_or_add(corpus, visit->situation);
+    size_t cost = visit->steps + COST_OF_CRASH * (size_t)visit->crashes;
+    struct trace way = *trace;
 
     if (place == NULL) {
         return;
     }
     place->visits++;
     if (cost < place->least_cost || cost <= place->least_cost + random_below(random, SLACK_MAX)) {
-        trace_copy(&place->trace, &world->trace);
+        way.count = visit->moves;
+        trace_copy(&place->trace, &way);
     }
     if (cost < place->least_cost) {
         place->least_cost = cost;
@@ -96,6 +98,17 @@ const struct trace *corpus_choose(struct corpus *corpus, struct random *random, 
     weigh(place);
     *situation = place->situation;
     return &place->trace;
+}
+
+void corpus_copy(struct corpus *to, const struct corpus *from)
+{
+    *to = (struct corpus){0};
+    for (const struct place *original = from->places; to->count < from->count; original++) {
+        struct place *place = find_or_add(to, original->situation);
+        *place = *original;
+        place->trace = (struct trace){0};
+        trace_copy(&place->trace, &original->trace);
+    }
 }
 
 void corpus_free(struct corpus *corpus)

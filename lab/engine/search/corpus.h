@@ -14,13 +14,24 @@ struct corpus {
     struct table indexes; /* by the hash of a situation */
 };
 
-/* Records that the world's run has just reached the situation. */
-void corpus_visit(struct corpus *corpus, struct situation situation, const struct world *world,
-                  struct random *random);
+/* A moment at which a run has reached a situation. */
+struct corpus_visit {
+    struct situation situation;
+    size_t moves; /* of its trace so far */
+    size_t steps; /* the same without ticks */
+    int crashes;
+};
+
+/* Records a visit of the run with this trace. */
+void corpus_add(struct corpus *corpus, const struct corpus_visit *visit, const struct trace *trace,
+                struct random *random);
 
 /* Chooses a run to continue. It prefers conflicts, and simple situations that few runs have reached. The
- * trace is valid until the next visit. NULL if the corpus is empty. */
+ * trace is valid until the next corpus_add. NULL if the corpus is empty. */
 const struct trace *corpus_choose(struct corpus *corpus, struct random *random, struct situation *situation);
+
+/* `to` gets memory of its own. */
+void corpus_copy(struct corpus *to, const struct corpus *from);
 
 void corpus_free(struct corpus *corpus);
 

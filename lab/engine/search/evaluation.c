@@ -1,6 +1,7 @@
 #include "lab/engine/search/evaluation.h"
 
 #include "common/random.h"
+#include "lab/engine/search/exhaustive.h"
 #include "lab/engine/search/shard.h"
 #include "lab/engine/search/shrink.h"
 #include "lab/engine/world/replay.h"
@@ -9,9 +10,12 @@
 #include <assert.h>
 
 /* The work of an evaluation, for an exercise with `work 100`. Most mistakes show in the first shard. */
-#define FIRST_SHARD_WORK 1200000
-#define SHARD_WORK       1200000
-#define SHARDS           4 /* after the first */
+#define SHARD_WORK 1200000
+#define SHARDS     4 /* after the first */
+
+/* The exhaustive search of a level gets this part of a shard's work, up to a limit. */
+#define EXHAUSTIVE_PERCENT  25
+#define EXHAUSTIVE_WORK_MAX 100000
 
 /* The work of shrinking one run. A complete evaluation may have many, and divides a fixed amount. */
 #define SHRINK_WORK     400000
@@ -22,7 +26,7 @@
 #define RIVALS_WORK 150000
 #define RIVALS_FROM 3 /* steps */
 
-#define VERIFIED_WORK 30000
+#define VERIFIED_WORK 20000
 
 static unsigned all_levels(const struct exercise *exercise)
 {
@@ -79,7 +83,8 @@ static void check_start(struct testbed *testbed)
     world_free(&world);
 }
 
-/* Remembered reactions would hide a node's random numbers. So some runs ask for each reaction again. */
+/* Remembered reactions would hide that a node does not do the same twice. So some runs ask for each reaction
+ * again. */
 static void verify_sample(struct testbed *testbed, uint64_t seed)
 {
     struct level_result result = {0};
@@ -100,44 +105,124 @@ static bool is_decided(const struct evaluation *evaluation, const struct evaluat
            (!options->is_complete && !evaluation_passes(evaluation));
 }
 
-/* Returns true if all shards ran to their end. Their results count in their order, so it does not matter how
- * many run at once. */
-static bool search_shards(struct evaluation *evaluation, const struct evaluation_options *options,
-                          unsigned levels)
+/* Each level gets all its small runs, and then its part of the first shard. */
+static void search_first_shard(struct evaluation *evaluation, const struct shards *first)
 {
-    uint64_t percent = (uint64_t)evaluation->testbed.exercise->work_percent;
-    int processors = options->processors > 0 ? options->processors : processors_available(SHARDS);
-    struct corpus corpora[LEVELS_MAX] = {0};
-    struct shard first = {random_mix(options->seed, 0), FIRST_SHARD_WORK * percent / 100, levels,
-                          options->is_complete, corpora};
-    struct shard shards[SHARDS] = {0};
-    int started = 0;
+    struct testbed *testbed = &evaluation->testbed;
+    bool has_small_runs = !evaluation->costs.never_rests;
+    uint64_t share = first->work * EXHAUSTIVE_PERCENT / 100;
+    uint64_t small_work = share < EXHAUSTIVE_WORK_MAX ? share : EXHAUSTIVE_WORK_MAX;
 
-    shard_search(&first, &evaluation->testbed, evaluation->levels);
+    for (int level = 0; level < testbed->exercise->level_count; level++) {
+        struct level_result *result = &evaluation->levels[level];
+        if (!has_bit(first->levels, level)) {
+            continue;
+        }
+        if (has_small_runs) { /* if an easier level has none, neither has this one */
+            has_small_runs = exhaustive_search(testbed, level, small_work, result);
+        }
+        shards_search_level(first, testbed, level, result);
+        if (!first->is_complete && result->broken != 0) {
+            return;
+        }
+    }
+}
+
+/* This process takes the first part of the shards, and workers take the others. The results count in the
+ * order of the shards, so it does not matter how many processes there are. */
+static void search_later_shards(struct evaluation *evaluation, const struct evaluation_options *options,
+                                struct shards model)
+{
+    int processors = options->processors > 0 ? options->processors : processors_available(SHARDS);
+    int part_count = processors >= SHARDS ? SHARDS : processors > 1 ? 2 : 1;
+    struct shards parts[SHARDS];
+
+    for (int i = 0; i < part_count; i++) {
+        parts[i] = model;
+        parts[i].count = SHARDS / part_count;
+        parts[i].first = 1 + i * parts[i].count;
+        if (i > 0) {
+            shards_start(&parts[i], &evaluation->testbed);
+        }
+    }
+    shards_search(&parts[0], &evaluation->testbed, evaluation->levels);
+    for (int i = 1; i < part_count; i++) {
+        if (parts[i].worker.id != 0 && !is_decided(evaluation, options)) {
+            shards_finish(&parts[i], &evaluation->testbed, evaluation->levels);
+        }
+        worker_cancel(&parts[i].worker);
+    }
+}
+
+unsigned evaluation_fifo_levels(const struct evaluation *evaluation)
+{
+    const struct exercise_level *levels = evaluation->testbed.exercise->levels;
+    int failure = evaluation_first_failure(evaluation);
+    unsigned set = 0;
+
+    for (int level = 0; level < failure && levels[level].is_fifo && !levels[failure].is_fifo; level++) {
+        set |= BIT_OF(level);
+    }
+    return set;
+}
+
+/* Many textbook algorithms assume FIFO channels. So these levels get their whole search, also if the next
+ * one fails. Returns the levels whose search has ended. */
+static unsigned finish_fifo_levels(struct evaluation *evaluation, struct shards shards)
+{
+    shards.levels &= evaluation_fifo_levels(evaluation);
+    shards.first = 1 + SHARDS;
+    shards.count = SHARDS;
+    shards_search(&shards, &evaluation->testbed, evaluation->levels);
+    return shards.levels & evaluation_fifo_levels(evaluation);
+}
+
+/* Returns the levels whose search has ended. */
+static unsigned search_shards(struct evaluation *evaluation, const struct evaluation_options *options,
+                              unsigned levels)
+{
+    struct experience experiences[LEVELS_MAX] = {0};
+    struct shards shards = {
+        .seed = options->seed,
+        .count = 1,
+        .work = SHARD_WORK * (uint64_t)evaluation->testbed.exercise->work_percent / 100,
+        .levels = levels,
+        .is_complete = options->is_complete,
+        .experiences = experiences,
+    };
+
+    search_first_shard(evaluation, &shards);
     if (!options->is_complete && evaluation_first_failure(evaluation) >= 0) {
-        levels &= BIT_OF(evaluation_first_failure(evaluation)) - 1;
+        shards.levels &= BIT_OF(evaluation_first_failure(evaluation)) - 1;
     }
-    for (int next = 0; next < SHARDS && !is_decided(evaluation, options); next++) {
-        for (; started < SHARDS && (started == next || started < next + processors); started++) {
-            shards[started] =
-                (struct shard){random_mix(options->seed, (uint64_t)started + 1), SHARD_WORK * percent / 100,
-                               levels, options->is_complete, corpora};
-            shard_start(&shards[started], &evaluation->testbed);
-        }
-        if (shards[next].worker.id != 0) {
-            shard_finish(&shards[next], &evaluation->testbed, evaluation->levels);
-        }
+    if (!is_decided(evaluation, options)) {
+        search_later_shards(evaluation, options, shards);
     }
-    for (int i = 0; i < started; i++) {
-        worker_cancel(&shards[i].worker);
-    }
+    unsigned finished = is_decided(evaluation, options) ? finish_fifo_levels(evaluation, shards) : levels;
     for (int level = 0; level < LEVELS_MAX; level++) {
-        corpus_free(&corpora[level]);
+        corpus_free(&experiences[level].corpus);
     }
-    return !is_decided(evaluation, options);
+    testbed_forget(&evaluation->testbed); /* its shards depend on the processors, and the shrinker must not */
+    return finished;
 }
 
 /* ---- after the search ---- */
+
+/* A time with a fraction, in a run that has only short timers and gets nowhere, was meant in seconds. */
+static void refuse_seconds(const struct world *world, int guarantee)
+{
+    struct testbed *testbed = world->testbed;
+    const struct node_action *timer = world_find_seconds(world);
+    bool gets_nowhere =
+        testbed->exercise->guarantees[guarantee].is_progress || world->fault.kind == FAULT_PACKETS;
+
+    if (timer != NULL && gets_nowhere && strchr(timer->written_ms->string, '.') != NULL) {
+        error_set(fatal_error_blame(&testbed->fatal_error, BLAME_STUDENT), ERROR_PROCESS,
+                  "%.100s: %.20s was taken as milliseconds. If you meant seconds, multiply the times of all "
+                  "timers by 1000",
+                  timer->target->string, timer->written_ms->string);
+    }
+}
 
 /* Repeats a run with every event going to the program. A run that a shard found must fail here, too. */
 static void verify_finding(struct testbed *testbed, const struct trace *trace, int guarantee)
@@ -149,18 +234,19 @@ static void verify_finding(struct testbed *testbed, const struct trace *trace, i
         host_refuse_inconsistency(&testbed->host);
     }
     testbed->host.is_verifying = false;
+    refuse_seconds(&world, guarantee);
     world_free(&world);
 }
 
 static void try_rivals(struct testbed *testbed, struct trace *trace, int guarantee, uint64_t seed)
 {
-    uint64_t work_limit = testbed_work(testbed) + RIVALS_WORK;
+    uint64_t work_limit = testbed->work + RIVALS_WORK;
 
-    for (int i = 0; i < RIVALS && testbed_work(testbed) < work_limit; i++) {
+    for (int i = 0; i < RIVALS && testbed->work < work_limit; i++) {
         struct level_result result = {0};
         struct trace *rival = &result.findings[guarantee].trace;
         struct search_options options = {trace->level, random_mix(seed, (uint64_t)i),
-                                         work_limit - testbed_work(testbed), trace->size, BIT_OF(guarantee)};
+                                         work_limit - testbed->work, trace->size, BIT_OF(guarantee)};
         search_level(testbed, &options, &result);
         if (has_bit(result.broken, guarantee)) {
             shrink_trace(testbed, rival, guarantee, RIVALS_WORK / 2);
@@ -200,6 +286,7 @@ static bool carry(struct evaluation *evaluation, const struct trace *trace, int 
                  has_bit(replay_trace(&world, &evaluation->testbed, &plan, PATIENCE_FULL), guarantee);
     if (fails) {
         replay_record(&world, &result->findings[guarantee].trace);
+        result->calm_runs += world.is_calm;
         result->findings[guarantee].runs++;
         result->runs++;
         result->broken |= BIT_OF(guarantee);
@@ -237,7 +324,6 @@ static void shrink_findings(struct evaluation *evaluation, const struct evaluati
         if (work == SHRINK_WORK && trace->count > RIVALS_FROM) {
             try_rivals(testbed, trace, guarantee, options->seed);
         }
-        verify_finding(testbed, trace, guarantee);
         done |= BIT_OF(level);
         for (int other = 0; other < testbed->exercise->level_count; other++) {
             if (!has_bit(done, other) && carry(evaluation, trace, guarantee, other)) {
@@ -247,7 +333,24 @@ static void shrink_findings(struct evaluation *evaluation, const struct evaluati
     }
 }
 
-static void set_outcomes(struct evaluation *evaluation, unsigned levels, bool is_finished, bool is_complete)
+/* Stories have real clocks, so the runs must also fail with those. */
+static void verify_findings(struct evaluation *evaluation)
+{
+    struct testbed *testbed = &evaluation->testbed;
+
+    host_thaw(&testbed->host);
+    for (int level = 0; level < LEVELS_MAX; level++) {
+        const struct level_result *result = &evaluation->levels[level];
+        for (int guarantee = 0; guarantee < GUARANTEES_MAX && !testbed_has_fatal_error(testbed);
+             guarantee++) {
+            if (has_bit(result->broken, guarantee)) {
+                verify_finding(testbed, &result->findings[guarantee].trace, guarantee);
+            }
+        }
+    }
+}
+
+static void set_outcomes(struct evaluation *evaluation, unsigned levels, unsigned finished, bool is_complete)
 {
     int first_failure = evaluation_first_failure(evaluation);
 
@@ -258,7 +361,7 @@ static void set_outcomes(struct evaluation *evaluation, unsigned levels, bool is
         } else if (!has_bit(levels, level) || is_after_failure) {
             evaluation->outcomes[level] = LEVEL_NOT_TRIED;
         } else {
-            evaluation->outcomes[level] = is_finished ? LEVEL_PASSES : LEVEL_PASSES_SO_FAR;
+            evaluation->outcomes[level] = has_bit(finished, level) ? LEVEL_PASSES : LEVEL_PASSES_SO_FAR;
         }
     }
 }
@@ -271,28 +374,41 @@ static void run_with(struct evaluation *evaluation, const struct evaluation_opti
     check_start(testbed);
     verify_sample(testbed, options->seed);
     costs_measure(testbed, &evaluation->costs);
-    bool is_finished = search_shards(evaluation, options, levels);
+    unsigned finished = search_shards(evaluation, options, levels);
 
     int findings = count_findings(evaluation);
     uint64_t work = findings * SHRINK_WORK > SHRINK_WORK_ALL ? SHRINK_WORK_ALL / findings : SHRINK_WORK;
     for (int guarantee = 0; guarantee < GUARANTEES_MAX && !testbed_has_fatal_error(testbed); guarantee++) {
         shrink_findings(evaluation, options, levels, guarantee, work);
     }
-    set_outcomes(evaluation, levels, is_finished, options->is_complete);
+    verify_findings(evaluation);
+    set_outcomes(evaluation, levels, finished, options->is_complete);
 }
 
-/* A library's copy of a state may differ from the original in a detail, such as the order of a set. So a node
- * that seems inconsistent gets a second evaluation, without state numbers. */
+static void run_in_mode(struct evaluation *evaluation, const struct exercise *exercise,
+                        const struct solution *solution, const struct evaluation_options *options,
+                        enum host_mode mode)
+{
+    testbed_open(&evaluation->testbed, exercise, solution, mode);
+    run_with(evaluation, options);
+}
+
+/* A node that seems inconsistent gets further evaluations. It may need a clock that runs. And a library's
+ * copy of a state may differ from the original in a detail, such as the order of a set. */
 void evaluation_run(struct evaluation *evaluation, const struct exercise *exercise,
                     const struct solution *solution, const struct evaluation_options *options)
 {
+    const struct host *host = &evaluation->testbed.host;
+
     memset(evaluation, 0, sizeof *evaluation);
-    testbed_open(&evaluation->testbed, exercise, solution, HOST_NUMBERED);
-    run_with(evaluation, options);
-    if (evaluation->testbed.host.is_inconsistent && evaluation->testbed.host.has_numbers) {
+    run_in_mode(evaluation, exercise, solution, options, HOST_FROZEN);
+    if (host->is_inconsistent) {
         evaluation_close(evaluation);
-        testbed_open(&evaluation->testbed, exercise, solution, HOST_REPEATING);
-        run_with(evaluation, options);
+        run_in_mode(evaluation, exercise, solution, options, HOST_NUMBERED);
+    }
+    if (host->is_inconsistent && host->has_numbers) {
+        evaluation_close(evaluation);
+        run_in_mode(evaluation, exercise, solution, options, HOST_REPEATING);
     }
 }
 

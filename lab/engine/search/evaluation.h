@@ -44,6 +44,9 @@ int evaluation_first_failure(const struct evaluation *evaluation);
 /* The guarantee whose story is told for a level that fails: the one with the shortest run. */
 int evaluation_first_guarantee(const struct evaluation *evaluation, int level);
 
+/* The first levels, if their channels are FIFO and those of the first level that fails are not; else 0. */
+unsigned evaluation_fifo_levels(const struct evaluation *evaluation);
+
 /* True if no level fails, except for challenges. */
 bool evaluation_passes(const struct evaluation *evaluation);
 

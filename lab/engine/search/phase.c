@@ -7,7 +7,6 @@
 
 #define ALL_NODES (~0U)
 
-#define CHANCE_OF_LONELY      0.2
 #define CHANCE_OF_SAME_DRIVER 0.25
 
 /* The weight of the driver's timers and requests, against 1 for those of the other members. */
@@ -70,15 +69,16 @@ static void begin(struct phase *phase, const struct world *world)
 {
     phase->number++;
     phase->packets_before = world->packets_sent;
-    phase->is_lonely = random_chance(phase->random, CHANCE_OF_LONELY);
+    phase->is_lonely = random_chance(phase->random, phase->swarm.lonely);
 }
 
-void phase_first(struct phase *phase, struct random *random, const struct world *world)
+void phase_first(struct phase *phase, struct random *random, const struct world *world, bool is_busy)
 {
     phase->random = random;
     phase->number = 0;
+    phase->straggler_seed = random_next(random);
     phase->last_speaker = -1;
-    swarm_draw(&phase->swarm, random, world->level, world->trace.size);
+    swarm_draw(&phase->swarm, random, world->level, world->trace.size, is_busy);
     begin(phase, world);
     set_driver(phase, world, draw_node(phase, world, ALL_NODES));
 }
@@ -112,6 +112,12 @@ void phase_free(struct phase *phase)
 
 /* ---- the choice by weights ---- */
 
+static bool straggles(const struct phase *phase, const struct move *delivery)
+{
+    return phase->swarm.straggle > 0 &&
+           (double)(hash_add(phase->straggler_seed, delivery->message) % 1000) < 1000 * phase->swarm.straggle;
+}
+
 static enum offer_class class_of(const struct phase *phase, const struct move *offer)
 {
     static const enum offer_class classes[] = {[MOVE_TIMER] = CLASS_TIMER,
@@ -126,7 +132,7 @@ static enum offer_class class_of(const struct phase *phase, const struct move *o
     if (offer->is_again) {
         return CLASS_AGAIN;
     }
-    return offer->message > phase->packets_before ? CLASS_FRESH : CLASS_OLD;
+    return offer->message > phase->packets_before && !straggles(phase, offer) ? CLASS_FRESH : CLASS_OLD;
 }
 
 static bool may_pass(const struct phase *phase, const struct world *world, const struct move *delivery)

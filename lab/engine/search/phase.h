@@ -16,14 +16,15 @@ struct phase {
     int last_speaker;        /* the node of the last output, or -1 */
     bool is_lonely;          /* the driver talks with all others, but its messages to itself are late */
     uint32_t packets_before; /* messages up to this number are old */
-    unsigned number;         /* counts the phases of a run */
+    uint64_t straggler_seed;
+    unsigned number; /* counts the phases of a run */
 
     double *weights; /* for each offer; owned */
     size_t weight_capacity;
 };
 
 /* Draws a swarm configuration, and the first phase of a run or of its continuation. */
-void phase_first(struct phase *phase, struct random *random, const struct world *world);
+void phase_first(struct phase *phase, struct random *random, const struct world *world, bool is_busy);
 
 void phase_next(struct phase *phase, const struct world *world);
 

@@ -1,36 +1,54 @@
+/* The search plays its runs in batches. All runs of a batch are planned from what the earlier batches have
+ * found, and are evaluated in their order. */
 #include "lab/engine/search/search.h"
 
-#include "lab/engine/search/amnesia.h"
-#include "lab/engine/search/tactics.h"
+#include "common/memory.h"
+#include "lab/engine/search/run.h"
 #include "lab/engine/world/replay.h"
+#include "lab/engine/world/ticks.h"
 
-/* Of so many units of work, the steps of calm endings get at most one. */
+#include <stdlib.h>
+
+#define BATCH_MAX 32 /* runs */
+
+/* Of so many units of work, the steps of calm endings get one. */
 #define WORK_PER_CALM          7
 #define WORK_PER_MINORITY_CALM 2
 
 #define CHANCE_OF_MINORITY 0.85 /* for each node that it has room for */
 
-/* Timers that do nothing visible do not count as steps, until a run is so many times its length. */
-#define LENGTH_FACTOR_MAX 4
-
 /* How many runs start from the corpus. Situations say most about nodes that save their state. */
 #define CHANCE_OF_CONTINUATION 0.4
 #define CHANCE_OF_DEPTH        0.85
 
-#define CHANCE_OF_PROBING 0.35 /* a run looks for nodes that know more than their disks */
+/* Of the runs of a solution without disks: in general, and if clients repeat scripts of several items. */
+#define CHANCE_OF_BUSY_RUN     0.15
+#define CHANCE_OF_BUSY_SCRIPTS 0.5
+#define BUSY_PERCENT           150 /* of the level's steps */
 
 /* The mean length of a continuation, in percent of the level's steps. */
 #define CONTINUATION_PERCENT 35
+
+/* A node gets so many ticks in a row, and half as many again as any node has needed before it acted. Some
+ * nodes tick for ever, so only a few runs try more: they may waste one tick for so many units of work. */
+#define TICKS_MIN            8
+#define WORK_PER_WASTED_TICK 120
+
+/* The host remembers a reaction for each time and seed that it depends on, so runs use few of them. */
+#define SEEDS          8
+#define CHANCE_OF_SKEW 0.5
+static const int clock_leads_ms[] = {0, 100, 5000};
 
 struct search {
     struct testbed *testbed;
     const struct search_options *options;
     const struct exercise_level *level;
     struct level_result *result;
+    struct experience *experience;
     struct random random;
-    struct world world;
-    struct tactics tactics;
-    struct situations situations;
+    struct table shapes;
+    struct run runs[BATCH_MAX];
+    uint64_t run_count, calm_count; /* of this search; the second counts planned calm endings */
     uint64_t first_work, calm_work;
 };
 
@@ -39,162 +57,154 @@ static int draw(struct search *search, int bound)
     return (int)random_below(&search->random, (uint64_t)bound);
 }
 
-static void begin_run(struct search *search)
+static uint64_t work_done(const struct search *search)
+{
+    return search->testbed->work - search->first_work;
+}
+
+/* ---- planning ---- */
+
+/* Half of the runs have the level's size with the index `smallest`. */
+static struct trace draw_settings(struct search *search, int smallest)
 {
     const struct exercise_level *level = search->level;
     struct trace settings = {.level = search->options->level};
+    bool has_skew = random_chance(&search->random, CHANCE_OF_SKEW);
 
-    settings.size = level->sizes[draw(search, 2) == 0 ? 0 : draw(search, level->size_count)];
+    settings.size =
+        level->sizes[smallest + (draw(search, 2) == 0 ? 0 : draw(search, level->size_count - smallest))];
     if (search->options->size_max > 0 && settings.size > search->options->size_max) {
         settings.size = search->options->size_max;
     }
+    settings.seed = (uint32_t)random_mix(search->options->seed, (uint64_t)draw(search, SEEDS));
     for (int node = 0; node < settings.size; node++) {
         settings.givens[node] = (uint8_t)draw(search, level->given_count);
+        settings.clock_leads_ms[node] = has_skew ? clock_leads_ms[draw(search, COUNT_OF(clock_leads_ms))] : 0;
     }
-    world_begin(&search->world, search->testbed, &settings);
-    situations_begin(&search->situations);
+    return settings;
 }
 
-/* Takes a step, and enters the situations that it leads to into the corpus. */
-static void take(struct search *search, struct move move)
+static int limit_ticks(const struct experience *experience)
 {
-    struct world *world = &search->world;
-    struct situations *situations = &search->situations;
+    int limit = TICKS_MIN + experience->longest_wait * 3 / 2;
 
-    world_take(world, move);
-    if (search->options->corpus == NULL || world_has_stopped(world)) {
-        return;
-    }
-    situations_follow(situations, world);
-    situations_update(situations, world);
-    search->testbed->world_work += (uint64_t)situations->changed_count;
-    for (int i = 0; i < situations->changed_count && world->trace.count <= (size_t)search->level->steps;
-         i++) {
-        corpus_visit(search->options->corpus, situations->changed[i], world, &search->random);
-    }
+    return limit < TICKS_MAX ? limit : TICKS_MAX;
 }
 
-/* Repeats a run of the corpus. Its steps are possible as they are, unless a node does not do the same twice.
- */
-static void return_to(struct search *search, const struct trace *trace)
+/* Where clients ask again and again, a mistake may need many requests. */
+static double chance_of_busy_run(const struct exercise_level *level)
 {
-    struct world *world = &search->world;
+    bool asks_again = false;
 
-    world_begin(world, search->testbed, trace);
-    situations_begin(&search->situations);
-    for (size_t i = 0; i < trace->count && world_is_possible(world, trace->moves[i]); i++) {
-        world_take(world, trace->moves[i]);
-        situations_follow(&search->situations, world);
+    for (const struct exercise_client *client = level->clients; client < level->clients + level->client_count;
+         client++) {
+        asks_again = asks_again || (client->times > 1 && client->length > 1);
     }
-    situations_update(&search->situations, world);
+    return asks_again ? CHANCE_OF_BUSY_SCRIPTS : CHANCE_OF_BUSY_RUN;
 }
 
-/* Crashes and restarts a node that would forget something, if there is one. */
-static void try_amnesia(struct search *search)
+/* Two nodes have few ways to overlap, so a busy run has more if the level allows that. */
+static void plan_busy_run(struct search *search, struct run_plan *plan)
 {
-    struct world *world = &search->world;
-    int first = draw(search, world->trace.size);
+    const struct exercise_level *level = search->level;
+    int smallest = level->sizes[0] < 3 && level->size_count > 1;
 
-    for (int i = 0; i < world->trace.size && !world_has_stopped(world); i++) {
-        int8_t node = (int8_t)((first + i) % world->trace.size);
-        if (world_may_crash(world, node) && amnesia_threatens(world, node)) {
-            take(search, (struct move){MOVE_CRASH, node});
-            situations_mark_amnesia(&search->situations);
-            take(search, (struct move){MOVE_START, node});
-            return;
-        }
-    }
+    plan->start = draw_settings(search, smallest);
+    plan->steps = (size_t)level->steps * BUSY_PERCENT / 100;
+    plan->is_busy = true;
+    plan->notes_situations = false;
 }
 
-static void play_storm(struct search *search, size_t steps)
+/* Such a run starts at its beginning, or from a situation of the corpus. */
+static void plan_phases(struct search *search, struct run_plan *plan)
 {
-    struct world *world = &search->world;
-    size_t length = world->trace.count + steps;
-    size_t length_max = LENGTH_FACTOR_MAX * (size_t)search->level->steps;
-    bool probes = search->level->may_restart && search->options->corpus != NULL &&
-                  random_chance(&search->random, CHANCE_OF_PROBING);
-    struct move move;
-
-    if (probes && world->trace.count > 0) {
-        try_amnesia(search);
-    }
-    tactics_begin(&search->tactics, &search->random, world);
-    while (world->trace.count < length && tactics_choose(&search->tactics, world, &move)) {
-        take(search, move);
-        length += move.kind == MOVE_TIMER && world_was_silent(world) && length < length_max;
-        if (probes && search->situations.has_spoken) {
-            try_amnesia(search);
-        }
-    }
-}
-
-static void record(struct search *search, unsigned broken)
-{
-    const struct world *world = &search->world;
-    struct level_result *result = search->result;
-
-    result->runs++;
-    result->calm_runs += world->is_calm;
-    result->clean_runs += broken == 0;
-    result->clean_calm_runs += broken == 0 && world->is_calm;
-    result->steps += world->trace.count;
-    for (size_t i = 0; i < world->observations.count; i++) {
-        result->outputs += world->observations.items[i].kind == OBSERVED_OUTPUT;
-    }
-    for (int guarantee = 0; broken != 0 && guarantee < GUARANTEES_MAX; guarantee++) {
-        if (has_bit(broken, guarantee) && result->findings[guarantee].runs++ == 0) {
-            replay_record(world, &result->findings[guarantee].trace);
-        }
-    }
-    result->broken |= broken;
-}
-
-static uint64_t work_of_steps(const struct testbed *testbed)
-{
-    return testbed_work(testbed) - testbed->checker.work;
-}
-
-/* Plays the steps of a run, from its beginning or from a situation of the corpus. */
-static void play_run(struct search *search, bool ends_calmly)
-{
-    struct corpus *corpus = search->options->corpus;
+    struct experience *experience = search->experience;
     const struct trace *start = NULL;
     struct situation situation = {0};
     int steps = search->level->steps;
-    bool goes_deep = search->situations.has_disks && !ends_calmly;
+    bool goes_deep = experience->has_disks && !plan->ends_calmly;
 
-    if (corpus != NULL &&
-        random_chance(&search->random, goes_deep ? CHANCE_OF_DEPTH : CHANCE_OF_CONTINUATION)) {
-        start = corpus_choose(corpus, &search->random, &situation);
+    if (random_chance(&search->random, goes_deep ? CHANCE_OF_DEPTH : CHANCE_OF_CONTINUATION)) {
+        start = corpus_choose(&experience->corpus, &search->random, &situation);
     }
     if (start != NULL) {
         int mean = steps * CONTINUATION_PERCENT / 100;
-        return_to(search, start);
-        search->situations.has_amnesia = situation.has_amnesia;
         steps = mean / 2 + draw(search, mean + 1);
-    } else {
-        begin_run(search);
     }
+    plan->start = start != NULL ? *start : draw_settings(search, 0);
+    plan->has_amnesia = situation.has_amnesia;
+
     /* A calm ending is most telling while the nodes are in the middle of their work. */
-    play_storm(search, (size_t)(ends_calmly && draw(search, 2) == 0 ? draw(search, steps) : steps));
+    plan->steps = (size_t)(plan->ends_calmly && draw(search, 2) == 0 ? draw(search, steps) : steps);
+}
+
+static struct run_plan plan_run(struct search *search, bool ends_calmly)
+{
+    const struct experience *experience = search->experience;
+    struct run_plan plan = {.seed = random_next(&search->random),
+                            .ticks_max = limit_ticks(experience),
+                            .first_ticks_max = limit_ticks(experience),
+                            .ends_calmly = ends_calmly,
+                            .notes_situations = search->options->experience != NULL,
+                            .has_disks = experience->has_disks,
+                            .shapes = &search->shapes};
+
+    if (!experience->has_disks && random_chance(&search->random, chance_of_busy_run(search->level))) {
+        plan_busy_run(search, &plan);
+    } else {
+        plan_phases(search, &plan);
+    }
+    return plan;
 }
 
 /* Only a calm ending can break a guarantee of progress. If the level has no other kind, each run gets one. */
-static bool is_calm_due(const struct search *search)
+static uint64_t count_calm_endings(const struct search *search, int batch)
 {
-    const struct testbed *testbed = search->testbed;
-    unsigned safety = search->level->demanded & ~exercise_progress(testbed->exercise) & ~BIT_OF(NO_ERROR);
-    uint64_t work_per_calm = level_adds_only_minority(testbed->exercise, search->options->level)
-                                 ? WORK_PER_MINORITY_CALM
-                                 : WORK_PER_CALM;
+    const struct exercise *exercise = search->testbed->exercise;
+    unsigned safety = search->level->demanded & ~exercise_progress(exercise) & ~BIT_OF(NO_ERROR);
+    uint64_t work_per_calm =
+        level_adds_only_minority(exercise, search->options->level) ? WORK_PER_MINORITY_CALM : WORK_PER_CALM;
 
-    return safety == 0 || search->calm_work * work_per_calm <= testbed_work(testbed) - search->first_work;
+    if (safety == 0 || search->calm_count == 0) {
+        return (uint64_t)batch;
+    }
+    uint64_t work_after = work_done(search) + work_done(search) * (uint64_t)batch / search->run_count;
+    uint64_t share = work_after / work_per_calm;
+    uint64_t work_of_one = search->calm_work / search->calm_count + 1;
+    return share > search->calm_work ? (share - search->calm_work + work_of_one - 1) / work_of_one : 0;
 }
 
-/* Chooses the nodes that the calm ending must do without. */
-static void strike_minority(struct search *search)
+/* Batches begin small, because most mistakes show in the first runs. The last one fits the work left. */
+static int size_batch(const struct search *search)
 {
-    struct world *world = &search->world;
+    uint64_t size = search->run_count / 2 + 1;
+    uint64_t fitting =
+        (search->options->work - work_done(search)) * search->run_count / (work_done(search) + 1);
+
+    size = size < fitting + 1 ? size : fitting + 1;
+    return size < BATCH_MAX ? (int)size : BATCH_MAX;
+}
+
+static void begin_batch(struct search *search, int batch)
+{
+    const struct experience *experience = search->experience;
+    uint64_t calm_endings = count_calm_endings(search, batch);
+    bool may_waste = experience->wasted_ticks * WORK_PER_WASTED_TICK <= experience->work + work_done(search);
+
+    for (int i = 0; i < batch; i++) {
+        struct run_plan plan = plan_run(search, (uint64_t)i < calm_endings);
+        if (i == batch - 1 && may_waste) {
+            plan.first_ticks_max = TICKS_MAX;
+        }
+        run_begin(&search->runs[i], search->testbed, plan);
+    }
+}
+
+/* ---- evaluating ---- */
+
+/* Chooses the nodes that the calm ending must do without. */
+static void strike_minority(struct search *search, struct world *world)
+{
     int room = level_has_minority(search->level) ? (world->trace.size - 1) / 2 : 0;
 
     for (; room > 0 && random_chance(&search->random, CHANCE_OF_MINORITY); room--) {
@@ -212,70 +222,91 @@ static void strike_minority(struct search *search)
     }
 }
 
-static void try_run(struct search *search)
+/* Nodes at rest may be in a deadlock, and their calm ending costs nearly nothing. */
+static bool gets_free_ending(const struct world *world)
 {
-    struct testbed *testbed = search->testbed;
-    bool ends_calmly = is_calm_due(search);
+    return world_is_at_rest(world) && world->level->finally.type == NULL;
+}
 
-    play_run(search, ends_calmly);
-    if (ends_calmly && !world_has_stopped(&search->world)) {
-        uint64_t before = work_of_steps(testbed);
-        strike_minority(search);
-        record(search, calm_play(&search->world, PATIENCE_FULL));
-        search->calm_work += work_of_steps(testbed) - before;
-    } else {
-        record(search, world_judge(&search->world));
+static unsigned end_run(struct search *search, struct run *run)
+{
+    const struct testbed *testbed = search->testbed;
+    struct world *world = &run->world;
+    uint64_t before = testbed->work - testbed->checker_work;
+
+    search->calm_count += run->plan.ends_calmly;
+    if (world_has_stopped(world) || !(run->plan.ends_calmly || gets_free_ending(world))) {
+        return world_judge(world);
+    }
+    strike_minority(search, world);
+    unsigned broken = calm_play(world, PATIENCE_FULL);
+    search->calm_work += run->plan.ends_calmly ? testbed->work - testbed->checker_work - before : 0;
+    return broken;
+}
+
+static void learn(struct search *search, const struct run *run)
+{
+    struct experience *experience = search->experience;
+    const struct waiting *waiting = &run->tactics.waiting;
+
+    for (size_t i = 0; i < run->visit_count; i++) {
+        corpus_add(&experience->corpus, &run->visits[i], &run->world.trace, &search->random);
+    }
+    experience->has_disks = experience->has_disks || run->situations.has_disks;
+    if (waiting->longest > experience->longest_wait) {
+        experience->longest_wait = waiting->longest;
+    }
+    if (run->plan.first_ticks_max > run->plan.ticks_max) {
+        experience->wasted_ticks += (uint64_t)waiting->first_waste;
     }
 }
 
-static bool goes_on(const struct search *search, uint64_t work_limit)
+static bool has_result(const struct search *search)
 {
     const struct search_options *options = search->options;
 
-    return testbed_work(search->testbed) < work_limit && !testbed_has_fatal_error(search->testbed) &&
-           (search->result->broken & options->wanted) == 0 &&
-           (options->is_stopped == NULL || !*options->is_stopped);
+    return testbed_has_fatal_error(search->testbed) || (search->result->broken & options->wanted) != 0 ||
+           (options->is_stopped != NULL && *options->is_stopped);
+}
+
+static void try_batch(struct search *search)
+{
+    int batch = size_batch(search);
+
+    begin_batch(search, batch);
+    for (bool waits = true; waits;) {
+        waits = false;
+        for (int i = 0; i < batch; i++) {
+            waits = !run_advance(&search->runs[i]) || waits;
+        }
+    }
+    for (struct run *run = search->runs; run < search->runs + batch && !has_result(search); run++) {
+        learn(search, run);
+        unsigned broken = end_run(search, run);
+        level_result_record(search->result, &run->world, broken);
+    }
+    search->run_count += (uint64_t)batch;
 }
 
 void search_level(struct testbed *testbed, const struct search_options *options, struct level_result *result)
 {
-    struct search search = {testbed,
-                            options,
-                            &testbed->exercise->levels[options->level],
-                            result,
-                            .random = {options->seed},
-                            .first_work = testbed_work(testbed)};
-    uint64_t work_limit = testbed_work(testbed) + options->work;
+    struct search *search = memory_new_zeroed(1, sizeof *search);
+    struct experience own = {0};
 
-    while (goes_on(&search, work_limit)) {
-        try_run(&search);
+    search->testbed = testbed;
+    search->options = options;
+    search->level = &testbed->exercise->levels[options->level];
+    search->result = result;
+    search->experience = options->experience != NULL ? options->experience : &own;
+    search->random = (struct random){options->seed};
+    search->first_work = testbed->work;
+    while (work_done(search) < options->work && !has_result(search)) {
+        try_batch(search);
     }
-    tactics_free(&search.tactics);
-    situations_free(&search.situations);
-    world_free(&search.world);
-}
-
-void level_result_add(struct level_result *result, const struct level_result *more)
-{
-    result->runs += more->runs;
-    result->calm_runs += more->calm_runs;
-    result->clean_runs += more->clean_runs;
-    result->clean_calm_runs += more->clean_calm_runs;
-    result->steps += more->steps;
-    result->outputs += more->outputs;
-    for (int i = 0; i < GUARANTEES_MAX; i++) {
-        if (has_bit(more->broken & ~result->broken, i)) {
-            trace_copy(&result->findings[i].trace, &more->findings[i].trace);
-        }
-        result->findings[i].runs += more->findings[i].runs;
+    search->experience->work += work_done(search);
+    for (int i = 0; i < BATCH_MAX; i++) {
+        run_free(&search->runs[i]);
     }
-    result->broken |= more->broken;
-}
-
-void level_result_free(struct level_result *result)
-{
-    for (int i = 0; i < GUARANTEES_MAX; i++) {
-        trace_free(&result->findings[i].trace);
-    }
-    *result = (struct level_result){0};
+    table_free(&search->shapes);
+    free(search);
 }

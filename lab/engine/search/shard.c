@@ -2,41 +2,75 @@
 
 #include "common/random.h"
 
-/* A level with more kinds of faults has more runs to try. Its runs include those of the easier levels. */
+static bool is_last_required(const struct exercise *exercise, int index)
+{
+    return index + 1 == exercise->level_count || exercise->levels[index + 1].is_challenge;
+}
+
+/* A level with more kinds of faults has more runs to try. Its runs include those of the easier levels, so
+ * the hardest level that a pass requires gets most. */
 static unsigned weigh_level(const struct exercise *exercise, int index)
 {
     const struct exercise_level *level = &exercise->levels[index];
     unsigned weight = 1 + (level->loses || level->duplicates);
+    bool is_hard = level->crashes > 0 || is_last_required(exercise, index);
 
     if (level_adds_only_minority(exercise, index)) { /* only its calm endings are new */
         return 1;
     }
-    return level->crashes > 0 && !level->is_challenge ? 4 * weight : weight;
+    return is_hard && !level->is_challenge ? 4 * weight : weight;
 }
 
-void shard_search(const struct shard *shard, struct testbed *testbed, struct level_result levels[LEVELS_MAX])
+void shards_search_level(const struct shards *shards, struct testbed *testbed, int level,
+                         struct level_result *result)
 {
     const struct exercise *exercise = testbed->exercise;
+    struct experience copy = shards->experiences[level];
     unsigned total = 0;
 
-    for (int level = 0; level < exercise->level_count; level++) {
-        total += weigh_level(exercise, level);
+    for (int each = 0; each < exercise->level_count; each++) {
+        total += weigh_level(exercise, each);
     }
-    for (int level = 0; level < exercise->level_count; level++) {
-        struct search_options options = {
-            .level = level,
-            .seed = random_mix(shard->seed, (uint64_t)level),
-            .work = shard->work * weigh_level(exercise, level) / total,
-            .wanted = shard->is_complete ? 0 : ~0U,
-            .is_stopped = shard->is_stopped,
-            .corpus = &shard->corpora[level],
-        };
-        if (has_bit(shard->levels, level)) {
-            search_level(testbed, &options, &levels[level]);
+    struct search_options options = {
+        .level = level,
+        .seed = random_mix(random_mix(shards->seed, (uint64_t)shards->first), (uint64_t)level),
+        .work = shards->work * weigh_level(exercise, level) / total,
+        .wanted = shards->is_complete ? 0 : ~0U,
+        .is_stopped = shards->is_stopped,
+        .experience = shards->first == 0 ? &shards->experiences[level] : &copy,
+    };
+    corpus_copy(&copy.corpus, &shards->experiences[level].corpus);
+    search_level(testbed, &options, result);
+    corpus_free(&copy.corpus);
+}
+
+/* Searches the first of the shards. Returns false if no other should follow. */
+static bool search_one(const struct shards *shards, struct testbed *testbed,
+                       struct level_result levels[LEVELS_MAX])
+{
+    testbed_forget(testbed);
+    for (int level = 0; level < testbed->exercise->level_count; level++) {
+        struct level_result result = {0};
+        if (has_bit(shards->levels, level)) {
+            shards_search_level(shards, testbed, level, &result);
         }
-        if (!shard->is_complete && levels[level].broken != 0) {
-            return;
+        bool has_ended = !shards->is_complete && result.broken != 0;
+        level_result_add(&levels[level], &result);
+        level_result_free(&result);
+        if (has_ended) {
+            return testbed->exercise->levels[level].is_challenge;
         }
+    }
+    return true;
+}
+
+void shards_search(const struct shards *shards, struct testbed *testbed,
+                   struct level_result levels[LEVELS_MAX])
+{
+    struct shards rest = *shards;
+
+    for (; rest.count > 0 && search_one(&rest, testbed, levels); rest.count--) {
+        rest.first++;
     }
 }
 
@@ -65,14 +99,14 @@ static void write_report(const struct report *report, const struct exercise *exe
 
 static void search_in_worker(void *context, const volatile sig_atomic_t *is_cancelled, struct buffer *out)
 {
-    struct shard *shard = context;
-    const struct testbed *model = shard->model;
+    struct shards *shards = context;
+    const struct testbed *model = shards->model;
     struct testbed testbed;
     struct report report = {0};
 
-    shard->is_stopped = is_cancelled;
+    shards->is_stopped = is_cancelled;
     testbed_open(&testbed, model->exercise, model->host.solution, model->host.mode);
-    shard_search(shard, &testbed, report.levels);
+    shards_search(shards, &testbed, report.levels);
     report.fatal_error = testbed.fatal_error;
     report.is_inconsistent = testbed.host.is_inconsistent;
     write_report(&report, model->exercise, out);
@@ -82,10 +116,10 @@ static void search_in_worker(void *context, const volatile sig_atomic_t *is_canc
     }
 }
 
-void shard_start(struct shard *shard, struct testbed *testbed)
+void shards_start(struct shards *shards, struct testbed *testbed)
 {
-    shard->model = testbed;
-    int number = worker_start(&shard->worker, search_in_worker, shard);
+    shards->model = testbed;
+    int number = worker_start(&shards->worker, search_in_worker, shards);
     if (number != 0) {
         error_set_errno(fatal_error_blame(&testbed->fatal_error, BLAME_MACHINE), ERROR_PROCESS, number,
                         "the search cannot start a process");
@@ -127,11 +161,11 @@ static bool read_report(struct text text, struct testbed *testbed, struct level_
     return is_valid;
 }
 
-void shard_finish(struct shard *shard, struct testbed *testbed, struct level_result levels[LEVELS_MAX])
+void shards_finish(struct shards *shards, struct testbed *testbed, struct level_result levels[LEVELS_MAX])
 {
     struct buffer out = {0};
 
-    worker_finish(&shard->worker, &out);
+    worker_finish(&shards->worker, &out);
     if (!read_report(buffer_text(&out), testbed, levels)) {
         error_set(fatal_error_blame(&testbed->fatal_error, BLAME_MACHINE), ERROR_PROCESS,
                   "a process of the search ended without a result; is the machine out of memory?");

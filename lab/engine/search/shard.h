@@ -1,32 +1,40 @@
-/* A shard of an evaluation's search. It covers all levels, and depends only on its number and the seed. The
- * first shard runs in the evaluation's process. Each other one runs in a worker, with programs of its
- * own. */
+/* The shards of an evaluation's search. A shard covers all levels, and depends only on its seed and on the
+ * experience of the first shard. So any process may search it. A process that searches several keeps its
+ * programs, and what its host remembers. */
 #ifndef ORDEM_ENGINE_SHARD_H
 #define ORDEM_ENGINE_SHARD_H
 
 #include "lab/engine/search/search.h"
 #include "lab/engine/system/worker.h"
 
-struct shard {
-    uint64_t seed;
-    uint64_t work;
+/* The shards of one process. */
+struct shards {
+    uint64_t seed;                           /* of the evaluation */
+    int first, count;                        /* the evaluation's first shard has the number 0 */
+    uint64_t work;                           /* of each */
     unsigned levels;                         /* a set */
-    bool is_complete;                        /* it goes on after a failure */
-    struct corpus *corpora;                  /* one for each level; a worker extends its own copy */
+    bool is_complete;                        /* they go on after a failure */
+    struct experience *experiences;          /* one for each level; only shard 0 extends them */
     const volatile sig_atomic_t *is_stopped; /* may be NULL */
 
-    const struct testbed *model; /* see shard_start */
+    const struct testbed *model; /* see shards_start */
     struct worker worker;
 };
 
-/* Searches the levels in their order. Unless it is complete, it ends at the first level that fails. */
-void shard_search(const struct shard *shard, struct testbed *testbed, struct level_result levels[LEVELS_MAX]);
+/* Searches one level of the first of the shards. */
+void shards_search_level(const struct shards *shards, struct testbed *testbed, int level,
+                         struct level_result *result);
 
-/* Starts a worker for the shard, on a new testbed that is like this one. Failing that, it sets a fatal
+/* Searches the shards, and in each the levels in their order. Unless they are complete, a shard ends at the
+ * first level that fails, and no shard follows if that is no challenge. */
+void shards_search(const struct shards *shards, struct testbed *testbed,
+                   struct level_result levels[LEVELS_MAX]);
+
+/* Starts a worker for the shards, on a new testbed that is like this one. Failing that, it sets a fatal
  * error. */
-void shard_start(struct shard *shard, struct testbed *testbed);
+void shards_start(struct shards *shards, struct testbed *testbed);
 
 /* Waits for the worker. Adds its results to `levels`, and its fatal error to the testbed. */
-void shard_finish(struct shard *shard, struct testbed *testbed, struct level_result levels[LEVELS_MAX]);
+void shards_finish(struct shards *shards, struct testbed *testbed, struct level_result levels[LEVELS_MAX]);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "common/random.h"
 #include "lab/engine/world/replay.h"
+#include "lab/engine/world/ticks.h"
 
 #define WEIGHT_OF_STEP  10
 #define WEIGHT_OF_AGAIN 3
@@ -31,8 +32,9 @@ size_t shrink_weight(const struct trace *trace)
     size_t weight = WEIGHT_OF_NODE * (size_t)trace->size + (trace->ends_calmly ? WEIGHT_OF_CALM : 0);
 
     for (int node = 0; node < trace->size; node++) {
-        weight += trace->givens[node] > 0;
+        weight += (trace->givens[node] > 0) + (trace->clock_leads_ms[node] > 0);
     }
+    weight += trace->seed > 0;
     for (const struct move *move = trace->moves; move < trace->moves + trace->count; move++) {
         weight += WEIGHT_OF_STEP + WEIGHT_OF_AGAIN * move->is_again + WEIGHT_OF_CUT * (move->cut > 0);
     }
@@ -41,8 +43,7 @@ size_t shrink_weight(const struct trace *trace)
 
 static bool has_work(const struct shrinker *shrinker)
 {
-    return testbed_work(shrinker->testbed) < shrinker->work_limit &&
-           !testbed_has_fatal_error(shrinker->testbed);
+    return shrinker->testbed->work < shrinker->work_limit && !testbed_has_fatal_error(shrinker->testbed);
 }
 
 static struct trace *new_plan(struct shrinker *shrinker)
@@ -77,6 +78,30 @@ static bool attempt(struct shrinker *shrinker)
 
 /* ---- fewer steps ---- */
 
+/* Makes the steps of the world's calm ending ordinary ones. The ticks of a node become one step, just before
+ * its next event. */
+static void plan_without_calm(struct trace *plan, const struct world *world)
+{
+    const struct trace *trace = &world->trace;
+    uint16_t ticks[NODES_MAX] = {0};
+
+    replay_record(world, plan);
+    plan->ends_calmly = false;
+    for (const struct move *move = trace->moves + plan->count; move < trace->moves + trace->count; move++) {
+        uint16_t *own = &ticks[move->node];
+        if (move->is_tick) {
+            *own += *own < TICKS_MAX;
+            continue;
+        }
+        if (*own > 0) { /* before a time-out, as many as it needs, also after other steps are removed */
+            uint16_t most = move->kind == MOVE_TIMER ? TICKS_MAX : *own;
+            trace_insert(plan, plan->count, (struct move){MOVE_TICKS, move->node, .ticks = most});
+            *own = 0;
+        }
+        trace_insert(plan, plan->count, *move);
+    }
+}
+
 /* A failure of safety is told without a calm ending, whose steps become ordinary ones if it needs them. */
 static void drop_calm(struct shrinker *shrinker)
 {
@@ -89,9 +114,11 @@ static void drop_calm(struct shrinker *shrinker)
         return;
     }
     bool fails_again = breaks(shrinker, shrinker->best, shrinker->patience); /* fills the world's trace */
-    if (fails_again && shrinker->world.trace.count <= CALM_STEPS_MAX) {
-        trace_copy(&shrinker->plan, &shrinker->world.trace);
-        shrinker->plan.ends_calmly = false;
+    if (!fails_again) {
+        return;
+    }
+    plan_without_calm(&shrinker->plan, &shrinker->world);
+    if (shrinker->plan.count <= CALM_STEPS_MAX) {
         attempt(shrinker);
     }
 }
@@ -172,6 +199,29 @@ static bool reset_givens(struct shrinker *shrinker)
     return is_better;
 }
 
+/* The clocks of a story differ only if the failure needs that. */
+static bool reset_chance(struct shrinker *shrinker)
+{
+    const struct trace *best = shrinker->best;
+    bool is_better = false;
+
+    if (best->seed > 0) {
+        new_plan(shrinker)->seed = 0;
+        is_better = attempt(shrinker);
+    }
+    if (memcmp(best->clock_leads_ms, (int[NODES_MAX]){0}, sizeof best->clock_leads_ms) != 0) {
+        memset(new_plan(shrinker)->clock_leads_ms, 0, sizeof best->clock_leads_ms);
+        is_better = attempt(shrinker) || is_better;
+    }
+    for (int node = 0; node < best->size; node++) {
+        if (best->clock_leads_ms[node] > 0) {
+            new_plan(shrinker)->clock_leads_ms[node] = 0;
+            is_better = attempt(shrinker) || is_better;
+        }
+    }
+    return is_better;
+}
+
 static void rename_nodes(struct shrinker *shrinker, struct trace *plan)
 {
     int8_t names[NODES_MAX] = {0};
@@ -183,6 +233,7 @@ static void rename_nodes(struct shrinker *shrinker, struct trace *plan)
     }
     for (int node = 0; node < plan->size; node++) {
         plan->givens[names[node]] = shrinker->best->givens[node];
+        plan->clock_leads_ms[names[node]] = shrinker->best->clock_leads_ms[node];
     }
     for (struct move *move = plan->moves; move < plan->moves + plan->count; move++) {
         if (move->kind == MOVE_DELIVER || move->kind == MOVE_REQUEST || move->kind == MOVE_FINALLY) {
@@ -252,13 +303,15 @@ static void tidy(struct shrinker *shrinker)
 static void shrink_with(struct shrinker *shrinker, enum patience patience, uint64_t work)
 {
     shrinker->patience = patience;
-    shrinker->work_limit = testbed_work(shrinker->testbed) + work;
+    shrinker->work_limit = shrinker->testbed->work + work;
+    reset_chance(shrinker);
     drop_calm(shrinker);
     while (remove_steps(shrinker) || remove_cuts(shrinker) || reset_givens(shrinker) ||
-           remove_nodes(shrinker) || remove_pairs(shrinker)) {
+           reset_chance(shrinker) || remove_nodes(shrinker) || remove_pairs(shrinker)) {
         drop_calm(shrinker);
     }
-    shrinker->work_limit = testbed_work(shrinker->testbed) + work / 8;
+    shrinker->work_limit = shrinker->testbed->work + work / 8;
+    reset_chance(shrinker);
     tidy(shrinker);
     remove_stretches(shrinker, 1);
 }

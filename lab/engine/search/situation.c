@@ -6,7 +6,7 @@
 
 static const struct shape *shape_of_body(struct situations *situations, const struct node_action *action)
 {
-    return shape_of(&situations->shapes, symbol_text(action->body), action->body->hash);
+    return shape_of(situations->shapes, symbol_text(action->body), action->body->hash);
 }
 
 static void outdate_all(struct situations *situations)
@@ -48,7 +48,7 @@ static void follow_save(struct situations *situations, int node, const struct no
     json_scan_enter(&scan, '{');
     while (json_scan_member(&scan, &name) && json_scan_skip(&scan, &value)) {
         set_fact(situations, hash_add(save->name->hash, symbol_hash_of(name)), node,
-                 shape_of(&situations->shapes, value, symbol_hash_of(value)));
+                 shape_of(situations->shapes, value, symbol_hash_of(value)));
     }
 }
 
@@ -74,8 +74,11 @@ static void follow_round(struct situations *situations, int node, const struct n
     }
 }
 
-void situations_begin(struct situations *situations)
+void situations_begin(struct situations *situations, struct table *shapes, bool has_disks)
 {
+    situations->shapes = shapes;
+    situations->has_disks = has_disks;
+    situations->has_spoken = false;
     situations->fact_count = 0;
     situations->proposals = (struct fact){0};
     situations->output_requests = 0;
@@ -263,9 +266,4 @@ void situations_update(struct situations *situations, const struct world *world)
     int last_node = (unsigned char)world->trace.moves[world->trace.count - 1].node;
     add_changed(situations, describe_node(situations, last_node, size), conflict);
     situations->outdated = 0;
-}
-
-void situations_free(struct situations *situations)
-{
-    table_free(&situations->shapes);
 }

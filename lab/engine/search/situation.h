@@ -36,6 +36,7 @@ struct situations {
     int changed_count;
     bool has_spoken; /* the last step had an output that is not optional */
     bool has_amnesia;
+    bool has_disks; /* a node has saved something, in this run or an earlier one */
 
     /* The other fields are private. */
     struct fact {
@@ -47,12 +48,11 @@ struct situations {
     unsigned output_requests; /* the set of requests whose value a node has output */
     struct fact proposals;    /* the last message with such a value that each node has sent to all others */
     unsigned outdated;        /* the facts whose situation has changed */
-    bool has_disks;           /* a node has saved something, in any run */
-    struct table shapes;
+    struct table *shapes;
 };
 
-/* Call it after world_begin. */
-void situations_begin(struct situations *situations);
+/* Call it after world_begin. `shapes` is the table for shape_of. */
+void situations_begin(struct situations *situations, struct table *shapes, bool has_disks);
 
 /* Call it after each step. */
 void situations_follow(struct situations *situations, const struct world *world);
@@ -62,7 +62,5 @@ void situations_mark_amnesia(struct situations *situations);
 
 /* Fills `changed` with the situations that differ since the last call. */
 void situations_update(struct situations *situations, const struct world *world);
-
-void situations_free(struct situations *situations);
 
 #endif

@@ -18,7 +18,19 @@ static void draw_free(struct swarm *swarm, struct random *random, const struct e
     swarm->change = ONE_OF(0.02, 0.1, 0.2);
     swarm->ambush = ONE_OF(0, 0.5, 0.9);
     swarm->eager = 0.5;
+    swarm->silence = level->within_ms == 0 ? ONE_OF(0, 0, 0, 0.15) : 0;
     swarm->cut = ONE_OF(0, 0, 0.1, 0.4);
+}
+
+/* All nodes take part, and clients ask as often as they can, while some messages are very late. */
+static void draw_busy(struct swarm *swarm, struct random *random)
+{
+    swarm->weights[CLASS_OLD] = ONE_OF(0.001, 0.03, 0.1);
+    swarm->weights[CLASS_REQUEST] = ONE_OF(1, 3, 10);
+    swarm->straggle = ONE_OF(0.2, 0.4, 0.6);
+    swarm->eager = ONE_OF(0.5, 1);
+    swarm->whole = 1;
+    swarm->change = swarm->ambush = swarm->lonely = swarm->narrow = swarm->regroup = swarm->echo = 0;
 }
 
 /* A duel has few other faults, so that it gets far. */
@@ -51,14 +63,16 @@ static void draw_timed(struct swarm *swarm, struct random *random, int size)
     swarm->narrow = swarm->regroup = 0;
 }
 
-void swarm_draw(struct swarm *swarm, struct random *random, const struct exercise_level *level, int size)
+void swarm_draw(struct swarm *swarm, struct random *random, const struct exercise_level *level, int size,
+                bool is_busy)
 {
-    bool may_duel = size > 2 && level->within_ms == 0;
+    bool may_duel = size > 2 && level->within_ms == 0 && !is_busy;
 
     *swarm = (struct swarm){.weights[CLASS_FRESH] = 1};
     swarm->is_duel = may_duel && random_chance(random, 0.5);
     swarm->prefers_newest = random_chance(random, 0.5);
     swarm->prefers_requests = random_chance(random, 0.5);
+    swarm->lonely = 0.2;
     swarm->narrow = ONE_OF(0, 0.5);
     swarm->regroup = ONE_OF(0, 0.6);
     swarm->echo = ONE_OF(0, 0.7, 0.7);
@@ -68,6 +82,9 @@ void swarm_draw(struct swarm *swarm, struct random *random, const struct exercis
         draw_duel(swarm, random);
     } else {
         draw_free(swarm, random, level);
+    }
+    if (is_busy) {
+        draw_busy(swarm, random);
     }
     if (level->within_ms > 0 && random_chance(random, 0.6)) {
         draw_timed(swarm, random, size);

@@ -31,7 +31,9 @@ struct swarm {
 
     bool is_duel; /* two drivers take turns, with majorities that share one node: the witness */
 
+    double straggle;  /* a message counts as old from the beginning */
     double whole;     /* a phase's group has all nodes */
+    double lonely;    /* a phase's driver talks with all others, but not with itself */
     double change;    /* any step ends the phase */
     double ambush;    /* a node that outputs something is cut off, often after a last request */
     double eager;     /* a node that outputs something gets a request */
@@ -43,10 +45,13 @@ struct swarm {
     double amnesia;   /* a node of the group crashes between two phases */
     double revival;   /* a node that is down restarts just after a step of another */
     double cut;       /* a node crashes anywhere in its step */
+    double silence;   /* a node whose timer fires hears nothing for many more timers */
     double late_save; /* a node that sends before it saves crashes between the two */
 };
 
-void swarm_draw(struct swarm *swarm, struct random *random, const struct exercise_level *level, int size);
+/* In a busy run, many requests overlap. Other runs have phases. */
+void swarm_draw(struct swarm *swarm, struct random *random, const struct exercise_level *level, int size,
+                bool is_busy);
 
 static inline bool random_chance(struct random *random, double probability)
 {

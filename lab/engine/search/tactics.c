@@ -1,6 +1,5 @@
 #include "lab/engine/search/tactics.h"
 
-#define TICKS_MAX       20
 #define IDLE_TIMERS_MAX 3 /* in a phase of a duel */
 
 /* A continuation goes on with the last messages of its run, or begins with a crash. */
@@ -39,11 +38,11 @@ static void go_on(struct tactics *tactics, const struct world *world)
     }
 }
 
-void tactics_begin(struct tactics *tactics, struct random *random, const struct world *world)
+void tactics_begin(struct tactics *tactics, struct random *random, const struct world *world, bool is_busy)
 {
     *tactics =
         (struct tactics){tactics->phase, .previous.kind = MOVE_WAIT, .observed = world->observations.count};
-    phase_first(&tactics->phase, random, world);
+    phase_first(&tactics->phase, random, world, is_busy);
     tactics->seen_phase = tactics->phase.number;
     if (world->trace.count == 0) {
         tactics->phase.packets_before = 0; /* the messages of the first starts are fresh */
@@ -77,7 +76,7 @@ static const struct move *find_offer(struct tactics *tactics, const struct world
     return found;
 }
 
-/* The offer that repeats the previous timer or message, or NULL. */
+/* The offer that repeats the previous message, or NULL. */
 static const struct move *find_repetition(const struct tactics *tactics, const struct world *world)
 {
     const struct move *previous = &tactics->previous;
@@ -104,17 +103,6 @@ static bool is_answer(const struct world *world, const struct move *delivery, ui
 }
 
 /* ---- patterns: each returns the next step, or NULL ---- */
-
-/* Some programs have one periodic timer, and count its ticks. Such a timer fires until the node acts. */
-static const struct move *continue_ticks(struct tactics *tactics, const struct world *world)
-{
-    bool counts =
-        tactics->previous.kind == MOVE_TIMER && world_was_silent(world) && tactics->ticks < TICKS_MAX;
-    const struct move *offer = counts ? find_repetition(tactics, world) : NULL;
-
-    tactics->ticks = offer != NULL ? tactics->ticks + 1 : 0;
-    return offer;
-}
 
 static const struct move *continue_echo(struct tactics *tactics, const struct world *world)
 {
@@ -259,11 +247,9 @@ static const struct move *choose_offer(struct tactics *tactics, const struct wor
     static const struct {
         const struct move *(*choose)(struct tactics *, const struct world *);
     } patterns[] = {{continue_echo}, {answer_output}, {crash_between_phases}, {revive}, {stutter}};
-    const struct move *offer = continue_ticks(tactics, world);
+    const struct move *offer = NULL;
 
-    if (offer == NULL) {
-        steer(tactics, world);
-    }
+    steer(tactics, world);
     for (size_t i = 0; offer == NULL && i < COUNT_OF(patterns); i++) {
         offer = patterns[i].choose(tactics, world);
     }
@@ -307,18 +293,30 @@ static uint16_t choose_cut(struct tactics *tactics, struct world *world, struct 
 
 bool tactics_choose(struct tactics *tactics, struct world *world, struct move *move)
 {
-    const struct move *offer = world_offer(world) > 0 ? choose_offer(tactics, world) : NULL;
+    struct phase *phase = &tactics->phase;
 
+    if (world_offer(world) == 0) {
+        return false;
+    }
+    if (waiting_continue(&tactics->waiting, world, phase->random, &phase->swarm, move)) {
+        return true;
+    }
+    const struct move *offer = choose_offer(tactics, world);
     if (offer == NULL) {
         return false;
     }
-    if (tactics->phase.number != tactics->seen_phase) {
-        tactics->seen_phase = tactics->phase.number;
+    if (phase->number != tactics->seen_phase) {
+        tactics->seen_phase = phase->number;
         tactics->idle_timers = 0;
     }
     *move = *offer;
-    move->cut = choose_cut(tactics, world, *move);
-    tactics->idle_timers += move->kind == MOVE_TIMER && tactics->ticks == 0;
-    tactics->previous = *move;
+    tactics->idle_timers += move->kind == MOVE_TIMER;
     return true;
+}
+
+void tactics_refine(struct tactics *tactics, struct world *world, struct move *move)
+{
+    waiting_gather_ticks(&tactics->waiting, world, tactics->phase.random, move);
+    move->cut = choose_cut(tactics, world, *move);
+    tactics->previous = *move;
 }

@@ -4,14 +4,15 @@
 #define ORDEM_ENGINE_TACTICS_H
 
 #include "lab/engine/search/phase.h"
+#include "lab/engine/search/waiting.h"
 
 /* Initialise it with zeros. */
 struct tactics {
     struct phase phase;
+    struct waiting waiting;
     struct move previous;
     size_t observed;     /* the observations that it has looked at */
     unsigned seen_phase; /* the number of the phase in which it chose the previous step */
-    int ticks;           /* timers in a row that did nothing visible */
     int idle_timers;     /* in this phase, since the last output */
     int steps_left;      /* until the phase ends; 0 if that is open */
     bool must_crash;     /* a node crashes before the next step */
@@ -26,10 +27,13 @@ struct tactics {
 };
 
 /* Draws a new swarm configuration for the rest of the run, which may have steps already. */
-void tactics_begin(struct tactics *tactics, struct random *random, const struct world *world);
+void tactics_begin(struct tactics *tactics, struct random *random, const struct world *world, bool is_busy);
 
 /* Chooses one of the world's offers. Returns false if there is none. */
 bool tactics_choose(struct tactics *tactics, struct world *world, struct move *move);
+
+/* Decides what depends on the node's reaction to the chosen step: more ticks, or a crash in its middle. */
+void tactics_refine(struct tactics *tactics, struct world *world, struct move *move);
 
 void tactics_free(struct tactics *tactics);
 

@@ -8,7 +8,7 @@
 #define LATENCY_MAX_MS   10 /* in later rounds; in the first, each message takes 1 ms */
 
 /* A timer that does nothing visible may be counting towards a long time-out. So many count as one step. */
-#define TICKS_PER_STEP 8
+#define TICKS_PER_STEP 16
 
 /* A half of a later round lasts at least so many times the longest timer that a node has set. */
 #define TIMERS_PER_HALF 2
@@ -94,13 +94,6 @@ bool calm_advance(struct world *world, int64_t until_ms, int latency_max_ms)
     return true;
 }
 
-static bool is_at_rest(const struct world *world)
-{
-    struct move move = {0};
-
-    return find_earliest(world, &move) == INT64_MAX;
-}
-
 static void play_half(struct world *world, int round)
 {
     const struct exercise_level *level = world->level;
@@ -116,9 +109,7 @@ static void play_half(struct world *world, int round)
     int64_t until_ms = world->clock_ms + (length_ms << round);
     int ticks_left = FIRST_HALF_STEPS * TICKS_PER_STEP << round;
     while (ticks_left > 0 && calm_advance(world, until_ms, latency_max_ms)) {
-        bool is_tick =
-            world->trace.moves[world->trace.count - 1].kind == MOVE_TIMER && world_was_silent(world);
-        ticks_left -= is_tick ? 1 : TICKS_PER_STEP;
+        ticks_left -= world->was_tick ? 1 : TICKS_PER_STEP;
     }
 }
 
@@ -138,7 +129,7 @@ static bool may_go_on(const struct world *world, int round)
 {
     bool has_requests = world->level->finally.type != NULL && round < LAST_ROUND_AT_REST;
 
-    return (has_requests || !is_at_rest(world)) && world->observations.count < OBSERVATIONS_MAX / 4;
+    return (has_requests || !world_is_at_rest(world)) && world->observations.count < OBSERVATIONS_MAX / 4;
 }
 
 unsigned calm_play(struct world *world, enum patience patience)

@@ -1,5 +1,7 @@
 #include "lab/engine/world/replay.h"
 
+#include "lab/engine/world/ticks.h"
+
 /* How well an offer fits a planned step; 0 if not at all. The body of a message changes when an earlier step
  * is removed, and then the step that sent it identifies it. */
 static int fit(const struct move *offer, const struct move *planned)
@@ -37,6 +39,18 @@ static bool replay_minority(struct world *world, const struct move *planned)
     return is_allowed;
 }
 
+static bool replay_ticks(struct world *world, const struct move *planned)
+{
+    struct move tick;
+    bool has_tick = planned->node < world->trace.size && world_is_possible(world, *planned) &&
+                    ticks_find_next(world, planned->node, &tick);
+
+    if (has_tick) {
+        world_take(world, *planned);
+    }
+    return has_tick;
+}
+
 bool replay_move(struct world *world, const struct move *planned)
 {
     const struct move *best = NULL;
@@ -47,6 +61,9 @@ bool replay_move(struct world *world, const struct move *planned)
     }
     if (planned->kind == MOVE_STOP || planned->kind == MOVE_CUT_OFF) {
         return replay_minority(world, planned);
+    }
+    if (planned->kind == MOVE_TICKS) {
+        return replay_ticks(world, planned);
     }
     world_offer(world);
     for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {

@@ -1,4 +1,5 @@
-/* The story comes from the world's journal. An episode is one step with its actions, or a loss. */
+/* The story comes from the world's journal. An episode is one step with its actions, ticks in a row, or a
+ * loss. */
 #include "lab/engine/world/story.h"
 
 #include "common/memory.h"
@@ -20,11 +21,13 @@
 #define CALM_SHORT    24  /* lines of a calm ending that does not help; then only news follow */
 #define CALM_FULL     300
 #define CALM_NEWS_MAX 12
+#define MS_PER_DAY    (24 * 3600 * 1000)
 
 struct episode {
     const struct happening *first, *end;
     size_t number;  /* in the story; 0 for the first starts and for losses */
     uint64_t shape; /* equal for steps that repeat each other */
+    size_t ticks;   /* if it is several ticks in a row; else 0 */
     bool is_calm;
     bool has_news; /* an output that differs from the node's last one */
 };
@@ -34,6 +37,8 @@ struct teller {
     struct world world;
     bool is_full;
     bool shows_times;
+    bool shows_clocks;        /* the nodes read clocks that differ */
+    bool has_explained_timer; /* that fires although a message is under way */
     int64_t shown_ms;
     struct episode *episodes;
     size_t count, capacity;
@@ -82,6 +87,10 @@ static void describe(const struct teller *teller, struct episode *episode, const
     const struct exercise *exercise = teller->world.testbed->exercise;
     const struct move *move = &episode->first->move;
 
+    if (episode->ticks > 0) {
+        episode->shape = episode->is_calm ? 0 : hash_add(episode->ticks, (uint64_t)move->node);
+        return;
+    }
     episode->shape =
         hash_add(move->name, (uint64_t)move->kind << 16 | (uint64_t)move->node << 8 | move->peer);
     episode->shape = hash_add(episode->shape, episode->is_calm ? 0 : symbol_hash(episode->first->content));
@@ -111,6 +120,23 @@ static bool continues_step(const struct happening *at, const struct happening *e
     return at->kind == HAPPENED_ACTION || at->kind == HAPPENED_CUT;
 }
 
+/* Counts the ticks in a row from `*at` on, and moves `*at` behind them. Only where the nodes have one clock
+ * do the ticks of several nodes share a line. */
+static size_t take_ticks(const struct happening **at, const struct happening *end)
+{
+    const struct happening *first = *at;
+    size_t count = 0;
+
+    while (*at < end && (*at)->is_tick && ((*at)->node == first->node || first->time_ms >= 0) &&
+           (*at)->move.cut == 0) {
+        count++;
+        do {
+            (*at)++;
+        } while (*at < end && (*at)->kind == HAPPENED_ACTION);
+    }
+    return count;
+}
+
 static void find_episodes(struct teller *teller)
 {
     const struct happening *end = teller->world.journal + teller->world.journal_count;
@@ -123,6 +149,12 @@ static void find_episodes(struct teller *teller)
         bool is_move = episode.first->kind == HAPPENED_MOVE;
         while (is_move && at < end && continues_step(at, end)) {
             at++;
+        }
+        const struct happening *after_ticks = episode.first;
+        size_t ticks = take_ticks(&after_ticks, end);
+        if (ticks >= FOLDED_MIN) {
+            episode.ticks = ticks;
+            at = after_ticks;
         }
         is_calm = is_calm || episode.first->kind == HAPPENED_CALM;
         if (is_move && episode.first->move.kind == MOVE_WAIT) {
@@ -244,10 +276,57 @@ static void add_details(struct teller *teller, const struct episode *episode, co
     buffer_free(&text);
 }
 
+static bool is_of_one_node(const struct episode *episode)
+{
+    for (const struct happening *at = episode->first; at < episode->end; at++) {
+        if (at->node != episode->first->node) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static const char *word_ticks(const struct teller *teller, const struct episode *episode)
+{
+    const char *timer = show(teller, episode->first->content);
+    const char *of_one = STRING_OF(_("timer %s: %zu idle ticks"), timer, episode->ticks);
+    const char *of_all =
+        STRING_OF(_("timer %s: %zu idle ticks, with those of other nodes"), timer, episode->ticks);
+
+    return symbol_of_string(is_of_one_node(episode) ? of_one : of_all)->string;
+}
+
+static void add_clock(struct buffer *out, int64_t now_ms)
+{
+    int ms = (int)(now_ms % MS_PER_DAY);
+
+    buffer_add_string(out, "  ");
+    buffer_add_format(out, _("(clock %02d:%02d:%02d.%03d)"), ms / 3600000, ms / 60000 % 60, ms / 1000 % 60,
+                      ms % 1000);
+}
+
+/* In a network that loses nothing, a time-out may look like a mistake of the lab. */
+static void explain_early_timer(struct teller *teller, const struct episode *episode)
+{
+    const struct exercise_level *level = teller->world.level;
+    const struct happening *first = episode->first;
+    const struct packet *packet = &first->packet;
+    bool is_early =
+        first->move.kind == MOVE_TIMER && !first->is_tick && packet->number > 0 && !episode->is_calm;
+
+    if (is_early && !level->loses && level->within_ms == 0 && !teller->has_explained_timer) {
+        teller->has_explained_timer = true;
+        add_remark(teller,
+                   STRING_OF(_("This time-out fires although %s is still under way from %s to %s. "
+                               "Nothing is lost, but a message may take any time."),
+                             show(teller, packet->body), node_name(packet->from), node_name(packet->to)));
+    }
+}
+
 static void add_step(struct teller *teller, const struct episode *episode)
 {
     const struct happening *first = episode->first;
-    const char *event = word_event(teller, first);
+    const char *event = episode->ticks > 0 ? word_ticks(teller, episode) : word_event(teller, first);
     bool lists_outputs = !teller->is_full && episode->end[-1].kind != HAPPENED_CUT;
     struct buffer head = {0};
     struct buffer text = {0};
@@ -260,13 +339,19 @@ static void add_step(struct teller *teller, const struct episode *episode)
     }
     buffer_add_format(&head, "%s  ", node_name(first->node));
     buffer_add_string(&text, event);
+    if (teller->shows_clocks && first->clock_read_ms > 0 && episode->ticks == 0) {
+        add_clock(&text, first->clock_read_ms);
+    }
     for (const struct happening *at = first; lists_outputs && at < episode->end; at++) {
         if (is_action(at, NODE_OUTPUTS)) {
             buffer_add_format(&text, "  ⇒ %s", show(teller, at->action->body));
         }
     }
     wrap_paragraph(&teller->story->lines, buffer_string(&head), buffer_string(&text));
-    add_details(teller, episode, STRING_OF("%*s", (int)head.length + 2, ""));
+    if (episode->ticks == 0) {
+        add_details(teller, episode, STRING_OF("%*s", (int)head.length + 2, ""));
+    }
+    explain_early_timer(teller, episode);
     story_diagram_step(&teller->drawing, first, episode->end, episode->number, event);
     buffer_free(&head);
     buffer_free(&text);
@@ -412,7 +497,37 @@ static void add_episodes(struct teller *teller, bool lacks_progress)
     }
 }
 
-/* ---- the end ---- */
+/* ---- the beginning and the end ---- */
+
+static void add_clock_leads(struct teller *teller)
+{
+    const struct world *world = &teller->world;
+
+    for (int node = 0; world->has_used_chance && node < world->trace.size; node++) {
+        if (world->trace.clock_leads_ms[node] > 0) {
+            teller->shows_clocks = true;
+            add_remark(teller, STRING_OF(_("The clock of %s is %d ms fast."), node_name(node),
+                                         world->trace.clock_leads_ms[node]));
+        }
+    }
+}
+
+/* A short tick is no hint, because its program counts to longer times. */
+static void add_hint_of_seconds(struct teller *teller)
+{
+    const struct node_action *timer = world_find_seconds(&teller->world);
+
+    for (size_t i = 0; timer != NULL && i < teller->count; i++) {
+        if (teller->episodes[i].ticks > 0) {
+            return;
+        }
+    }
+    if (timer != NULL) {
+        add_remark(teller,
+                   STRING_OF(_("%s: %s was taken as milliseconds. Did you mean seconds?"),
+                             show_text(teller, symbol_text(timer->target)), timer->written_ms->string));
+    }
+}
 
 static void add_pending_timers(struct teller *teller)
 {
@@ -487,8 +602,12 @@ void story_tell(struct testbed *testbed, const struct trace *trace, int guarante
     story_diagram_begin(&teller.drawing, story, &teller.world, guarantee);
     bool is_progress = testbed->exercise->guarantees[guarantee].is_progress;
     find_episodes(&teller);
+    add_clock_leads(&teller);
     add_episodes(&teller, is_progress);
     add_ending(&teller, is_progress && story->is_broken);
+    if (story->is_broken && (is_progress || world->fault.kind == FAULT_PACKETS)) {
+        add_hint_of_seconds(&teller);
+    }
     buffer_string(&story->lines);
     story_diagram_end(&teller.drawing);
     free(teller.episodes);

@@ -46,19 +46,28 @@ void trace_free(struct trace *trace)
 
 /* ---- as text ---- */
 
-/* The first line: the level, the number of steps, 1 for a calm ending, and a given for each node. */
+/* The first line: the level, the number of steps, 1 for a calm ending, and a given for each node. After a
+ * semicolon: 1 for ordered values, the seed, and the lead of each clock. Version 1.2.0 had no semicolon. */
 void trace_write(const struct trace *trace, const struct exercise *exercise, struct buffer *out)
 {
     buffer_add_format(out, "%s %zu %d", exercise->levels[trace->level].key, trace->count, trace->ends_calmly);
     for (int node = 0; node < trace->size; node++) {
         buffer_add_format(out, " %d", trace->givens[node]);
     }
+    buffer_add_format(out, ";%d %" PRIu32, trace->has_ordered_values, trace->seed);
+    for (int node = 0; node < trace->size; node++) {
+        buffer_add_format(out, " %d", trace->clock_leads_ms[node]);
+    }
     buffer_add_char(out, '\n');
     for (const struct move *move = trace->moves; move < trace->moves + trace->count; move++) {
         buffer_add_format(out, "%d %d %d %d %d %d", move->kind, move->node, move->peer, move->client,
                           move->is_again, move->cut);
-        buffer_add_format(out, " %" PRIu32 " %" PRIu32 " %016" PRIx64 " %016" PRIx64 "\n", move->label,
+        buffer_add_format(out, " %" PRIu32 " %" PRIu32 " %016" PRIx64 " %016" PRIx64, move->label,
                           move->origin, move->name, move->body);
+        if (move->kind == MOVE_TICKS) {
+            buffer_add_format(out, " %d", move->ticks);
+        }
+        buffer_add_char(out, '\n');
     }
 }
 
@@ -102,13 +111,36 @@ static bool read_move(struct trace *trace, struct text line)
     move.origin = (uint32_t)take_number(&line, UINT32_MAX, &is_valid);
     move.name = take_hash(&line, &is_valid);
     move.body = take_hash(&line, &is_valid);
+    if (move.kind == MOVE_TICKS) {
+        move.ticks = (uint16_t)take_number(&line, UINT16_MAX, &is_valid);
+    }
     trace_insert(trace, trace->count, move);
+    return is_valid;
+}
+
+/* Reads what follows the semicolon of the first line. */
+static bool read_variation(struct trace *trace, struct text line)
+{
+    bool is_valid = true;
+
+    trace->has_ordered_values = true;
+    trace->seed = 0;
+    memset(trace->clock_leads_ms, 0, sizeof trace->clock_leads_ms);
+    if (line.length == 0) {
+        return true;
+    }
+    trace->has_ordered_values = take_number(&line, 2, &is_valid);
+    trace->seed = (uint32_t)take_number(&line, (int64_t)UINT32_MAX + 1, &is_valid);
+    for (int node = 0; node < trace->size; node++) {
+        trace->clock_leads_ms[node] = (int)take_number(&line, CLOCK_LEAD_MS_MAX + 1, &is_valid);
+    }
     return is_valid;
 }
 
 bool trace_read(struct trace *trace, const struct exercise *exercise, struct text *text)
 {
-    struct text line = text_trim(text_take(text, '\n'));
+    struct text variation = text_trim(text_take(text, '\n'));
+    struct text line = text_take(&variation, ';');
     bool is_valid = true;
 
     trace->count = 0;
@@ -123,7 +155,7 @@ bool trace_read(struct trace *trace, const struct exercise *exercise, struct tex
         trace->givens[trace->size] =
             (uint8_t)take_number(&line, level->given_count > 0 ? level->given_count : 1, &is_valid);
     }
-    is_valid = is_valid && trace->size >= level->sizes[0];
+    is_valid = is_valid && trace->size >= level->sizes[0] && read_variation(trace, variation);
     while (is_valid && trace->count < count) {
         is_valid = read_move(trace, text_trim(text_take(text, '\n')));
     }

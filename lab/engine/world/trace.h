@@ -14,6 +14,7 @@ enum move_kind {
     MOVE_WAIT,    /* time passes, where delays have a bound */
     MOVE_STOP,    /* a node of the minority crashes, unless it is down, and never restarts */
     MOVE_CUT_OFF, /* a node of the minority loses contact with the majority for good */
+    MOVE_TICKS,   /* the timers on the node's clock fire while they are ticks (ticks.h) */
     MOVE_KINDS
 };
 
@@ -31,6 +32,8 @@ struct move {
     uint32_t origin;     /* the label of the step that sent the message */
     uint32_t message;    /* its number in this run */
     uint64_t name, body; /* hashes of the message's type and body, or of the timer's name */
+    bool is_tick;        /* the world sets it when it takes a MOVE_TIMER */
+    uint16_t ticks;      /* the most that MOVE_TICKS fires */
 };
 
 /* True for a step in the middle of which the search lets a node crash. */
@@ -39,9 +42,14 @@ static inline bool move_may_be_cut(const struct move *move)
     return move->kind == MOVE_DELIVER || move->kind == MOVE_TIMER || move->kind == MOVE_REQUEST;
 }
 
+#define CLOCK_LEAD_MS_MAX (24 * 3600 * 1000)
+
 struct trace {
     int level, size;
-    uint8_t givens[NODES_MAX]; /* indexes into the level's */
+    uint8_t givens[NODES_MAX];     /* indexes into the level's */
+    int clock_leads_ms[NODES_MAX]; /* how far each node's clock is ahead of the true time */
+    uint32_t seed;                 /* of the nodes' random numbers */
+    bool has_ordered_values;       /* $unique follows the order of all requests, as in version 1.2.0 */
     bool ends_calmly;   /* a calm ending follows the steps; it needs no steps of its own to be repeated */
     struct move *moves; /* owned; without the first starts */
     size_t count, capacity;

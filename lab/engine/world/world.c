@@ -4,12 +4,18 @@
 #include "common/json.h"
 #include "common/memory.h"
 #include "lab/engine/base/body.h"
+#include "lab/engine/world/ticks.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
 /* Above so many messages, the network forgets the oldest that it is allowed to. */
 #define PACKETS_KEPT 250
+
+/* After so many back-offs, a node's first timer of the calm ending fires within this time. Only the lab's
+ * time-outs have made it longer, and the ending would be over before it. */
+#define BACKOFFS_SHORTENED   3
+#define SHORTENED_BACKOFF_MS 10000
 
 static bool has_common_clock(const struct world *world)
 {
@@ -155,13 +161,15 @@ static void send(struct world *world, const struct move *move, const struct node
     if (!world->is_calm) {
         make_room(world);
     }
-    const struct packet *packet = add_packet(world, (struct packet){.origin = move->label,
-                                                                    .step = (uint32_t)world->trace.count,
-                                                                    .from = move->node,
-                                                                    .to = (int8_t)action->to,
-                                                                    .sent_ms = world->clock_ms,
-                                                                    .type = action->name,
-                                                                    .body = action->body});
+    const struct packet *packet =
+        add_packet(world, (struct packet){.origin = move->label,
+                                          .step = (uint32_t)world->trace.count,
+                                          .from = move->node,
+                                          .to = (int8_t)action->to,
+                                          .sent_ms = world->clock_ms,
+                                          .true_ms = world->nodes[move->node].true_ms,
+                                          .type = action->name,
+                                          .body = action->body});
     world->messages += action->to != move->node;
     bool is_dropped = crosses_partition(world, packet);
     NOTE(world, HAPPENED_ACTION, move->node, .action = action, .packet = *packet, .is_missed = is_dropped);
@@ -268,8 +276,9 @@ static void fix_timer(const struct world *world, int node, struct node_timer *ti
     timer->high_ms = timer->low_ms;
 }
 
-static void set_timer(struct world *world, int index, const struct node_action *action)
+static void set_timer(struct world *world, const struct move *move, const struct node_action *action)
 {
+    int index = (unsigned char)move->node;
     struct world_node *node = &world->nodes[index];
     int64_t now_ms = world_clock(world, index);
 
@@ -279,13 +288,18 @@ static void set_timer(struct world *world, int index, const struct node_action *
         return;
     }
     struct node_timer *timer = &node->timers[node->timer_count++];
-    *timer =
-        (struct node_timer){action->name, action->body, now_ms + action->low_ms, now_ms + action->high_ms};
+    *timer = (struct node_timer){action->name, action->body, now_ms + action->low_ms,
+                                 now_ms + action->high_ms, node->true_ms + action->low_ms};
     if (world->is_calm) {
         fix_timer(world, index, timer);
     }
     if (action->high_ms > world->longest_timer_ms) {
         world->longest_timer_ms = action->high_ms;
+        world->backoffs += move->kind == MOVE_TIMER;
+    }
+    if (action->written_ms != NULL &&
+        (world->short_timer == NULL || action->high_ms < world->short_timer->high_ms)) {
+        world->short_timer = action;
     }
 }
 
@@ -302,7 +316,7 @@ static void act(struct world *world, const struct move *move, const struct node_
         output(world, move->node, action);
         break;
     case NODE_SETS_TIMER:
-        set_timer(world, move->node, action);
+        set_timer(world, move, action);
         break;
     case NODE_CANCELS_TIMER:
         cancel_timer(&world->nodes[move->node], action->name->hash);
@@ -323,7 +337,7 @@ static void crash(struct world *world, int index)
 
     assert(node->is_up);
     node->is_up = false;
-    node->state = NULL;
+    node->memory = (struct node_memory){0};
     node->timer_count = 0;
     memset(node->script_at, 0, sizeof node->script_at);
     world->had_faults = true;
@@ -358,13 +372,28 @@ static void drop_across_partition(struct world *world)
     }
 }
 
+static const struct reaction *give_event(struct world *world, int index, struct node_event event)
+{
+    struct world_node *node = &world->nodes[index];
+    const struct reaction *reaction = testbed_react(world->testbed, index, &node->memory, event);
+
+    node->true_ms = event.now_ms - WORLD_EPOCH_MS - world->trace.clock_leads_ms[index];
+    node->draws += reaction->draws_random;
+    world->has_used_chance = world->has_used_chance || reaction->reads_clock || reaction->draws_random;
+    world->reaction = reaction;
+    world->was_tick = event.kind == ON_TIMER && ticks_include(node, reaction);
+    if (world->keeps_journal) { /* its last entry is the move */
+        world->journal[world->journal_count - 1].is_tick = world->was_tick;
+        world->journal[world->journal_count - 1].clock_read_ms = reaction->reads_clock ? event.now_ms : 0;
+    }
+    return reaction;
+}
+
 static void react(struct world *world, const struct move *move, struct node_event event)
 {
-    struct world_node *node = &world->nodes[move->node];
-    const struct reaction *reaction = host_react(&world->testbed->host, move->node, &node->state, event);
+    const struct reaction *reaction = give_event(world, move->node, event);
     unsigned visible = 0;
 
-    world->reaction = reaction;
     if (reaction->count > ACTIONS_MAX) {
         fail(world, FAULT_ACTIONS, move->node, NULL);
     }
@@ -403,6 +432,31 @@ static const struct symbol *disk_of(struct world *world, int node)
     return symbol_of(buffer_text(&world->scratch));
 }
 
+static int64_t later_of(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+/* The seed changes only after the node has used it, so that the host can reuse more reactions. */
+static struct node_event stamp(const struct world *world, int index, struct node_event event,
+                               int64_t earliest_ms)
+{
+    const struct world_node *node = &world->nodes[index];
+    int64_t true_ms = later_of(node->true_ms + 1, earliest_ms);
+
+    if (has_common_clock(world)) {
+        true_ms = later_of(true_ms, world->clock_ms + world->true_shift_ms);
+    }
+    event.now_ms = WORLD_EPOCH_MS + true_ms + world->trace.clock_leads_ms[index];
+    event.seed = hash_add(hash_add(world->trace.seed, (uint64_t)index), node->draws);
+    return event;
+}
+
+struct node_event world_stamp(const struct world *world, int node, struct node_event event)
+{
+    return stamp(world, node, event, 0);
+}
+
 struct node_event world_start_event(struct world *world, int node)
 {
     const struct symbol *given = given_of(world, node);
@@ -416,7 +470,7 @@ struct node_event world_start_event(struct world *world, int node)
     json_add_value(out, ",\"given\":", given != NULL ? symbol_text(given) : text_of("{}"));
     buffer_add_string(out, ",\"disk\":");
     add_disk(out, &world->nodes[node]);
-    return (struct node_event){ON_START, .content = symbol_of(buffer_text(out))};
+    return world_stamp(world, node, (struct node_event){ON_START, .content = symbol_of(buffer_text(out))});
 }
 
 static const struct request_form *form_of(const struct world *world, const struct move *move)
@@ -445,7 +499,8 @@ const struct symbol *world_make_request(const struct world *world, const struct 
 {
     unsigned size = (unsigned)world->trace.size;
     struct request_variables variables = {
-        .unique = world->nodes[node].requests * size + (unsigned)node,
+        .unique = world->trace.has_ordered_values ? world->requests
+                                                  : world->nodes[node].requests * size + (unsigned)node,
         .number = world->requests,
         .other = other,
     };
@@ -470,16 +525,21 @@ static struct node_event event_of(struct world *world, const struct move *move)
     case MOVE_DELIVER: {
         const struct packet *packet = world_find_packet(world, move->message);
         assert(packet != NULL && packet->to == move->node);
-        return (struct node_event){ON_MESSAGE, packet->from, node->is_up ? packet->body : NULL};
+        struct node_event event = {ON_MESSAGE, packet->from, node->is_up ? packet->body : NULL};
+        return stamp(world, move->node, event, packet->true_ms + 1);
     }
-    case MOVE_TIMER:
+    case MOVE_TIMER: {
         assert(find_timer(node, move->name) >= 0);
-        return (struct node_event){ON_TIMER, .content = node->timers[find_timer(node, move->name)].json};
+        const struct node_timer *timer = &node->timers[find_timer(node, move->name)];
+        return stamp(world, move->node, (struct node_event){ON_TIMER, .content = timer->json},
+                     timer->true_ms);
+    }
     case MOVE_REQUEST:
-    case MOVE_FINALLY:
+    case MOVE_FINALLY: {
         assert(node->is_up && form_of(world, move)->type != NULL);
-        return (struct node_event){ON_REQUEST, .content = world_make_request(world, form_of(world, move),
-                                                                             move->node, move->peer)};
+        const struct symbol *body = world_make_request(world, form_of(world, move), move->node, move->peer);
+        return world_stamp(world, move->node, (struct node_event){ON_REQUEST, .content = body});
+    }
     case MOVE_START:
         assert(!node->is_up);
         return world_start_event(world, move->node);
@@ -506,6 +566,7 @@ bool world_is_possible(const struct world *world, struct move move)
         return node->is_up && form_of(world, &move)->type != NULL;
     case MOVE_CRASH:
     case MOVE_CUT_OFF:
+    case MOVE_TICKS:
         return node->is_up;
     case MOVE_STOP:
         return true;
@@ -518,11 +579,34 @@ bool world_is_possible(const struct world *world, struct move move)
 
 const struct reaction *world_foresee(struct world *world, struct move move)
 {
-    const struct node_state *state = world->nodes[move.node].state;
+    struct node_memory memory = world->nodes[move.node].memory;
     struct node_event event = event_of(world, &move);
 
     assert(world->testbed->host.mode != HOST_APART);
-    return event.content != NULL ? host_react(&world->testbed->host, move.node, &state, event) : NULL;
+    return event.content != NULL ? testbed_react(world->testbed, move.node, &memory, event) : NULL;
+}
+
+bool world_prepare(struct world *world, struct move move)
+{
+    struct node_event event = event_of(world, &move);
+
+    (void)event; /* the host answers each question at once */
+    return true;
+}
+
+bool world_is_at_rest(const struct world *world)
+{
+    for (int node = 0; node < world->trace.size; node++) {
+        if (world->nodes[node].timer_count > 0) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < world->packet_count; i++) {
+        if (!world->packets[i].was_delivered) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool world_was_silent(const struct world *world)
@@ -580,12 +664,28 @@ static void request(struct world *world, const struct move *move, const struct s
     }
 }
 
+/* The oldest message that is under way to the node, or else from it. Without one, its number is 0. */
+static struct packet find_awaited(const struct world *world, int node)
+{
+    struct packet own = {0};
+
+    for (const struct packet *packet = world->packets; packet < world->packets + world->packet_count;
+         packet++) {
+        if (!packet->was_delivered && packet->to == node) {
+            return *packet;
+        }
+        if (!packet->was_delivered && packet->from == node && own.number == 0) {
+            own = *packet;
+        }
+    }
+    return own;
+}
+
 static void begin_step(struct world *world)
 {
     world->reaction = NULL;
-    world->has_saved = false;
-    world->testbed->steps++;
-    world->testbed->world_work++;
+    world->has_saved = world->was_tick = false;
+    world->testbed->work++;
 }
 
 static void perform(struct world *world, const struct move *move)
@@ -614,7 +714,10 @@ static void perform(struct world *world, const struct move *move)
     } else {
         world->clock_ms = world_horizon(world, 0);
     }
-    if (move->kind != MOVE_DELIVER) {
+    if (move->kind == MOVE_TIMER) {
+        NOTE(world, HAPPENED_MOVE, move->node, .move = *move, .content = content,
+             .packet = find_awaited(world, move->node));
+    } else if (move->kind != MOVE_DELIVER) {
         NOTE(world, HAPPENED_MOVE, move->node, .move = *move, .content = content,
              .is_missed = move->kind == MOVE_STOP && was_down);
     }
@@ -626,6 +729,20 @@ static void perform(struct world *world, const struct move *move)
     }
 }
 
+static void perform_ticks(struct world *world, const struct move *move)
+{
+    struct move tick;
+
+    world->tick_steps++;
+    for (world->ticks_fired = 0;
+         world->ticks_fired < move->ticks && ticks_find_next(world, move->node, &tick);
+         world->ticks_fired++) {
+        tick.label = move->label;
+        perform(world, &tick);
+    }
+    begin_step(world); /* the step as a whole has no reaction */
+}
+
 void world_take(struct world *world, struct move move)
 {
     struct trace *trace = &world->trace;
@@ -635,7 +752,12 @@ void world_take(struct world *world, struct move move)
         move.label = (uint32_t)(NODES_MAX + trace->count + 1); /* the first starts have the labels below */
     }
     *memory_add(trace->moves, trace->count, trace->capacity) = move;
-    perform(world, &move);
+    if (move.kind == MOVE_TICKS) {
+        perform_ticks(world, &move);
+    } else {
+        perform(world, &move);
+        trace->moves[trace->count - 1].is_tick = world->was_tick;
+    }
 }
 
 void world_request(struct world *world, int node, const struct symbol *body)
@@ -648,7 +770,7 @@ void world_request(struct world *world, int node, const struct symbol *body)
     world->requests++;
     world->nodes[node].requests++;
     NOTE(world, HAPPENED_MOVE, node, .move = move, .content = body);
-    react(world, &move, (struct node_event){ON_REQUEST, .content = body});
+    react(world, &move, world_stamp(world, node, (struct node_event){ON_REQUEST, .content = body}));
 }
 
 struct move world_delivery(const struct packet *packet)
@@ -678,8 +800,11 @@ static void reset(struct world *world)
     world->observations.hash = 0;
     world->trace.ends_calmly = world->is_calm = world->had_faults = false;
     world->calm_from = world->settled = 0;
-    world->clock_ms = 0;
-    world->longest_timer_ms = world->crashes = 0;
+    world->clock_ms = world->true_shift_ms = 0;
+    world->longest_timer_ms = world->backoffs = world->crashes = 0;
+    world->short_timer = NULL;
+    world->has_used_chance = false;
+    world->tick_steps = 0;
     world->stopped = world->cut_off = 0;
     world->requests = world->packets_sent = world->messages = 0;
     world->fault = (struct node_fault){0};
@@ -695,9 +820,10 @@ void world_begin(struct world *world, struct testbed *testbed, const struct trac
     reset(world);
     world->testbed = testbed;
     world->level = &testbed->exercise->levels[settings->level];
-    world->trace.level = settings->level;
-    world->trace.size = settings->size;
-    memmove(world->trace.givens, settings->givens, sizeof settings->givens);
+    struct trace without_steps = *settings;
+    without_steps.count = 0;
+    without_steps.ends_calmly = false;
+    trace_copy(&world->trace, &without_steps);
 
     buffer_clear(&world->scratch);
     json_add_string(&world->scratch, "{\"name\":", text_of(world->level->key));
@@ -708,11 +834,23 @@ void world_begin(struct world *world, struct testbed *testbed, const struct trac
     }
 }
 
+/* The time that passes unseen for a node, so that a long back-off ends soon. */
+static int64_t skip_backoff(const struct world *world, int index)
+{
+    const struct world_node *node = &world->nodes[index];
+    int64_t first_ms = world_horizon(world, index);
+
+    if (has_common_clock(world) || world->backoffs < BACKOFFS_SHORTENED || node->timer_count == 0) {
+        return 0;
+    }
+    return later_of(first_ms - node->clock_ms - SHORTENED_BACKOFF_MS, 0);
+}
+
 /* Each timer keeps the time that it has left. */
 static void move_timers_to_common_clock(struct world *world, int index)
 {
     struct world_node *node = &world->nodes[index];
-    int64_t shift_ms = world->clock_ms - world_clock(world, index);
+    int64_t shift_ms = world->clock_ms - world_clock(world, index) - skip_backoff(world, index);
 
     for (struct node_timer *timer = node->timers; timer < node->timers + node->timer_count; timer++) {
         timer->low_ms += shift_ms;
@@ -740,9 +878,45 @@ void world_become_calm(struct world *world)
     world->calm_from = world->trace.count;
     for (int node = 0; node < world->trace.size; node++) {
         move_timers_to_common_clock(world, node);
+        if (!has_common_clock(world)) {
+            world->true_shift_ms = later_of(world->true_shift_ms, world->nodes[node].true_ms);
+        }
     }
     world->is_calm = world->trace.ends_calmly = true;
     NOTE(world, HAPPENED_CALM, -1);
+}
+
+/* Copies `count` items into an array, whose memory is reused. */
+static void *copy_items(void *to, size_t *capacity, const void *from, size_t count, size_t size)
+{
+    void *items = memory_grow(to, capacity, count + 1, size);
+
+    return count > 0 ? memcpy(items, from, count * size) : items;
+}
+
+void world_copy(struct world *to, const struct world *from)
+{
+    struct packet *packets =
+        copy_items(to->packets, &to->packet_capacity, from->packets, from->packet_count, sizeof *packets);
+    struct observation *observations =
+        copy_items(to->observations.items, &to->observations.capacity, from->observations.items,
+                   from->observations.count, sizeof *observations);
+    struct world own;
+
+    trace_copy(&to->trace, &from->trace);
+    memcpy(&own, to, offsetof(struct world, nodes));
+    memcpy(to, from, offsetof(struct world, nodes) + (size_t)from->trace.size * sizeof *from->nodes);
+    to->keeps_journal = false;
+    to->journal = own.journal;
+    to->journal_count = to->offer_count = 0;
+    to->journal_capacity = own.journal_capacity;
+    to->trace = own.trace;
+    to->packets = packets;
+    to->packet_capacity = own.packet_capacity;
+    to->observations.items = observations;
+    to->observations.capacity = own.observations.capacity;
+    to->offers = own.offers;
+    to->offer_capacity = own.offer_capacity;
 }
 
 void world_free(struct world *world)

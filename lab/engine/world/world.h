@@ -20,6 +20,9 @@
 #define PACKETS_MAX      2000  /* messages under way */
 #define OBSERVATIONS_MAX 10000 /* in one run */
 
+/* The true time at the beginning of a run: noon of 1 January 2026, in UTC. */
+#define WORLD_EPOCH_MS INT64_C(1767268800000)
+
 /* A message in the network. */
 struct packet {
     uint32_t number; /* from 1, in the order of sending */
@@ -28,20 +31,29 @@ struct packet {
     int8_t from, to;
     bool was_delivered; /* a network that duplicates keeps it */
     int64_t sent_ms;
-    int64_t due_ms; /* in the calm ending; -1 until it is set */
+    int64_t true_ms; /* the sender's: see world_node */
+    int64_t due_ms;  /* in the calm ending; -1 until it is set */
     const struct symbol *type, *body;
 };
 
 struct world_node {
-    const struct node_state *state;
+    struct node_memory memory;
     bool is_up, has_started;
     int64_t clock_ms; /* its own time, if the world has no common clock */
+
+    /* The true time of its last event. It is later than that of all causes of the event: the node's event
+     * before, the sending of the message, and the setting of the timer plus its time. The clock that a node
+     * reads shows the true time plus its lead. */
+    int64_t true_ms;
+    uint32_t draws; /* the steps in which it has drawn random numbers */
+
     int script_at[CLIENTS_MAX];
     unsigned requests; /* also those before a crash */
     int timer_count, key_count;
     struct node_timer {
         const struct symbol *name, *json; /* the name, and the same as the node wrote it */
         int64_t low_ms, high_ms;          /* it fires in this interval */
+        int64_t true_ms;                  /* the earliest true time at which it fires */
     } timers[TIMERS_MAX];
     struct node_key {
         const struct symbol *name, *value; /* the value is JSON */
@@ -82,8 +94,10 @@ struct happening {
     struct move move;
     const struct symbol *content; /* JSON, of a move: a body, a timer's name, or the disk at a start */
     bool is_missed;               /* the step finds its node down, or a partition drops what is sent */
+    bool is_tick;                 /* of a move: see ticks.h */
+    int64_t clock_read_ms;        /* of a move: what the node has read on its clock; or 0 */
     const struct node_action *action;
-    struct packet packet; /* that is sent, delivered or lost */
+    struct packet packet; /* that is sent, delivered or lost; or that is under way when a timer fires */
 };
 
 /* Initialise it with zeros. It may be begun many times. */
@@ -97,9 +111,14 @@ struct world {
     struct trace trace; /* the steps so far, also those of the calm ending */
     size_t calm_from;   /* the first step of the calm ending */
     bool is_calm;
-    bool had_faults;  /* a crash, a loss, or a timer before the calm ending */
-    int64_t clock_ms; /* if delays have a bound, and in the calm ending */
+    bool had_faults;       /* a crash, a loss, or a timer before the calm ending */
+    int64_t clock_ms;      /* if delays have a bound, and in the calm ending */
+    int64_t true_shift_ms; /* from that clock to the true time */
     int longest_timer_ms;
+    int backoffs;                          /* how often a time-out has led to the longest timer so far */
+    const struct node_action *short_timer; /* the shortest whose time may be meant in seconds, or NULL */
+    bool has_used_chance;                  /* a node has read its clock, or drawn a random number */
+    size_t tick_steps;                     /* the number of MOVE_TICKS */
     int crashes;
     unsigned stopped, cut_off; /* the sets of nodes after MOVE_STOP and MOVE_CUT_OFF */
     unsigned requests;
@@ -109,6 +128,8 @@ struct world {
     uint32_t messages;               /* sent to another node */
     const struct reaction *reaction; /* to the last step; NULL if no node reacted */
     bool has_saved;                  /* the last step changed a disk */
+    bool was_tick;                   /* the last step was a MOVE_TIMER, and a tick */
+    int ticks_fired;                 /* by the last MOVE_TICKS */
     struct node_fault fault;
 
     struct packet *packets; /* oldest first */
@@ -120,8 +141,11 @@ struct world {
     struct buffer scratch;
 };
 
-/* Starts the nodes. It uses the level, the size and the givens of `settings`. */
+/* Starts the nodes. It uses all of `settings` but its steps and its ending. */
 void world_begin(struct world *world, struct testbed *testbed, const struct trace *settings);
+
+/* `to` is zeroed, or is another world, whose memory is reused. It gets neither offers nor a journal. */
+void world_copy(struct world *to, const struct world *from);
 
 /* Fills `offers` with the steps that the level allows now, and returns their number. (world_offer.c) */
 size_t world_offer(struct world *world);
@@ -135,6 +159,15 @@ bool world_is_possible(const struct world *world, struct move move);
 
 /* Returns the node's reaction to such a step, without taking it; NULL if no node reacts. */
 const struct reaction *world_foresee(struct world *world, struct move move);
+
+/* Returns true if the step can be taken at once. Otherwise it is faster after host_flush. */
+bool world_prepare(struct world *world, struct move move);
+
+/* True if no message is under way, and no timer is set. */
+bool world_is_at_rest(const struct world *world);
+
+/* Gives an event the time and the seed that it would have at this node now. */
+struct node_event world_stamp(const struct world *world, int node, struct node_event event);
 
 /* True if the last step sent, saved and output nothing. */
 bool world_was_silent(const struct world *world);
@@ -195,6 +228,9 @@ void world_explain(struct world *world, struct ruling *ruling);
 
 /* The guarantees of progress that the run would break if it ended now. */
 unsigned world_unmet_progress(struct world *world);
+
+/* If all timers of the run were so short that their times may be meant in seconds, one of them; else NULL. */
+const struct node_action *world_find_seconds(const struct world *world);
 
 void world_free(struct world *world);
 

@@ -6,6 +6,8 @@
 
 #define TEXT_COLUMNS 300
 
+#define SECONDS_LIKELY_BELOW 10
+
 /* A run that has stopped early owes no progress. */
 static bool has_end(const struct world *world)
 {
@@ -60,7 +62,7 @@ unsigned world_judge(struct world *world)
 {
     struct observations observations = observations_of(world);
 
-    return keep_relevant(world, checker_judge(&world->testbed->checker, &observations));
+    return keep_relevant(world, testbed_judge(world->testbed, &observations));
 }
 
 unsigned world_unmet_progress(struct world *world)
@@ -74,6 +76,11 @@ unsigned world_unmet_progress(struct world *world)
 }
 
 /* ---- faults ---- */
+
+const struct node_action *world_find_seconds(const struct world *world)
+{
+    return world->longest_timer_ms < SECONDS_LIKELY_BELOW ? world->short_timer : NULL;
+}
 
 static const char *word_forbidden(const struct symbol *what)
 {

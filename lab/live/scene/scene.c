@@ -1,4 +1,5 @@
 /* Parses a scene file: its head, and the order of its steps. cue.c parses each action. */
+#include "lab/engine/world/trace.h"
 #include "lab/live/scene/cue.h"
 
 #include "common/file.h"
@@ -111,6 +112,33 @@ static int read_given(struct scene *scene, struct text rest, struct error *error
     return cue_copy(scene->givens[card], sizeof scene->givens[card], rest, error);
 }
 
+/* Parses "NODE MILLISECONDS". */
+static int read_clock(struct scene *scene, struct text rest, struct error *error)
+{
+    int card;
+    int64_t lead_ms;
+
+    if (cue_read_card(scene, cue_take_word(&rest), &card, error) != 0) {
+        return error->code;
+    }
+    if (!text_to_int(rest, 0, CLOCK_LEAD_MS_MAX, &lead_ms)) {
+        return error_set(error, ERROR_CONFIG, "this line must look like: %s", "clock node2 100");
+    }
+    scene->clock_leads_ms[card] = (int)lead_ms;
+    return 0;
+}
+
+static int read_seed(struct scene *scene, struct text rest, struct error *error)
+{
+    int64_t seed;
+
+    if (!text_to_int(rest, 0, UINT32_MAX, &seed)) {
+        return error_set(error, ERROR_CONFIG, "this line must look like: %s", "seed 7");
+    }
+    scene->seed = (uint32_t)seed;
+    return 0;
+}
+
 static int read_title(struct scene *scene, struct text rest, struct error *error)
 {
     return cue_read_phrase(rest, &scene->title, error);
@@ -151,6 +179,8 @@ static head_reader *find_head_reader(const struct scene *scene, struct text word
         {"level", read_level, is_exercise},
         {"program", read_program, is_exercise},
         {"given", read_given, is_exercise},
+        {"clock", read_clock, is_exercise},
+        {"seed", read_seed, is_exercise},
     };
 
     for (size_t i = 0; i < COUNT_OF(lines); i++) {

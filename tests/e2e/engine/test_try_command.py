@@ -236,11 +236,11 @@ def test_slow_timers_and_nodes_that_never_rest_pass():
             assert result["outcome"] == "holds", result
 
 
-def test_a_story_without_progress_folds_rounds_and_shows_the_timers():
+def test_a_story_without_progress_folds_ticks_and_shows_the_timers():
     with new_desk() as desk:
         source = PATIENT.replace("PERIOD", "50").replace("sorted(self.seen)", "[]")
         story = desk.result(source)["failure"]["story"]
-    assert "50 ms  node1  timer again" in story and "like step 2" in story, story
+    assert "50 ms  node1  timer again: 1240 idle ticks" in story, story
     assert "Still set: the timer again of node1" in story and len(story.splitlines()) < 12, story
 
 

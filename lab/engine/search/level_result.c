@@ -1,0 +1,42 @@
+#include "lab/engine/search/level_result.h"
+
+#include "lab/engine/world/replay.h"
+
+void level_result_record(struct level_result *result, const struct world *world, unsigned broken)
+{
+    result->runs++;
+    result->calm_runs += world->is_calm;
+    result->steps += world->trace.count;
+    for (size_t i = 0; i < world->observations.count; i++) {
+        result->outputs += world->observations.items[i].kind == OBSERVED_OUTPUT;
+    }
+    for (int guarantee = 0; broken != 0 && guarantee < GUARANTEES_MAX; guarantee++) {
+        if (has_bit(broken, guarantee) && result->findings[guarantee].runs++ == 0) {
+            replay_record(world, &result->findings[guarantee].trace);
+        }
+    }
+    result->broken |= broken;
+}
+
+void level_result_add(struct level_result *result, const struct level_result *more)
+{
+    result->runs += more->runs;
+    result->calm_runs += more->calm_runs;
+    result->steps += more->steps;
+    result->outputs += more->outputs;
+    for (int i = 0; i < GUARANTEES_MAX; i++) {
+        if (has_bit(more->broken & ~result->broken, i)) {
+            trace_copy(&result->findings[i].trace, &more->findings[i].trace);
+        }
+        result->findings[i].runs += more->findings[i].runs;
+    }
+    result->broken |= more->broken;
+}
+
+void level_result_free(struct level_result *result)
+{
+    for (int i = 0; i < GUARANTEES_MAX; i++) {
+        trace_free(&result->findings[i].trace);
+    }
+    *result = (struct level_result){0};
+}

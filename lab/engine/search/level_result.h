@@ -1,0 +1,36 @@
+/* What the searches of one level have tried and found. */
+#ifndef ORDEM_ENGINE_LEVEL_RESULT_H
+#define ORDEM_ENGINE_LEVEL_RESULT_H
+
+#include "lab/engine/world/world.h"
+
+/* Initialise it with zeros. */
+struct level_result {
+    uint64_t runs, calm_runs, steps;
+    uint64_t outputs; /* 0 for a program that does nothing */
+    unsigned broken;  /* a set of guarantees */
+    struct finding {
+        uint64_t runs;      /* that broke the guarantee */
+        struct trace trace; /* one of them */
+    } findings[GUARANTEES_MAX];
+
+    /* The sizes of which every run was tried (exhaustive.h). The counts above do not include these runs. */
+    struct complete_size {
+        int nodes;
+        int requests; /* at most so many scripts of clients */
+        int faults;   /* at most so many time-outs, crashes, losses and duplicates */
+    } complete[NODES_MAX];
+    int complete_count;
+};
+
+#define ANY_FAULTS (-1) /* the level and the solution allow no more than were tried */
+
+/* Counts a finished run, which has broken this set of guarantees. */
+void level_result_record(struct level_result *result, const struct world *world, unsigned broken);
+
+/* Adds the counts of `more`, and its failing runs for guarantees that have none yet. */
+void level_result_add(struct level_result *result, const struct level_result *more);
+
+void level_result_free(struct level_result *result);
+
+#endif

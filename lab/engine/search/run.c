@@ -1,0 +1,153 @@
+#include "lab/engine/search/run.h"
+
+#include "common/memory.h"
+#include "lab/engine/search/amnesia.h"
+
+#include <stdlib.h>
+
+/* Steps in which a node only waits do not count, until a run has so many of them. */
+#define WAITING_STEPS_MAX 600
+
+#define CHANCE_OF_PROBING 0.35 /* a run looks for nodes that know more than their disks */
+
+/* A node that doubles its time-out would overflow after some thirty, which only the lab fires in a row. So
+ * the faults end when a time-out has grown so often, and to so long. */
+#define BACKOFFS_MAX   5
+#define BACKOFF_MS_MAX (3600 * 1000)
+
+static size_t count_steps(const struct world *world)
+{
+    return world->trace.count - world->tick_steps;
+}
+
+/* Takes a step, and notes the situations that it leads to. */
+static void take(struct run *run, struct move move)
+{
+    struct world *world = &run->world;
+    struct situations *situations = &run->situations;
+
+    world_take(world, move);
+    if (!run->plan.notes_situations || world_has_stopped(world)) {
+        return;
+    }
+    situations_follow(situations, world);
+    situations_update(situations, world);
+    world->testbed->work += (uint64_t)situations->changed_count;
+    for (int i = 0; i < situations->changed_count && count_steps(world) <= (size_t)world->level->steps; i++) {
+        *memory_add(run->visits, run->visit_count, run->visit_capacity) =
+            (struct corpus_visit){situations->changed[i], world->trace.count, count_steps(world),
+                                  world->crashes};
+    }
+}
+
+/* Crashes and restarts a node that would forget something, if there is one. */
+static void try_amnesia(struct run *run)
+{
+    struct world *world = &run->world;
+    int first = (int)random_below(&run->random, (uint64_t)world->trace.size);
+
+    for (int i = 0; i < world->trace.size && !world_has_stopped(world); i++) {
+        int8_t node = (int8_t)((first + i) % world->trace.size);
+        if (world_may_crash(world, node) && amnesia_threatens(world, node, run->plan.ticks_max)) {
+            take(run, (struct move){MOVE_CRASH, node});
+            situations_mark_amnesia(&run->situations);
+            if (!world_has_stopped(world)) {
+                take(run, (struct move){MOVE_START, node});
+            }
+            return;
+        }
+    }
+}
+
+void run_begin(struct run *run, struct testbed *testbed, struct run_plan plan)
+{
+    run->plan = plan;
+    run->random = (struct random){plan.seed};
+    run->visit_count = 0;
+    run->stage = RUN_REPEATS;
+    world_begin(&run->world, testbed, &plan.start);
+    situations_begin(&run->situations, plan.shapes, plan.has_disks);
+}
+
+/* The planned steps are possible as they are, unless a node does not do the same twice. Returns false if the
+ * run waits. */
+static bool repeat_start(struct run *run)
+{
+    struct world *world = &run->world;
+    const struct trace *start = &run->plan.start;
+
+    while (world->trace.count < start->count && world_is_possible(world, start->moves[world->trace.count])) {
+        struct move move = start->moves[world->trace.count];
+        if (!world_prepare(world, move)) {
+            return false;
+        }
+        world_take(world, move);
+        situations_follow(&run->situations, world);
+    }
+    return true;
+}
+
+static void begin_choosing(struct run *run)
+{
+    struct world *world = &run->world;
+
+    situations_update(&run->situations, world);
+    run->situations.has_amnesia = run->plan.has_amnesia;
+    run->length = world->trace.count + run->plan.steps;
+    run->probes = world->level->may_restart && run->plan.notes_situations &&
+                  random_chance(&run->random, CHANCE_OF_PROBING);
+    if (run->probes && world->trace.count > 0) {
+        try_amnesia(run);
+    }
+    tactics_begin(&run->tactics, &run->random, world, run->plan.is_busy);
+    waiting_begin(&run->tactics.waiting, run->plan.ticks_max, run->plan.first_ticks_max);
+    run->stage = RUN_CHOOSES;
+}
+
+static bool has_steps_left(const struct run *run)
+{
+    const struct world *world = &run->world;
+    bool has_backed_off = world->backoffs >= BACKOFFS_MAX && world->longest_timer_ms >= BACKOFF_MS_MAX;
+
+    return world->trace.count < run->length && !has_backed_off;
+}
+
+static void take_chosen(struct run *run)
+{
+    size_t length_max = run->plan.start.count + run->plan.steps + WAITING_STEPS_MAX;
+
+    tactics_refine(&run->tactics, &run->world, &run->chosen);
+    take(run, run->chosen);
+    run->length += waiting_follow(&run->tactics.waiting, &run->world) && run->length < length_max;
+    if (run->probes && run->situations.has_spoken) {
+        try_amnesia(run);
+    }
+}
+
+bool run_advance(struct run *run)
+{
+    if (run->stage == RUN_REPEATS) {
+        if (!repeat_start(run)) {
+            return false;
+        }
+        begin_choosing(run);
+    }
+    while (run->stage != RUN_IS_OVER) {
+        if (run->stage == RUN_HAS_CHOSEN) {
+            take_chosen(run);
+        }
+        bool has_chosen = has_steps_left(run) && tactics_choose(&run->tactics, &run->world, &run->chosen);
+        run->stage = has_chosen ? RUN_HAS_CHOSEN : RUN_IS_OVER;
+        if (has_chosen && !world_prepare(&run->world, run->chosen)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void run_free(struct run *run)
+{
+    tactics_free(&run->tactics);
+    world_free(&run->world);
+    free(run->visits);
+}

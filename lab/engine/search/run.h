@@ -1,0 +1,50 @@
+/* One random run of a search, up to its calm ending.
+ *
+ * A run can pause when it needs a reaction that the host does not know. The search plays many runs side by
+ * side, so that the host asks the program for many reactions in one exchange. A run depends only on its plan,
+ * so the pauses change nothing. */
+#ifndef ORDEM_ENGINE_RUN_H
+#define ORDEM_ENGINE_RUN_H
+
+#include "lab/engine/search/corpus.h"
+#include "lab/engine/search/tactics.h"
+
+struct run_plan {
+    struct trace start; /* its settings, and the steps that it repeats first; the run does not own them */
+    size_t steps;       /* after those */
+    uint64_t seed;
+    int ticks_max;         /* in a row */
+    int first_ticks_max;   /* until a node has not acted after so many */
+    bool is_busy;          /* see swarm_draw */
+    bool ends_calmly;      /* for the search */
+    bool notes_situations; /* for a corpus */
+    bool has_amnesia;      /* of the situation that `start` leads to */
+    bool has_disks;        /* a node has saved something in an earlier run */
+    struct table *shapes;  /* which all runs share */
+};
+
+/* Initialise it with zeros. It may be begun many times. */
+struct run {
+    struct run_plan plan;
+    struct world world;
+    struct tactics tactics;
+    struct situations situations;
+    struct random random;
+    struct corpus_visit *visits; /* the situations that it has reached */
+    size_t visit_count, visit_capacity;
+
+    /* The other fields are private. */
+    enum { RUN_REPEATS, RUN_CHOOSES, RUN_HAS_CHOSEN, RUN_IS_OVER } stage;
+    struct move chosen;
+    size_t length;
+    bool probes;
+};
+
+void run_begin(struct run *run, struct testbed *testbed, struct run_plan plan);
+
+/* Takes steps. Returns true at the end of the run, and false if it waits for host_flush. */
+bool run_advance(struct run *run);
+
+void run_free(struct run *run);
+
+#endif
