@@ -10,7 +10,10 @@
 
 #define STEPS_MAX 20000 /* a longer run counts as endless */
 
-#define ROUND_MS 500  /* between two ticks while the run heals */
+#define ROUND_MS 500 /* between two ticks while the run heals */
+
+#define DISGUISE_ODDS 6 /* one run in so many of an exercise is disguised */
+
 #define QUIET_MS 4000 /* healing ends after this time without a log line */
 /* Healing also ends after this time without a delivery. It is longer than a leader waits for a state. */
 #define STUCK_MS     15000
@@ -256,7 +259,7 @@ static void begin(struct try_trial *trial)
 
     sim = (struct simulation){
         .task = sim.task, .is_exercise = sim.is_exercise, .trial = trial, .count = SIM_NODES, .now_ms = 1000};
-    sim.is_disguised = sim.is_exercise && trial->run.seed % 8 == 7;
+    sim.is_disguised = sim.is_exercise && random_mix(trial->run.seed, 2) % DISGUISE_ODDS == 0;
     scheduler = (struct scheduler){.random = {random_mix(trial->run.seed, 1)}};
     scheduler.has_faults = !calm;
     scheduler.may_wait_long = faults == TRY_CRASHES && random_below(&scheduler.random, 2) == 0;

@@ -213,8 +213,8 @@ CHEATS = {
 }
 
 
-def try_exercise(name, path):
-    status, out, err = lab("try", name, "--rule", path, "--json")
+def try_exercise(name, path, **environment):
+    status, out, err = lab("try", name, "--rule", path, "--json", **environment)
     assert out.startswith("{"), (path, status, out, err)
     return status, json.loads(out)
 
@@ -285,7 +285,7 @@ def long_each_cheat_fails():
     with tempfile.TemporaryDirectory() as folder:
         for name in CHEATS:
             for cheat, rule in cheating_rules(name, folder):
-                status, answer = try_exercise(name, rule)
+                status, answer = try_exercise(name, rule, TRY_RUNS="100")
                 assert status == 1, (name, cheat, answer)
 
 
