@@ -350,7 +350,7 @@ bool solution_build(struct solution *solution, const struct solution_options *op
 
     *solution = (struct solution){.language = LANGUAGE_UNKNOWN};
     bool is_built = use_executable(solution, options) ||
-                    (source_files_collect(sources, options->files, fatal_error) && build(&builder));
+                    (source_files_collect(sources, options, fatal_error) && build(&builder));
     arguments_free(&builder.library_files);
     source_files_free(sources);
     free(sources);

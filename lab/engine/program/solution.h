@@ -28,7 +28,8 @@ struct solution_options {
 
     /* Words before every command that compiles or runs the student's code, such as a sandbox; or NULL. The
      * commands name files in `home` by their absolute paths, and all others relative to the build folder,
-     * which is their working directory. The words must pass on the environment. */
+     * which is their working directory. The words must pass on the environment. With a prefix, the
+     * solution gets only `files`: its imports must not make the lab read outside the sandbox. */
     const char *const *prefix;
 
     /* An absolute path where the Java library is compiled, without `prefix`, and kept for other solutions.

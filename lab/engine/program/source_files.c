@@ -180,9 +180,10 @@ static void check_size(const struct source_choice *choice, struct fatal_error *f
     }
 }
 
-bool source_files_collect(struct source_files *sources, const char *const *files,
+bool source_files_collect(struct source_files *sources, const struct solution_options *options,
                           struct fatal_error *fatal_error)
 {
+    const char *const *files = options->files;
     struct source_pool *pool = &sources->pool;
 
     for (const char *const *file = files; *file != NULL; file++) {
@@ -202,7 +203,7 @@ bool source_files_collect(struct source_files *sources, const char *const *files
                 source_choice_add(&sources->choice, pool->items[i]);
             }
         }
-        pool->add_folder = add_folder;
+        pool->add_folder = options->prefix == NULL ? add_folder : NULL;
     }
     source_choice_complete(&sources->choice, pool);
     check_size(&sources->choice, fatal_error);

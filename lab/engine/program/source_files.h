@@ -10,8 +10,8 @@ struct source_files {
     struct source_choice choice;
 };
 
-/* Fills zeroed `sources`. See solution_options for `files`. Returns false after a fatal error. */
-bool source_files_collect(struct source_files *sources, const char *const *files,
+/* Fills zeroed `sources`. Returns false after a fatal error. */
+bool source_files_collect(struct source_files *sources, const struct solution_options *options,
                           struct fatal_error *fatal_error);
 
 /* Calls `visit` for each file in a folder and below it, in the order of their names. `name` is the file's

@@ -155,16 +155,24 @@ def java_files(choose, is_right):
     return next(iter(files)), files
 
 
-def check_agreement(seed, layouts):
+def need_languages():
     need_sandbox()
     for program in "python3", "javac", "node":
         if not shutil.which(program, path="/usr/bin:/usr/local/bin"):
             raise Skip(f"no {program} below /usr")
+
+
+def write_exercise(folder):
+    write(folder, "printer/exercise.txt", EXERCISE)
+    write(folder, "printer/check.py", read(ROOT, "exercises/mutual-exclusion/check.py"))
+    return f"{folder}/printer"
+
+
+def check_agreement(seed, layouts):
+    need_languages()
     choose = random.Random(seed).choice
     with tempfile.TemporaryDirectory() as folder:
-        exercise = f"{folder}/printer"
-        write(exercise, "exercise.txt", EXERCISE)
-        write(exercise, "check.py", read(ROOT, "exercises/mutual-exclusion/check.py"))
+        exercise = write_exercise(folder)
         passes = {}
         for number, layout in enumerate(layouts):
             student = STUDENTS[number % len(STUDENTS)] + " Silva" * (number // len(STUDENTS))
@@ -188,6 +196,18 @@ def check_agreement(seed, layouts):
 
 def test_try_and_grade_agree_on_solutions_in_several_files():
     check_agreement(1, [python_files] * 3 + [javascript_files])
+
+
+def long_a_submission_cannot_import_a_file_from_outside():
+    need_languages()
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+        write(folder, "lock.js", "exports.isFree = (owner) => owner === null;")
+        outside = f"../../../{os.path.basename(folder)}/lock.js"  # from /tmp/ordem-grade-*/*/rule
+        code = f'const {{ isFree }} = require("{outside}");\nmodule.exports = class extends Node '
+        write(folder, "class/ana/mutex.js", code + JAVASCRIPT_HANDLERS)
+        arguments = write_exercise(folder), f"{folder}/class", "--out", f"{folder}/out", "--solution", "none"
+        lab("grade", *arguments, TMPDIR="/tmp")
+        assert "Cannot find module" in read(folder, "out/pages/ana/feedback.txt")
 
 
 def long_try_and_grade_agree_in_all_languages():
