@@ -2,7 +2,7 @@ import java.io.Serializable;
 import java.util.*;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Paxos with one saved object, ballots as keys of a map, and a random back-off that doubles without a cap. */
+/** Paxos with one saved object, ballots as keys of a map, and a random back-off without a cap. */
 public class PaxosNode extends Node {
     record Ballot(int round, String node) implements Comparable<Ballot>, Serializable {
         public int compareTo(Ballot other) {

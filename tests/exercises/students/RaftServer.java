@@ -1,6 +1,6 @@
 import java.util.*;
 
-/** Raft with a class for each RPC. One timer ticks, and the node compares its clock with a random deadline. */
+/** Raft with a class for each RPC. One timer ticks, and the node compares its clock with a deadline. */
 public class RaftServer extends Node {
     enum State { FOLLOWER, CANDIDATE, LEADER }
 
