@@ -1,7 +1,8 @@
 """`lab try` on the exercises: how soon it shows a known mistake, and what a pass costs.
 
 The work is the same in each round, so there is only one. Times are processor times of the lab, the student's
-program and the checker together, without compiling."""
+program and the checker together, without compiling. If REFERENCE_ORDEM names a built checkout of another
+version, each pass also runs there, on that version's own solution."""
 
 import json
 import os
@@ -11,7 +12,7 @@ import sys
 import tempfile
 import time
 
-from harness import LIMIT, ROOT, Failure, Lab, Row, median, program, say
+from harness import LIMIT, ROOT, Failure, Lab, Row, median, program, ratio_row, say
 
 sys.path.append(os.path.join(ROOT, "tests/e2e/support"))
 from node_solutions import EXERCISES, folder_of, mistakes  # noqa: E402
@@ -23,6 +24,7 @@ RIGHT = [
     ("raft", "java/Raft.java"),
 ]
 SAMPLE_SECONDS = 0.05
+REFERENCE = os.environ.get("REFERENCE_ORDEM")
 
 
 def processor_seconds():
@@ -41,12 +43,12 @@ def tree_mib(pid):
         return 0
 
 
-def try_solution(folder, exercise, path):
+def try_solution(folder, exercise, path, lab=None):
     """Returns the answer of --json, the processor time, and the most memory."""
-    command = [program("lab"), "try", exercise, path, "--json"]
+    command = [lab or program("lab"), "try", exercise, path, "--json"]
     options = {"cwd": folder, "env": os.environ | {"XDG_CACHE_HOME": folder}}
     if path.endswith(".java"):  # --again compiles, and takes no time besides
-        subprocess.run([*command, "--again"], capture_output=True, timeout=LIMIT, **options)
+        subprocess.run([*command[:-1], "--again"], capture_output=True, timeout=LIMIT, **options)
     before, mib = processor_seconds(), 0
     # The answer goes to a file, because a long one would fill a pipe while this function samples the memory.
     with tempfile.TemporaryFile() as answer, subprocess.Popen(command, stdout=answer, **options) as process:
@@ -91,14 +93,27 @@ def measure_mistakes(folder):
     )
 
 
+def compare_pass(folder, exercise, name, steps, seconds):
+    path = os.path.join(REFERENCE, "tests/exercises", exercise, name)
+    answer, its_seconds, _ = try_solution(folder, exercise, path, os.path.join(REFERENCE, "build/lab"))
+    rates = [steps / seconds], [answer["steps"] / its_seconds]
+    return [
+        ratio_row("exercises", "steps in a second", *rates, "{:,.0f}", at_least=2),
+        ratio_row("exercises", "that pass", [seconds], [its_seconds], "{:.1f} s", inverse=True, at_least=1),
+    ]
+
+
 def measure_pass(folder, exercise, name):
     answer, seconds, mib = try_solution(folder, exercise, os.path.join(folder_of(exercise), name))
     if answer["outcome"] != "holds":
         raise Failure(f"{name} does not pass: its outcome is {answer['outcome']}")
-    return [
+    rows = [
         Row("exercises", f"time to pass {name}", f"{seconds:.1f} s", figure=seconds, at_most=10, unit=" s"),
         Row("exercises", "memory for that", f"{mib:.0f} MiB", figure=mib, at_most=286, unit=" MiB"),  # 300 MB
     ]
+    if REFERENCE:
+        return rows + compare_pass(folder, exercise, name, answer["steps"], seconds)
+    return rows + [Row("exercises", "steps in a second", f"{answer['steps'] / seconds:,.0f}")]
 
 
 def measure_exercises(_rounds):

@@ -8,6 +8,8 @@
 /* Steps in which a node only waits do not count, until a run has so many of them. */
 #define WAITING_STEPS_MAX 600
 
+#define OVERDUE_FACTOR 20 /* a run that awaits an output may have so many times its steps */
+
 #define CHANCE_OF_PROBING 0.35 /* a run looks for nodes that know more than their disks */
 
 /* A node that doubles its time-out would overflow after some thirty, which only the lab fires in a row. So
@@ -64,6 +66,7 @@ void run_begin(struct run *run, struct testbed *testbed, struct run_plan plan)
     run->plan = plan;
     run->random = (struct random){plan.seed};
     run->visit_count = 0;
+    run->is_overdue = false;
     run->stage = RUN_REPEATS;
     world_begin(&run->world, testbed, &plan.start);
     situations_begin(&run->situations, plan.shapes, plan.has_disks);
@@ -112,6 +115,35 @@ static bool has_steps_left(const struct run *run)
     return world->trace.count < run->length && !has_backed_off;
 }
 
+static bool has_output(const struct world *world)
+{
+    for (size_t i = 0; i < world->observations.count; i++) {
+        const struct observation *item = &world->observations.items[i];
+        if (item->kind == OBSERVED_OUTPUT && !exercise_is_optional(world->testbed->exercise, item->type)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Nodes that put off every output until the calm ending would never meet a fault. After the first output,
+ * the other nodes get as many steps as that one has needed. */
+static void await_output(struct run *run)
+{
+    const struct world *world = &run->world;
+
+    if (!run->plan.awaits_output || world->trace.count < run->length || world->requests == 0) {
+        return;
+    }
+    if (!has_output(world) && world->trace.count < OVERDUE_FACTOR * run->plan.steps) {
+        run->is_overdue = true;
+        run->length++;
+    } else {
+        run->length += run->is_overdue && has_output(world) ? world->trace.count : 0;
+        run->plan.awaits_output = false;
+    }
+}
+
 static void take_chosen(struct run *run)
 {
     size_t length_max = run->plan.start.count + run->plan.steps + WAITING_STEPS_MAX;
@@ -122,6 +154,7 @@ static void take_chosen(struct run *run)
     if (run->probes && run->situations.has_spoken) {
         try_amnesia(run);
     }
+    await_output(run);
 }
 
 bool run_advance(struct run *run)

@@ -26,6 +26,8 @@
 #define CHANCE_OF_BUSY_SCRIPTS 0.5
 #define BUSY_PERCENT           150 /* of the level's steps */
 
+#define CHANCE_OF_AWAITING 0.06 /* see run_plan; all busy runs do */
+
 /* The mean length of a continuation, in percent of the level's steps. */
 #define CONTINUATION_PERCENT 35
 
@@ -111,7 +113,7 @@ static void plan_busy_run(struct search *search, struct run_plan *plan)
 
     plan->start = draw_settings(search, smallest);
     plan->steps = (size_t)level->steps * BUSY_PERCENT / 100;
-    plan->is_busy = true;
+    plan->is_busy = plan->awaits_output = true;
     plan->notes_situations = false;
 }
 
@@ -133,6 +135,7 @@ static void plan_phases(struct search *search, struct run_plan *plan)
     }
     plan->start = start != NULL ? *start : draw_settings(search, 0);
     plan->has_amnesia = situation.has_amnesia;
+    plan->awaits_output = start == NULL && random_chance(&search->random, CHANCE_OF_AWAITING);
 
     /* A calm ending is most telling while the nodes are in the middle of their work. */
     plan->steps = (size_t)(plan->ends_calmly && draw(search, 2) == 0 ? draw(search, steps) : steps);
