@@ -9,8 +9,8 @@
 #ifndef ORDEM_ENGINE_EVALUATION_H
 #define ORDEM_ENGINE_EVALUATION_H
 
-#include "lab/engine/search/cost.h"
 #include "lab/engine/search/search.h"
+#include "lab/engine/world/cost.h"
 
 struct evaluation_options {
     uint64_t seed;    /* the student's program never gets it */

@@ -2,6 +2,8 @@
 
 #include "common/random.h"
 
+#include <assert.h>
+
 static bool is_last_required(const struct exercise *exercise, int index)
 {
     return index + 1 == exercise->level_count || exercise->levels[index + 1].is_challenge;
@@ -31,6 +33,7 @@ void shards_search_level(const struct shards *shards, struct testbed *testbed, i
     for (int each = 0; each < exercise->level_count; each++) {
         total += weigh_level(exercise, each);
     }
+    assert(total > 0);
     struct search_options options = {
         .level = level,
         .seed = random_mix(random_mix(shards->seed, (uint64_t)shards->first), (uint64_t)level),

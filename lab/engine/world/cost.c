@@ -1,4 +1,4 @@
-#include "lab/engine/search/cost.h"
+#include "lab/engine/world/cost.h"
 
 #include "lab/engine/world/calm.h"
 
