@@ -57,7 +57,7 @@ enum dialogue_status dialogue_read_within(struct dialogue *dialogue, int64_t pat
 /* The bytes that have arrived after the last answer. */
 struct text dialogue_unread(const struct dialogue *dialogue);
 
-/* Sends SIGTERM, and returns what the program writes in the next moment. */
+/* Sends SIGTERM, and returns what the program writes in the next moment. dialogue_read may take its lines. */
 struct text dialogue_interrupt(struct dialogue *dialogue);
 
 /* Kills the program, if it runs. The dialogue may be started again. */

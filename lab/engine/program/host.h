@@ -1,8 +1,9 @@
 /* Runs the student's program, which hosts the nodes.
  *
  * A node is a function: the same state and the same event give the same reaction. So the host asks the
- * program once, and remembers the answer. To ask for a new reaction, it first brings the program's node into
- * the state: by the state's number, if the library gives numbers, or else by repeating the node's events.
+ * program once, and remembers the answer. To ask for a new reaction, it needs a node in that state. A library
+ * keeps many copies of nodes, and one may still be in it. Otherwise the host brings a copy there: by the
+ * state's number, if the library gives numbers, or else by repeating the node's events.
  *
  * An event also has the time and a seed for random numbers. A reaction that used neither is remembered for
  * all their values. A time stamp in a print would make each reaction depend on the time, so the first mode
@@ -16,6 +17,8 @@
 #include "lab/engine/exercise/exercise.h"
 #include "lab/engine/program/reaction.h"
 #include "lab/engine/program/solution.h"
+
+#define HOST_COPIES 256
 
 struct node_event {
     enum node_event_kind { ON_START, ON_MESSAGE, ON_TIMER, ON_REQUEST } kind;
@@ -47,18 +50,34 @@ struct host {
 
     /* The other fields are private. */
     struct dialogue programs[NODES_MAX];
-    const struct node_state *current[NODES_MAX]; /* of the nodes in the program */
+    enum dialogue_status silence; /* why the host has interrupted the program */
+    struct host_copy {
+        const struct node_state *state; /* NULL if it is unknown, as during a question */
+        int open_questions;
+        bool is_recent;
+    } copies[HOST_COPIES];
+    int last_spare; /* the copy that was overwritten last */
+    struct host_question *questions;
+    size_t question_count, question_capacity;
     struct table transitions, numbered_states, reactions;
     struct buffer answer;
-    bool has_asked_for_clock;       /* a program without a library has used the time or the seed */
-    size_t racing_events;           /* that have checked the frozen clock */
-    const struct node_state **path; /* the events that are being repeated, the last one first */
+    bool has_asked_for_clock; /* a program without a library has used the time or the seed */
+    size_t racing_events;     /* that have checked the frozen clock */
+    const struct node_state *
+        *path; /* the events that are being repeated; of each question, the last one first */
     size_t path_length, path_capacity;
 };
 
 /* Gives the node an event, and advances `*state`. After a fatal error, the reaction is empty. */
 const struct reaction *host_react(struct host *host, int node, const struct node_state **state,
                                   struct node_event event);
+
+/* Many questions in one exchange cost less. This function returns true if host_react should be called at
+ * once. Otherwise it has queued the question: call host_react after host_flush. */
+bool host_prepare(struct host *host, int node, const struct node_state *state, struct node_event event);
+
+/* Asks the queued questions, and remembers the answers. */
+void host_flush(struct host *host);
 
 /* Changes HOST_FROZEN to HOST_NUMBERED, and no other mode. Call it only between runs. */
 void host_thaw(struct host *host);

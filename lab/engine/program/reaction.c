@@ -113,7 +113,7 @@ static uint64_t digest_of(const struct node_action *action, struct text json)
     return action->kind == NODE_FAILS ? 1 : symbol_hash_of(json);
 }
 
-/* Reads one item of an answer: an action, or a mark that says what the node has used. */
+/* Reads one item of an answer: an action, or a mark. */
 static bool read_item(struct reaction *reaction, struct text json)
 {
     struct text parts[PARTS_MAX] = {0};
@@ -124,6 +124,8 @@ static bool read_item(struct reaction *reaction, struct text json)
         reaction->has_clock_mark = reaction->reads_clock = true;
     } else if (count == 1 && text_is(parts[0], "\"random\"")) {
         reaction->draws_random = true;
+    } else if (count == 1 && text_is(parts[0], "\"more\"")) {
+        reaction->has_more = true;
     } else if (read_action(action, parts, count)) {
         reaction->count++;
         reaction->digest += digest_of(action, json);

@@ -37,6 +37,7 @@ struct reaction {
     bool has_clock_mark; /* the node read the clock */
     bool reads_clock;    /* the same, unless the clock is frozen: another time may give another reaction */
     bool draws_random;   /* another seed may give another reaction */
+    bool has_more;       /* the program has fired the same timer again, and that answer follows */
     size_t count;
     struct node_action actions[];
 };

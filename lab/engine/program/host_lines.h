@@ -1,0 +1,38 @@
+/* The lines between the host and the student's program: writes events, reads answers, and reports a program
+ * that gives none. Only host.c includes this file. */
+#ifndef ORDEM_ENGINE_HOST_LINES_H
+#define ORDEM_ENGINE_HOST_LINES_H
+
+#include "lab/engine/program/host.h"
+
+/* The members of an event that only spare the program work. A zero is not written. */
+struct host_hints {
+    int copy;        /* which of the program's copies of nodes gets the event */
+    uint64_t number; /* the event begins in this state */
+    int ticks;       /* an idle timer may fire so many times */
+};
+
+/* A program that speaks the protocol itself may refuse members that it does not know. */
+static inline bool host_has_library(const struct host *host)
+{
+    return host->solution->language != LANGUAGE_UNKNOWN;
+}
+
+static inline bool host_sends_clock(const struct host *host)
+{
+    return host_has_library(host) || host->has_asked_for_clock;
+}
+
+/* Starts the node's program, unless it runs. Returns false after a fatal error. */
+bool host_start(struct host *host, int node);
+
+/* The program gets the line with the next host_read. */
+void host_write(struct host *host, int node, struct node_event event, struct host_hints hints);
+
+/* Reads the answer to `event`, and its state number or 0. Returns NULL after a fatal error. */
+const struct reaction *host_read(struct host *host, int node, struct node_event event, uint64_t *number);
+
+/* Adds the event to the details of the fatal error. */
+void host_quote_event(struct host *host, int node, struct node_event event);
+
+#endif
