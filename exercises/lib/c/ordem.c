@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-enum { LONGEST_TIMER_MS = 3600000 };
+enum { SHORT_TIMER_MS = 10 }; /* a shorter time may be meant as seconds, so the lab gets its line */
 
 /* The values that this node has saved, the newest first. It is a global variable, so each node has its own.
  */
@@ -51,11 +51,15 @@ void output(const char *body, ...)
 
 void set_timer(const char *name, int ms, int at_most_ms)
 {
-    if (ms < 0 || ms > at_most_ms || at_most_ms > LONGEST_TIMER_MS) {
-        ordem_fail("set_timer: the times must be 0 to %d ms, the smaller one first",
-                   "set_timer: os tempos devem ser de 0 a %d ms, o menor primeiro", LONGEST_TIMER_MS);
+    if (ms < 0 || ms > at_most_ms) {
+        ordem_fail("set_timer: the times must be 0 ms or more, the smaller one first",
+                   "set_timer: os tempos devem ser de 0 ms ou mais, o menor primeiro");
     }
-    ordem_act("[\"timer\",%s,%d,%d]", quoted(name), ms, at_most_ms);
+    if (0 < at_most_ms && at_most_ms < SHORT_TIMER_MS) {
+        ordem_act("[\"timer\",%s,%d,%d,%s]", quoted(name), ms, at_most_ms, ordem_where());
+    } else {
+        ordem_act("[\"timer\",%s,%d,%d]", quoted(name), ms, at_most_ms);
+    }
 }
 
 void cancel_timer(const char *name)

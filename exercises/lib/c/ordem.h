@@ -45,6 +45,18 @@ void save(const char *key, const char *value, ...) ORDEM_PRINTF(2);
 /* Returns the value that was last saved under `key`, or `otherwise`, which may have ' in place of ". */
 const char *load(const char *key, const char *otherwise);
 
+/* ---- The clock and random numbers. time, clock_gettime, rand and the like also belong to the simulation.
+ * ---- */
+
+long long
+ordem_now(void);         /* now(): this node's clock in milliseconds since 1970; other nodes' clocks differ */
+long ordem_random(void); /* random(): from 0 to RAND_MAX. A repeated run gets the same numbers */
+
+#ifndef ORDEM_OWN_NAMES /* the lab defines it for a solution that has its own now or random */
+#define now()       ordem_now()
+#define random(...) ordem_random(__VA_ARGS__) /* stdlib.h writes random(void) */
+#endif
+
 /* ---- Reading JSON. These read a field of an object; with NULL as the name, the value itself. ---- */
 
 bool is_type(const char *body, const char *type);

@@ -14,6 +14,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -62,7 +64,7 @@ static struct stack current_stack(void)
 static FILE *start_addr2line(struct stack *stack, pid_t *child)
 {
     char program[32];
-    snprintf(program, sizeof program, "/proc/%d/exe", (int)getpid());
+    snprintf(program, sizeof program, "/proc/%d/exe", (int)syscall(SYS_getpid)); /* getpid is replaced */
     char *arguments[4 + MOST_FRAMES + 1] = {"addr2line", "--inlines", "--exe", program};
     for (int i = 0; i < stack->count; i++) {
         arguments[4 + i] = stack->addresses[i];
@@ -107,18 +109,29 @@ static void find_place(struct stack *stack, char *place)
     waitpid(child, NULL, 0);
 }
 
-/* The solution's innermost line, as JSON. The lab repeats an error while it shrinks a run, so it is cached.
- */
-static const char *where(void)
+/* The lab repeats a call many times, and addr2line is slow, so the places are cached. */
+const char *ordem_where(void)
 {
-    static _Thread_local struct stack last;
-    static _Thread_local char place[TEXT_SIZE];
+    static _Thread_local struct known_place {
+        struct stack stack;
+        char place[TEXT_SIZE];
+        struct known_place *next;
+    } * places;
     struct stack stack = current_stack();
-    if (memcmp(&stack, &last, sizeof stack) != 0) {
-        last = stack;
-        find_place(&stack, place);
+    struct known_place *known = places;
+    while (known && memcmp(&stack, &known->stack, sizeof stack) != 0) {
+        known = known->next;
     }
-    return quoted(place);
+    if (!known) {
+        known = mmap(NULL, sizeof *known, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        if (known == MAP_FAILED) { /* not malloc, which the solution may have damaged */
+            return "\"\"";
+        }
+        *known = (struct known_place){.stack = stack, .next = places};
+        find_place(&stack, known->place);
+        places = known;
+    }
+    return quoted(known->place);
 }
 
 void ordem_fail(const char *english, const char *portuguese, ...)
@@ -133,12 +146,12 @@ void ordem_fail(const char *english, const char *portuguese, ...)
 #pragma GCC diagnostic pop
         va_end(arguments);
     }
-    ordem_end_step(json("['error',%s,%s,%s]", quoted(texts[0]), where(), quoted(texts[1])));
+    ordem_end_step(json("['error',%s,%s,%s]", quoted(texts[0]), ordem_where(), quoted(texts[1])));
 }
 
 void ordem_forbid(const char *reason)
 {
-    ordem_end_step(json("['forbidden','%s',%s]", reason, where()));
+    ordem_end_step(json("['forbidden','%s',%s]", reason, ordem_where()));
 }
 
 static void on_signal(int signal)
@@ -149,7 +162,7 @@ static void on_signal(int signal)
     interrupted_at = frames[2];
     switch (signal) {
     case SIGTERM: /* the lab has waited too long */
-        ordem_end_host(json("['stuck',%s]", where()));
+        ordem_end_host(json("['stuck',%s]", ordem_where()));
     case SIGFPE:
         ordem_fail("division by zero", "divisão por zero");
     case SIGABRT:

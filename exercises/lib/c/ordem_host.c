@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+enum { MOST_COPIES = 256 /* of nodes, as the lab numbers them */, PAGE_SIZE = 1024 };
 enum { MOST_ACTIONS = 1000, READ_SIZE = 1 << 16, MOST_MEGABYTES = 64 /* of a node's strings */ };
 
 extern char __data_start[], _end[]; /* from the linker: the bounds of the global variables */
@@ -29,11 +30,16 @@ struct block {
 
 static _Thread_local struct {
     struct node {
-        char *globals; /* while another node runs */
+        char **pages; /* of its globals, while another node runs; NULL for a page that has not changed */
         struct block *blocks;
         size_t allocated;
-    } nodes[MOST_NODES + 1]; /* nodes[0] has the globals as they are before a start */
-    int running;             /* the node whose globals are in place */
+    } nodes[MOST_COPIES];
+    int running;         /* the node whose globals are in place */
+    char *first_globals; /* as they are before a start */
+
+    const char *event;
+    bool has_read_clock, has_drawn;
+    int timer_count, print_count; /* in the current answer */
 
     int answers_fd;
     struct text answers; /* not yet written */
@@ -126,23 +132,50 @@ static size_t globals_size(void)
     return (size_t)_end - (size_t)__data_start;
 }
 
-static void keep_globals(struct node *node)
+static size_t page_count(void)
 {
-    if (!node->globals) {
-        node->globals = resized(NULL, globals_size());
-    }
-    memcpy(node->globals, __data_start, globals_size());
+    return (globals_size() + PAGE_SIZE - 1) / PAGE_SIZE;
 }
 
-static void change_to(int node, bool starts)
+static size_t page_size(size_t page)
 {
-    if (node != host.running && host.running != 0) {
-        keep_globals(&host.nodes[host.running]);
+    return page + 1 < page_count() ? PAGE_SIZE : globals_size() - page * PAGE_SIZE;
+}
+
+/* Solutions have large arrays and use their beginnings, so a node keeps only the pages that it has changed.
+ */
+static void keep_globals(struct node *node)
+{
+    if (!node->pages) {
+        node->pages = memset(resized(NULL, page_count() * sizeof(char *)), 0, page_count() * sizeof(char *));
     }
-    if (node != host.running || starts) {
-        memcpy(__data_start, host.nodes[starts ? 0 : node].globals, globals_size());
+    for (size_t page = 0; page < page_count(); page++) {
+        char *bytes = __data_start + page * PAGE_SIZE;
+        const char *first = host.first_globals + page * PAGE_SIZE;
+        if (memcmp(bytes, first, page_size(page)) != 0) {
+            node->pages[page] = memcpy(resized(node->pages[page], PAGE_SIZE), bytes, page_size(page));
+            memcpy(bytes, first, page_size(page));
+        } else {
+            free(node->pages[page]);
+            node->pages[page] = NULL;
+        }
     }
-    host.running = node;
+}
+
+static void change_to(int number, bool starts)
+{
+    const struct node *node = &host.nodes[number];
+
+    if (number == host.running && !starts) {
+        return;
+    }
+    keep_globals(&host.nodes[host.running]); /* this leaves the first globals in place */
+    for (size_t page = 0; !starts && page < page_count(); page++) {
+        if (node->pages[page]) {
+            memcpy(__data_start + page * PAGE_SIZE, node->pages[page], page_size(page));
+        }
+    }
+    host.running = number;
 }
 
 /* ---- Answers ---- */
@@ -169,6 +202,7 @@ void ordem_act(const char *format, ...)
     if (length < 0) {
         ordem_fail("out of memory", "sem memória");
     }
+    host.timer_count += strncmp(action, "[\"timer\"", strlen("[\"timer\"")) == 0;
     begin_action();
     text_add(&host.answers, action, length);
     free(action);
@@ -179,6 +213,7 @@ static void print_line(void)
     text_add(&host.printed, "", 0);
     host.printed.length = 0;
     ordem_act("[\"print\",%s]", quoted(host.printed.bytes));
+    host.print_count++;
 }
 
 /* A node's output on stdout and stderr appears in the story. */
@@ -213,10 +248,15 @@ static void capture_prints(void)
     setvbuf(stdout, NULL, _IONBF, 0);
 }
 
-void ordem_end_step(const char *last_action)
+static void add_item(const char *item)
 {
     begin_action();
-    text_add(&host.answers, last_action, strlen(last_action));
+    text_add(&host.answers, item, strlen(item));
+}
+
+void ordem_end_step(const char *last_action)
+{
+    add_item(last_action);
     host.printed.length = 0;
     siglongjmp(host.next_event, 1);
 }
@@ -231,6 +271,25 @@ void ordem_end_host(const char *only_action)
 
 /* ---- Events ---- */
 
+/* A member of the event that is a number; 0 if it is missing. */
+static long long number_in(const char *name)
+{
+    const char *digits = ordem_member(host.event, name).start;
+    return digits ? atoll(digits) : 0;
+}
+
+long long ordem_use_time(void)
+{
+    host.has_read_clock = true;
+    return host.event ? number_in("now") : 0;
+}
+
+uint64_t ordem_use_seed(void)
+{
+    host.has_drawn = true;
+    return host.event ? (uint64_t)number_in("seed") : 0;
+}
+
 /* The number in a field such as "sender":"node2". */
 static int node_in(const char *event, const char *name)
 {
@@ -240,7 +299,7 @@ static int node_in(const char *event, const char *name)
 static void start_node(const char *event)
 {
     free_blocks(&host.nodes[host.running]);
-    self = host.running;
+    self = node_in(event, "node");
     node_count = list_length(field(event, "nodes"));
     restarted = boolean(event, "restarted");
     given = field(event, "given");
@@ -254,7 +313,8 @@ static void start_node(const char *event)
 static void react(const char *event)
 {
     char kind = ordem_member(event, "event").start[1]; /* the first letters of the four kinds differ */
-    change_to(node_in(event, "node"), kind == 's');
+    int copy = (int)number_in("copy");
+    change_to(copy > 0 ? copy : node_in(event, "node"), kind == 's');
     if (kind == 's') {
         start_node(event);
     } else if (kind == 'm') {
@@ -269,15 +329,38 @@ static void react(const char *event)
     }
 }
 
-static void answer(const char *event)
+static void perform_step(void)
 {
     host.answer_start = host.answers.length;
-    host.action_count = 0;
+    host.action_count = host.timer_count = host.print_count = 0;
+    host.has_read_clock = host.has_drawn = false;
+    ordem_rewind_random();
     text_add(&host.answers, "[", 1);
     if (sigsetjmp(host.next_event, 0) == 0) {
-        react(event);
+        react(host.event);
     }
-    text_add(&host.answers, "]\n", 2);
+    if (host.has_read_clock) {
+        add_item("[\"clock\"]");
+    }
+    if (host.has_drawn) {
+        add_item("[\"random\"]");
+    }
+}
+
+/* A timer whose step only sets a timer may tick again, with an answer for each tick. */
+static void answer(const char *event)
+{
+    host.event = event;
+    long long ticks_left = number_in("ticks");
+    for (bool has_more = true; has_more;) {
+        perform_step();
+        bool is_idle = host.timer_count == 1 && host.action_count == 1 + host.print_count;
+        has_more = is_idle && --ticks_left > 0;
+        if (has_more) {
+            add_item("[\"more\"]");
+        }
+        text_add(&host.answers, "]\n", 2);
+    }
 }
 
 int main(void)
@@ -288,7 +371,7 @@ int main(void)
     dup2(STDERR_FILENO, STDOUT_FILENO);
     capture_prints();
     ordem_catch_errors();
-    keep_globals(&host.nodes[0]);
+    host.first_globals = memcpy(resized(NULL, globals_size()), __data_start, globals_size());
 
     struct text input = {0};
     for (ssize_t got; (got = read(events_fd, text_reserve(&input, READ_SIZE), READ_SIZE)) > 0;) {

@@ -11,30 +11,28 @@
  * The lab starts it with `node ordem.js FILE`. The other files of this folder are not for solutions. */
 "use strict";
 
-const LONGEST_TIMER_MS = 3600000;
-const MOST_ACTIONS = 1000;
+const { step, Misuse, act, nowMs, random } = require("./ordem_step");
+const { decode, encode, encodePlain } = require("./ordem_values");
 
-/** The step that is running. The host sets it before each event. */
-const step = {
-    start: null, // the event that started the node
-    disk: null, // the node's saved values, as JSON, in a Map
-    actions: [], // the answer, as JSON
-};
+const SHORT_TIMER_MS = 10; // a shorter time may be meant as seconds, so the lab gets its line
+const LONGEST_TIMER_MS = 2 ** 30;
+
+const shortTimers = new Map(); // the line that first set each short time, as JSON
 
 /** One process of a distributed system. The lab calls one `on` method at a time. A body is an object with a
- * `type`. Bodies and saved values travel as JSON, so an object comes back without its class. */
+ * `type`. Messages and saved values are copied, and keep their types. An output must be plain JSON. */
 class Node {
     constructor() {
         /** This node's name, such as "node2". */
-        this.id = step.start.node;
+        this.id = step.copy.start.node;
         /** The names of all nodes, in the same order at each node. */
-        this.nodes = [...step.start.nodes];
+        this.nodes = [...step.copy.start.nodes];
         /** The same without this node. */
         this.others = this.nodes.filter((node) => node !== this.id);
         /** What the exercise gives to this node, such as its vote. */
-        this.given = step.start.given;
+        this.given = step.copy.start.given;
         /** Whether this node has crashed before. */
-        this.restarted = step.start.restarted;
+        this.restarted = step.copy.start.restarted;
     }
 
     /** The node starts, or restarts after a crash. A crash keeps only what the node saved. */
@@ -61,31 +59,31 @@ class Node {
 
     /** Sends a copy of `body` to a node, which may be this one. */
     send(to, body) {
-        const nodes = step.start.nodes;
+        const nodes = step.copy.start.nodes;
         if (!nodes.includes(to)) {
             throw new Misuse(
                 `send: ${JSON.stringify(to)} is not a node. The nodes are ${nodes.join(", ")}`,
                 `send: ${JSON.stringify(to)} não é um nó. Os nós são ${nodes.join(", ")}`
             );
         }
-        act(`["send","${to}",${encodeBody("send", body)}]`);
+        act(`["send","${to}",${encode(checkedBody("send", body), true)}]`);
     }
 
     /** Reports a result to the checker. The exercise lists the outputs. */
     output(body) {
-        act(`["output",${encodeBody("output", body)}]`);
+        act(`["output",${encodePlain(checkedBody("output", body))}]`);
     }
 
     /** Calls onTimer(name) once, after `ms` milliseconds. Replaces a pending timer of that name.
      * For a random time-out, give two times: the lab picks one between them. */
     setTimer(name, ms, atMostMs = ms) {
-        if (!(0 <= ms && ms <= atMostMs && atMostMs <= LONGEST_TIMER_MS)) {
+        if (!(0 <= ms && ms <= atMostMs)) {
             throw new Misuse(
-                `setTimer: the times must be 0 to ${LONGEST_TIMER_MS} ms, the smaller one first`,
-                `setTimer: os tempos devem ser de 0 a ${LONGEST_TIMER_MS} ms, o menor primeiro`
+                "setTimer: the times must be 0 ms or more, the smaller one first",
+                "setTimer: os tempos devem ser de 0 ms ou mais, o menor primeiro"
             );
         }
-        act(`["timer",${encodeName("setTimer", name)},${Math.floor(ms)},${Math.floor(atMostMs)}]`);
+        act(`["timer",${encodeName("setTimer", name)},${encodeTimes(ms, atMostMs)}]`);
     }
 
     /** Stops the timer of that name, if it is pending. */
@@ -95,67 +93,47 @@ class Node {
 
     /** Writes a copy of `value` to this node's disk. One call is atomic; a crash may come between two. */
     save(key, value) {
-        const text = encode(value === undefined ? null : value);
+        const text = encode(value);
         act(`["save",${encodeName("save", key)},${text}]`);
-        step.disk.set(key, text);
+        step.copy.disk.set(key, text);
     }
 
     /** Returns a copy of the value that was last saved under `key`, or `otherwise`. */
     load(key, otherwise) {
-        return step.disk.has(key) ? JSON.parse(step.disk.get(key)) : otherwise;
+        return step.copy.disk.has(key) ? decode(step.copy.disk.get(key)) : otherwise;
+    }
+
+    /** This node's clock, in milliseconds since 1970. The clocks of other nodes show other times. */
+    now() {
+        return nowMs();
+    }
+
+    /** A random number from 0 to below 1. A repeated run gets the same numbers. */
+    random() {
+        return random();
     }
 }
 
-/** A wrong use of the library, in English and in Portuguese. */
-class Misuse extends Error {
-    constructor(english, portuguese) {
-        super(english);
-        this.portuguese = portuguese;
+function encodeTimes(ms, atMostMs) {
+    if (0 < atMostMs && atMostMs < SHORT_TIMER_MS) {
+        const times = `${Number(ms)},${Number(atMostMs)}`;
+        if (!shortTimers.has(times)) {
+            shortTimers.set(times, JSON.stringify(step.place(new Error().stack)));
+        }
+        return `${times},${shortTimers.get(times)}`;
     }
+    const whole = (time) => Math.floor(Math.min(time, LONGEST_TIMER_MS));
+    return `${whole(ms)},${whole(atMostMs)}`;
 }
 
-function act(action) {
-    if (step.actions.length >= MOST_ACTIONS - 1) {
-        throw new Misuse(
-            `one step reaches the limit of ${MOST_ACTIONS} actions and printed lines. Is this loop endless?`,
-            `um passo atingiu o limite de ${MOST_ACTIONS} ações e linhas impressas. Este laço é infinito?`
-        );
-    }
-    step.actions.push(action);
-}
-
-/** Refuses what JSON.stringify would silently turn into {} or null. */
-function requireJson(value) {
-    let refused = null;
-    if (value instanceof Set || value instanceof Map || typeof value === "function") {
-        refused = value.constructor.name;
-    } else if (typeof value === "number" && !Number.isFinite(value)) {
-        refused = String(value);
-    } else if (typeof value === "object" && value !== null) {
-        Object.values(value).forEach(requireJson);
-    }
-    if (refused) {
-        throw new Misuse(
-            `${refused} cannot be sent or saved. Use objects, arrays, strings, numbers and booleans`,
-            `não é possível enviar nem gravar ${refused}. Use objetos, arrays, strings, números e booleanos`
-        );
-    }
-}
-
-function encode(value) {
-    const text = JSON.stringify(value); // first, because it reports a cycle
-    requireJson(value);
-    return text;
-}
-
-function encodeBody(method, body) {
+function checkedBody(method, body) {
     if (!body || typeof body.type !== "string") {
         throw new Misuse(
             `${method}: the body must be an object with a type, such as { type: "hello" }`,
             `${method}: o corpo deve ser um objeto com type, como { type: "hello" }`
         );
     }
-    return encode(body);
+    return body;
 }
 
 function encodeName(method, name) {
@@ -168,7 +146,7 @@ function encodeName(method, name) {
     return JSON.stringify(name);
 }
 
-module.exports = { Node, Misuse, act, step };
+module.exports = { Node };
 
 if (require.main === module) {
     require("./ordem_host").main();

@@ -11,16 +11,23 @@ The lab starts it with `python3 ordem.py FILE`. The other files of this folder a
 
 from __future__ import annotations
 
-import json
+import sys
 from typing import Any, Dict
 
+import ordem_step as step
+from ordem_step import Misuse, act
+from ordem_values import decode, encode, encode_plain, quote
+
 Body = Dict[str, Any]  # a message, a request or an output: a dict with a "type"
+
+_SHORT_TIMER_MS = 10  # a shorter time may be meant as seconds, so the lab gets its line
+_LONGEST_TIMER_MS = 1 << 30
 
 
 class Node:
     """One process of a distributed system. The lab calls one `on_` method at a time.
 
-    Bodies and saved values travel as JSON: a tuple comes back as a list, and the keys of a dict as strings.
+    Messages and saved values are copied, and keep their types. An output must be plain JSON.
     """
 
     id: str  # this node's name, such as "node2"
@@ -52,16 +59,16 @@ class Node:
 
     def send(self, to: str, body: Body) -> None:
         """Sends a copy of `body` to a node, which may be this one."""
-        if to not in cluster:
+        if to not in step.cluster:
             raise Misuse(
-                f"send: {to!r} is not a node. The nodes are {', '.join(cluster)}",
-                f"send: {to!r} não é um nó. Os nós são {', '.join(cluster)}",
+                f"send: {to!r} is not a node. The nodes are {', '.join(step.cluster)}",
+                f"send: {to!r} não é um nó. Os nós são {', '.join(step.cluster)}",
             )
-        act(f'["send","{to}",{_encode_body("send", body)}]')
+        act(f'["send","{to}",{encode(_checked_body("send", body), True)}]')
 
     def output(self, body: Body) -> None:
         """Reports a result to the checker. The exercise lists the outputs."""
-        act(f'["output",{_encode_body("output", body)}]')
+        act(f'["output",{encode_plain(_checked_body("output", body))}]')
 
     def set_timer(self, name: str, ms: float, at_most_ms: float | None = None) -> None:
         """Calls on_timer(name) once, after `ms` milliseconds. Replaces a pending timer of that name.
@@ -69,12 +76,18 @@ class Node:
         For a random time-out, give two times: the lab picks one between them.
         """
         latest = ms if at_most_ms is None else at_most_ms
-        if not 0 <= ms <= latest <= _LONGEST_TIMER_MS:
+        if not 0 <= ms <= latest:
             raise Misuse(
-                f"set_timer: the times must be 0 to {_LONGEST_TIMER_MS} ms, the smaller one first",
-                f"set_timer: os tempos devem ser de 0 a {_LONGEST_TIMER_MS} ms, o menor primeiro",
+                "set_timer: the times must be 0 ms or more, the smaller one first",
+                "set_timer: os tempos devem ser de 0 ms ou mais, o menor primeiro",
             )
-        act(f'["timer",{_encode_name("set_timer", name)},{int(ms)},{int(latest)}]')
+        if 0 < latest < _SHORT_TIMER_MS:
+            times = f"{float(ms):g},{float(latest):g},{quote(step.place(sys._getframe(1)))}"
+        elif latest < _LONGEST_TIMER_MS:
+            times = f"{int(ms)},{int(latest)}"
+        else:
+            times = f"{int(min(ms, _LONGEST_TIMER_MS))},{_LONGEST_TIMER_MS}"
+        act(f'["timer",{_encode_name("set_timer", name)},{times}]')
 
     def cancel_timer(self, name: str) -> None:
         """Stops the timer of that name, if it is pending."""
@@ -88,51 +101,24 @@ class Node:
 
     def load(self, key: str, default: Any = None) -> Any:
         """Returns a copy of the value that was last saved under `key`, or `default`."""
-        return json.loads(self._disk[key]) if key in self._disk else default
+        return decode(self._disk[key]) if key in self._disk else default
+
+    def now(self) -> int:
+        """This node's clock, in milliseconds since 1970. The clocks of other nodes show other times."""
+        return step.now_ms()
+
+    def random(self) -> float:
+        """A random number from 0 to below 1. A repeated run gets the same numbers."""
+        return step.fraction(step.draw())
 
 
-# ---- The rest is shared with ordem_host.py. ----
-
-_LONGEST_TIMER_MS = 3_600_000
-_MOST_ACTIONS = 1000
-
-cluster: list[str] = []  # the nodes of the current run
-actions: list[str] = []  # the answer to the current event, as JSON
-
-
-class Misuse(BaseException):
-    """A wrong use of the library, in English and in Portuguese. `except Exception` does not hide it."""
-
-
-def act(action: str) -> None:
-    if len(actions) >= _MOST_ACTIONS - 1:
-        raise Misuse(
-            f"one step reaches the limit of {_MOST_ACTIONS} actions and printed lines. Is this loop endless?",
-            f"um passo atingiu o limite de {_MOST_ACTIONS} ações e linhas impressas. Este laço é infinito?",
-        )
-    actions.append(action)
-
-
-def _refuse_value(value: object) -> None:
-    kind = type(value).__name__
-    raise Misuse(
-        f"a value of type {kind} cannot be sent or saved. Use dict, list, str, int, float, bool and None",
-        f"não é possível enviar nem gravar um {kind}. Use dict, list, str, int, float, bool e None",
-    )
-
-
-encode = json.JSONEncoder(
-    separators=(",", ":"), ensure_ascii=False, check_circular=False, allow_nan=False, default=_refuse_value
-).encode
-
-
-def _encode_body(function: str, body: object) -> str:
+def _checked_body(function: str, body: object) -> Body:
     if not isinstance(body, dict) or not isinstance(body.get("type"), str):
         raise Misuse(
             f'{function}: the body must be a dict with a "type", such as {{"type": "hello"}}',
             f'{function}: o corpo deve ser um dict com "type", como {{"type": "hello"}}',
         )
-    return encode(body)
+    return body
 
 
 def _encode_name(function: str, name: object) -> str:
@@ -141,7 +127,7 @@ def _encode_name(function: str, name: object) -> str:
             f"{function}: the name must be a str, not {name!r}",
             f"{function}: o nome deve ser uma str, e não {name!r}",
         )
-    return encode(name)
+    return quote(name)
 
 
 if __name__ == "__main__":

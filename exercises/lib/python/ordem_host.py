@@ -2,51 +2,61 @@
 
 from __future__ import annotations
 
+import gc
 import io
-import json
 import os
 import signal
 import sys
 from types import FrameType
 from typing import Any
 
-import ordem
-from ordem import Misuse, Node, actions, encode
-from ordem_forbidden import Forbidden
+import ordem_step as step
+from ordem import Node
 from ordem_solution import Solution
-from ordem_states import States
+from ordem_states import Copy, States
+from ordem_step import Forbidden, Misuse, actions, marks, refusals
+from ordem_values import WRAPPER, parse, quote, unwrap_fields, write
+
+_ALLOCATIONS_PER_COLLECTION = 20_000  # the stored states would make the usual frequent collections slow
 
 
-class Prints(io.TextIOBase):
+class Prints(io.RawIOBase):
     """Turns printed lines into actions, so that they appear in the story."""
 
-    unfinished = ""
+    unfinished = b""
+    name = "<stdout>"
 
-    def write(self, text: str) -> int:
-        *lines, self.unfinished = (self.unfinished + text).split("\n")
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: Any) -> int:
+        *lines, self.unfinished = (self.unfinished + data).split(b"\n")
         for line in lines:
-            ordem.act(encode(("print", line)))
-        return len(text)
+            step.act(f'["print",{quote(line.decode(errors="replace"))}]')
+        return len(data)
+
+    def close(self) -> None:
+        """A solution may drop a wrapper of its own around this stream."""
 
 
 class Host:
     def __init__(self, path: str) -> None:
-        self.solution = Solution(path)
-        self.states: States | None = None  # made when the solution has been loaded
-        self.prints = Prints()
+        self.states = States(Solution(path))
+        self.prints: Any = Prints()
+        self.stream = io.TextIOWrapper(self.prints, "utf-8", "replace", newline="\n", write_through=True)
         self.answers: list[str] = []  # not yet written
 
     def serve(self) -> None:
         events, self.pipe = os.dup(0), open(os.dup(1), "wb")
         os.dup2(2, 1)  # a direct write to standard output must not break the protocol
-        sys.stdout = sys.stderr = self.prints  # type: ignore[assignment]
+        sys.stdout = sys.stderr = self.stream
         signal.signal(signal.SIGTERM, self.report_stuck)
-        decode = json.JSONDecoder().raw_decode
+        gc.set_threshold(_ALLOCATIONS_PER_COLLECTION)
         unfinished = b""
         while chunk := os.read(events, 1 << 16):
-            *lines, unfinished = (unfinished + chunk).split(b"\n")
-            for line in lines:
-                self.answers.append(self.answer(decode(line.decode())[0]))
+            complete, _, unfinished = (unfinished + chunk).rpartition(b"\n")
+            for line in complete.decode().split("\n") if complete else ():
+                self.answer(parse(line)[0], WRAPPER in line)
             self.flush()
 
     def flush(self) -> None:
@@ -54,78 +64,109 @@ class Host:
         self.pipe.flush()
         self.answers.clear()
 
-    def answer(self, event: dict[str, Any]) -> str:
+    def answer(self, event: dict[str, Any], has_wrappers: bool) -> None:
+        """Answers an event. An idle timer that may tick again does so, with an answer for each tick."""
+        step.event = event
+        number = self.perform(event, event.get("state"), has_wrappers)
+        if "ticks" in event:
+            for _ in range(1, event["ticks"]):
+                if not _is_idle():
+                    break
+                actions.append('["more"]')
+                self.add_answer(number)
+                number = self.perform(event, None, False)
+        self.add_answer(number)
+
+    def add_answer(self, number: int) -> None:
+        if marks:
+            actions.extend(marks)
+        if number:
+            actions.append(f'["state",{number}]')
+        self.answers.append(f"[{','.join(actions)}]\n")
+
+    def perform(self, event: dict[str, Any], number: int | None, has_wrappers: bool) -> int:
+        """Runs one step, which fills `actions` and `marks`. Returns the number of the new state, or 0."""
         actions.clear()
+        marks.clear()
         try:
-            number = self.react(event)
+            copy = self.react(event, number, has_wrappers)
+            if sys.stdout is not self.stream:
+                sys.stdout.flush()
             if self.prints.unfinished:
-                self.prints.write("\n")
-            if number:
-                actions.append(f'["state",{number}]')
+                self.prints.write(b"\n")
+            if not refusals:
+                return self.states.suspend(copy)
+            failure: BaseException = refusals[0]
         except BaseException as error:
-            self.prints.unfinished = ""
-            actions.append(encode(self.explain(error)))
-        return f"[{','.join(actions)}]\n"
+            failure = refusals[0] if refusals else error
+        if refusals:
+            del actions[refusals.pop().action_count :]
+        self.prints.unfinished = b""
+        actions.append(write(_explain(failure)))
+        return 0
 
-    def react(self, event: dict[str, Any]) -> int:
-        """Calls the node's method for an event. Returns the number of its new state, or 0."""
-        name, kind = event["node"], event["event"]
-        if self.states is None:
-            self.solution.load()
-            self.states = States(self.solution)
-            actions.clear()  # only the first start would have the prints of the files' top level
+    def react(self, event: dict[str, Any], number: int | None, has_wrappers: bool) -> Copy:
+        """Calls the node's method for an event."""
+        key, kind = event.get("copy") or event["node"], event["event"]
         if kind == "start":
-            self.states.reset(name)
-            node = self.start(event)
+            copy = self.states.start(key, event["nodes"])
+            copy.node = _start(copy.program.node_class, event)
+            return copy
+        copy = self.states.resume(key, number)
+        if kind == "message":
+            copy.node.on_message(
+                event["sender"], unwrap_fields(event["body"]) if has_wrappers else event["body"]
+            )
+        elif kind == "timer":
+            copy.node.on_timer(event["name"])
         else:
-            node, ordem.cluster = self.states.resume(name, event.get("state"))
-            if kind == "message":
-                node.on_message(event["sender"], event["body"])
-            elif kind == "timer":
-                node.on_timer(event["name"])
-            else:
-                node.on_request(event["body"])
-        return self.states.suspend(name, node, ordem.cluster)
-
-    def start(self, event: dict[str, Any]) -> Node:
-        """Sets the node's fields before its constructor runs, so that the constructor can use them."""
-        ordem.cluster = event["nodes"]
-        node = object.__new__(self.solution.node_class)
-        node.id, node.given, node.restarted = event["node"], event["given"], event["restarted"]
-        node.nodes = list(ordem.cluster)
-        node.others = [other for other in node.nodes if other != node.id]
-        node._disk = {key: encode(value) for key, value in event["disk"].items()}
-        self.solution.node_class.__init__(node)
-        node.on_start()
-        return node
-
-    def explain(self, error: BaseException) -> tuple[str, ...]:
-        """The action that reports an exception, with the solution's innermost line."""
-        where, trace = "", error.__traceback__
-        while trace:
-            where = self.solution.place(trace.tb_frame.f_code.co_filename, trace.tb_lineno) or where
-            trace = trace.tb_next
-        if isinstance(error, Forbidden):
-            return "forbidden", error.args[0], where
-        if isinstance(error, SystemExit):
-            return "forbidden", "exit", where
-        if isinstance(error, Misuse):
-            return "error", error.args[0], where, error.args[1]
-        if isinstance(error, SyntaxError):
-            where = self.solution.place(error.filename or "", error.lineno or 1) or where
-            return "error", f"{type(error).__name__}: {error.msg}", where
-        return "error", f"{type(error).__name__}: {error}".removesuffix(": "), where
+            copy.node.on_request(event["body"])
+        return copy
 
     def report_stuck(self, _signal: int, frame: FrameType | None) -> None:
         """The lab sends SIGTERM when it has waited too long. Tells it the line that is running."""
-        where = ""
-        while frame and not where:
-            where = self.solution.place(frame.f_code.co_filename, frame.f_lineno)
-            frame = frame.f_back
-        if where:
-            self.answers.append(encode([("stuck", where)]) + "\n")
+        if where := step.place(frame):
+            self.answers.append(write([("stuck", where)]) + "\n")
             self.flush()
         os._exit(1)
+
+
+def _start(node_class: type[Node], event: dict[str, Any]) -> Node:
+    """Sets the node's fields before its constructor runs, so that the constructor can use them."""
+    node = object.__new__(node_class)
+    node.id, node.given, node.restarted = event["node"], event["given"], event["restarted"]
+    node.nodes = list(event["nodes"])
+    node.others = [other for other in node.nodes if other != node.id]
+    node._disk = {key: write(value) for key, value in event["disk"].items()}
+    node_class.__init__(node)
+    node.on_start()
+    return node
+
+
+def _is_idle() -> bool:
+    """Whether the step has set a timer, and has done nothing else but print."""
+    others = [action for action in actions if not action.startswith('["print"')]
+    return not marks and len(others) == 1 and others[0].startswith('["timer"')
+
+
+def _explain(error: BaseException) -> tuple[str, ...]:
+    """The action that reports an exception, with the solution's innermost line."""
+    if isinstance(error, Forbidden):
+        return "forbidden", error.args[0], error.where
+    if isinstance(error, Misuse):
+        return "error", error.args[0], error.where, error.args[1]
+    where, trace = "", error.__traceback__
+    while trace:
+        if file := step.files.get(trace.tb_frame.f_code.co_filename):
+            where = f"{file}:{trace.tb_lineno or 1}"
+        trace = trace.tb_next
+    if isinstance(error, SystemExit):
+        return "forbidden", "exit", where
+    if isinstance(error, SyntaxError):
+        if error.filename in step.files:
+            where = f"{step.files[error.filename]}:{error.lineno or 1}"
+        return "error", f"{type(error).__name__}: {error.msg}", where
+    return "error", f"{type(error).__name__}: {error}".removesuffix(": "), where
 
 
 def main() -> None:

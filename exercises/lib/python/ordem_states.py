@@ -1,162 +1,191 @@
 """Keeps the state of each node between its events, and numbers the states.
 
-A node's state is its object and its own copy of the solution's global variables. Between two events it is
-kept as a pickle. Equal pickles get equal numbers, so the lab can return to a state without repeating the
-events that led to it. A state that cannot be pickled, such as one with a lambda, is kept as it is and gets no
-number.
+A node's state is its object and its own values of the solution's variables. After each event it is pickled.
+Equal pickles get equal numbers, so the lab can return to a state without repeating the events that led to it.
+A state that cannot be pickled, such as one with a generator, gets no number.
 
-A pickled state is unpickled for every event, even when the lab continues where it was. A copy of a set may
-have another order than the original, and a node must behave the same however the lab reached its state.
+Nodes usually share one run of the files' top level. If that reads the clock or draws a random number, they
+share it only for the same time and seed. If its variables cannot be copied, each start runs it anew.
 """
 
 from __future__ import annotations
 
 import pickle
-from enum import Enum
-from types import FunctionType, ModuleType
-from typing import Any, Iterator, List, Tuple
+from typing import Any
 
+import ordem_pickles
+import ordem_simulated
+import ordem_step as step
 from ordem import Node
-from ordem_solution import Solution
+from ordem_solution import Program, Solution
+from ordem_variables import Variables
 
-_MOST_BYTES = 40 << 20  # of all numbered states; later states get no number
-_OVERHEAD_BYTES = 150  # of a numbered state, besides its pickle
+_MOST_BYTES = 60 << 20  # of all numbered states; later states get no number
+_OVERHEAD_BYTES = 200  # of a numbered state, besides its pickle
 _LARGEST_PICKLE = 16 << 10  # copying a larger state for each event costs more than its number saves
+_MOST_PROGRAMS = 200  # that are kept for later starts
+_NEW_SET, _NEW_FROZENSET = pickle.EMPTY_SET + pickle.MEMOIZE, pickle.FROZENSET + pickle.MEMOIZE
 
-State = Tuple[Node, List[str], List[Any]]  # the node, its cluster, and the values of the global variables
+
+class Shared:
+    """A program that several nodes run."""
+
+    def __init__(self, program: Program, solution: Solution) -> None:
+        self.program = program
+        self.variables = Variables(program, solution.instructions)
+        self.class_name = program.node_class.__name__.encode()
+        self.has_plain_states = not any("__slots__" in vars(each) for each in program.node_class.__mro__)
+        ordem_pickles.share(self.variables.owners)
+        values = None if self.variables.compares_identities else ordem_pickles.dumps(self.variables.values())
+        self.first_values = values if values and ordem_pickles.can_load(values) else None
+        classes = [owner for owner in self.variables.owners if isinstance(owner, type)]
+        self.untested = {each.__name__.encode() for each in classes if not issubclass(each, Node)}
+
+    def pickle(self, node: Node, values: list[Any]) -> tuple[tuple[str, ...] | None, bytes | None]:
+        """The names of the node's fields and the pickle of their values; or None and the whole node's."""
+        if self.has_plain_states:  # the fast way
+            fields = node.__dict__
+            try:
+                pickled = pickle.dumps((values, *fields.values()), pickle.HIGHEST_PROTOCOL)
+                if self.class_name not in pickled:  # no field leads back to the node
+                    return tuple(fields), pickled
+            except Exception:
+                pass
+            self.has_plain_states = False
+        return None, ordem_pickles.dumps((values, node))
+
+    def can_keep(self, pickled: bytes) -> bool:
+        """Loads a pickle on trial if it is the first with one of the solution's classes."""
+        if len(pickled) > _LARGEST_PICKLE:
+            return False
+        new = self.untested and {name for name in self.untested if name in pickled}
+        if new and not ordem_pickles.can_load(pickled):
+            return False
+        self.untested -= new
+        return True
 
 
-class Unset:
-    """The value of a global variable that the solution has not assigned yet."""
+class Copy:
+    """A node that the lab can give an event. The lab keeps several for each name, in different states."""
+
+    __slots__ = ("program", "shared", "cluster", "node", "values", "number", "can_pickle")
+
+    node: Node
+    values: list[Any]  # of the variables; of `random.seed` alone, if the program is not shared
+
+    def __init__(self, program: Program, shared: Shared | None, cluster: tuple[str, ...]) -> None:
+        self.program, self.shared, self.cluster = program, shared, cluster
+        self.number = 0  # the next event must begin with a fresh copy of this state
+        self.can_pickle = shared is not None and shared.first_values is not None
 
 
 class States:
     def __init__(self, solution: Solution) -> None:
-        self.variables = list(_variables(solution))
-        self.first_values = self.values()
-        self.can_pickle = not _compares_identities(solution)
-        self.current: dict[str, bytes | State] = {}
-        self.numbers: dict[bytes, int] = {}
-        self.pickles = [b""]  # by number
+        self.solution = solution
+        self.programs: dict[tuple[int | None, int | None], Shared] = {}  # by the time and the seed
+        self.used: set[str] = set()  # the marks of the top level
+        self.can_share = True
+        self.copies: dict[int | str, Copy] = {}
+        self.numbers: dict[Any, int] = {}
+        self.states: list[Any] = [None]  # by number: the program, the cluster, the fields' names, the pickle
+        self.tuples: dict[Any, Any] = {}  # so that equal clusters and names are stored once
         self.size = 0
 
-    def reset(self, name: str) -> None:
-        """Gives the global variables their first values, for a node that starts."""
-        self.current.pop(name, None)
-        if self.variables:
-            from copy import deepcopy  # most solutions do not need it
+    def start(self, key: int | str, nodes: list[str]) -> Copy:
+        """Returns a copy without a node, and gives the variables their first values."""
+        self.copies.pop(key, None)
+        shared = self.programs.get(self.program_key())
+        if shared:
+            program = shared.program
+            self.solution.change_to(program)
+        else:
+            program = self.solution.load()
+            step.actions.clear()  # only some starts would have the prints of the files' top level
+            shared = self.share(program)
+        if shared and shared.first_values:
+            shared.variables.assign(pickle.loads(shared.first_values))
+        step.marks.clear()
+        step.marks.update(program.marks)
+        step.cluster = self.tuples.setdefault(tuple(nodes), tuple(nodes))
+        copy = self.copies[key] = Copy(program, shared, step.cluster)
+        return copy
 
-            self.assign(deepcopy(self.first_values))
+    def program_key(self) -> tuple[int | None, int | None]:
+        now = step.event.get("now", 0) if step.CLOCK_MARK in self.used else None
+        return now, step.event.get("seed", 0) if step.RANDOM_MARK in self.used else None
 
-    def resume(self, name: str, number: int | None) -> tuple[Node, list[str]]:
-        """Returns a node and its cluster: in the numbered state, or else as its last event left it."""
-        if number:
-            self.current[name] = self.pickles[number]
-        kept = self.current[name]
-        node, cluster, values = pickle.loads(kept) if isinstance(kept, bytes) else kept
-        if values:
-            self.assign(values)
-        return node, cluster
+    def share(self, program: Program) -> Shared | None:
+        self.used.update(program.marks)
+        if not self.can_share or len(self.programs) == _MOST_PROGRAMS:
+            return None
+        shared = Shared(program, self.solution)
+        self.can_share = shared.first_values is not None or not shared.variables.places
+        if not self.can_share:
+            return None
+        self.programs[self.program_key()] = shared
+        return shared
 
-    def suspend(self, name: str, node: Node, cluster: list[str]) -> int:
+    def resume(self, key: int | str, number: int | None) -> Copy:
+        """Returns a copy in the numbered state, or else as its last event left it."""
+        number = number or self.copies[key].number
+        copy = self.restore(key, number) if number else self.copies[key]
+        if copy.program is not self.solution.program:
+            self.solution.change_to(copy.program)
+        if copy.shared is None:
+            (ordem_simulated.chosen_position,) = copy.values
+        elif copy.values:
+            copy.shared.variables.assign(copy.values)
+        step.cluster = copy.cluster
+        return copy
+
+    def restore(self, key: int | str, number: int) -> Copy:
+        shared, cluster, names, pickled = self.states[number]
+        copy = self.copies[key] = Copy(shared.program, shared, cluster)
+        if copy.program is not self.solution.program:  # pickle finds classes in sys.modules
+            self.solution.change_to(copy.program)
+        if names is None:
+            copy.values, copy.node = pickle.loads(pickled)
+        else:
+            copy.values, *fields = pickle.loads(pickled)
+            copy.node = object.__new__(copy.program.node_class)
+            copy.node.__dict__.update(zip(names, fields))
+        step.marks.clear()  # the copy of a random.Random() has drawn a seed
+        return copy
+
+    def suspend(self, copy: Copy) -> int:
         """Keeps a node's state after an event. Returns its number, or 0."""
-        state = node, cluster, self.values() if self.variables else []
-        failed_before = isinstance(self.current.get(name), tuple)
-        self.current[name] = state
-        if failed_before or not self.can_pickle:
+        shared = copy.shared
+        if shared is None:
+            copy.values = [ordem_simulated.chosen_position]
             return 0
-        try:
-            pickled = pickle.dumps(state, pickle.HIGHEST_PROTOCOL)
-        except Exception:
+        copy.values = shared.variables.values() if shared.variables.places else []
+        if not copy.can_pickle:
             return 0
-        if len(pickled) > _LARGEST_PICKLE:
+        names, pickled = shared.pickle(copy.node, copy.values)
+        if pickled is None or not shared.can_keep(pickled):
+            copy.can_pickle = False
             return 0
-        self.current[name] = pickled
-        number = self.numbers.get(pickled, 0)
+        state = shared, copy.cluster, self.tuples.setdefault(names, names), pickled
+        number = self.numbers.get(state, 0)
         if not number and self.size < _MOST_BYTES:
-            number = self.numbers[pickled] = len(self.pickles)
-            self.pickles.append(pickled)
+            number = self.numbers[state] = len(self.states)
+            self.states.append(state)
             self.size += len(pickled) + _OVERHEAD_BYTES
+        if (_NEW_SET in pickled or _NEW_FROZENSET in pickled) and not _rebuilds_sets(copy.node, pickled):
+            copy.number = number
         return number
 
-    def values(self) -> list[Any]:
-        return [getattr(owner, name, Unset) for owner, name in self.variables]
 
-    def assign(self, values: list[Any]) -> None:
-        for (owner, name), value in zip(self.variables, values):
-            if getattr(owner, name, Unset) is value:
-                continue
-            if value is Unset:
-                delattr(owner, name)
-            else:
-                setattr(owner, name, value)
+def _rebuilds_sets(node: Node, pickled: bytes) -> bool:
+    """Builds the node's sets anew, as unpickling does. Returns False if some sets are nested.
 
-
-def _variables(solution: Solution) -> Iterator[tuple[object, str]]:
-    """The places outside a node's object that can change: in modules, classes and default arguments."""
-    code = solution.instructions
-    own_modules = {module.__name__ for module in solution.modules}
-    assigned_globals = {each.argval for each in code if each.opname == "STORE_GLOBAL"}
-    assigned_attributes = {  # of anything but `self`, as in `Raft.count += 1` or `cls.count = 0`
-        each.argval
-        for before, each in zip(code, code[1:])
-        if each.opname == "STORE_ATTR" and not _is_self(before)
-    }
-    created_attributes = {  # as (the name of the owner, the attribute)
-        (before.argval, each.argval) for before, each in zip(code, code[1:]) if each.opname == "STORE_ATTR"
-    }
-
-    owners: list[Any] = list(solution.modules)
-    for owner in owners:  # grows by the classes and functions that it finds
-        members = {name: value for name, value in vars(owner).items() if not name.startswith("__")}
-        names = {name for name, value in members.items() if _is_mutable(value, own_modules)}
-        names |= {name for name in assigned_attributes & members.keys() if not _is_code(members[name])}
-        names |= {name for holder, name in created_attributes if holder == owner.__name__}
-        if isinstance(owner, ModuleType):
-            names |= assigned_globals
-        elif isinstance(owner, FunctionType) and _is_mutable(owner.__defaults__, own_modules):
-            names.add("__defaults__")
-        names.discard("_field_defaults")  # a constant of each named tuple
-        yield from ((owner, name) for name in sorted(names))
-        for value in vars(owner).values():
-            if isinstance(value, (staticmethod, classmethod)):
-                value = value.__func__
-            is_own = isinstance(value, (type, FunctionType)) and value.__module__ in own_modules
-            if is_own and not isinstance(value, type(Enum)) and value not in owners:
-                owners.append(value)
-
-
-def _is_self(instruction: Any) -> bool:
-    """Whether an instruction puts `self` on the stack. Python 3.13 loads two variables in one instruction."""
-    loaded = instruction.argval[-1] if isinstance(instruction.argval, tuple) else instruction.argval
-    return "LOAD_" in instruction.opname and loaded == "self"
-
-
-def _is_code(value: object) -> bool:
-    return isinstance(value, (type, ModuleType)) or hasattr(type(value), "__get__")
-
-
-def _is_mutable(value: object, own_modules: set[str]) -> bool:
-    """Whether a value is data that can change. Objects of other libraries, such as loggers, do not count."""
-    if isinstance(value, tuple):
-        return any(_is_mutable(item, own_modules) for item in value)
-    if isinstance(value, Enum) or _is_code(value):
+    The copy of a set may have another order, but a node must do the same however the lab reached its state.
+    """
+    sets = {id(value): value for value in node.__dict__.values() if type(value) is set}
+    if len(sets) != pickled.count(_NEW_SET) or _NEW_FROZENSET in pickled:
         return False
-    if isinstance(value, (list, dict, set, bytearray)) or type(value) is object:
-        return True
-    return type(value).__module__ in own_modules | {"collections", "itertools", "random", "types"}
-
-
-def _compares_identities(solution: Solution) -> bool:
-    """Whether the code has `role is LEADER` for a string, which is false for a copy of that string."""
-    owners: list[Any] = list(solution.modules)
-    owners += [
-        each for module in solution.modules for each in vars(module).values() if isinstance(each, type)
-    ]
-    strings = {name for owner in owners for name, value in vars(owner).items() if type(value) is str}
-    code = solution.instructions
-    for before, each in zip(code, code[1:]):
-        if each.opname == "IS_OP" and isinstance(before.argval, str):
-            if before.opname == "LOAD_CONST" or before.argval in strings:
-                return True
-    return False
+    for each in sets.values():
+        items = tuple(each)
+        each.clear()
+        each.update(items)
+    return True

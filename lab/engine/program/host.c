@@ -82,7 +82,9 @@ static const struct node_state *find_transition(const struct host *host, int nod
 /* How many times in a row this event has been an idle tick on the way to `state`. */
 static int idle_ticks_before(const struct node_state *state, struct node_event event)
 {
-    return event.kind == ON_TIMER && state->event.content == event.content ? state->idle_ticks : 0;
+    bool is_same_timer = state != NULL && event.kind == ON_TIMER && state->event.content == event.content;
+
+    return is_same_timer ? state->idle_ticks : 0;
 }
 
 /* Numbered states with the same number are one state, however the node reached them. */
@@ -117,7 +119,7 @@ static const struct node_state *remember(struct host *host, int node, uint64_t k
 /* Without copies, the program has each node once, and the host's `copies` are indexed by node. */
 static bool has_copies(const struct host *host)
 {
-    return host_has_library(host) && host->mode != HOST_APART && host->solution->language != LANGUAGE_JAVA;
+    return host_has_library(host) && host->mode != HOST_APART;
 }
 
 static bool is_held(const struct host *host, const struct node_state *state)

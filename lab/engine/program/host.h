@@ -46,7 +46,6 @@ struct host {
     bool is_verifying;    /* asks again for known reactions, and compares; change it only between runs */
     bool has_numbers;     /* the program has given a state number */
     bool is_inconsistent; /* the fatal error is that a node did not do the same twice */
-    uint64_t work;        /* see testbed.h */
 
     /* The other fields are private. */
     struct dialogue programs[NODES_MAX];

@@ -19,6 +19,7 @@ PROBES = os.path.join(ROOT, "tests/exercises/libraries")
 LANGUAGES = ["python", "java", "javascript", "c"]
 NODES = ["node1", "node2", "node3"]
 JAVA_FLAGS = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
+CC = ["cc", "-std=gnu11", "-O1", "-g", f"-I{LIBRARIES}/c"]
 
 scratch = tempfile.mkdtemp(prefix="ordem-test-")
 atexit.register(shutil.rmtree, scratch)
@@ -40,19 +41,26 @@ def java_library():
 
 
 @functools.cache
+def c_library():
+    folder = tempfile.mkdtemp(dir=scratch)
+    subprocess.run([*CC, "-c", *sources(f"{LIBRARIES}/c", "*.c")], cwd=folder, check=True)
+    return sources(folder, "*.o")
+
+
+@functools.cache
 def command(file):
     """Builds a solution from all files in its folder, and returns the command that hosts it."""
     folder, ending = os.path.dirname(file), os.path.splitext(file)[1]
     built = os.path.join(tempfile.mkdtemp(dir=scratch), "built")
     if ending == ".py":
         return ["python3", "-S", "-B", f"{LIBRARIES}/python/ordem.py", file]
-    if ending == ".js":
+    if ending in (".js", ".mjs"):
         return ["node", f"{LIBRARIES}/javascript/ordem.js", file]
     if ending == ".java":
         javac(built, "-cp", java_library(), *sources(folder, "*.java"))
         return ["java", *JAVA_FLAGS, "-cp", java_library(), "ordem.Host", built, file]
-    files = sources(folder, "*.c") + sources(f"{LIBRARIES}/c", "*.c")
-    subprocess.run(["cc", "-std=gnu11", "-O1", "-g", f"-I{LIBRARIES}/c", "-o", built, *files], check=True)
+    files = sources(folder, "*.c") + c_library()
+    subprocess.run([*CC, "-o", built, *files], check=True)
     return [built]
 
 
@@ -71,14 +79,15 @@ def lines(events):
     return "".join(json.dumps(event, separators=(",", ":")) + "\n" for event in events).encode()
 
 
-def answers(file, *events):
-    """The actions for each event, without state numbers."""
-    return [[action for action in answer if action[0] != "state"] for answer in full_answers(file, *events)]
+def answers(file, *events, more=0):
+    """The actions for each event, and for `more` ticks, without state numbers."""
+    got = full_answers(file, *events, more=more)
+    return [[action for action in answer if action[0] != "state"] for answer in got]
 
 
-def full_answers(file, *events):
+def full_answers(file, *events, more=0):
     done = subprocess.run(command(file), input=lines(events), capture_output=True, timeout=LIMIT)
-    assert done.returncode == 0 and done.stdout.count(b"\n") == len(events), (file, done)
+    assert done.returncode == 0 and done.stdout.count(b"\n") == len(events) + more, (file, done)
     return [json.loads(line) for line in done.stdout.splitlines()]
 
 
@@ -123,6 +132,7 @@ def test_all_languages_give_the_same_actions():
             {"node": "node2", "event": "message", "sender": "node3", "body": body},
             start("node2", given={"vote": "no"}, restarted=True, disk={"saved": entries}),
         )
+        got[1] = [action[:4] for action in got[1]]  # without the line of a short timer
         assert got == [
             [["output", started | {"restarted": False, "saved": []}]],
             [
@@ -153,15 +163,12 @@ def test_each_node_has_its_own_global_variables_until_it_restarts():
 
 
 def test_each_mistake_is_reported_with_its_line():
-    forbidden = ["sleep", "thread", "random", "clock", "exit"]
+    forbidden = ["sleep", "thread", "exit"]
     misuses = {"no-node": "9", "no-type": "hello", "no-json": "", "bad-time": "ms", "flood": "1000"}
     marks = ["exception", *forbidden, *misuses]
     for language in LANGUAGES:
         got = answers(probe(language), *(event for mark in marks for event in (start(), timer(mark))))
         for mark, answer in zip(marks, got[1::2]):
-            if language == "java" and mark in ("random", "clock"):
-                assert answer == [[mark]], answer
-                continue
             kind, text, where, *portuguese = answer[-1]
             assert where == marked_line(language, mark), (language, mark, answer[-1])
             assert kind == ("forbidden" if mark in forbidden else "error"), (language, answer[-1])
@@ -207,9 +214,8 @@ def test_a_file_that_cannot_be_loaded_is_reported():
         ("a.py", "class A:\n    pass\n", "no subclass of Node", ""),
         ("a.py", "import ordem\nclass A(ordem.Node):\n    async def on_start(self): pass\n", "a.py:3", ""),
         ("a.js", "// first\nlet x = (;\n", "SyntaxError", "a.js:2"),
-        ("a.js", 'import { Node } from "ordem";\n', "use require", "a.js:1"),
+        ("a.js", 'import { Node } from "ordem";\nlet x = (;\n', "SyntaxError", "a.js:2"),
         ("a.js", "class A extends Node {}\n", "exports no subclass of Node", ""),
-        ("a.js", "module.exports = class extends Node { async onStart() {} };\n", "async", ""),
     ]:
         for ((kind, text, where, *_),) in answers(written(name, source), start(), start("node2")):
             assert kind == "error" and words in text and where == place, (source, text, where)

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 void on_start(void)
@@ -52,10 +51,6 @@ void on_timer(const char *name)
         sleep(1); /* sleep */
     } else if (strcmp(name, "thread") == 0) {
         count = fork(); /* thread */
-    } else if (strcmp(name, "random") == 0) {
-        count = rand(); /* random */
-    } else if (strcmp(name, "clock") == 0) {
-        count = time(NULL); /* clock */
     } else if (strcmp(name, "exit") == 0) {
         exit(0); /* exit */
     } else if (strcmp(name, "no-node") == 0) {

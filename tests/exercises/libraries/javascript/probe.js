@@ -27,12 +27,10 @@ class Probe extends Node {
             exception: tally.fail,
             sleep: () => setTimeout(() => {}, 1000), // sleep
             thread: () => new (require("worker_threads").Worker)("other.js"), // thread
-            random: () => Math.random(), // random
-            clock: () => new Date(), // clock
             exit: () => process.exit(0), // exit
             "no-node": () => this.send("node9", { type: "hello" }), // no-node
             "no-type": () => this.output({ kind: "hello" }), // no-type
-            "no-json": () => this.save("saved", { votes: new Set() }), // no-json
+            "no-json": () => this.save("saved", { vote: () => 1 }), // no-json
             "bad-time": () => this.setTimer("late", 10, 5), // bad-time
         };
         while (name === "flood") {

@@ -1,7 +1,5 @@
 """Uses each part of the library. A timer's name selects the mistake that is marked with it."""
 
-import datetime
-import random
 import sys
 import threading
 import time
@@ -36,10 +34,6 @@ class Probe(Node):
             time.sleep(1)  # sleep
         elif name == "thread":
             threading.Thread(target=print).start()  # thread
-        elif name == "random":
-            random.randint(1, 6)  # random
-        elif name == "clock":
-            datetime.datetime.now()  # clock
         elif name == "exit":
             sys.exit()  # exit
         elif name == "no-node":
@@ -47,7 +41,7 @@ class Probe(Node):
         elif name == "no-type":
             self.output({"kind": "hello"})  # no-type
         elif name == "no-json":
-            self.save("saved", {1, 2})  # no-json
+            self.save("saved", lambda: 1)  # no-json
         elif name == "bad-time":
             self.set_timer("late", 10, 5)  # bad-time
         while name == "flood":
