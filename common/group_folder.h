@@ -4,6 +4,7 @@
  *   log.jsonl    the events of all members, at every level
  *   NAME.lock    locked while the member NAME runs
  *   faults.json  the members' NET_FAULTS_FILE, while the demo runs
+ *   NAME.fifo    in Parte 1, the PROMPT_FIFO of the member NAME
  *
  * The first member that starts while no other runs removes the log and the faults. So the log covers the time
  * since the group started, and it can still be judged after the group has stopped. */

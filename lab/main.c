@@ -2,6 +2,7 @@
 #include "common/program.h"
 #include "common/words.h"
 #include "lab/compose/guide.h"
+#include "lab/compose/node_prompt.h"
 #include "lab/compose/race.h"
 #include "lab/grade/grade.h"
 #include "lab/options/options.h"
@@ -66,6 +67,7 @@ static const struct lab_command commands[] = {
     {"version", "", N_("print the version"), version_command},
     {"guard", .main = child_command},
     {"guide", .main = guide_command},
+    {"prompt", .main = node_prompt_command},
     {"race", .main = race_command},
     {"keep", .main = keeper_command},
     {NULL},

@@ -1,6 +1,7 @@
 #include "common/term/line_fifo.h"
 
 #include "common/container_of.h"
+#include "common/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -50,6 +51,23 @@ int line_fifo_open(struct line_fifo *fifo, uv_loop_t *loop, const char *path, st
     fifo->is_open = true;
     uv_poll_start(&fifo->readable, UV_READABLE, on_readable);
     return 0;
+}
+
+int line_fifo_send(const char *path, struct text line, struct error *error)
+{
+    struct buffer whole = {0}; /* one write, so that the lines of two senders do not mix */
+    int descriptor = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC); /* fails if the pipe has no reader */
+
+    if (descriptor < 0) {
+        return error_set_errno(error, ERROR_FILE, errno, "%.200s", path);
+    }
+    (void)fcntl(descriptor, F_SETFL, 0); /* a long line waits for the reader */
+    buffer_add_text(&whole, line);
+    buffer_add_char(&whole, '\n');
+    int number = file_write(descriptor, buffer_text(&whole));
+    buffer_free(&whole);
+    close(descriptor);
+    return number == 0 ? 0 : error_set_errno(error, ERROR_FILE, number, "%.200s", path);
 }
 
 static void on_closed(uv_handle_t *handle)

@@ -23,6 +23,9 @@ struct line_fifo {
 /* Creates the pipe unless it exists. Every user who can reach its folder may write to it. ERROR_FILE. */
 int line_fifo_open(struct line_fifo *fifo, uv_loop_t *loop, const char *path, struct error *error);
 
+/* Writes a line to the pipe of another process. ERROR_FILE. */
+int line_fifo_send(const char *path, struct text line, struct error *error);
+
 /* Stops the callbacks. It may be called from on_line, and for a pipe that was never opened. */
 void line_fifo_close(struct line_fifo *fifo);
 

@@ -2,6 +2,7 @@
 
 #include "common/config.h"
 #include "common/memory.h"
+#include "common/path.h"
 #include "common/term/line_fifo.h"
 
 #include <errno.h>
@@ -32,7 +33,11 @@
 static struct prompt *owner;
 static uv_poll_t readable; /* watches a terminal or a pipe; a file is always readable */
 
-static struct line_fifo fifo; /* PROMPT_FIFO */
+/* PROMPT_FIFO. */
+static struct {
+    struct line_fifo lines;
+    FILE *answers;
+} fifo;
 
 static struct {
     uv_signal_t resized, continued;
@@ -441,13 +446,36 @@ static void on_fifo_line(struct line_fifo *source, struct text line)
     owner->on_line(owner, line);
 }
 
+static int open_fifo(uv_loop_t *loop, const char *path, struct error *error)
+{
+    const char *answers = PATH_OF("%s" PROMPT_ANSWERS, path);
+
+    fifo.lines.on_line = on_fifo_line;
+    if (line_fifo_open(&fifo.lines, loop, path, error) != 0) {
+        return ERROR_FILE;
+    }
+    fifo.answers = fopen(answers, "ae");
+    if (fifo.answers == NULL) {
+        return error_set_errno(error, ERROR_FILE, errno, "%.200s", answers);
+    }
+    return 0;
+}
+
+static void close_fifo(void)
+{
+    line_fifo_close(&fifo.lines);
+    if (fifo.answers != NULL) {
+        fclose(fifo.answers);
+    }
+    fifo.answers = NULL;
+}
+
 int prompt_open(struct prompt *prompt, uv_loop_t *loop, struct log *log, const char *name,
                 struct error *error)
 {
     const char *fifo_path = config_text("PROMPT_FIFO", NULL);
 
-    fifo.on_line = on_fifo_line;
-    if (fifo_path != NULL && line_fifo_open(&fifo, loop, fifo_path, error) != 0) {
+    if (fifo_path != NULL && open_fifo(loop, fifo_path, error) != 0) {
         return ERROR_FILE;
     }
     prompt->log = log;
@@ -479,6 +507,12 @@ void prompt_answer(struct prompt *prompt, const char *format, ...)
     bool on_terminal = is_on_terminal(prompt);
     va_list arguments;
 
+    if (fifo.answers != NULL) {
+        va_start(arguments, format);
+        vfprintf(fifo.answers, format, arguments);
+        va_end(arguments);
+        fflush(fifo.answers);
+    }
     if (on_terminal) {
         hide_prompt();
     }
@@ -527,7 +561,7 @@ void prompt_close(struct prompt *prompt)
     bool is_open = !prompt->closed && prompt->source != PROMPT_NONE;
 
     prompt->closed = true;
-    line_fifo_close(&fifo);
+    close_fifo();
     if (!is_open) {
         return;
     }

@@ -2,13 +2,16 @@
  * process.
  *
  * At a terminal, log lines appear above the line being typed. If standard input is closed or /dev/null, there
- * is no prompt. PROMPT_FIFO names a pipe whose lines count as typed, too. */
+ * is no prompt. PROMPT_FIFO names a pipe whose lines count as typed, too. All answers are then
+ * copied to a file beside the pipe. */
 #ifndef ORDEM_PROMPT_H
 #define ORDEM_PROMPT_H
 
 #include "common/log.h"
 
 #include <uv.h>
+
+#define PROMPT_ANSWERS ".answers" /* appended to PROMPT_FIFO, it names that file */
 
 enum prompt_source { PROMPT_NONE, PROMPT_TERMINAL, PROMPT_PIPE, PROMPT_FILE };
 

@@ -9,7 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PATH_OF_LOG(folder) PATH_OF("%s/" GROUP_LOG, folder)
+#define PATH_OF_LOG(folder)       PATH_OF("%s/" GROUP_LOG, folder)
+#define PATH_OF_OLDER_LOG(folder) PATH_OF("%s/" GROUP_LOG ".1", folder)
 
 const char *group_log_folder(struct error *error)
 {
@@ -22,18 +23,26 @@ const char *group_log_folder(struct error *error)
     return folder;
 }
 
+bool group_log_was_rotated(const char *folder)
+{
+    return access(PATH_OF_OLDER_LOG(folder), F_OK) == 0;
+}
+
 int group_log_open(struct group_log *log, const char *folder, int whence, struct error *error)
 {
-    *log = (struct group_log){.folder = folder, .file = fopen(PATH_OF_LOG(folder), "re")};
+    bool begins_with_older = whence == SEEK_SET && group_log_was_rotated(folder);
+    const char *path = begins_with_older ? PATH_OF_OLDER_LOG(folder) : PATH_OF_LOG(folder);
+
+    *log = (struct group_log){.folder = folder, .file = fopen(path, "re")};
     if (log->file == NULL) {
-        return error_set_errno(error, ERROR_FILE, errno, "%.200s", PATH_OF_LOG(folder));
+        return error_set_errno(error, ERROR_FILE, errno, "%.200s", path);
     }
     fseeko(log->file, 0, whence);
     return 0;
 }
 
-/* Continues in the new file if the log was rotated. */
-static void follow_rotation(struct group_log *log)
+/* Continues in the new file if the log was rotated. Returns true if it was. */
+static bool follow_rotation(struct group_log *log)
 {
     const char *path = PATH_OF_LOG(log->folder);
     struct stat opened;
@@ -41,16 +50,18 @@ static void follow_rotation(struct group_log *log)
 
     if (fstat(fileno(log->file), &opened) != 0 || stat(path, &current) != 0 ||
         opened.st_ino == current.st_ino) {
-        return;
+        return false;
     }
     FILE *new_file = fopen(path, "re");
-    if (new_file != NULL) {
-        fclose(log->file);
-        log->file = new_file;
+    if (new_file == NULL) {
+        return false;
     }
+    fclose(log->file);
+    log->file = new_file;
+    return true;
 }
 
-bool group_log_next(struct group_log *log)
+static bool read_from_file(struct group_log *log)
 {
     ssize_t length;
 
@@ -65,8 +76,12 @@ bool group_log_next(struct group_log *log)
             return true;
         }
     }
-    follow_rotation(log);
     return false;
+}
+
+bool group_log_next(struct group_log *log)
+{
+    return read_from_file(log) || (follow_rotation(log) && read_from_file(log));
 }
 
 struct text group_log_text(const struct group_log *log, const char *name)
@@ -87,13 +102,12 @@ void group_log_close(struct group_log *log)
 
 int group_log_add_to(struct log_sources *sources, const char *folder, struct error *error)
 {
-    const char *older = PATH_OF("%s/" GROUP_LOG ".1", folder);
     struct stat status;
 
     if (stat(PATH_OF_LOG(folder), &status) != 0 || status.st_size == 0) {
         return error_set(error, ERROR_FILE, "the group has logged nothing: start it with docker compose up");
     }
-    if (access(older, F_OK) == 0 && log_sources_add(sources, older, error) != 0) {
+    if (group_log_was_rotated(folder) && log_sources_add(sources, PATH_OF_OLDER_LOG(folder), error) != 0) {
         return ERROR_FILE;
     }
     return log_sources_add(sources, PATH_OF_LOG(folder), error);

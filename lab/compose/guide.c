@@ -1,84 +1,41 @@
 #include "lab/compose/guide.h"
 
+#include "common/clock.h"
+#include "common/config.h"
+#include "common/file.h"
 #include "common/group_folder.h"
-#include "common/memory.h"
 #include "common/words.h"
-#include "lab/compose/group_log.h"
-#include "lab/plan/part_plan.h"
+#include "lab/compose/manifest.h"
+#include "lab/compose/readiness.h"
 #include "lab/report/report_page.h"
 #include "lab/run/run_host.h"
 
 #include <getopt.h>
-#include <stdlib.h>
 
 #define EXIT_NOT_STARTED 2
 
 #define COLUMNS     61 /* of 80, behind Compose's longest prefix, "cluster-store-1  | " */
 #define TURN_MS     100
-#define QUIET_MS    1000  /* the members' last lines of the start must come before the guide's */
-#define SETTLE_MS   8000  /* the longest wait for that silence */
-#define PATIENCE_MS 60000 /* RabbitMQ needs 10 to 20 seconds to start */
-
-/* A node that gets no answer to its request for a state asks again within this time, and may then log many
- * deliveries. That happens when a group starts on the data of an earlier run. */
-#define RECOVERY_QUIET_MS 2500
+#define QUIET_US    1000000 /* the members' last lines of the start must come before the guide's */
+#define SETTLE_MS   8000    /* the longest wait for that silence */
+#define PATIENCE_MS 60000   /* RabbitMQ needs 10 to 20 seconds to start */
 
 #define RUN_DEMO    "run --rm demo"
-#define RUN_COMPARE "run --rm lab compare"
+#define RUN_COMPARE "run --rm compare"
 
 struct guide {
     const struct part_plan *plan;
     const char *prompt;  /* the command that opens a prompt */
     const char *compose; /* "docker compose", with the options that select the composition */
-    char **members;
-    size_t count;
-    bool *was_ready; /* for each member, according to the log; owned */
-    bool has_leader;
-    bool has_set_clocks; /* the chat has finished its first round of Berkeley's algorithm */
+    struct arguments members;
 
     const char *folder;
     struct group_log log;
+    struct readiness readiness;
     struct run_host host;
-    uint64_t settled_ms; /* from this time on, the members are expected to print no more lines */
 };
 
 /* ---- following the group ---- */
-
-/* Paxos logs only the winner of an election. The chat logs every step, as a `state`. */
-static bool is_election_won(const struct group_log *log)
-{
-    struct text state = group_log_text(log, "state");
-
-    return text_is(group_log_text(log, "event"), "elect") && (state.length == 0 || text_is(state, "leads"));
-}
-
-static void expect_silence(struct guide *guide, uint64_t quiet_ms)
-{
-    uint64_t end_ms = guide->host.time_ms + quiet_ms;
-
-    if (end_ms > guide->settled_ms) {
-        guide->settled_ms = end_ms;
-    }
-}
-
-static void read_line(struct guide *guide)
-{
-    struct text event = group_log_text(&guide->log, "event");
-
-    for (size_t i = 0; i < guide->count; i++) {
-        if (!text_is(group_log_text(&guide->log, "node"), guide->members[i])) {
-            continue;
-        }
-        if (text_is_one_of(event, "start ready")) {
-            guide->was_ready[i] = text_is(event, "ready");
-        }
-        if (!text_is(group_log_text(&guide->log, "level"), "debug")) {
-            expect_silence(guide, text_is(event, "recover") ? RECOVERY_QUIET_MS : QUIET_MS);
-        }
-        guide->has_leader |= is_election_won(&guide->log);
-        guide->has_set_clocks |= text_is(group_log_text(&guide->log, "state"), "round");
-    }
-}
 
 /* Runs the loop for a moment, and reads the new lines. Returns false after a signal. */
 static bool turn(struct guide *guide)
@@ -86,32 +43,30 @@ static bool turn(struct guide *guide)
     bool goes_on = run_host_turn(&guide->host, TURN_MS);
 
     while (group_log_next(&guide->log)) {
-        read_line(guide);
+        readiness_add(&guide->readiness, &guide->log);
     }
     return goes_on;
 }
 
-static bool is_member_ready(const struct guide *guide, size_t member)
-{
-    return guide->was_ready[member] && group_folder_is_running(guide->folder, guide->members[member]);
-}
-
 static bool is_group_ready(const struct guide *guide)
 {
-    for (size_t i = 0; i < guide->count; i++) {
-        if (!is_member_ready(guide, i)) {
+    for (size_t i = 0; i < guide->members.count; i++) {
+        if (readiness_of(&guide->readiness, i) != MEMBER_IS_READY) {
             return false;
         }
     }
-    return guide->plan->leader_alias == NULL || guide->has_leader;
+    return readiness_has_leader(&guide->readiness);
 }
 
 /* The chat's primary corrects the clocks a moment after its election, and logs each correction. */
 static bool has_settled(const struct guide *guide)
 {
+    const struct readiness *group = &guide->readiness;
     bool corrects_clocks = guide->plan->users == USERS_ZMQ && !guide->plan->shares;
+    int64_t now_us = clock_wall_us();
+    bool is_quiet = now_us >= group->printed_us + QUIET_US && now_us >= group->recovered_us;
 
-    return (guide->has_set_clocks || !corrects_clocks) && guide->host.time_ms >= guide->settled_ms;
+    return is_quiet && (group->has_set_clocks || !corrects_clocks);
 }
 
 /* ---- the screen ---- */
@@ -129,11 +84,8 @@ static void print_unready_members(const struct guide *guide)
 {
     struct buffer names = {0};
 
-    for (size_t i = 0; i < guide->count; i++) {
-        if (!is_member_ready(guide, i)) {
-            buffer_add_format(&names, "%s%s", names.length > 0 ? ", " : "", guide->members[i]);
-        }
-    }
+    readiness_list(&guide->readiness, MEMBER_IS_DOWN, &names);
+    readiness_list(&guide->readiness, MEMBER_IS_STARTING, &names);
     if (names.length > 0) {
         print_sentence(STRING_OF(_("Still waiting for %s."), buffer_string(&names)));
     } else {
@@ -149,17 +101,29 @@ static void suggest(const char *purpose, const char *command)
 
 static void announce(const struct guide *guide)
 {
-    bool attaches = guide->plan->users == USERS_TYPE;
-
     puts("\n------------------------------------------------------------\n");
     print_sentence(STRING_OF(_("%s is ready. Ctrl-C stops it."), guide->plan->name));
     print_sentence(_("Open another terminal in this folder."));
     suggest(_("Send racing writes, and compare the replicas:"), STRING_OF("%s " RUN_DEMO, guide->compose));
-    suggest(attaches ? _("Type commands yourself (HELP; Ctrl-P Ctrl-Q leaves):")
-                     : _("Type commands yourself (HELP lists them):"),
-            guide->prompt);
+    suggest(_("Type commands yourself (HELP lists them):"), guide->prompt);
     suggest(_("Judge the logs:"), STRING_OF("%s " RUN_COMPARE, guide->compose));
+    if (config_text("LAB_PUBLISHES_LAST", NULL) != NULL) { /* common/relay.yml */
+        putchar('\n');
+        print_sentence(
+            _("If Docker now reports that a port is in use, the group runs all the same. Stop it with:"));
+        printf("  %s stop\n", guide->compose);
+    }
     fflush(stdout);
+}
+
+/* The guide's health check looks for this file. The relay of common/relay.yml waits for that check. */
+static void mark_as_spoken(void)
+{
+    const char *path = config_text("LAB_GUIDE_MARK", NULL);
+
+    if (path != NULL) {
+        (void)file_replace(path, text_of(""), 0644);
+    }
 }
 
 /* Returns false after a signal. */
@@ -173,6 +137,7 @@ static bool await_group(struct guide *guide)
         }
         if (guide->host.time_ms > report_ms) {
             print_unready_members(guide);
+            mark_as_spoken();
             report_ms += PATIENCE_MS;
         }
     }
@@ -195,6 +160,7 @@ static void run_guide(struct guide *guide)
     }
     if (await_group(guide)) {
         announce(guide);
+        mark_as_spoken();
         while (run_host_turn(&guide->host, TURN_MS)) {
         }
     }
@@ -223,9 +189,7 @@ static int read_arguments(struct guide *guide, int argc, char **argv, struct err
         return error_set(error, ERROR_CONFIG,
                          "usage: lab guide PART --prompt COMMAND [--compose COMMAND] MEMBER…");
     }
-    guide->members = argv + optind + 1;
-    guide->count = (size_t)(argc - optind - 1);
-    guide->was_ready = memory_new_zeroed(guide->count, sizeof *guide->was_ready);
+    arguments_add(&guide->members, (const char *const *)argv + optind + 1);
     return 0;
 }
 
@@ -235,6 +199,10 @@ static int open_guide(struct guide *guide, struct group_seat *seat, struct error
     if (guide->folder == NULL || group_folder_join(seat, guide->folder, "guide", error) != 0) {
         return error->code;
     }
+    if (manifest_write(guide->folder, &guide->members, error) != 0) {
+        return ERROR_FILE;
+    }
+    readiness_open(&guide->readiness, guide->plan, guide->folder, &guide->members);
     return group_log_open(&guide->log, guide->folder, SEEK_SET, error);
 }
 
@@ -253,6 +221,7 @@ int guide_command(int argc, char **argv)
     }
     group_log_close(&guide.log);
     group_folder_leave(&seat);
-    free(guide.was_ready);
+    readiness_close(&guide.readiness);
+    arguments_free(&guide.members);
     return status;
 }

@@ -1,10 +1,15 @@
 #include "lab/compose/race.h"
 
+#include "common/clock.h"
 #include "common/directory.h"
 #include "common/file.h"
 #include "common/group_folder.h"
+#include "common/term/progress.h"
 #include "common/words.h"
+#include "lab/compose/excerpt.h"
+#include "lab/compose/manifest.h"
 #include "lab/compose/race_screen.h"
+#include "lab/compose/readiness.h"
 #include "lab/compose/writer.h"
 #include "lab/report/report_html.h"
 #include "lab/run/run_host.h"
@@ -23,9 +28,11 @@
 
 #define TURN_MS     10
 #define ROUND_MS    150
-#define BAD_MS      3000 /* the longest wait on the bad network; Paxos needs several delays for each write */
-#define PATIENCE_MS 4000 /* the longest wait without progress */
-#define NOTICE_MS   300  /* members look at the faults file every 100 ms */
+#define BAD_MS      3000  /* the longest wait on the bad network; Paxos needs several delays for each write */
+#define PATIENCE_MS 4000  /* the longest wait without progress */
+#define NOTICE_MS   300   /* members look at the faults file every 100 ms */
+#define START_MS    45000 /* the longest wait for members that are starting, perhaps with RabbitMQ */
+#define SETTLE_MS   10000 /* the longest wait for a leader, and for members that catch up */
 
 struct race {
     const struct part_plan *plan;
@@ -35,10 +42,13 @@ struct race {
     size_t target_count;
     char **names; /* of all replicas, whether they run or not */
     size_t name_count;
+    struct arguments members; /* the replicas, and all others */
 
     struct run_host host;
     struct group_seat seat;
     struct group_log log;
+    struct readiness readiness;
+    int64_t begin_us; /* when the race began; 0 before */
     struct fault_settings network;
     struct writer writers[RACE_WRITERS];
     struct tally tally;
@@ -53,7 +63,8 @@ static bool turn(struct race *race)
     bool goes_on = run_host_turn(&race->host, TURN_MS);
 
     while (group_log_next(&race->log)) {
-        if (tally_add(&race->tally, &race->log)) {
+        readiness_add(&race->readiness, &race->log);
+        if (race->begin_us > 0 && tally_add(&race->tally, &race->log)) {
             race->progress_ms = race->host.time_ms;
         }
     }
@@ -71,6 +82,69 @@ static void pause_for(struct race *race, uint64_t ms)
 static bool have_all_arrived(const struct race *race)
 {
     return tally_count_arrived(&race->tally) == tally_count_sent(&race->tally);
+}
+
+/* ---- the group ---- */
+
+static unsigned count_starting_members(const struct race *race)
+{
+    unsigned count = 0;
+
+    for (size_t i = 0; i < race->members.count; i++) {
+        count += readiness_of(&race->readiness, i) == MEMBER_IS_STARTING;
+    }
+    return count;
+}
+
+static bool has_settled(const struct race *race)
+{
+    return readiness_has_leader(&race->readiness) && clock_wall_us() >= race->readiness.recovered_us;
+}
+
+/* After a restart, the members need a moment before they take writes as they did at first. */
+static void await_group(struct race *race)
+{
+    unsigned total = (unsigned)race->members.count;
+    uint64_t end_ms = race->host.time_ms + START_MS;
+
+    while (turn(race) && count_starting_members(race) > 0 && race->host.time_ms < end_ms) {
+        progress_draw(_("waiting for the group"), total - count_starting_members(race), total);
+    }
+    progress_clear();
+    end_ms = race->host.time_ms + SETTLE_MS;
+    while (!has_settled(race) && race->host.time_ms < end_ms) {
+        if (!turn(race)) {
+            return;
+        }
+    }
+}
+
+static int check_group(const struct race *race, struct error *error)
+{
+    for (size_t i = 0; i < race->name_count; i++) {
+        if (group_folder_is_running(race->folder, race->names[i])) {
+            return 0;
+        }
+    }
+    return error_set(error, ERROR_PROCESS,
+                     "the group is not running: start it with docker compose up, and wait until it is ready");
+}
+
+/* Only the replicas that run are compared. */
+static void find_replicas(struct race *race)
+{
+    struct tally *tally = &race->tally;
+
+    if (race->plan->shares) {
+        tally->is_shared = true;
+        tally->replicas[tally->replica_count++].name = _("volume");
+        return;
+    }
+    for (size_t i = 0; i < race->name_count; i++) {
+        if (group_folder_is_running(race->folder, race->names[i])) {
+            tally->replicas[tally->replica_count++].name = race->names[i];
+        }
+    }
 }
 
 /* ---- the network ---- */
@@ -207,6 +281,7 @@ static void await_remaining_writes(struct race *race)
 
 static void run_race(struct race *race)
 {
+    race->begin_us = clock_wall_us();
     open_writers(race);
     spoil_network(race);
     for (unsigned round = 0; round < RACE_ROUNDS && turn(race); round++) {
@@ -222,26 +297,43 @@ static void run_race(struct race *race)
 
 /* ---- the result ---- */
 
-/* If all members were down in between, the log holds several runs. The race is in the last one. */
-static int judge_last_run(const struct race *race, struct report *report, struct error *error)
+static int judge_race(const struct race *race, struct report *report, struct error *error)
 {
-    struct history_runs runs = {0};
-    int code = 0;
+    const char *path = PATH_OF("%s/log.jsonl", race->out);
 
-    if (group_log_add_to(&report->sources, race->folder, error) != 0 ||
+    if (excerpt_write(race->folder, race->begin_us, path, error) != 0 ||
+        log_sources_add(&report->sources, path, error) != 0 ||
         log_sources_read(&report->sources, &report->history, error) != 0) {
         return error->code;
     }
-    history_find_runs(&report->history, report->sources.count, &runs);
-    if (runs.count > 1) {
-        history_free(&report->history);
-        code = log_sources_read_run(&report->sources, &runs, runs.count - 1, &report->history, error);
+    judge(&report->history, &report->judgement);
+    return 0;
+}
+
+/* Prints what makes the result differ from that of the whole group with the current code. */
+static void warn_of_group(const struct race *race)
+{
+    struct buffer words = {0};
+
+    if (readiness_list(&race->readiness, MEMBER_IS_DOWN, &words) > 0) {
+        race_screen_warn(STRING_OF(_("Down, and not judged: %s."), buffer_string(&words)));
     }
-    if (code == 0) {
-        judge(&report->history, &report->judgement);
+    buffer_clear(&words);
+    if (readiness_list(&race->readiness, MEMBER_IS_STARTING, &words) > 0) {
+        race_screen_warn(STRING_OF(_("Not ready: %s. Their logs say why."), buffer_string(&words)));
     }
-    history_runs_free(&runs);
-    return code;
+    bool asks_for_commands = clock_wall_us() < race->readiness.recovered_us;
+    if (asks_for_commands && !have_all_arrived(race)) {
+        race_screen_warn(_("If an earlier edit damaged the data: docker compose down -v"));
+    }
+    buffer_clear(&words);
+    manifest_find_edit(race->folder, &words);
+    if (words.length > 0) {
+        race_screen_warn(
+            STRING_OF(_("%s has changed since the group was built. docker compose up runs the new code."),
+                      buffer_string(&words)));
+    }
+    buffer_free(&words);
 }
 
 /* Returns the exit status, or a negative error. */
@@ -249,10 +341,11 @@ static int show_result(const struct race *race, struct error *error)
 {
     const char *page = PATH_OF("%s/report.html", race->out);
     struct report report = {0};
-    int status = judge_last_run(race, &report, error);
+    int status = judge_race(race, &report, error);
 
     if (status == 0) {
         status = (int)race_screen_end(race->plan, &race->tally, &report);
+        warn_of_group(race);
         if (report_html_write(page, race->plan->name, &report, error) != 0) {
             status = error->code;
         }
@@ -303,33 +396,10 @@ static int read_arguments(struct race *race, int argc, char **argv, struct error
     return 0;
 }
 
-/* Only the replicas that run are compared. */
-static int find_replicas(struct race *race, struct error *error)
-{
-    struct tally *tally = &race->tally;
-
-    for (size_t i = 0; i < race->name_count; i++) {
-        if (group_folder_is_running(race->folder, race->names[i])) {
-            tally->replicas[tally->replica_count++].name = race->names[i];
-        }
-    }
-    if (tally->replica_count == 0) {
-        return error_set(error, ERROR_PROCESS,
-                         "the group is not running: start it with docker compose up, and wait until it is "
-                         "ready");
-    }
-    if (race->plan->shares) {
-        tally->is_shared = true;
-        tally->replica_count = 1;
-        tally->replicas[0].name = _("volume");
-    }
-    return 0;
-}
-
 static int prepare(struct race *race, struct error *error)
 {
     race->folder = group_log_folder(error);
-    if (race->folder == NULL || find_replicas(race, error) != 0 ||
+    if (race->folder == NULL || check_group(race, error) != 0 ||
         group_folder_join(&race->seat, race->folder, "demo", error) != 0) {
         return error->code;
     }
@@ -340,7 +410,12 @@ static int prepare(struct race *race, struct error *error)
     if (directory_make(race->out, "--out", error) != 0) {
         return error->code;
     }
-    return group_log_open(&race->log, race->folder, SEEK_END, error);
+    manifest_read_members(race->folder, &race->members);
+    if (race->members.count == 0) {
+        arguments_add(&race->members, (const char *const *)race->names);
+    }
+    readiness_open(&race->readiness, race->plan, race->folder, &race->members);
+    return group_log_open(&race->log, race->folder, SEEK_SET, error);
 }
 
 /* Returns the exit status, or a negative error. */
@@ -348,7 +423,11 @@ static int demonstrate(struct race *race, struct error *error)
 {
     race_screen_begin(race->plan, &race->network);
     run_host_open(&race->host, race->out);
-    run_race(race);
+    await_group(race);
+    find_replicas(race);
+    if (race->host.interrupts == 0 && check_group(race, &race->host.error) == 0) {
+        run_race(race);
+    }
     run_host_close(&race->host);
     *error = race->host.error;
     if (race->host.interrupts > 0) {
@@ -373,6 +452,8 @@ int race_command(int argc, char **argv)
         status = demonstrate(&race, &error);
     }
     tally_free(&race.tally);
+    readiness_close(&race.readiness);
+    arguments_free(&race.members);
     group_log_close(&race.log);
     group_folder_leave(&race.seat);
     if (status < 0) {

@@ -139,7 +139,7 @@ static void print_verdicts(const struct page *page, const struct judgement *judg
                  [OUTCOME_UNKNOWN] = {"? ", STYLE_DOUBT}};
     size_t column = page->width;
 
-    fprintf(page->out, "\n  %s", _("The verdicts, from the group's start until now:"));
+    fprintf(page->out, "\n  %s", _("The verdicts on these writes:"));
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         const struct verdict *verdict = &judgement->verdicts[g];
         size_t width = strlen("  x ") + text_width(text_of(guarantee_title(g)));
@@ -164,26 +164,21 @@ static bool is_violated(const struct judgement *judgement, enum guarantee guaran
            judgement->verdicts[guarantee].outcome == OUTCOME_VIOLATED;
 }
 
-static bool has_restart(const struct history *history)
+static bool is_broken_promise(const struct part_plan *plan, const struct judgement *judgement,
+                              enum guarantee guarantee)
 {
-    for (size_t p = 0; p < history->process_count; p++) {
-        if (history->processes[p].life_count > 1) {
-            return true;
-        }
-    }
-    return false;
+    return (is_chat(plan) || part_promises(plan, guarantee)) && is_violated(judgement, guarantee);
 }
 
-/* Returns the first violated guarantee that the part promises, or GUARANTEE_COUNT. */
-static enum guarantee find_broken_promise(const struct part_plan *plan, const struct report *report)
+/* Returns a violated guarantee that the part promises, or GUARANTEE_COUNT. Total order comes first: it is the
+ * lesson of the parts that promise it, and a rule that breaks it also breaks others. */
+static enum guarantee find_broken_promise(const struct part_plan *plan, const struct judgement *judgement)
 {
-    /* Parts 1 and 2 do not promise that a restarted node catches up. */
-    bool may_miss_commands = !plan->agrees && has_restart(&report->history);
-
+    if (is_broken_promise(plan, judgement, GUARANTEE_TOTAL)) {
+        return GUARANTEE_TOTAL;
+    }
     for (enum guarantee g = 0; g < GUARANTEE_COUNT; g++) {
-        bool is_promised = is_chat(plan) || part_promises(plan, g);
-        bool is_excused = g == GUARANTEE_DELIVERY && may_miss_commands;
-        if (is_promised && !is_excused && is_violated(&report->judgement, g)) {
+        if (is_broken_promise(plan, judgement, g)) {
             return g;
         }
     }
@@ -230,7 +225,7 @@ enum race_outcome race_screen_end(const struct part_plan *plan, const struct tal
                                   const struct report *report)
 {
     const struct page page = open_page();
-    enum guarantee broken = find_broken_promise(plan, report);
+    enum guarantee broken = find_broken_promise(plan, &report->judgement);
     unsigned missing = tally_count_sent(tally) - tally_count_arrived(tally);
     bool differ = false;
 
@@ -254,4 +249,15 @@ enum race_outcome race_screen_end(const struct part_plan *plan, const struct tal
     }
     print_paragraph(&page, text_of(describe_replicas(plan, tally, differ)));
     return differ && plan->agrees ? RACE_NOT_AS_PROMISED : RACE_AS_PROMISED;
+}
+
+void race_screen_warn(const char *sentence)
+{
+    const struct page page = open_page();
+
+    fputs("  ", page.out);
+    page_set_style(&page, STYLE_DOUBT);
+    page_print_wrapped(&page, text_of(sentence), 2, 2);
+    page_set_style(&page, STYLE_PLAIN);
+    fputc('\n', page.out);
 }

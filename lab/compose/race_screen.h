@@ -21,4 +21,7 @@ void race_screen_begin(const struct part_plan *plan, const struct fault_settings
 enum race_outcome race_screen_end(const struct part_plan *plan, const struct tally *tally,
                                   const struct report *report);
 
+/* Prints a sentence that limits the result. */
+void race_screen_warn(const char *sentence);
+
 #endif

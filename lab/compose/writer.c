@@ -2,25 +2,21 @@
 
 #include "common/config.h"
 #include "common/container_of.h"
-#include "common/file.h"
+#include "common/term/line_fifo.h"
 #include "common/uuid.h"
 #include "lab/compose/tally.h"
 #include "lab/plan/run_programs.h"
 
 #include <fcntl.h>
 #include <signal.h>
-#include <unistd.h>
 
-static void type(struct writer *writer, const char *lines)
+static void type(struct writer *writer, const char *line)
 {
-    if (writer->fifo == NULL) {
-        child_type(&writer->client, text_of(lines));
-        return;
-    }
-    int fifo = open(writer->fifo, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
-    if (fifo >= 0) { /* the screen reports a write that did not arrive */
-        (void)file_write(fifo, text_of(lines));
-        close(fifo);
+    if (writer->fifo != NULL) {
+        (void)line_fifo_send(writer->fifo, text_of(line),
+                             NULL); /* the screen reports a write that is missing */
+    } else {
+        child_type(&writer->client, text_of(STRING_OF("%s\n", line)));
     }
 }
 
@@ -29,11 +25,12 @@ static void enter_chat(struct writer *writer, const char *name)
 {
     if (text_is_caseless(text_of(config_text("ACCOUNTS", "none")), "passwords")) {
         const char *account = STRING_OF("%s-%.8s %s", name, uuid_new().text, uuid_new().text);
-        type(writer, STRING_OF("register %s\nlogin %s\n", account, account));
+        type(writer, STRING_OF("register %s", account));
+        type(writer, STRING_OF("login %s", account));
     } else {
-        type(writer, STRING_OF("login %s\n", name));
+        type(writer, STRING_OF("login %s", name));
     }
-    type(writer, "create " RACE_CHANNEL "\n"); /* only the first user succeeds */
+    type(writer, "create " RACE_CHANNEL); /* only the first user succeeds */
 }
 
 static void on_end(struct child *client)
@@ -90,9 +87,9 @@ bool writer_send(struct writer *writer, const char *key, const char *value)
         return false;
     }
     if (writer->plan->users == USERS_ZMQ) {
-        type(writer, STRING_OF("pub " RACE_CHANNEL " %s\n", value));
+        type(writer, STRING_OF("pub " RACE_CHANNEL " %s", value));
     } else {
-        type(writer, STRING_OF("SET %s %s\n", key, value));
+        type(writer, STRING_OF("SET %s %s", key, value));
     }
     return true;
 }

@@ -142,6 +142,12 @@ int sandbox_open(struct sandbox *sandbox, bool is_off, const char *const *secret
             error, ERROR_PROCESS,
             "prlimit is missing (apt install util-linux), or this system does not let it set limits");
     }
+    if (config_text("ORDEM_IMAGE", NULL) != NULL) {
+        return error_set(
+            error, ERROR_PROCESS,
+            "no sandbox in this container: use docker compose run --rm grade. If that fails too, "
+            "this system forbids user namespaces (see docs/grading.md)");
+    }
     return error_set(
         error, ERROR_PROCESS,
         "no sandbox: bubblewrap is missing (apt install bubblewrap), or this system forbids user "

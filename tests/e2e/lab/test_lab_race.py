@@ -2,6 +2,7 @@
 """The services demo, guide and lab of the compositions, against groups of real processes without Docker."""
 
 import contextlib
+import hashlib
 import json
 import os
 import pathlib
@@ -20,6 +21,7 @@ from rabbitmq import shared_broker
 from race_screen import WRITTEN, RaceScreen
 from store import Store
 from tap import main
+from terminal import Terminal
 
 NODES = ["node1", "node2", "node3"]
 
@@ -76,6 +78,18 @@ def start_nodes(store):
     return nodes, [f"127.0.0.1:{node.port()}" for node in nodes]
 
 
+def check_as_first(screen, first):
+    """After any restart, a demo must give the verdicts of the first one."""
+    assert screen.verdicts == first.verdicts and screen.status == first.status, (first, screen)
+    assert first.verdicts and "?" not in first.verdicts.values(), first
+
+
+def stop_all(members):
+    """As Ctrl-C does. The group's log then begins anew, but the data stay."""
+    for member in members:
+        member.stop()
+
+
 def check_against_stores(screen, stores):
     """The screen is made from logs. It must show what the nodes answer."""
     assert screen.cells == [[store[f"k{number}"] for store in stores] for number in range(1, 6)], screen
@@ -114,10 +128,16 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
         assert any(event["fault"] == "reorder" for event in folder.events("fault"))
         check_against_stores(screen, [node.store() for node in nodes])
 
+        stop_all([sequencer, *nodes])
+        sequencer = store.start("sequencer", "sequencer")
+        nodes, targets = start_nodes(store)
+        check_as_first(folder.race("parte3", NODES, targets), screen)
+
         sequencer.kill()
+        (folder.path / "members").write_text("".join(f"{name}\n" for name in ["sequencer", *NODES]))
         screen = folder.race("parte3", NODES, targets, is_served=False)
         assert screen.status == 2 and "15 of 15 writes did not reach" in screen.words, screen
-        assert screen.cells == [["–"] * 3] * 5, screen
+        assert screen.cells == [["–"] * 3] * 5 and "not judged: sequencer." in screen.words, screen
 
 
 def test_the_demo_shows_a_broken_rule():
@@ -132,10 +152,25 @@ def test_the_demo_shows_a_broken_rule():
         status, printed = type_in(source.parent, "make")
         assert status == 0, printed
 
-        with Store(f"{house}/build/parte3", shared_broker(), **folder.settings) as store:
-            store.start("sequencer", "sequencer")
-            screen = folder.race("parte3", NODES, start_nodes(store)[1])
-    assert screen.status == 1 and "it broke that promise" in screen.words and screen.fits(), screen
+        with Store("parte3", shared_broker(), **folder.settings) as store:
+            store.start("sequencer", "sequencer")  # it keeps the group's log through all edits
+
+            def race_with(program):
+                store.part = program
+                nodes, targets = start_nodes(store)
+                screen = folder.race("parte3", NODES, targets)
+                stop_all(nodes)
+                return screen
+
+            first = race_with("parte3")
+            broken = race_with(f"{house}/build/parte3")
+            check_as_first(race_with("parte3"), first)
+            numbers = [event["seq"] for event in folder.events("send") if event["node"] == "sequencer"]
+            assert numbers == list(range(1, 46)), "the broken rule has made the sequencer skip numbers"
+
+    assert broken.status == 1 and broken.fits() and "?" not in broken.verdicts.values(), broken
+    assert "✗ total order: " in broken.words and 'promises "total order"' in broken.words, broken
+    assert (broken.verdicts["convergence"] == "✗") == (broken.differing_rows > 0), broken
 
 
 def test_the_nodes_of_parte4_agree():
@@ -146,6 +181,10 @@ def test_the_nodes_of_parte4_agree():
         assert screen.fits() and screen.shows_agreement(), screen
         check_against_stores(screen, [node.store() for node in nodes])
 
+        stop_all(nodes)
+        nodes = [store.start(name, name.rstrip("12")) for name in names]
+        check_as_first(folder.race("parte4", names, [f"127.0.0.1:{nodes[0].port()}"]), screen)
+
 
 def test_the_learners_of_paxos_agree():
     with Folder() as folder, Cluster(learners=2, **folder.settings) as cluster:
@@ -155,22 +194,76 @@ def test_the_learners_of_paxos_agree():
         assert screen.fits() and screen.shows_agreement(2), screen
         assert len(folder.events("invoke")) >= 15  # the prompts log into the group, too
 
+        stop_all(cluster.all())
+        cluster.start().leader()
+        check_as_first(folder.race("paxos", ["learner-1", "learner-2"], PROPOSERS=proposers), screen)
+
 
 def test_the_servers_of_the_chat_hold_the_same_messages():
     with Folder() as folder, Chat(**folder.settings) as chat:
-        for _ in range(2):  # the second time, the users and the channel exist
+
+        def race():
             screen = folder.race("parte5", ["server1", "server2", "server3"], **chat.addresses())
             assert screen.fits() and screen.is_complete(3) and screen.differing_rows == 0, screen
             assert [sorted(cells[0].split()) for cells in screen.cells] == WRITTEN, screen
-            assert "✓ identical data" in screen.text, screen
+            assert "✓ identical data" in screen.text and set(screen.verdicts.values()) == {"✓"}, screen
+
+        race()
+        chat.kill(3)
+        chat.start_server(3)
+        chat.wait_until_in_sync()
+        race()  # the users and the channel exist
 
 
-def test_a_node_that_is_down_is_left_out():
+def test_a_node_that_is_down_is_named_and_counts_again_after_its_restart():
     with multicast() as group:
+        first = group.race()
         group.nodes[1].kill()
         screen = group.race()
         assert screen.status == 0 and screen.written == [[a, c] for a, _, c in WRITTEN], screen
-        assert all(len(cells) == 2 for cells in screen.cells) and "node2 " not in screen.text, screen
+        assert all(len(cells) == 2 for cells in screen.cells) and screen.fits(), screen
+        assert "Down, and not judged: node2." in screen.words and "Down" not in first.words, screen
+
+        group.start("node2")
+        screen = group.race()
+        assert screen.shows_disagreement() and screen.verdicts["delivery"] == "✓", screen
+        assert "?" not in screen.verdicts.values(), screen
+
+
+def test_the_demo_warns_if_a_source_differs_from_that_of_the_image():
+    rule = "parte1-multicast/order.c"
+    with multicast() as group:
+        for content, is_edited in ((pathlib.Path(ROOT, rule).read_bytes(), False), (b"earlier", True)):
+            (group.folder.path / "sources").write_text(f"{hashlib.sha256(content).hexdigest()}  {rule}\n")
+            screen = group.race()
+            assert (f"{rule} has changed" in screen.words) == is_edited, screen
+
+
+def test_the_prompt_of_parte1_shows_answers_and_leaves_the_node_running():
+    with multicast() as group:
+        settings = {"LAB_GROUP_DIR": group.folder.name}
+        for last_key in (["EXIT", "Enter"], ["C-c"], ["C-d"]):
+            with Terminal(80, 24, program("lab"), "prompt", "node2", **settings) as terminal:
+
+                def shows(pattern):
+                    wait_until(
+                        lambda: re.search(pattern, "\n".join(terminal.screen()), re.M), terminal.screen
+                    )
+
+                shows("^node2>")
+                for line, answer in (
+                    ("SET x olá", 'node2 +deliver SET x = "olá"'),
+                    ("GET x", '^x = "olá"'),
+                    ("dance", "unknown command"),
+                ):
+                    terminal.tmux("send-keys", line, "Enter")
+                    shows(answer)
+                terminal.tmux("send-keys", *last_key)
+                terminal.wait()
+        assert group.nodes[1].process.poll() is None
+
+        status, _, err = lab("prompt", "node9", **settings)
+        assert status == 2 and "node9 is not running" in err, err
 
 
 def test_a_signal_restores_the_network_and_a_second_demo_is_refused():
@@ -230,7 +323,7 @@ def test_compare_judges_the_group_since_its_start_whatever_the_log_level():
 def test_the_guide_ends_with_the_next_commands_once_all_members_are_ready():
     with Folder() as folder, Group(**folder.settings) as group:
         screen = folder.path / "guide.txt"
-        command = [program("lab"), "guide", "parte1", *NODES, "--prompt", "docker attach kv_node1"]
+        command = [program("lab"), "guide", "parte1", *NODES, "--prompt", "the prompt"]
         with (
             open(screen, "w") as out,
             subprocess.Popen(command, env=group.environment(), stdout=out) as guide,
@@ -240,7 +333,7 @@ def test_the_guide_ends_with_the_next_commands_once_all_members_are_ready():
                 wait_until((folder.path / "guide.lock").exists, "the guide's start")
                 assert screen.read_text() == ""
                 group.start("node3")
-                wait_until(lambda: screen.read_text().endswith("lab compare\n"), screen.read_text)
+                wait_until(lambda: screen.read_text().endswith("--rm compare\n"), screen.read_text)
             finally:
                 guide.terminate()
 
@@ -248,9 +341,10 @@ def test_the_guide_ends_with_the_next_commands_once_all_members_are_ready():
         assert guide.returncode == 0 and max(map(len, lines)) <= 61
         assert [line.strip() for line in lines if line.startswith("  ")] == [
             "docker compose run --rm demo",
-            "docker attach kv_node1",
-            "docker compose run --rm lab compare",
+            "the prompt",
+            "docker compose run --rm compare",
         ]
+        assert (folder.path / "members").read_text().split() == NODES
 
 
 def test_a_prompt_fifo_must_be_a_pipe():

@@ -19,6 +19,12 @@ class RaceScreen:
         # For each round: the values that were written, and the cell of each replica.
         self.written = [row[1].split(", ") for row in rows]
         self.cells = [[cell for cell in row[2:] if re.match(f"{VALUE}|–", cell)] for row in rows]
+        self.verdicts = {
+            title: sign
+            for line in text.splitlines()
+            if re.match("  [✓✗?] [^:]*$", line)
+            for sign, title in re.findall(r"([✓✗?]) (.*?)(?=  |$)", line)
+        }
         self.differing_rows = sum(len(set(cells)) > 1 for cells in self.cells)
 
     def __repr__(self):

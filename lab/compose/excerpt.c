@@ -1,0 +1,231 @@
+#include "lab/compose/excerpt.h"
+
+#include "common/clock.h"
+#include "common/file.h"
+#include "common/group_folder.h"
+#include "common/memory.h"
+#include "lab/compose/group_log.h"
+
+#include <stdlib.h>
+
+#define NO_SEQ INT64_MAX
+
+/* The fields that hold a place in the total order. */
+#define SEQ_FIELDS "seq installed_seq from_seq"
+
+struct excerpt_command {
+    bool is_new; /* it was sent during the race */
+    int64_t seq;
+};
+
+struct excerpt_member {
+    int64_t started_us; /* its latest start before the race */
+    bool takes_part;    /* it ran at some time of the race */
+    int64_t deliveries; /* in the excerpt, since its latest start */
+};
+
+struct excerpt {
+    const char *folder;
+    int64_t begin_us;
+    int64_t earlier_seq; /* the numbers up to this one were given before the race */
+
+    struct names uuids, names; /* the indices of the two arrays */
+    struct excerpt_command *commands;
+    size_t command_count, command_capacity;
+    struct excerpt_member *members;
+    size_t member_count, member_capacity;
+    struct buffer out;
+};
+
+/* ---- the subjects of a line ---- */
+
+static int64_t time_of(const struct group_log *log)
+{
+    int64_t time_us = 0;
+
+    clock_parse(group_log_text(log, "ts"), &time_us);
+    return time_us;
+}
+
+static bool is_event(const struct group_log *log, const char *events)
+{
+    return text_is_one_of(group_log_text(log, "event"), events);
+}
+
+static struct excerpt_member *member_of(struct excerpt *excerpt, const struct group_log *log)
+{
+    uint32_t index = names_number(&excerpt->names, group_log_text(log, "node"));
+
+    if (index == excerpt->member_count) {
+        const char *name = names_text(&excerpt->names, index).bytes;
+        *memory_add(excerpt->members, excerpt->member_count, excerpt->member_capacity) =
+            (struct excerpt_member){.takes_part = group_folder_is_running(excerpt->folder, name)};
+    }
+    return &excerpt->members[index];
+}
+
+/* Returns NULL if the line is about no command. */
+static struct excerpt_command *command_of(struct excerpt *excerpt, const struct group_log *log)
+{
+    struct text uuid = group_log_text(log, "message_uuid");
+
+    if (uuid.length == 0) {
+        return NULL;
+    }
+    uint32_t index = names_number(&excerpt->uuids, uuid);
+    if (index == excerpt->command_count) {
+        *memory_add(excerpt->commands, excerpt->command_count, excerpt->command_capacity) =
+            (struct excerpt_command){.seq = NO_SEQ};
+    }
+    return &excerpt->commands[index];
+}
+
+/* ---- the first pass finds the members and the commands of the race ---- */
+
+static void survey_line(struct excerpt *excerpt, const struct group_log *log)
+{
+    struct excerpt_member *member = member_of(excerpt, log);
+
+    if (time_of(log) < excerpt->begin_us) {
+        if (is_event(log, "start")) {
+            member->started_us = time_of(log);
+        }
+        return;
+    }
+    member->takes_part = true;
+    struct excerpt_command *command = command_of(excerpt, log);
+    if (command != NULL) {
+        command->is_new |= is_event(log, "send invoke");
+        json_object_int(&log->event, "seq", 1, INT64_MAX, &command->seq);
+    }
+}
+
+static int64_t find_earlier_seq(const struct excerpt *excerpt)
+{
+    int64_t lowest = NO_SEQ;
+
+    for (size_t i = 0; i < excerpt->command_count; i++) {
+        if (excerpt->commands[i].is_new && excerpt->commands[i].seq < lowest) {
+            lowest = excerpt->commands[i].seq;
+        }
+    }
+    return lowest - 1;
+}
+
+/* ---- the second pass copies their lines ---- */
+
+static bool describes_member(const struct excerpt_member *member, const struct group_log *log)
+{
+    bool opens_volume = is_event(log, "recover") && text_is(group_log_text(log, "from"), "volume");
+    bool is_of_this_life = member->takes_part && time_of(log) >= member->started_us;
+
+    return is_of_this_life && (is_event(log, "start ready elect step_down clock") || opens_volume);
+}
+
+/* A command that another user sent just before the race may get its number during the race. The excerpt keeps
+ * it, because the numbers would have a gap otherwise. */
+static bool belongs_to_race(struct excerpt *excerpt, const struct group_log *log)
+{
+    const struct excerpt_command *command = command_of(excerpt, log);
+    int64_t installed_seq;
+
+    if (command != NULL) {
+        return command->is_new || (command->seq != NO_SEQ && command->seq > excerpt->earlier_seq);
+    }
+    if (json_object_int(&log->event, "installed_seq", 0, INT64_MAX, &installed_seq)) {
+        return installed_seq > excerpt->earlier_seq;
+    }
+    return true;
+}
+
+static void begin_field(struct buffer *out, struct text name)
+{
+    bool is_first = out->bytes[out->length - 1] == '{';
+
+    json_add_string(out, is_first ? "" : ",", name);
+    buffer_add_char(out, ':');
+}
+
+/* Leaves out an earlier seq, and the count of keys, which includes those of earlier commands. */
+static void copy_field(struct excerpt *excerpt, const struct excerpt_member *member,
+                       const struct json_member *field)
+{
+    struct buffer *out = &excerpt->out;
+    int64_t seq;
+
+    if (text_is_one_of(field->name, SEQ_FIELDS) && text_to_int(field->text, 0, INT64_MAX, &seq)) {
+        if (seq > excerpt->earlier_seq) {
+            begin_field(out, field->name);
+            buffer_add_int(out, seq - excerpt->earlier_seq);
+        }
+    } else if (text_is(field->name, "ordem_local")) {
+        begin_field(out, field->name);
+        buffer_add_int(out, member->deliveries);
+    } else if (!text_is(field->name, "keys")) {
+        begin_field(out, field->name);
+        json_write_member(out, field);
+    }
+}
+
+static void copy_line(struct excerpt *excerpt, const struct group_log *log)
+{
+    struct excerpt_member *member = member_of(excerpt, log);
+    bool is_earlier = time_of(log) < excerpt->begin_us;
+
+    if (is_earlier ? !describes_member(member, log) : !belongs_to_race(excerpt, log)) {
+        return;
+    }
+    if (is_event(log, "start")) {
+        member->deliveries = 0;
+    } else if (is_event(log, "deliver") && group_log_text(log, "message_uuid").length > 0) {
+        member->deliveries++;
+    }
+    buffer_add_char(&excerpt->out, '{');
+    for (size_t i = 0; i < log->event.count; i++) {
+        copy_field(excerpt, member, &log->event.members[i]);
+    }
+    buffer_add_string(&excerpt->out, "}\n");
+}
+
+/* ---- both passes ---- */
+
+/* The members go on logging. Both passes must see the same lines, so the second reads only as many. */
+static int make_excerpt(struct excerpt *excerpt, struct error *error)
+{
+    struct group_log log = {0};
+    size_t lines = 0;
+    int code = group_log_open(&log, excerpt->folder, SEEK_SET, error);
+
+    for (; code == 0 && group_log_next(&log); lines++) {
+        survey_line(excerpt, &log);
+    }
+    group_log_close(&log);
+    if (code != 0) {
+        return code;
+    }
+    excerpt->earlier_seq = find_earlier_seq(excerpt);
+
+    code = group_log_open(&log, excerpt->folder, SEEK_SET, error);
+    for (; code == 0 && lines > 0 && group_log_next(&log); lines--) {
+        copy_line(excerpt, &log);
+    }
+    group_log_close(&log);
+    return code;
+}
+
+int excerpt_write(const char *folder, int64_t begin_us, const char *path, struct error *error)
+{
+    struct excerpt excerpt = {.folder = folder, .begin_us = begin_us};
+    int code = make_excerpt(&excerpt, error);
+    int number = code == 0 ? file_replace(path, buffer_text(&excerpt.out), 0666) : 0;
+
+    if (number != 0) {
+        code = error_set_errno(error, ERROR_FILE, number, "%.200s", path);
+    }
+    names_free(&excerpt.uuids);
+    names_free(&excerpt.names);
+    free(excerpt.commands);
+    free(excerpt.members);
+    buffer_free(&excerpt.out);
+    return code;
+}

@@ -1,0 +1,23 @@
+/* What a running composition consists of. The guide writes it into the group's folder, and the demo reads it:
+ *
+ *   members  the names of all members, one on each line
+ *   sources  the checksums of the sources from which the image was built, as sha256sum prints them
+ *
+ * The image names its own list of checksums in LAB_SOURCES. */
+#ifndef ORDEM_MANIFEST_H
+#define ORDEM_MANIFEST_H
+
+#include "common/arguments.h"
+#include "common/error.h"
+
+/* ERROR_FILE. */
+int manifest_write(const char *folder, const struct arguments *members, struct error *error);
+
+/* Appends the members' names. It appends none if no guide has written them. */
+void manifest_read_members(const char *folder, struct arguments *members);
+
+/* Appends the name of a source in the clone that differs from the one in the image, if there is such a file.
+ */
+void manifest_find_edit(const char *folder, struct buffer *name);
+
+#endif

@@ -1,0 +1,117 @@
+#include "lab/compose/readiness.h"
+
+#include "common/clock.h"
+#include "common/group_folder.h"
+#include "common/memory.h"
+
+#include <stdlib.h>
+
+#define NO_LEADER SIZE_MAX
+
+/* A node that gets no answer to its request for a state asks again within this time, and may then log many
+ * deliveries. That happens when a group starts on the data of an earlier run. */
+#define RECOVERY_US 2500000
+
+/* What a member has logged since its latest start. */
+struct member_report {
+    bool is_ready;
+    bool lacks_broker;
+};
+
+void readiness_open(struct readiness *readiness, const struct part_plan *plan, const char *folder,
+                    const struct arguments *members)
+{
+    *readiness = (struct readiness){.plan = plan, .folder = folder, .members = members, .leader = NO_LEADER};
+    readiness->reports = memory_new_zeroed(members->count, sizeof *readiness->reports);
+    for (size_t i = 0; i < members->count; i++) {
+        readiness->reports[i].is_ready = group_log_was_rotated(folder); /* its ready line may be gone */
+    }
+}
+
+/* Paxos logs only the winner of an election. The chat logs every step, as a `state`. */
+static bool is_election_won(const struct group_log *log)
+{
+    struct text state = group_log_text(log, "state");
+
+    return text_is(group_log_text(log, "event"), "elect") && (state.length == 0 || text_is(state, "leads"));
+}
+
+static void add_state(struct readiness *readiness, size_t member, const struct group_log *log)
+{
+    struct member_report *report = &readiness->reports[member];
+    struct text event = group_log_text(log, "event");
+    bool is_about_broker = readiness->plan->has_broker && group_log_text(log, "broker").length > 0;
+
+    if (text_is(event, "start")) {
+        *report = (struct member_report){0};
+        if (readiness->leader == member) {
+            readiness->leader = NO_LEADER;
+        }
+    } else if (text_is(event, "ready")) {
+        *report = (struct member_report){.is_ready = true};
+    } else if (is_about_broker && text_is_one_of(event, "connect disconnect")) {
+        report->lacks_broker = text_is(event, "disconnect") || !text_is(group_log_text(log, "level"), "info");
+    } else if (is_election_won(log)) {
+        readiness->leader = member;
+    }
+}
+
+static void add_time(struct readiness *readiness, const struct group_log *log)
+{
+    int64_t time_us;
+
+    if (text_is(group_log_text(log, "level"), "debug") || !clock_parse(group_log_text(log, "ts"), &time_us)) {
+        return;
+    }
+    readiness->printed_us = time_us;
+    if (text_is(group_log_text(log, "event"), "recover")) {
+        readiness->recovered_us = time_us + RECOVERY_US;
+    }
+}
+
+void readiness_add(struct readiness *readiness, const struct group_log *log)
+{
+    for (size_t i = 0; i < readiness->members->count; i++) {
+        if (text_is(group_log_text(log, "node"), readiness->members->items[i])) {
+            add_state(readiness, i, log);
+            add_time(readiness, log);
+            readiness->has_set_clocks |= text_is(group_log_text(log, "state"), "round");
+        }
+    }
+}
+
+enum member_state readiness_of(const struct readiness *readiness, size_t member)
+{
+    const struct member_report *report = &readiness->reports[member];
+
+    if (!group_folder_is_running(readiness->folder, readiness->members->items[member])) {
+        return MEMBER_IS_DOWN;
+    }
+    return report->is_ready && !report->lacks_broker ? MEMBER_IS_READY : MEMBER_IS_STARTING;
+}
+
+bool readiness_has_leader(const struct readiness *readiness)
+{
+    if (readiness->plan->leader_alias == NULL) {
+        return true;
+    }
+    return readiness->leader != NO_LEADER && readiness_of(readiness, readiness->leader) == MEMBER_IS_READY;
+}
+
+size_t readiness_list(const struct readiness *readiness, enum member_state state, struct buffer *names)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < readiness->members->count; i++) {
+        if (readiness_of(readiness, i) == state) {
+            buffer_add_format(names, "%s%s", names->length > 0 ? ", " : "", readiness->members->items[i]);
+            count++;
+        }
+    }
+    return count;
+}
+
+void readiness_close(struct readiness *readiness)
+{
+    free(readiness->reports);
+}

@@ -1,0 +1,44 @@
+/* Tells from the group's log whether its members are ready for commands. */
+#ifndef ORDEM_READINESS_H
+#define ORDEM_READINESS_H
+
+#include "common/arguments.h"
+#include "lab/compose/group_log.h"
+#include "lab/plan/part_plan.h"
+
+enum member_state { MEMBER_IS_DOWN, MEMBER_IS_STARTING, MEMBER_IS_READY };
+
+struct readiness {
+    const struct part_plan *plan;
+    const char *folder; /* the group's */
+    const struct arguments *members;
+    int64_t printed_us;   /* the time of the members' latest line above the level debug */
+    int64_t recovered_us; /* the time at which the members are expected to have caught up */
+    bool has_set_clocks;  /* the chat has finished a round of Berkeley's algorithm */
+
+    /* Private. */
+
+    struct member_report *reports; /* for each member; owned */
+    size_t leader;                 /* the member that won the latest election, or SIZE_MAX */
+};
+
+/* `members` must outlive the readiness. */
+void readiness_open(struct readiness *readiness, const struct part_plan *plan, const char *folder,
+                    const struct arguments *members);
+
+/* Counts the log's latest line. The lines must come in their order, from the start of the log. */
+void readiness_add(struct readiness *readiness, const struct group_log *log);
+
+/* A member that has lost its connection to RabbitMQ is starting again. */
+enum member_state readiness_of(const struct readiness *readiness, size_t member);
+
+/* True if the winner of the latest election is still ready, or if the part elects no leader. */
+bool readiness_has_leader(const struct readiness *readiness);
+
+/* Appends the names of the members in this state, with commas between names. Returns their number. */
+size_t readiness_list(const struct readiness *readiness, enum member_state state, struct buffer *names);
+
+/* Accepts a zeroed readiness. */
+void readiness_close(struct readiness *readiness);
+
+#endif
