@@ -1,6 +1,7 @@
 # Any lab command, on a machine that has only Docker (docs/docker.md):
 #
 #   docker compose run --rm lab --help
+#   docker compose run --rm shell
 #
 # Each part's group starts in the part's folder.
 
@@ -12,6 +13,15 @@ services:
     profiles: [lab] # not started by `up`
   demo:
     extends: {file: common/docker-compose.yml, service: demo}
+    profiles: [lab]
+  grade:
+    extends: {file: common/docker-compose.yml, service: grade}
+    profiles: [lab]
+  shell:
+    extends: {file: common/docker-compose.yml, service: shell}
+    profiles: [lab]
+  page:
+    extends: {file: common/docker-compose.yml, service: page}
     profiles: [lab]
   help: # what `up` does here
     image: docker.io/library/debian:trixie-slim
@@ -27,3 +37,6 @@ services:
         *) group="A group starts in its part's folder:" lab="Here, run any command of the lab:" ;;
         esac
         printf '%s\n' "$$group" '  cd parte1-multicast' '  docker compose up' "$$lab" '  docker compose run --rm lab --help'
+
+volumes:
+  cache:

@@ -61,26 +61,30 @@ FROM languages AS lab
 COPY tools/as-owner /usr/local/bin/
 COPY --from=everything /checksums /usr/local/share/ordem/checksums
 COPY --from=everything /src/build /ordem/build
+RUN install -d -m 777 /cache /group
+ENV ORDEM_IMAGE="docker compose run --rm lab"
 WORKDIR /ordem
 
-# ---- the relay of common/rabbitmq.yml ----
+# ---- the relay of common/relay.yml ----
 
 FROM docker.io/library/debian:trixie-slim AS relay
 RUN apt-get update -qq \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends socat >/dev/null \
     && rm -rf /var/lib/apt/lists/*
+COPY tools/relay /usr/local/bin/
 USER 65534
 
 # ---- one part ----
 
 # Sorts the part's files into its rules and the rest. Docker reuses a layer if the files that it copies from
-# here are unchanged.
+# here are unchanged. The checksums tell the demo whether the group runs the clone's current code.
 FROM docker.io/library/debian:trixie-slim AS sorted
 ARG PART=parte1
 ARG WITH=
 COPY . /all
 RUN mkdir /rest /rules \
     && cd /all \
+    && find $PART* common -name '*.[ch]' | sort --reverse | xargs sha256sum >/sources \
     && cp -r po parte5-chat /rest \
     && for program in $PART $WITH; do [ $program = lab ] || cp -r $program* /rest || exit 1; done \
     && cd /rest \
@@ -115,6 +119,8 @@ RUN apt-get update -qq \
 COPY tools/as-owner /usr/local/bin/
 COPY --from=build /src/build/locale/ /usr/local/share/locale/
 COPY --from=build /programs/ /usr/local/bin/
+COPY --from=sorted /sources /usr/local/share/ordem/
+ENV LAB_SOURCES=/usr/local/share/ordem/sources ORDEM_IMAGE="docker compose run --rm lab"
 ARG PART=parte1
 # In the C locale, line editing would take every byte of a UTF-8 character for a character.
 ENV PART=$PART DATA_DIR=/data LANG=C.UTF-8

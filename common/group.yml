@@ -32,9 +32,24 @@ services:
     volumes: ["group:/group"]
   demo:
     <<: *on-request
-  lab:
+  compare:
     <<: *on-request
+    entrypoint: [sh, /usr/local/bin/as-owner, lab, compare]
     network_mode: none
+  # These have the large image, with compilers and RabbitMQ. Only their first use builds it.
+  lab:
+    extends: {file: docker-compose.yml, service: lab}
+    profiles: [lab]
+    volumes: ["group:/group"]
+  grade:
+    extends: {file: docker-compose.yml, service: grade}
+    profiles: [lab]
+  shell:
+    extends: {file: docker-compose.yml, service: shell}
+    profiles: [lab]
+  page:
+    extends: {file: docker-compose.yml, service: page}
+    profiles: [lab]
   # `up` builds each time, so that it runs the current code. A build asks the registry for its base image, unless
   # that image was pulled. This service starts nothing: it only pulls the image, so later builds need no network.
   base:

@@ -2,7 +2,7 @@
 #
 #   docker compose up     here, then in other terminals:
 #   docker compose run --rm demo
-#   docker attach kv_node1        the prompt of a node (press Enter to see it); Ctrl-P Ctrl-Q leaves it running
+#   docker compose run --rm prompt node2
 #
 # On a bridge, datagrams hardly ever overtake each other. The demo delays them while it runs. To delay them always:
 #
@@ -84,7 +84,7 @@ services:
     <<: *tool
     command: >-
       guide parte1 node1 node2 node3
-      --prompt "docker attach kv_node1"
+      --prompt "docker compose run --rm prompt"
   demo: # racing writes on a bad network: docker compose run --rm demo
     extends: {file: ../common/group.yml, service: demo}
     <<: *tool
@@ -92,12 +92,27 @@ services:
     command: >-
       race parte1 node1 node2 node3 --out ../build/report/parte1
       --target /group/node1.fifo --target /group/node2.fifo --target /group/node3.fifo
-  lab: # judges the group: docker compose run --rm lab compare
-    extends: {file: ../common/group.yml, service: lab}
+  prompt: # types at a node, by default node1: docker compose run --rm prompt node2
+    extends: {file: ../common/group.yml, service: demo}
+    <<: *tool
+    entrypoint: [sh, /usr/local/bin/as-owner, lab, prompt]
+  compare: # judges the group: docker compose run --rm compare
+    extends: {file: ../common/group.yml, service: compare}
     <<: *tool
     working_dir: /ordem/parte1-multicast
+  lab: # any lab command: docker compose run --rm lab --help
+    extends: {file: ../common/group.yml, service: lab}
+    working_dir: /ordem/parte1-multicast
+  grade:
+    extends: {file: ../common/group.yml, service: grade}
+    working_dir: /ordem/parte1-multicast
+  shell:
+    extends: {file: ../common/group.yml, service: shell}
+  page:
+    extends: {file: ../common/group.yml, service: page}
   base:
     extends: {file: ../common/group.yml, service: base}
 
 volumes:
   group:
+  cache:

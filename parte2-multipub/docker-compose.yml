@@ -58,10 +58,11 @@ services:
     extends: {file: ../common/rabbitmq.yml, service: rabbitmq}
     container_name: kv2_rabbitmq
     ports: ["127.0.0.1:5682:5672", "127.0.0.1:15682:15672"]
-  relay: # adds ports 5672 and 15672 if they are free
-    extends: {file: ../common/rabbitmq.yml, service: relay}
-    command: ["5682"]
-    depends_on: [rabbitmq]
+  relay: # adds ports 5672 and 15672, and the nodes' RPC_PORTs, if they are free
+    extends: {file: ../common/relay.yml, service: parte2}
+    depends_on:
+      guide:
+        condition: service_healthy
   node1:
     <<: *node
     container_name: kv2_node1
@@ -70,7 +71,7 @@ services:
       NODE_ID: node1
       RPC_PORT: 50051
       TARGET: localhost:50051
-    ports: ["${PORTS:-500}51:50051"]
+    ports: ["127.0.0.1:20051:50051"]
   node2:
     <<: *node
     container_name: kv2_node2
@@ -79,7 +80,7 @@ services:
       NODE_ID: node2
       RPC_PORT: 50052
       TARGET: localhost:50052
-    ports: ["${PORTS:-500}52:50052"]
+    ports: ["127.0.0.1:20052:50052"]
   node3:
     <<: *node
     container_name: kv2_node3
@@ -88,9 +89,9 @@ services:
       NODE_ID: node3
       RPC_PORT: 50053
       TARGET: localhost:50053
-    ports: ["${PORTS:-500}53:50053"]
+    ports: ["127.0.0.1:20053:50053"]
   guide: # ends the output of `up` with the commands to type next
-    extends: {file: ../common/group.yml, service: guide}
+    extends: {file: ../common/relay.yml, service: guide}
     <<: *tool
     command: >-
       guide parte2 node1 node2 node3
@@ -102,12 +103,23 @@ services:
     command: >-
       race parte2 node1 node2 node3 --out ../build/report/parte2
       --target kv2_node1:50051 --target kv2_node2:50052 --target kv2_node3:50053
-  lab: # judges the group: docker compose run --rm lab compare
-    extends: {file: ../common/group.yml, service: lab}
+  compare: # judges the group: docker compose run --rm compare
+    extends: {file: ../common/group.yml, service: compare}
     <<: *tool
     working_dir: /ordem/parte2-multipub
+  lab: # any lab command: docker compose run --rm lab --help
+    extends: {file: ../common/group.yml, service: lab}
+    working_dir: /ordem/parte2-multipub
+  grade:
+    extends: {file: ../common/group.yml, service: grade}
+    working_dir: /ordem/parte2-multipub
+  shell:
+    extends: {file: ../common/group.yml, service: shell}
+  page:
+    extends: {file: ../common/group.yml, service: page}
   base:
     extends: {file: ../common/group.yml, service: base}
 
 volumes:
   group:
+  cache:

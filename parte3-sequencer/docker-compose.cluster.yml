@@ -85,10 +85,26 @@ services:
     extends:
       file: docker-compose.yml
       service: demo
+  compare:
+    extends:
+      file: docker-compose.yml
+      service: compare
   lab:
     extends:
       file: docker-compose.yml
       service: lab
+  grade:
+    extends:
+      file: docker-compose.yml
+      service: grade
+  shell:
+    extends:
+      file: docker-compose.yml
+      service: shell
+  page:
+    extends:
+      file: docker-compose.yml
+      service: page
   base:
     extends:
       file: docker-compose.yml
@@ -105,3 +121,4 @@ configs:
 
 volumes:
   group:
+  cache:

@@ -56,10 +56,11 @@ services:
     extends: {file: ../common/rabbitmq.yml, service: rabbitmq}
     container_name: kv3_rabbitmq
     ports: ["127.0.0.1:5683:5672", "127.0.0.1:15683:15672"]
-  relay: # adds ports 5672 and 15672 if they are free
-    extends: {file: ../common/rabbitmq.yml, service: relay}
-    command: ["5683"]
-    depends_on: [rabbitmq]
+  relay: # adds ports 5672 and 15672, and the nodes' RPC_PORTs, if they are free
+    extends: {file: ../common/relay.yml, service: parte3}
+    depends_on:
+      guide:
+        condition: service_healthy
   sequencer:
     <<: *node
     container_name: kv3_sequencer
@@ -80,7 +81,7 @@ services:
       NODE_ID: node1
       RPC_PORT: 50081
       TARGET: localhost:50081
-    ports: ["${PORTS:-500}81:50081"]
+    ports: ["127.0.0.1:20081:50081"]
   node2:
     <<: *node
     container_name: kv3_node2
@@ -89,7 +90,7 @@ services:
       NODE_ID: node2
       RPC_PORT: 50082
       TARGET: localhost:50082
-    ports: ["${PORTS:-500}82:50082"]
+    ports: ["127.0.0.1:20082:50082"]
   node3:
     <<: *node
     container_name: kv3_node3
@@ -98,9 +99,9 @@ services:
       NODE_ID: node3
       RPC_PORT: 50083
       TARGET: localhost:50083
-    ports: ["${PORTS:-500}83:50083"]
+    ports: ["127.0.0.1:20083:50083"]
   guide: # ends the output of `up` with the commands to type next
-    extends: {file: ../common/group.yml, service: guide}
+    extends: {file: ../common/relay.yml, service: guide}
     <<: *tool
     command: >-
       guide parte3 sequencer node1 node2 node3
@@ -112,12 +113,23 @@ services:
     command: >-
       race parte3 node1 node2 node3 --out ../build/report/parte3
       --target kv3_node1:50081 --target kv3_node2:50082 --target kv3_node3:50083
-  lab: # judges the group: docker compose run --rm lab compare
-    extends: {file: ../common/group.yml, service: lab}
+  compare: # judges the group: docker compose run --rm compare
+    extends: {file: ../common/group.yml, service: compare}
     <<: *tool
     working_dir: /ordem/parte3-sequencer
+  lab: # any lab command: docker compose run --rm lab --help
+    extends: {file: ../common/group.yml, service: lab}
+    working_dir: /ordem/parte3-sequencer
+  grade:
+    extends: {file: ../common/group.yml, service: grade}
+    working_dir: /ordem/parte3-sequencer
+  shell:
+    extends: {file: ../common/group.yml, service: shell}
+  page:
+    extends: {file: ../common/group.yml, service: page}
   base:
     extends: {file: ../common/group.yml, service: base}
 
 volumes:
   group:
+  cache:

@@ -58,10 +58,11 @@ services:
     extends: {file: ../common/rabbitmq.yml, service: rabbitmq}
     container_name: kv4_rabbitmq
     ports: ["127.0.0.1:5684:5672", "127.0.0.1:15684:15672"]
-  relay: # adds ports 5672 and 15672 if they are free
-    extends: {file: ../common/rabbitmq.yml, service: relay}
-    command: ["5684"]
-    depends_on: [rabbitmq]
+  relay: # adds ports 5672 and 15672, and the nodes' RPC_PORTs, if they are free
+    extends: {file: ../common/relay.yml, service: parte4}
+    depends_on:
+      guide:
+        condition: service_healthy
   kv4_leader:
     <<: *node
     container_name: kv4_leader
@@ -71,7 +72,7 @@ services:
       RPC_PORT: 50071
       TARGET: localhost:50071
       ROLE: leader
-    ports: ["${PORTS:-500}71:50071"]
+    ports: ["127.0.0.1:20071:50071"]
     volumes: ["leader:/data", "group:/group"]
   kv4_follower1:
     <<: *node
@@ -82,7 +83,7 @@ services:
       RPC_PORT: 50072
       TARGET: localhost:50072
       ROLE: follower
-    ports: ["${PORTS:-500}72:50072"]
+    ports: ["127.0.0.1:20072:50072"]
   kv4_follower2:
     <<: *node
     container_name: kv4_follower2
@@ -92,9 +93,9 @@ services:
       RPC_PORT: 50073
       TARGET: localhost:50073
       ROLE: follower
-    ports: ["${PORTS:-500}73:50073"]
+    ports: ["127.0.0.1:20073:50073"]
   guide: # ends the output of `up` with the commands to type next
-    extends: {file: ../common/group.yml, service: guide}
+    extends: {file: ../common/relay.yml, service: guide}
     <<: *tool
     command: >-
       guide parte4 leader follower1 follower2
@@ -106,13 +107,24 @@ services:
     command: >-
       race parte4 leader follower1 follower2 --out ../build/report/parte4
       --target kv4_leader:50071
-  lab: # judges the group: docker compose run --rm lab compare
-    extends: {file: ../common/group.yml, service: lab}
+  compare: # judges the group: docker compose run --rm compare
+    extends: {file: ../common/group.yml, service: compare}
     <<: *tool
     working_dir: /ordem/parte4-leader
+  lab: # any lab command: docker compose run --rm lab --help
+    extends: {file: ../common/group.yml, service: lab}
+    working_dir: /ordem/parte4-leader
+  grade:
+    extends: {file: ../common/group.yml, service: grade}
+    working_dir: /ordem/parte4-leader
+  shell:
+    extends: {file: ../common/group.yml, service: shell}
+  page:
+    extends: {file: ../common/group.yml, service: page}
   base:
     extends: {file: ../common/group.yml, service: base}
 
 volumes:
   group:
+  cache:
   leader:

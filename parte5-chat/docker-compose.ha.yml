@@ -9,6 +9,8 @@
 # it running. The servers' data and the lease are in the volume election-data: `docker compose -f
 # docker-compose.ha.yml down -v` deletes the data. To see what differs where each has its own: diff docker-compose.yml
 # docker-compose.ha.yml
+#
+# If one of the ports is taken, PORT_PREFIX=1 publishes 15555 instead of 5555, and so on.
 
 x-process: &process
   build: &build
@@ -79,7 +81,7 @@ services:
     container_name: chat_broker
     command: ["broker"]
     environment: {<<: *environment, PORT: 5555}
-    ports: ["5555:5555", "127.0.0.1:5556:5556"]
+    ports: ["${PORT_PREFIX:-0}5555:5555", "127.0.0.1:${PORT_PREFIX:-0}5556:5556"]
     healthcheck: &listens
       test: ["CMD-SHELL", "bash -c '</dev/tcp/127.0.0.1/$$PORT'"]
       interval: 2s
@@ -90,7 +92,7 @@ services:
     container_name: chat_proxy
     command: ["proxy"]
     environment: {<<: *environment, PORT: 5558}
-    ports: ["127.0.0.1:5557:5557", "5558:5558"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-0}5557:5557", "${PORT_PREFIX:-0}5558:5558"]
     healthcheck: *listens
   server1:
     <<: *server
@@ -133,13 +135,24 @@ services:
     environment: {BROKER: "broker:5555", PROXY: "proxy:5558", ACCOUNTS: "${ACCOUNTS:-passwords}"}
     command: >-
       race parte5-ha server1 server2 server3 --out ../build/report/parte5-ha
-  lab: # judges the group: docker compose run --rm lab compare
-    extends: {file: ../common/group.yml, service: lab}
+  compare: # judges the group: docker compose run --rm compare
+    extends: {file: ../common/group.yml, service: compare}
     <<: *tool
     working_dir: /ordem/parte5-chat
+  lab: # any lab command: docker compose run --rm lab --help
+    extends: {file: ../common/group.yml, service: lab}
+    working_dir: /ordem/parte5-chat
+  grade:
+    extends: {file: ../common/group.yml, service: grade}
+    working_dir: /ordem/parte5-chat
+  shell:
+    extends: {file: ../common/group.yml, service: shell}
+  page:
+    extends: {file: ../common/group.yml, service: page}
   base:
     extends: {file: ../common/group.yml, service: base}
 
 volumes:
   group:
+  cache:
   election-data:

@@ -8,6 +8,8 @@
 # `docker attach chat_client` is the prompt of the client that is up already (press Enter to see it); Ctrl-P Ctrl-Q leaves
 # it running. More bots: `docker compose up --scale bot=5`. The servers' data are in volumes: `docker compose
 # down -v` deletes the data. To see what differs where they share one volume: diff docker-compose.yml docker-compose.ha.yml
+#
+# If one of the ports is taken, PORT_PREFIX=1 docker compose up publishes 15555 instead of 5555, and so on.
 
 x-process: &process
   build: &build
@@ -85,7 +87,7 @@ services:
     container_name: chat_broker
     command: ["broker"]
     environment: {<<: *environment, PORT: 5555}
-    ports: ["5555:5555", "127.0.0.1:5556:5556"]
+    ports: ["${PORT_PREFIX:-0}5555:5555", "127.0.0.1:${PORT_PREFIX:-0}5556:5556"]
     healthcheck: &listens
       test: ["CMD-SHELL", "bash -c '</dev/tcp/127.0.0.1/$$PORT'"]
       interval: 2s
@@ -96,7 +98,7 @@ services:
     container_name: chat_proxy
     command: ["proxy"]
     environment: {<<: *environment, PORT: 5558}
-    ports: ["127.0.0.1:5557:5557", "5558:5558"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-0}5557:5557", "${PORT_PREFIX:-0}5558:5558"]
     healthcheck: *listens
   reference:
     <<: *process
@@ -106,27 +108,27 @@ services:
       <<: *environment
       PORT: 5559
       HEARTBEAT_TIMEOUT_MS:
-    ports: ["127.0.0.1:5559:5559"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-0}5559:5559"]
     volumes: ["reference:/data", "group:/group"]
     healthcheck: *listens
   server1:
     <<: *server
     container_name: chat_server1
     environment: {<<: *server-environment, NODE_ID: server1}
-    ports: ["127.0.0.1:5560:5560"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-0}5560:5560"]
     volumes: ["server1:/data", "group:/group"]
   server2:
     <<: *server
     container_name: chat_server2
     # Its clock is wrong on purpose, so that the Berkeley algorithm has an error to correct.
     environment: {<<: *server-environment, NODE_ID: server2, CLOCK_DRIFT_MS: "${CLOCK_DRIFT_MS:-700}"}
-    ports: ["127.0.0.1:5561:5561"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-0}5561:5561"]
     volumes: ["server2:/data", "group:/group"]
   server3:
     <<: *server
     container_name: chat_server3
     environment: {<<: *server-environment, NODE_ID: server3}
-    ports: ["127.0.0.1:5562:5562"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-0}5562:5562"]
     volumes: ["server3:/data", "group:/group"]
   client:
     <<: *talker
@@ -153,15 +155,26 @@ services:
     environment: {BROKER: "broker:5555", PROXY: "proxy:5558", ACCOUNTS: "${ACCOUNTS:-none}"}
     command: >-
       race parte5 server1 server2 server3 --out ../build/report/parte5
-  lab: # judges the group: docker compose run --rm lab compare
-    extends: {file: ../common/group.yml, service: lab}
+  compare: # judges the group: docker compose run --rm compare
+    extends: {file: ../common/group.yml, service: compare}
     <<: *tool
     working_dir: /ordem/parte5-chat
+  lab: # any lab command: docker compose run --rm lab --help
+    extends: {file: ../common/group.yml, service: lab}
+    working_dir: /ordem/parte5-chat
+  grade:
+    extends: {file: ../common/group.yml, service: grade}
+    working_dir: /ordem/parte5-chat
+  shell:
+    extends: {file: ../common/group.yml, service: shell}
+  page:
+    extends: {file: ../common/group.yml, service: page}
   base:
     extends: {file: ../common/group.yml, service: base}
 
 volumes:
   group:
+  cache:
   reference:
   server1:
   server2:

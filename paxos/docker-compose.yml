@@ -8,6 +8,8 @@
 #
 # The page: http://localhost:8501 (the same at 8502 to 8505). The data of acceptors, learners and stores
 # is in volumes: `docker compose down -v` deletes the data.
+#
+# If one of the ports is taken, PORT_PREFIX=1 docker compose up publishes 18001 instead of 8001, and so on.
 
 x-member: &member
   build: &build
@@ -107,117 +109,117 @@ services:
     <<: *proposer
     container_name: proposer-1
     environment: {<<: *environment, NODE_ID: 1}
-    ports: ["8001:8080"]
+    ports: ["${PORT_PREFIX:-0}8001:8080"]
     volumes: ["proposer-1:/data", "group:/group"]
   proposer-2:
     <<: *proposer
     container_name: proposer-2
     environment: {<<: *environment, NODE_ID: 2}
-    ports: ["8002:8080"]
+    ports: ["${PORT_PREFIX:-0}8002:8080"]
     volumes: ["proposer-2:/data", "group:/group"]
   proposer-3:
     <<: *proposer
     container_name: proposer-3
     environment: {<<: *environment, NODE_ID: 3}
-    ports: ["8003:8080"]
+    ports: ["${PORT_PREFIX:-0}8003:8080"]
     volumes: ["proposer-3:/data", "group:/group"]
   proposer-4:
     <<: *proposer
     container_name: proposer-4
     environment: {<<: *environment, NODE_ID: 4}
-    ports: ["8004:8080"]
+    ports: ["${PORT_PREFIX:-0}8004:8080"]
     volumes: ["proposer-4:/data", "group:/group"]
   proposer-5:
     <<: *proposer
     container_name: proposer-5
     environment: {<<: *environment, NODE_ID: 5}
-    ports: ["8005:8080"]
+    ports: ["${PORT_PREFIX:-0}8005:8080"]
     volumes: ["proposer-5:/data", "group:/group"]
   acceptor-1:
     <<: *acceptor
     container_name: acceptor-1
     environment: {<<: *environment, NODE_ID: 1}
-    ports: ["8101:8080"]
+    ports: ["${PORT_PREFIX:-0}8101:8080"]
     volumes: ["acceptor-1:/data", "group:/group"]
   acceptor-2:
     <<: *acceptor
     container_name: acceptor-2
     environment: {<<: *environment, NODE_ID: 2}
-    ports: ["8102:8080"]
+    ports: ["${PORT_PREFIX:-0}8102:8080"]
     volumes: ["acceptor-2:/data", "group:/group"]
   acceptor-3:
     <<: *acceptor
     container_name: acceptor-3
     environment: {<<: *environment, NODE_ID: 3}
-    ports: ["8103:8080"]
+    ports: ["${PORT_PREFIX:-0}8103:8080"]
     volumes: ["acceptor-3:/data", "group:/group"]
   acceptor-4:
     <<: *acceptor
     container_name: acceptor-4
     environment: {<<: *environment, NODE_ID: 4}
-    ports: ["8104:8080"]
+    ports: ["${PORT_PREFIX:-0}8104:8080"]
     volumes: ["acceptor-4:/data", "group:/group"]
   acceptor-5:
     <<: *acceptor
     container_name: acceptor-5
     environment: {<<: *environment, NODE_ID: 5}
-    ports: ["8105:8080"]
+    ports: ["${PORT_PREFIX:-0}8105:8080"]
     volumes: ["acceptor-5:/data", "group:/group"]
   learner-1:
     <<: *learner
     container_name: learner-1
     environment: {<<: *environment, NODE_ID: 1}
-    ports: ["8201:8080"]
+    ports: ["${PORT_PREFIX:-0}8201:8080"]
     volumes: ["learner-1:/data", "group:/group"]
   learner-2:
     <<: *learner
     container_name: learner-2
     environment: {<<: *environment, NODE_ID: 2}
-    ports: ["8202:8080"]
+    ports: ["${PORT_PREFIX:-0}8202:8080"]
     volumes: ["learner-2:/data", "group:/group"]
   cluster-store-1:
     <<: *store
     container_name: cluster-store-1
     environment: {<<: *environment, NODE_ID: 1}
-    ports: ["8301:8080"]
+    ports: ["${PORT_PREFIX:-0}8301:8080"]
     volumes: ["cluster-store-1:/data", "group:/group"]
   cluster-store-2:
     <<: *store
     container_name: cluster-store-2
     environment: {<<: *environment, NODE_ID: 2}
-    ports: ["8302:8080"]
+    ports: ["${PORT_PREFIX:-0}8302:8080"]
     volumes: ["cluster-store-2:/data", "group:/group"]
   cluster-store-3:
     <<: *store
     container_name: cluster-store-3
     environment: {<<: *environment, NODE_ID: 3}
-    ports: ["8303:8080"]
+    ports: ["${PORT_PREFIX:-0}8303:8080"]
     volumes: ["cluster-store-3:/data", "group:/group"]
   client-1:
     <<: *client
     container_name: client-1
     environment: {<<: *environment, NODE_ID: 1}
-    ports: ["8401:8080", "8501:8081"]
+    ports: ["${PORT_PREFIX:-0}8401:8080", "${PORT_PREFIX:-0}8501:8081"]
   client-2:
     <<: *client
     container_name: client-2
     environment: {<<: *environment, NODE_ID: 2}
-    ports: ["8402:8080", "8502:8081"]
+    ports: ["${PORT_PREFIX:-0}8402:8080", "${PORT_PREFIX:-0}8502:8081"]
   client-3:
     <<: *client
     container_name: client-3
     environment: {<<: *environment, NODE_ID: 3}
-    ports: ["8403:8080", "8503:8081"]
+    ports: ["${PORT_PREFIX:-0}8403:8080", "${PORT_PREFIX:-0}8503:8081"]
   client-4:
     <<: *client
     container_name: client-4
     environment: {<<: *environment, NODE_ID: 4}
-    ports: ["8404:8080", "8504:8081"]
+    ports: ["${PORT_PREFIX:-0}8404:8080", "${PORT_PREFIX:-0}8504:8081"]
   client-5:
     <<: *client
     container_name: client-5
     environment: {<<: *environment, NODE_ID: 5}
-    ports: ["8405:8080", "8505:8081"]
+    ports: ["${PORT_PREFIX:-0}8405:8080", "${PORT_PREFIX:-0}8505:8081"]
   guide: # ends the output of `up` with the commands to type next
     extends: {file: ../common/group.yml, service: guide}
     <<: *tool
@@ -237,15 +239,26 @@ services:
     <<: *tool
     environment: {PART: paxos, PROPOSERS: *proposers}
     command: client
-  lab: # judges the group: docker compose run --rm lab compare
-    extends: {file: ../common/group.yml, service: lab}
+  compare: # judges the group: docker compose run --rm compare
+    extends: {file: ../common/group.yml, service: compare}
     <<: *tool
     working_dir: /ordem/paxos
+  lab: # any lab command: docker compose run --rm lab --help
+    extends: {file: ../common/group.yml, service: lab}
+    working_dir: /ordem/paxos
+  grade:
+    extends: {file: ../common/group.yml, service: grade}
+    working_dir: /ordem/paxos
+  shell:
+    extends: {file: ../common/group.yml, service: shell}
+  page:
+    extends: {file: ../common/group.yml, service: page}
   base:
     extends: {file: ../common/group.yml, service: base}
 
 volumes:
   group:
+  cache:
   proposer-1:
   proposer-2:
   proposer-3:

@@ -168,7 +168,7 @@ class Part:
         """Checks that the composition's `lab` confirms these guarantees and finds no violation."""
         status, output = self.composition.judge()
         check(
-            "docker compose run --rm lab compare: all holds",
+            "docker compose run --rm compare: all holds",
             status == 0 and all(f"✓ {name}" in output for name in guarantees),
             output[-4000:],
         )

@@ -143,14 +143,23 @@ def break_parte3(clone):
 class Composition:
     """A compose file of a part's folder, and the containers that it names."""
 
-    def __init__(self, folder, containers, file="docker-compose.yml"):
+    def __init__(self, folder, containers, file="docker-compose.yml", project=PROJECT):
+        self.project = project
         self.folder = folder
         self.file = file
         self.containers = containers
         self.volumes = set()  # volumes of containers that down() removed; anonymous ones name no project
 
     def command(self, *arguments):
-        return ["docker", "compose", "-p", PROJECT, "-f", str(ROOT / self.folder / self.file), *arguments]
+        return [
+            "docker",
+            "compose",
+            "-p",
+            self.project,
+            "-f",
+            str(ROOT / self.folder / self.file),
+            *arguments,
+        ]
 
     def compose(self, *arguments):
         return run(*self.command(*arguments))
@@ -213,12 +222,12 @@ class Composition:
         """Judges the running composition as the READMEs do, and again through a pipe. Both must agree.
 
         Returns the exit status, and the verdicts without "so far" marks."""
-        status, output = self.compose("run", "--rm", "-T", "lab", "compare")
+        status, output = self.compose("run", "--rm", "-T", "compare")
         logs = self.command("logs", "--no-color")
-        lab = self.command("run", "--rm", "-T", "lab", "compare", "-")
+        lab = self.command("run", "--rm", "-T", "compare", "-")
         piped = run("bash", "-c", f"set -o pipefail; {shlex.join(logs)} | {shlex.join(lab)}")
         check(
-            "docker compose logs --no-color | docker compose run --rm -T lab compare -: the same outcome",
+            "docker compose logs --no-color | docker compose run --rm -T compare -: the same outcome",
             piped[0] == status and "✓" in piped[1],
             output[-3000:] + piped[1][-3000:],
         )

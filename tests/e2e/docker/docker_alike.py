@@ -11,7 +11,7 @@ from containers import ROOT, check, main, run
 BROKERED = ["parte2-multipub", "parte3-sequencer", "parte4-leader"]
 # Settings that may differ between parts, or between the nodes of one part.
 OWN = ["PART", "NODE_ID", "MEMBERS", "RPC_PORT", "ROLE", "TARGET", "container_name", "ports", "volumes"]
-TOOLS = {"guide", "demo", "lab", "base"}
+TOOLS = {"guide", "demo", "compare", "lab", "grade", "shell", "page", "base"}
 NETWORK = ("NET_", "LOG_", "LANG", "NO_COLOR")
 
 
@@ -32,9 +32,9 @@ def without_own(service):
     return service
 
 
-def without_part(lab):
-    """Returns the lab service without the settings that name its part."""
-    return {name: value for name, value in lab.items() if name not in ("build", "image", "working_dir")}
+def without_part(service):
+    """Returns a service without the setting that names its part."""
+    return {name: value for name, value in service.items() if name != "working_dir"}
 
 
 def are_alike(name, found):
@@ -49,11 +49,11 @@ def labs_are_alike():
     found = {file: services(file) for file in files}
     for file, of_file in found.items():
         check(
-            f"{file} has a lab and a demo that `up` does not start, "
+            f"{file} has a demo and a judge that `up` does not start, "
             "in the image that it builds for the guide",
             all(
                 of_file[name]["profiles"] == ["lab"] and of_file[name]["image"] == of_file["guide"]["image"]
-                for name in ("lab", "demo")
+                for name in ("compare", "demo")
             ),
         )
 
@@ -70,7 +70,7 @@ def labs_are_alike():
         built = [
             service["build"].get("args")
             for name, service in of_file.items()
-            if "build" in service and name != "relay"
+            if "build" in service and "target" not in service["build"]
         ]
         check(
             f"{file} has one image for its nodes and its lab",
@@ -78,10 +78,16 @@ def labs_are_alike():
             built,
         )
 
-    are_alike(
-        "all compositions have the same lab",
-        {file: without_part(of_file["lab"]) for file, of_file in found.items()},
-    )
+        builds_large_image = [
+            name for name, service in started.items() if service.get("image") == "ordem-lab"
+        ]
+        check(f"{file}: `up` does not build the large image", not builds_large_image, builds_large_image)
+
+    for name in ("lab", "grade", "shell"):
+        are_alike(
+            f"all compositions have the same {name}",
+            {file: without_part(of_file[name]) for file, of_file in found.items()},
+        )
     return found
 
 
@@ -97,14 +103,15 @@ def nodes_are_alike(found):
         for name, service in found[f"{folder}/docker-compose.yml"].items():
             if name == "rabbitmq":
                 brokers[folder] = without_own(service)
-            elif "ports" in service:
+            elif "RPC_PORT" in service.get("environment", {}):
                 nodes[f"{folder}: {name}"] = without_own(service)
                 port = service["environment"]["RPC_PORT"]
+                own = service["ports"][0]
+                routes = found[f"{folder}/docker-compose.yml"]["relay"]["command"]
                 check(
                     f"{folder}: {name} is called at {port}, inside and outside",
-                    [(str(p["published"]), str(p["target"])) for p in service["ports"]]
-                    == [(str(port), str(port))],
-                    service,
+                    str(own["target"]) == port and f"{port}=127.0.0.1:{own['published']}" in routes,
+                    (service, routes),
                 )
 
     are_alike("the brokers of parts 2 to 4 differ in their names only", brokers)

@@ -121,6 +121,13 @@ def live_works(clone):
             check("its page opens on the host", eventually(lambda: "<html" in page_at("/")))
             teacher.keys("\x03")
             check("Ctrl-C ends it", teacher.ends() in (0, 130), plain(teacher.text))
+    with clone.at_terminal("", "lab", "live", "1-two-writers") as teacher:
+        advice = "docker compose run --rm --service-ports lab live 1-two-writers"
+        check(
+            "without --service-ports, it gives the whole command", teacher.sees(advice), plain(teacher.text)
+        )
+        teacher.keys("\x03")
+        teacher.ends()
     status, output = clone.type("build/lab live --play")
     check("lab live --play: all scenes go as written", status == 0, output[-3000:])
 
@@ -145,6 +152,23 @@ def exercises_work(clone):
     check("the skeleton fails", status == 1, output[-3000:])
     status, again = clone.type(suggestion(output, "--again"))
     check("the skeleton fails again in the saved run", status == 1, again[-3000:])
+
+
+def windows_paths_work(clone):
+    status, output = clone.type(
+        r"build/lab try mutual-exclusion '.\exercises\mutual-exclusion\skeleton\mutex.py'"
+    )
+    check("a path with backslashes is read", status == 1, output[-3000:])
+    status, output = clone.type(r"build/lab try mutual-exclusion 'C:\Users\ana\mutex.py'")
+    check("a path outside the clone is explained", status == 2 and "sees only the clone" in output, output)
+
+
+def java_is_compiled_once(clone):
+    """Call it after the solution in Java was tried. javac must not run again."""
+    script = "mkdir /tmp/bin && ln -s /bin/false /tmp/bin/javac && PATH=/tmp/bin:$PATH "
+    script += f"build/lab try mutual-exclusion {SOLUTIONS[1]}"
+    status, output = clone.compose("run", "--rm", "-T", "shell", "-c", script)
+    check("the next container has the compiled classes", status == 0, output[-3000:])
 
 
 def a_class_is_graded(clone):
@@ -177,6 +201,8 @@ def lab_story():
                 live_works,
                 a_broken_rule_is_found_and_saved,
                 exercises_work,
+                java_is_compiled_once,
+                windows_paths_work,
                 a_class_is_graded,
             ):
                 part(clone)

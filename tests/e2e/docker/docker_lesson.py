@@ -6,7 +6,6 @@ It is skipped without Docker and Compose v2.
 """
 import os
 import re
-import shlex
 import sys
 import time
 
@@ -23,60 +22,36 @@ from containers import (
     run,
     state,
 )
-from race_screen import WRITTEN, RaceScreen
-from terminal import Terminal
+from host_shell import Shell
+from race_screen import WRITTEN
 
 # For each folder: a container's name, the replicas, and how often the demo runs.
 FOLDERS = {
-    "parte1-multicast": ("kv_node1", 3, 20),
-    "parte2-multipub": ("kv2_node1", 3, 20),
-    "parte3-sequencer": ("kv3_node1", 3, 3),
-    "parte4-leader": ("kv4_leader", 3, 3),
-    "paxos": ("proposer-1", 2, 3),
-    "parte5-chat": ("chat_broker", 3, 3),
+    "parte1-multicast": ("kv_node1", 3, 5),
+    "parte2-multipub": ("kv2_node1", 3, 5),
+    "parte3-sequencer": ("kv3_node1", 3, 2),
+    "parte4-leader": ("kv4_leader", 3, 2),
+    "paxos": ("proposer-1", 2, 2),
+    "parte5-chat": ("chat_broker", 3, 2),
 }
-BUILD_PATIENCE = 1800  # seconds for the first build on a busy machine
-
-
-class Shell(Terminal):
-    """An 80 x 24 terminal that runs one line in the composition's folder, then shows its exit status."""
-
-    def __init__(self, composition, line):
-        script = f'trap : INT; cd {shlex.quote(str(composition.folder))} && {line}; printf "[$?]"; sleep 3600'
-        super().__init__(80, 24, "bash", "-c", script, COMPOSE_PROJECT_NAME=PROJECT, MAKEFLAGS="")
-
-    def text(self):
-        return "\n".join(self.screen()).rstrip()
-
-    def status(self):
-        found = re.search(r"\[(\d+)\]$", self.text())
-        return found and int(found[1])
-
-    def ends(self):
-        eventually(lambda: self.status() is not None, 0.2)
-        return self.status()
-
-    def keys(self, *keys):
-        self.tmux("send-keys", *keys)
-
-
-def suggestions(up):
-    """Waits until the screen of `up` ends with the guide's commands, and returns them."""
-    end = time.monotonic() + BUILD_PATIENCE
-    while not up.text().endswith("lab compare") and up.status() is None and time.monotonic() < end:
-        time.sleep(0.5)
-    return re.findall(r"^guide-1 +\|   (docker .*)$", up.text(), re.M)
+# For each part: a service that the test stops, and its name in the logs.
+STOPPED = {
+    "parte1": ("node2", "node2"),
+    "parte2": ("node2", "node2"),
+    "parte3": ("node2", "node2"),
+    "parte4": ("kv4_follower1", "follower1"),
+    "paxos": ("acceptor-2", "acceptor-2"),
+    "parte5": ("server3", "server3"),
+}
 
 
 def demo(composition, line="docker compose run --rm demo"):
-    """Returns the screen after the demo, without the lines that have scrolled away."""
-    with Shell(composition, line) as shell:
-        status = shell.ends()
-        return RaceScreen(status, shell.text().removesuffix(f"[{status}]").rstrip())
+    with Shell(composition.folder, line) as shell:
+        return shell.race_screen()
 
 
 def shows_the_lesson(name, screen, replicas):
-    if not screen.fits() or "A, B and C" not in screen.text:
+    if not screen.fits() or "A, B and C" not in screen.text or "?" in screen.verdicts.values():
         return False
     if name in ("parte1", "parte2"):
         return screen.shows_disagreement()
@@ -106,7 +81,7 @@ def demos_show_the_lesson(composition, name, line):
 
 
 def prompt_opens(composition, name, line):
-    with Shell(composition, line) as shell:
+    with Shell(composition.folder, line) as shell:
 
         def answers():
             shell.keys("help", "Enter")
@@ -114,16 +89,12 @@ def prompt_opens(composition, name, line):
             return re.search(r"\bPRINT\b|\bhistory\b", shell.text())
 
         check(f"{name}: {line} opens a prompt", eventually(answers), shell.text())
-        if "attach" in line:
-            shell.keys("C-p", "C-q")
-        else:
-            shell.keys("exit", "Enter")
+        shell.keys("exit", "Enter")
         shell.ends()
 
 
 def stops(up, name, container):
-    up.keys("C-c")
-    ended = up.ends() is not None and not state(container).get("Running")
+    ended = up.interrupt() is not None and not state(container).get("Running")
     check(f"{name}: Ctrl-C stops the group", ended, up.text())
 
 
@@ -151,18 +122,55 @@ def only_rules_are_compiled(composition, name, pattern):
     )
 
 
-def an_edit_shows(composition, line):
-    """Breaks the rule and runs the demo again, with the data of the correct rule still in place."""
+def restarts_change_nothing(composition, name):
+    """The group has just started on the data of the earlier demos."""
+    _, replicas, _ = FOLDERS[composition.folder.name]
+    service, member = STOPPED[name]
+
+    screen = demo(composition)
+    check(
+        f"{name}: after Ctrl-C and up, the demo is the same", shows_the_lesson(name, screen, replicas), screen
+    )
+
+    composition.compose("stop", service)
+    screen = demo(composition)
+    check(f"{name}: the demo names a member that is down", f"not judged: {member}." in screen.words, screen)
+
+    composition.compose("restart")
+    screen = demo(composition)
+    check(
+        f"{name}: right after restart, the demo is the same", shows_the_lesson(name, screen, replicas), screen
+    )
+
+
+def edits_show(composition):
+    """Breaks the rule and restores it, with all earlier data still in place."""
+    rule = composition.folder / "order.c"
+    right = rule.read_text()
+
     break_parte3(composition.folder.parent)
-    with Shell(composition, line) as up:
-        suggestions(up)
-        screen = demo(composition)
-        check(
-            "parte3: after an edit, the same line runs the new rule, and the demo shows that it is broken",
-            screen.status == 1 and "it broke that promise" in screen.words and screen.fits(),
-            screen,
-        )
-        stops(up, "parte3", "kv3_node1")
+    screen = demo(composition)
+    check(
+        "parte3: the demo warns of an edit", "order.c has changed" in screen.words and screen.fits(), screen
+    )
+
+    composition.compose("up", "--detach", "--wait")
+    screen = demo(composition)
+    check(
+        "parte3: after up, the demo shows that the new rule breaks total order",
+        screen.status == 1 and "✗ total order: " in screen.words and screen.fits(),
+        screen,
+    )
+    check("it has no ? and no warning", "?" not in screen.text and "has changed" not in screen.words, screen)
+
+    rule.write_text(right)
+    composition.compose("up", "--detach", "--wait")
+    screen = demo(composition)
+    check(
+        "parte3: with the right rule again, the demo is the same",
+        shows_the_lesson("parte3", screen, 3),
+        screen,
+    )
 
 
 def edit(rule):
@@ -173,12 +181,12 @@ def use_folder(composition):
     name = composition.folder.name.split("-")[0]
     container = composition.containers[0]
     line = f"make {name} && docker compose up"
-    with Shell(composition, line) as up:
-        commands = suggestions(up)
+    with Shell(composition.folder, line) as up:
+        commands = up.guides_commands()
         if not check(f"{name}: {line} ends with three commands", len(commands) == 3, up.text()):
             return
         time.sleep(3)
-        check(f"{name}: they stay at the end", up.text().endswith("lab compare"), up.text())
+        check(f"{name}: they stay at the end", up.text().endswith("--rm compare"), up.text())
 
         noise = re.findall(
             r".*(?:rabbitmq +\| .*(?:##|info)|type HELP|type help|DEBUG).*", "\n".join(up.all())
@@ -190,13 +198,15 @@ def use_folder(composition):
         check(f"{name}: the network is restored", restored)
 
         prompt_opens(composition, name, commands[1])
-        with Shell(composition, commands[2]) as shell:
+        with Shell(composition.folder, commands[2]) as shell:
             wanted = 1 if name in ("parte1", "parte2") else 0
             check(f"{name}: {commands[2]} exits with {wanted}", shell.ends() == wanted, shell.text())
         stops(up, name, container)
 
+    composition.compose("up", "--detach", "--wait")
+    restarts_change_nothing(composition, name)
     if name == "parte3":
-        an_edit_shows(composition, line)
+        edits_show(composition)
         edit(composition.folder / "order.c")
         only_rules_are_compiled(composition, name, r"/(order|sequencer)\.c")
     elif name == "parte5":

@@ -153,7 +153,7 @@ def lab_judges():
     """Two users typed at once, so total order may hold or not. The test accepts both verdicts."""
     status, output = COMPOSITION.judge()
     check(
-        "docker compose run --rm lab compare: all that two nodes typed is judged",
+        "docker compose run --rm compare: all that two nodes typed is judged",
         status in (0, 1) and "3 nodes" in output and "✓ delivery" in output and "✓ no creation" in output,
         output,
     )

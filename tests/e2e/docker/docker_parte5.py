@@ -217,7 +217,7 @@ def check_verdicts(composition):
     """Checks that no acknowledged message was lost. The bots must be stopped first."""
     status, output = composition.judge()
     check(
-        "docker compose run --rm lab compare: all holds",
+        "docker compose run --rm compare: all holds",
         status == 0 and re.search(r"✓ nothing acknowledged lost +[1-9]", output) and "✗" not in output,
         output[-3000:],
     )

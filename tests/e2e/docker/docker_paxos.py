@@ -283,7 +283,7 @@ def story(_):
     status, output = PAXOS.judge()
     holds = ("no duplicates", "total order", "convergence", "gap-free seq")
     check(
-        "docker compose run --rm lab compare: nothing is violated",
+        "docker compose run --rm compare: nothing is violated",
         status in (0, 2) and "✗" not in output and all(f"✓ {name}" in output for name in holds),
         output[-4000:],
     )

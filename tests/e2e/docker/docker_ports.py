@@ -1,43 +1,79 @@
 #!/usr/bin/python3
-"""A composition's RabbitMQ gets its usual ports if they are free, and starts all the same if not.
+"""Parts 2 to 4 get their usual ports if these are free. Otherwise they start all the same, and say so.
 
 Prints TAP. `make test-docker` runs it.
 """
+import contextlib
 import socket
 import sys
 
-from containers import ENVIRONMENT, Composition, check, eventually, main
+from containers import ROOT, Composition, check, eventually, main
+from host_shell import Shell
 
 COMPOSITION = Composition("parte2-multipub", ["kv2_rabbitmq"])
+FOLDER = ROOT / COMPOSITION.folder
+AMQP = b"AMQP\0\0\x09\x01"
+HTTP2 = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0"  # with an empty frame of settings
 
 
-def speaks_amqp(port):
-    try:
-        with socket.create_connection(("127.0.0.1", port), 10) as connection:
-            connection.sendall(b"AMQP\0\0\x09\x01")
-            return b"RabbitMQ" in connection.recv(4096)
-    except OSError:
-        return False
+def answers(port, greeting):
+    def ask():
+        try:
+            with socket.create_connection(("127.0.0.1", port), 10) as connection:
+                connection.sendall(greeting)
+                return connection.recv(4096) != b""
+        except OSError:
+            return False
+
+    return eventually(ask)
 
 
-def answers_at(port, case, service="relay"):
-    status, output = COMPOSITION.compose("up", "--detach", "--wait", service)
-    check(
-        f"{case}: RabbitMQ answers at {port}", status == 0 and eventually(lambda: speaks_amqp(port)), output
-    )
-    _, output, _, killed = COMPOSITION.down("--volumes")
-    check("SIGTERM stops it", not killed, output)
+def demo_works(case):
+    with Shell(FOLDER, "docker compose run --rm demo") as demo:
+        screen = demo.race_screen()
+    check(f"{case}: the demo shows the lesson", screen.shows_disagreement(), screen)
+
+
+@contextlib.contextmanager
+def started(variables=""):
+    with Shell(FOLDER, f"{variables} docker compose up") as up:
+        up.guides_commands()
+        yield up
+        if up.status() is None:
+            up.interrupt()
+
+
+def on_linux():
+    with socket.create_server(("", 5672)), socket.create_server(("", 50051)), started() as up:
+        advice = ["Port 5672 is in use. Use 127.0.0.1:5682", "Port 50051 is in use. Use 127.0.0.1:20051"]
+        says_so = eventually(lambda: all(words in up.text() for words in advice))
+        check("taken ports: `up` goes on, and names them", says_so and up.status() is None, up.text())
+        check("the ports that it suggests answer", answers(5682, AMQP) and answers(20051, HTTP2))
+        check("a free port is still the usual one", answers(50052, HTTP2))
+        demo_works("taken ports")
+
+
+def as_on_windows():
+    with started("OS=Windows_NT"):
+        check("as on Windows: the usual ports answer", answers(5672, AMQP) and answers(50051, HTTP2))
+
+    with socket.create_server(("", 15672)), started("OS=Windows_NT") as up:
+        up.ends()
+        words = " ".join(up.text().split())
+        check(
+            "as on Windows, with a taken port: the screen names it, and how to stop the group",
+            "15672" in words and "docker compose stop" in words,
+            up.text(),
+        )
+        demo_works("as on Windows, with a taken port")
 
 
 def story():
     if not COMPOSITION.names_are_free():
         return
     try:
-        answers_at(5672, "free ports")
-        with socket.create_server(("", 5672)), socket.create_server(("", 15672)):
-            answers_at(5682, "taken ports")
-        ENVIRONMENT["OS"] = "Windows_NT"
-        answers_at(5672, "without the relay, as on Docker Desktop", "rabbitmq")
+        on_linux()
+        as_on_windows()
     finally:
         COMPOSITION.remove()
 

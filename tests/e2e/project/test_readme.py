@@ -33,7 +33,7 @@ ELSEWHERE = re.compile(
             # They run until the user stops them, or they would run this test again.
             r"make (test|demo|sim)|build/lab (broker|play|live(?! --(play|check)))",
             # docker_*.py
-            r"make \w+ && docker |docker ",
+            r"make \w+ && docker |docker |cd ",
             # test_install.py
             r"sudo |cp /usr/|lab ",
             # Members that listen: test_paxos_readme.py, test_parte5_servers.py, test_machines.py

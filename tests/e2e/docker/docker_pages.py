@@ -1,0 +1,278 @@
+#!/usr/bin/python3
+"""A student with only Docker follows the README's first screen, and then docs/docker.md.
+
+The test takes the commands from the pages and types them in their order, in a fresh clone. It changes the
+folder only where a page says so. After each command it types every new command that the output suggests.
+
+Prints TAP. `make test-docker` runs it. It is skipped without Docker and Compose v2.
+"""
+import os
+import re
+import subprocess
+import sys
+import urllib.request
+
+from containers import (
+    PROJECT,
+    ROOT,
+    Composition,
+    break_parte3,
+    check,
+    comment,
+    eventually,
+    fresh_clone,
+    main,
+    other_user,
+)
+from host_shell import Shell
+
+LAB = "docker compose run --rm lab"
+RULE = "parte3-sequencer/order.c"
+BLOCK_OR_SPAN = re.compile(r"^```(\w*)\n(.*?)^```$|`([^`\n]+)`", re.S | re.M)
+COMMAND = re.compile(r"(\w+=\S+ )?docker [^…]*")  # a command with … is a pattern
+SUGGESTION = re.compile(
+    r"(?:^ +|: +|\|   )((?:make \w+ && )?(?:docker |(?:build/)?lab (?=\w+ \S*/)).*)$", re.M
+)
+PAGE_ADDRESS = r"^(http://\S+)/#\w+$"
+
+
+def page_opens(address):
+    try:
+        with urllib.request.urlopen(address, timeout=10) as answer:
+            return b"<html" in answer.read()
+    except OSError:
+        return False
+
+
+class Student:
+    """Has a terminal for the group, and opens another for each further command."""
+
+    def __init__(self, clone):
+        self.clone = self.folder = clone
+        self.visited = set()
+        self.up = None  # the terminal in which a group runs
+        self.shell = None  # the service `shell`, while it is open
+        self.suggested = set()
+        self.demos = 0
+
+    def project(self, folder):
+        return f"{PROJECT}-{folder.name.split()[-1]}"
+
+    def terminal(self, line):
+        self.visited.add(self.folder)
+        return Shell(self.folder, line, self.project(self.folder))
+
+    def check(self, line, passed, detail):
+        return check(f"{self.folder.relative_to(self.clone)}$ {line}", passed, detail)
+
+    def save(self, path, text):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+
+    def has_broken_rule(self):
+        return (
+            self.folder.name == "parte3-sequencer" and "is_next = true;\n" in (self.clone / RULE).read_text()
+        )
+
+    # ---- the group ----
+
+    def stop_group(self):
+        if self.up is not None:
+            with self.up:
+                self.check("Ctrl-C", self.up.interrupt() is not None, self.up.text())
+        self.up = None
+
+    def start_group(self, line):
+        self.stop_group()
+        self.up = self.terminal(line)
+        commands = self.up.guides_commands()
+        self.check(line, len(commands) == 3, self.up.output()[-3000:])
+        return "\n".join(f"  {command}" for command in commands)
+
+    def change_folder(self, folder):
+        self.stop_group()
+        self.folder = folder.resolve()
+
+    # ---- one command of each kind ----
+
+    def demo_shows_the_lesson(self, terminal):
+        screen = terminal.race_screen()
+        self.demos += 1
+        if not screen.verdicts or "?" in screen.verdicts.values():
+            return False
+        if self.has_broken_rule():
+            return screen.status == 1 and "✗ total order: " in screen.words
+        return screen.shows_disagreement() if "parte1" in self.folder.name else screen.shows_agreement()
+
+    def prompt_answers(self, terminal):
+        if not terminal.shows(r"^\S+>$"):
+            return False
+        terminal.type("SET typed 1")
+        terminal.type("GET typed")
+        has_answer = eventually(lambda: re.search("^typed = ", terminal.text(), re.M))
+        terminal.type("EXIT")
+        return has_answer and terminal.ends() == 0
+
+    def live_opens(self, terminal):
+        address = terminal.shows(PAGE_ADDRESS)
+        opens = address and eventually(lambda: page_opens(address[1]))
+        terminal.keys("C-c")
+        return opens
+
+    def works(self, line, terminal):
+        if line.endswith("run --rm demo"):
+            return self.demo_shows_the_lesson(terminal)
+        if re.search(r" (prompt|client|play)\b", line):
+            return self.prompt_answers(terminal)
+        if " lab live" in line:
+            return self.live_opens(terminal) and terminal.ends() in (0, 130)
+        status = terminal.ends()
+        could_not_tell = status == 2 and re.search(r" compare( -)?$", line) and "✓" in terminal.output()
+        return status in (0, 1) or could_not_tell
+
+    def type(self, line):
+        """Types a line on the host, and then the commands that it suggests."""
+        if line.startswith("cd "):
+            self.change_folder(self.folder / line.removeprefix("cd "))
+            return
+        if line.endswith("run --rm shell"):
+            self.open_shell(line)
+            return
+        if line.endswith(" up"):
+            output = self.start_group(line)
+        else:
+            if re.search(" (down|stop)", line):
+                self.stop_group()
+            with self.terminal(line) as terminal:
+                works = self.works(line, terminal)
+                output = terminal.output()
+            is_refused = re.search(r"^lab: |apt(-get)? install|not found|^Error", output, re.M)
+            self.check(line, works and not is_refused, output[-3000:])
+
+        if " logs" not in line:  # the logs repeat what `up` has suggested
+            for command in self.new_suggestions(output):
+                self.type(command)
+
+    def new_suggestions(self, output):
+        for command in SUGGESTION.findall(output):
+            if (self.folder, command) not in self.suggested:
+                self.suggested.add((self.folder, command))
+                comment(f"suggested: {command}")
+                yield command
+
+    # ---- the service `shell` ----
+
+    def open_shell(self, line):
+        self.shell = self.terminal(line)
+        self.check(line, self.shell.shows(r"^/ordem\$$"), self.shell.output()[-3000:])
+
+    def type_in_shell(self, line):
+        shell = self.shell
+        if line == "exit":
+            with shell:
+                shell.type(line)
+                self.check(f"shell: {line}", shell.ends() == 0, shell.text())
+            self.shell = None
+            return
+
+        shell.type("clear")
+        shell.shows(r"\A/ordem\$\Z")
+        shell.type(line)
+        opens = " live" not in line or self.live_opens(shell)
+        shell.shows(r".\n+/ordem\$\Z")
+        output = shell.text()
+        shell.type("echo status $?")
+        status = shell.shows(r"^status (\d+)$")
+        self.check(f"shell: {line}", opens and status and status[1] in ("0", "130"), output)
+
+    # ---- the pages ----
+
+    def follow_readme(self):
+        """The text names the folders, and asks to repeat the first block in the second folder."""
+        first_screen = (ROOT / "README.md").read_text().split("\n## ")[0]
+        assert f"`{LAB}` for `build/lab`" in first_screen
+        lines, file = [], None
+        for kind, block, span in BLOCK_OR_SPAN.findall(first_screen):
+            if re.fullmatch(r"parte\d-\w+", span):
+                lines += [f"cd {self.clone / span}"]
+            elif span.endswith(".py"):
+                file = span
+            elif kind == "python":
+                self.save(self.folder / file, block)
+            elif kind == "sh":
+                self.type_readme_block(lines, block)
+                lines = []
+
+    def type_readme_block(self, changes_of_folder, block):
+        for change in changes_of_folder or [None]:
+            if change is not None:
+                self.type(change)
+            part = self.folder.name.split("-")[0]
+            for line in block.splitlines():
+                self.type(re.sub(r"^make parte\d", f"make {part}", line).replace("build/lab", LAB))
+
+    def follow_docker_page(self):
+        self.change_folder(self.clone)  # "Open a terminal in the clone"
+        for kind, block, span in BLOCK_OR_SPAN.findall((ROOT / "docs/docker.md").read_text()):
+            if kind == "sh":
+                for line in block.splitlines():
+                    self.type(line)
+            elif kind == "console":
+                for line in block.splitlines():
+                    self.type_in_shell(line.removeprefix("/ordem$ "))
+            elif span == "bool is_next = true;":
+                break_parte3(self.clone)
+            elif span == "submissions":
+                solution = ROOT / "tests/exercises/mutual-exclusion/ricart_agrawala.py"
+                self.save(self.folder / "submissions/ana/mutex.py", solution.read_text())
+            elif COMMAND.fullmatch(span):
+                self.type(span)
+
+    def go_home(self):
+        for terminal in (self.up, self.shell):
+            if terminal is not None:
+                terminal.__exit__()
+        for folder in self.visited:
+            Composition(folder, [], project=self.project(folder)).remove()
+
+
+def make_repository(clone):
+    """The page restores a file with git."""
+    for command in (["init"], ["add", "--all"]):
+        subprocess.run(
+            ["git", "-c", "safe.directory=*", "-C", clone, *command], check=True, capture_output=True
+        )
+    (clone / "build").mkdir()
+    for path in [clone / "build", clone / ".git", *clone.glob(".git/**/*")]:
+        os.chown(path, clone.stat().st_uid, clone.stat().st_gid)
+
+
+def story():
+    if not Composition("parte3-sequencer", ["kv_node1", "kv3_node1"]).names_are_free():
+        return
+    with fresh_clone(other_user()) as clone:
+        make_repository(clone)
+        student = Student(clone)
+        try:
+            student.follow_readme()
+            check("the README leaves the student in Parte 3", student.folder.name == "parte3-sequencer")
+            student.follow_docker_page()
+        finally:
+            student.go_home()
+
+        suggested = " ".join(command for _, command in student.suggested)
+        kinds = [
+            "prompt",
+            "client",
+            "rm compare",
+            "lab compare",
+            "--again",
+            "lab report",
+            "--service-ports lab live",
+        ]
+        check("each kind of suggestion came up", all(kind in suggested for kind in kinds), suggested)
+        check("the shell has restored the rule", (clone / RULE).read_text() == (ROOT / RULE).read_text())
+
+
+if __name__ == "__main__":
+    sys.exit(main(story))

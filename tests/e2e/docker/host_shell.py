@@ -1,0 +1,67 @@
+"""A terminal of 80 x 24 on the host, in which a person types one line in a composition's folder."""
+
+import re
+import shlex
+import time
+
+from containers import PROJECT, eventually
+from race_screen import RaceScreen
+from terminal import Terminal
+
+BUILD_PATIENCE = 1800  # seconds for a command that builds an image first, on a busy machine
+
+
+class Shell(Terminal):
+    """Runs one line, and then shows its exit status."""
+
+    def __init__(self, folder, line, project=PROJECT):
+        script = f'trap : INT; cd {shlex.quote(str(folder))} && {line}; printf "[$?]"; sleep 3600'
+        super().__init__(80, 24, "bash", "-c", script, COMPOSE_PROJECT_NAME=project, MAKEFLAGS="")
+
+    def text(self):
+        return "\n".join(self.screen()).rstrip()
+
+    def output(self):
+        """Everything that the line has printed, with wrapped lines joined."""
+        return re.sub(r"\[\d+\]$", "", "\n".join(self.all()).rstrip())
+
+    def status(self):
+        found = re.search(r"\[(\d+)\]$", self.text())
+        return found and int(found[1])
+
+    def shows(self, pattern):
+        """Waits until the screen has the pattern, or the command has ended. Returns the match, or None."""
+        end = time.monotonic() + BUILD_PATIENCE
+        while True:
+            has_ended = self.status() is not None
+            found = re.search(pattern, self.text(), re.M)
+            if found or has_ended or time.monotonic() > end:
+                return found
+            time.sleep(0.5)
+
+    def ends(self):
+        self.shows(r"\[\d+\]\Z")
+        return self.status()
+
+    def interrupt(self):
+        """Presses Ctrl-C. Returns the exit status, or None if the command goes on."""
+        self.keys("C-c")
+        eventually(lambda: self.status() is not None, 0.2)
+        return self.status()
+
+    def keys(self, *keys):
+        self.tmux("send-keys", *keys)
+
+    def type(self, line):
+        self.keys("-l", line)
+        self.keys("Enter")
+
+    def guides_commands(self):
+        """Waits until the guide of `up` has spoken, and returns the commands on the screen."""
+        self.shows(r"^guide-1 +\|   docker .* compare$")
+        return re.findall(r"^guide-1 +\|   (docker .*)$", self.text(), re.M)
+
+    def race_screen(self):
+        """Waits for the end of a demo. Returns its screen, without the lines that have scrolled away."""
+        status = self.ends()
+        return RaceScreen(status, self.text().removesuffix(f"[{status}]").rstrip())
