@@ -15,7 +15,11 @@
 #define LABEL_COLUMNS 56
 #define NEIGHBOURHOOD 16 /* the events before and after a label that fit on a screen with it */
 #define COLOURS       6  /* the classes kind1 to kind6; further kinds of messages get kind0 */
-#define NAMES_COLUMNS 16 /* a phone shows names vertically if together they are longer */
+
+/* Names are vertical on a narrow screen if together they are wider than the first limit, and on any screen if
+ * they are wider than the second. */
+#define CROWDED_COLUMNS 16
+#define PACKED_COLUMNS  70
 
 /* Horizontal positions are hundredths of a lane. */
 #define LANE   100
@@ -87,7 +91,8 @@ static const char *colour_of(const struct drawing *drawing, size_t at)
     if (is_mark(event, DIAGRAM_CUT) || is_mark(event, DIAGRAM_HEAL)) {
         return "partition";
     }
-    if (event->type == DRAWN_TRANSIT && drawing->diagram->is_failure) {
+    if (drawing->diagram->is_failure &&
+        (event->type == DRAWN_TRANSIT || drawing->layout.events[at].is_folded)) {
         return "receded";
     }
     for (size_t i = 0; event->type != DRAWN_MARK && i < drawing->kind_count; i++) {
@@ -400,9 +405,9 @@ static void draw_markers(struct buffer *out)
             "</marker>",
             heads[i], heads[i]);
     }
-    buffer_add_string(out, "<marker id=\"sign-cross\" class=\"fault\" markerUnits=\"userSpaceOnUse\">"
-                           "<path d=\"M-6 -6 6 6M6 -6 -6 6\"/></marker>"
-                           "<marker id=\"sign-dot\" class=\"kind0\" markerUnits=\"userSpaceOnUse\">"
+    buffer_add_string(out, "<marker id=\"sign-cross\" class=\"fault\">"
+                           "<path d=\"M-3 -3 3 3M3 -3 -3 3\"/></marker>"
+                           "<marker id=\"sign-dot\" class=\"kind0\">"
                            "<path d=\"M0 0h0\"/></marker></svg>\n");
 }
 
@@ -415,11 +420,12 @@ static void draw_names(struct drawing *drawing)
         size_t width = text_width(text_of(diagram->processes[i]));
         longest = MAX(longest, width);
     }
+    size_t columns = longest * diagram->process_count;
     buffer_add_format(drawing->out,
-                      "<div class=\"picture%s\" style=\"--longest:%zu\">\n"
+                      "<div class=\"picture%s%s\" style=\"--longest:%zu;--rows:%zu\">\n"
                       "<div class=\"names\" style=\"grid-row:%d/%zu\"><div>",
-                      longest * diagram->process_count > NAMES_COLUMNS ? " crowded" : "", longest,
-                      LAYOUT_NAMES_ROW, drawing->layout.end_row + 1);
+                      columns > CROWDED_COLUMNS ? " crowded" : "", columns > PACKED_COLUMNS ? " packed" : "",
+                      longest, drawing->layout.end_row, LAYOUT_NAMES_ROW, drawing->layout.end_row + 1);
     for (size_t i = 0; i < diagram->process_count; i++) {
         buffer_add_string(drawing->out, "<b>");
         add_text(drawing->out, diagram->processes[i]);

@@ -2,6 +2,8 @@
  * A page with a theme (common/web/colours.css) sets the variables; any other page gets a white diagram. */
 #include "lab/diagram/diagram.h"
 
+#define VERTICAL_NAMES(class) class "{--names:calc(var(--longest)*.62em + .6em);--writing:vertical-rl}"
+
 static const char *const rules[] = {
     "{container-type:inline-size;display:flex;flex-direction:column}",
     "{--leading:1.5;line-height:var(--leading)}",
@@ -25,7 +27,7 @@ static const char *const rules[] = {
     ".picture{position:relative;display:grid;padding-bottom:.8em;--names:1.6em}",
     ".picture{grid-template:var(--names)/auto minmax(min-content,1fr) minmax(25%,max-content)}",
     ":is(.event,.names){grid-column:1/-1;display:grid;grid-template-columns:subgrid}",
-    ".event{min-height:.5em;break-inside:avoid}",
+    ".event{min-height:.5em}",
     ".event:hover{background:#8882}",
     ".cited.cited{background:var(--odd,#fde9e0);box-shadow:inset .25em 0 var(--red)}",
     ".number{padding:0 .3em 0 .5em;text-align:right;white-space:nowrap}",
@@ -33,9 +35,12 @@ static const char *const rules[] = {
     /* The names stay at the top of the screen. */
     ".names{position:sticky;top:0;z-index:1;align-self:start}",
     ".names{height:var(--names);background:var(--paper);box-shadow:0 1px #8886}",
-    ".names div{grid-column:2;min-width:30cqw;display:grid}",
-    ".names div{grid-auto-flow:column;grid-auto-columns:1fr;place-items:center}",
-    ".names b{min-width:max-content;padding:0 .4em;white-space:nowrap}",
+    ".names::before{content:'';grid-area:1/2;min-width:30cqw}",
+    ".names div{grid-area:1/2;min-width:max-content;display:grid;grid-auto-flow:column}",
+    ".names div{grid-auto-columns:1fr;place-items:center}",
+    ".names b{padding:0 .3em;white-space:nowrap;writing-mode:var(--writing)}",
+    ".crowded .names b{font-size:.85em}",
+    VERTICAL_NAMES(".packed"),
 
     /* labels */
     ".label{grid-column:3;padding:0 .3em;overflow-wrap:anywhere}",
@@ -47,19 +52,19 @@ static const char *const rules[] = {
     ":is(.output,.cells){display:inline-block}",
     "summary{display:block;cursor:pointer}",
     "summary::-webkit-details-marker{display:none}",
-    ":is(summary,.opens)::after{content:'\\a0\\25be';color:var(--grey)}",
+    ":where(summary,.opens)::after{content:'\\a0\\25be';color:var(--grey)}",
     "details p{contain:inline-size;margin:.1em 0 .3em;padding:.1em .4em;font-size:.9em;background:#8882}",
-    ":is(sup,.notes){display:none}",
+    ":where(sup,.notes){display:none}",
 
     /* Lines. A shape starts and ends in the middle of a row's first line of text. */
     "svg{overflow:visible;stroke-width:.11em;stroke-linecap:round;stroke-linejoin:round;pointer-events:none}",
     ".picture>svg{position:absolute;grid-column:2/3;top:calc(var(--leading)*.5em)}",
     ".picture>svg{left:0;width:100%;height:100%}",
     ":is(line,path){stroke:currentColor;fill:none}",
-    ".markers{position:absolute;width:0;height:0}",
+    ".markers{display:block;flex:none;width:1px;height:1px}",
     "marker{overflow:visible;stroke-width:1px}",
-    "#sign-cross{stroke-width:3px}",
-    "#sign-dot{stroke-width:10px}",
+    "#sign-cross{stroke-width:1.6px}",
+    "#sign-dot{stroke-width:5px}",
     ".life{color:var(--message,#8a93a1)}",
     ".down{stroke-dasharray:.05em .4em}",
     ".band{stroke-width:1.2em;stroke-linecap:butt;opacity:.25}",
@@ -67,7 +72,7 @@ static const char *const rules[] = {
     ".travels{stroke-dasharray:.3em .35em}",
     "svg.receded{opacity:.35;stroke-width:.08em}",
     ".lost line:last-child{marker-end:url(#sign-cross)}",
-    ".leader{color:var(--faint,#c3c9d2);stroke-width:1px;stroke-dasharray:1 3}",
+    ".leader{color:var(--faint,#c3c9d2);stroke-dasharray:0 .25em}",
     ".divider{color:var(--grey);stroke-width:1px}",
     ".dot line{marker-start:url(#sign-dot)}",
     ".cross line{marker-start:url(#sign-cross)}",
@@ -79,21 +84,22 @@ static const char *const rules[] = {
     ".signs :is(svg,.cited){margin-right:.2em;vertical-align:middle}",
 };
 
-static const char *const phone_rules[] = {
-    ".picture{font-size:.85em}",
-    ".names b{padding:0 .15em}",
-    ".crowded{--names:calc(var(--longest)*.7em + .6em)}",
-    ".crowded .names b{writing-mode:vertical-rl}",
-};
+static const char *const tablet_rules[] = {VERTICAL_NAMES(".crowded")};
+static const char *const phone_rules[] = {".picture{font-size:.85em}", ".names b{padding:0 .15em}"};
 
-/* Paper has the whole texts below the picture. */
+/* Paper has the whole texts below the picture. A browser misplaces the lines of a grid that it breaks into
+ * pages. So the picture is one inline box, and a long one gets a smaller font to fit on a page. */
 static const char *const paper_rules[] = {
-    "sup{display:inline;line-height:0}",
-    "sup::before{content:'\\2026\\a0';vertical-align:sub}",
+    "{display:block;--leading:1.3}",
+    ".picture{display:inline-grid;width:100%;font-size:clamp(7px,560px/var(--rows),1em)}",
+    ".names{position:relative}",
+    "sup{display:inline;vertical-align:baseline;font-size:.85em;color:var(--grey)}",
+    "sup::before{content:'\\a0['}",
+    "sup::after{content:']'}",
     "summary::after{content:none}",
     "details p{display:none}",
     ".signs li:has(.opens){display:none}",
-    ".notes{display:block;margin:.5em 0 0;padding-left:2.5em;font-size:.85em;overflow-wrap:anywhere}",
+    ".notes{display:block;margin:.5em 0 0;padding-left:2.5em;font-size:.8em;overflow-wrap:anywhere}",
     ".notes p{margin:0}",
 };
 
@@ -109,6 +115,7 @@ static void add_rules(struct buffer *out, const char *condition, const char *con
 void diagram_add_style(struct buffer *out)
 {
     add_rules(out, "@media all", rules, COUNT_OF(rules));
+    add_rules(out, "@container (max-width:52em)", tablet_rules, COUNT_OF(tablet_rules));
     add_rules(out, "@container (max-width:42em)", phone_rules, COUNT_OF(phone_rules));
     add_rules(out, "@media print", paper_rules, COUNT_OF(paper_rules));
 }

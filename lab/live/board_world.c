@@ -289,6 +289,7 @@ void journal_draw(const struct world *world, size_t first, size_t end, const boo
 {
     for (size_t i = first; i < end; i++) {
         const struct happening *entry = &world->journal[i];
+        bool is_recent = world->journal_count - i <= DRAWN_ENTRIES;
         bool is_restart = is_move(entry, MOVE_START) && entry->move.label > NODES_MAX;
         if (is_crash(entry)) {
             diagram_mark(diagram, node_name(entry->node), DIAGRAM_CRASH, _("is killed"));
@@ -296,11 +297,11 @@ void journal_draw(const struct world *world, size_t first, size_t end, const boo
             diagram_mark(diagram, node_name(entry->node), DIAGRAM_RESTART, _("starts again"));
         } else if (is_move(entry, MOVE_CUT_OFF)) {
             diagram_mark(diagram, node_name(entry->node), DIAGRAM_CUT, _("is cut off"));
-        } else if (world->journal_count - i <= DRAWN_ENTRIES) {
+        } else if (is_recent) {
             draw_event(entry, arrows, diagram);
-            if (cited[i]) {
-                diagram_cite(diagram);
-            }
+        }
+        if (cited[i] && is_recent) {
+            diagram_cite(diagram);
         }
     }
 }

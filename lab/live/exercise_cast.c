@@ -24,6 +24,7 @@ struct exercise_nodes {
     struct testbed testbed;
     struct world world;
     size_t journal_shown;
+    size_t broken_at[GUARANTEES_MAX];  /* the length of the journal when each was broken; 0 before that */
     uint16_t crashes_after[NODES_MAX]; /* for the node's next step: see move.cut */
     bool is_beyond_level;              /* something has happened that the level rules out */
     struct aside *asides;              /* owned */
@@ -50,6 +51,12 @@ static bool show_world(struct cast *cast)
 
     board_read_world(&cast->board, &nodes->world, nodes->journal_shown);
     nodes->journal_shown = nodes->world.journal_count;
+    unsigned broken = world_judge(&nodes->world);
+    for (int guarantee = 0; guarantee < GUARANTEES_MAX; guarantee++) {
+        if (has_bit(broken, guarantee) && nodes->broken_at[guarantee] == 0) {
+            nodes->broken_at[guarantee] = nodes->world.journal_count;
+        }
+    }
     if (testbed_has_fatal_error(&nodes->testbed)) {
         report_fatal_error(cast, &nodes->testbed.fatal_error);
         return false;
@@ -366,7 +373,8 @@ static void draw(struct cast *cast, struct diagram *diagram)
 {
     struct exercise_nodes *nodes = cast->processes;
     unsigned broken = world_judge(&nodes->world);
-    bool *cited = citation_find(&nodes->world, first_of(broken));
+    int guarantee = first_of(broken);
+    bool *cited = citation_find(&nodes->world, guarantee, nodes->broken_at[guarantee]);
     struct journal_arrows arrows = {0};
     size_t drawn = 0;
 

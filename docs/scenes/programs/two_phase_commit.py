@@ -17,7 +17,7 @@ class TwoPhaseCommit(Node):
 
     def announce(self) -> None:
         self.output({"type": "decide", "outcome": self.state})
-        print("outcome =", self.state)
+        print("status = decided")
         if self.id == COORDINATOR:
             for other in self.others:
                 self.send(other, {"type": self.state})
@@ -46,7 +46,7 @@ class TwoPhaseCommit(Node):
         else:
             for other in self.others:
                 self.send(other, {"type": "ask"})
-            print("outcome = unknown: BLOCKED")
+            print("status = BLOCKED")
             self.set_timer("patience", 300)
 
     def on_message(self, sender: str, body: Body) -> None:

@@ -1,8 +1,9 @@
-/* A checker explains a violation only with a sentence: "at index 1, node2 applies a and node3 applies b". For
- * each node that the English sentence names, this file cites the requests and outputs that have the most
- * words in common with it: here `apply index=1 value=a` at node2. */
+/* A checker explains a violation only with a sentence: "at index 1, node2 applies a and node3 applies b".
+ * This file cites the requests and outputs whose node and values the English sentence names, such as
+ * `apply index=1 value=a` at node2. It also cites the step that breaks the guarantee. */
 #include "lab/engine/world/citation.h"
 
+#include "common/json_scan.h"
 #include "common/memory.h"
 #include "common/min_max.h"
 #include "common/words.h"
@@ -11,26 +12,38 @@
 #include <stdlib.h>
 
 #define STEM_LENGTH 4 /* "applies" begins like "apply", and "leads" like "leader" */
-#define SEPARATORS  " ,.:;=()[]{}\"'"
+#define SEPARATORS  " ,.:;()[]{}\"'"
+
+/* How a sentence speaks of a body whose values it all has. */
+enum match {
+    MATCH_NONE,
+    MATCH_VALUE, /* by a value that is no number and no node: "commits" for `decide outcome=commit` */
+    MATCH_TYPE,
+};
+
+struct mention {
+    enum match match;
+    bool has_values; /* it has at least one value besides the type, and the sentence has them all */
+    uint64_t key;    /* equal for bodies that the sentence cannot tell apart */
+};
+
+struct search {
+    const struct world *world;
+    const char *sentence;
+    size_t end;
+    bool *cited;
+};
 
 /* ---- words ---- */
 
-/* Takes the next word, and leaves the separator after it. The result is empty at the end. */
-static struct text take_word(const char **rest)
+/* True if a word of the sentence is `wanted`, or with `is_stem` if it begins with it. */
+static bool has_word(const char *sentence, struct text wanted, bool is_stem)
 {
-    const char *start = *rest + strspn(*rest, SEPARATORS);
-
-    *rest = start + strcspn(start, SEPARATORS);
-    return (struct text){start, (size_t)(*rest - start)};
-}
-
-/* Compares at most `length` bytes of each word. */
-static bool has_word(const char *sentence, struct text wanted, size_t length)
-{
-    wanted.length = MIN(wanted.length, length);
     while (*sentence != '\0') {
-        struct text word = take_word(&sentence);
-        word.length = MIN(word.length, length);
+        struct text word = {sentence, strcspn(sentence, SEPARATORS)};
+        sentence += word.length;
+        sentence += strspn(sentence, SEPARATORS);
+        word.length = is_stem ? MIN(word.length, wanted.length) : word.length;
         if (word.length > 0 && text_equal(word, wanted)) {
             return true;
         }
@@ -38,113 +51,173 @@ static bool has_word(const char *sentence, struct text wanted, size_t length)
     return false;
 }
 
-/* Counts the type and the values of a body that the sentence has. A sentence that has none of the values
- * speaks of another body of that type. */
-static int count_common_words(const char *sentence, const struct symbol *body)
+static bool names_node(const char *sentence, int node)
 {
-    struct buffer shown = {0};
-    int values = 0;
-    int common = 0;
+    return has_word(sentence, text_of(node_name(node)), false);
+}
 
-    body_show(&shown, symbol_text(body));
-    const char *rest = buffer_string(&shown);
-    bool has_type = has_word(sentence, take_word(&rest), STEM_LENGTH);
-    for (struct text word = take_word(&rest); word.length > 0; word = take_word(&rest)) {
-        bool is_value = *rest != '=';
-        values += is_value;
-        common += is_value && has_word(sentence, word, SIZE_MAX);
+/* It ignores lists, objects and null, which sentences do not repeat. */
+static struct mention find_mention(const char *sentence, const struct symbol *body)
+{
+    struct json_scan scan = json_scan_of(symbol_text(body));
+    struct mention mention = {MATCH_NONE};
+    struct text name;
+    struct text json;
+
+    json_scan_enter(&scan, '{');
+    while (json_scan_member(&scan, &name) && json_scan_skip(&scan, &json)) {
+        const struct symbol *string = body_string(json);
+        struct text value = string != NULL ? symbol_text(string) : json;
+        bool is_word = string != NULL && strncmp(string->string, "node", strlen("node")) != 0;
+        if (json.bytes[0] == '[' || json.bytes[0] == '{' || text_is(json, "null")) {
+            continue;
+        }
+        mention.key = hash_add(mention.key, symbol_hash_of(json));
+        if (text_is(name, "type")) {
+            value.length = MIN(value.length, STEM_LENGTH);
+            mention.match = has_word(sentence, value, true) ? MATCH_TYPE : mention.match;
+        } else if (!has_word(sentence, value, is_word && value.length >= STEM_LENGTH)) {
+            return (struct mention){MATCH_NONE};
+        } else {
+            mention.has_values = true;
+            mention.match = is_word && mention.match == MATCH_NONE ? MATCH_VALUE : mention.match;
+        }
     }
-    buffer_free(&shown);
-    if (values > 0 && common == 0) {
-        return 0;
-    }
-    return has_type ? 2 * (common + 1) : 1;
+    return mention;
 }
 
 /* ---- the journal ---- */
 
-static bool is_request(const struct happening *entry)
+static bool is_move(const struct happening *entry, enum move_kind kind)
 {
-    return entry->kind == HAPPENED_MOVE &&
-           (entry->move.kind == MOVE_REQUEST || entry->move.kind == MOVE_FINALLY);
+    return entry->kind == HAPPENED_MOVE && entry->move.kind == kind;
 }
 
-/* The body of a request or an output; NULL for any other entry. */
+static bool is_request(const struct happening *entry)
+{
+    return is_move(entry, MOVE_REQUEST) || is_move(entry, MOVE_FINALLY);
+}
+
+/* A request, an output or a crash as JSON; NULL for any other entry. */
 static const struct symbol *observed_body(const struct happening *entry)
 {
     if (entry->kind == HAPPENED_ACTION && entry->action->kind == NODE_OUTPUTS) {
         return entry->action->body;
     }
+    if (is_move(entry, MOVE_CRASH) || entry->kind == HAPPENED_CUT) {
+        return symbol_of_string("{\"type\":\"crash\"}");
+    }
     return is_request(entry) ? entry->content : NULL;
 }
 
-static bool is_cited_later(const struct world *world, size_t at, const bool *cited)
+/* The number of cited entries after `at` that the sentence cannot tell from it. */
+static size_t count_cited_later(const struct search *search, const struct mention *mentions, size_t at)
 {
-    const struct happening *entry = &world->journal[at];
+    size_t count = 0;
 
-    for (size_t i = at + 1; i < world->journal_count; i++) {
-        if (cited[i] && world->journal[i].node == entry->node &&
-            observed_body(&world->journal[i]) == observed_body(entry)) {
-            return true;
-        }
+    for (size_t i = at + 1; i < search->end; i++) {
+        count += search->cited[i] && mentions[i].key == mentions[at].key;
     }
-    return false;
+    return count;
 }
 
-/* Of equal bodies it cites the last. If none matches, the node may owe an answer to its last request. */
-static void cite_node(const struct world *world, int node, const char *sentence, bool *cited)
+/* Cites the entries of a node that match best; of equal ones the last. Returns false if none matches. */
+static bool cite_mentions(struct search *search, int node)
 {
-    int *scores = memory_new_zeroed(world->journal_count, sizeof *scores);
-    int best = 0;
-    size_t last = 0;
+    struct mention *mentions = memory_new_zeroed(search->end + 1, sizeof *mentions);
+    size_t most = has_word(search->sentence, text_of("twice"), false) ? 2 : 1;
+    enum match best = MATCH_NONE;
 
-    for (size_t i = 0; i < world->journal_count; i++) {
-        const struct symbol *body = observed_body(&world->journal[i]);
-        if (body != NULL && world->journal[i].node == node) {
-            scores[i] = count_common_words(sentence, body);
-            best = MAX(best, scores[i]);
-            last = i;
+    for (size_t i = 0; i < search->end; i++) {
+        const struct happening *entry = &search->world->journal[i];
+        const struct symbol *body = entry->node == node ? observed_body(entry) : NULL;
+        if (body != NULL) {
+            mentions[i] = find_mention(search->sentence, body);
+            best = MAX(best, mentions[i].match);
         }
     }
-    for (size_t i = world->journal_count; best > 0 && i-- > 0;) {
-        cited[i] = cited[i] || (scores[i] == best && !is_cited_later(world, i, cited));
+    for (size_t i = search->end; best != MATCH_NONE && i-- > 0;) {
+        if (mentions[i].match == best && count_cited_later(search, mentions, i) < most) {
+            search->cited[i] = true;
+        }
     }
-    if (best == 0 && is_request(&world->journal[last])) {
-        cited[last] = true;
-    }
-    free(scores);
+    free(mentions);
+    return best != MATCH_NONE;
 }
 
-static void cite_last_step(const struct world *world, bool *cited)
+/* Missing progress concerns a node's last output, as in "node1 follows node2", or the requests after that
+ * output, as in "node1 waits forever". */
+static void cite_last_observations(struct search *search, int node)
 {
-    for (size_t i = world->journal_count; i-- > 0;) {
-        if (world->journal[i].kind == HAPPENED_MOVE) {
-            cited[i] = true;
+    for (size_t i = search->end; i-- > 0;) {
+        const struct happening *entry = &search->world->journal[i];
+        const struct symbol *body = entry->node == node ? observed_body(entry) : NULL;
+        if (body != NULL && is_request(entry)) {
+            search->cited[i] = true;
+        } else if (body != NULL) {
+            search->cited[i] = find_mention(search->sentence, body).has_values;
             return;
         }
     }
 }
 
-bool *citation_find(struct world *world, int guarantee)
+static void cite_last_step(struct search *search)
 {
-    bool *cited = memory_new_zeroed(world->journal_count + 1, sizeof *cited);
-    struct ruling ruling = {0};
-
-    bool was_portuguese = words_use_portuguese(false);
-    world_explain(world, &ruling);
-    words_use_portuguese(was_portuguese);
-    if (!has_bit(ruling.broken, guarantee)) {
-        return cited;
-    }
-    if (guarantee == NO_ERROR) { /* an error ends the run */
-        cite_last_step(world, cited);
-        return cited;
-    }
-    for (int node = 0; node < world->trace.size; node++) {
-        const char *sentence = ruling.why[guarantee].english;
-        if (has_word(sentence, text_of(node_name(node)), SIZE_MAX)) {
-            cite_node(world, node, sentence, cited);
+    for (size_t i = search->end; i-- > 0;) {
+        if (search->world->journal[i].kind == HAPPENED_MOVE) {
+            search->cited[i] = true;
+            return;
         }
     }
-    return cited;
+}
+
+/* A sentence that names no node may speak of all: "a majority accepted b in ballot 12". */
+static void cite_nodes(struct search *search, bool is_progress)
+{
+    bool names_any = false;
+
+    for (int node = 0; node < search->world->trace.size; node++) {
+        names_any = names_any || names_node(search->sentence, node);
+    }
+    for (int node = 0; node < search->world->trace.size; node++) {
+        if (!names_any) {
+            cite_mentions(search, node);
+        } else if (names_node(search->sentence, node) && !cite_mentions(search, node) && is_progress) {
+            cite_last_observations(search, node);
+        }
+    }
+}
+
+static void explain_in_english(struct world *world, struct ruling *ruling)
+{
+    bool is_portuguese = words_are_portuguese();
+
+    if (is_portuguese) {
+        words_use_portuguese(false);
+    }
+    world_explain(world, ruling);
+    if (is_portuguese) {
+        words_use_portuguese(true);
+    }
+}
+
+bool *citation_find(struct world *world, int guarantee, size_t end)
+{
+    struct search search = {world, .end = end};
+    struct ruling ruling = {0};
+
+    search.cited = memory_new_zeroed(world->journal_count + 1, sizeof *search.cited);
+    explain_in_english(world, &ruling);
+    if (!has_bit(ruling.broken, guarantee)) {
+        return search.cited;
+    }
+    bool is_progress = world->testbed->exercise->guarantees[guarantee].is_progress;
+    search.sentence = ruling.why[guarantee].english;
+    if (guarantee != NO_ERROR) { /* the text of an error is the program's own */
+        cite_nodes(&search, is_progress);
+    }
+    if (guarantee == NO_ERROR || !world->is_calm) { /* a calm ending goes on after a violation */
+        cite_last_step(&search);
+    }
+    return search.cited;
 }

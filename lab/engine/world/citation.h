@@ -4,8 +4,8 @@
 
 #include "lab/engine/world/world.h"
 
-/* Returns a flag for each entry of the journal, which the caller frees. All are false if the run keeps the
- * guarantee. */
-bool *citation_find(struct world *world, int guarantee);
+/* Returns a flag for each entry of the journal, which the caller frees. `end` is the length that the journal
+ * had when the run broke the guarantee. All flags are false if the run keeps it. */
+bool *citation_find(struct world *world, int guarantee, size_t end);
 
 #endif

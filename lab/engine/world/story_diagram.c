@@ -53,7 +53,8 @@ static void draw_arrival(struct story_diagram *drawing, const struct happening *
 void story_diagram_begin(struct story_diagram *drawing, struct story *story, struct world *world,
                          int guarantee)
 {
-    *drawing = (struct story_diagram){story, world, .cited = citation_find(world, guarantee)};
+    *drawing =
+        (struct story_diagram){story, world, .cited = citation_find(world, guarantee, world->journal_count)};
     story->diagram.is_failure = story->is_broken;
     drawing->arrows = memory_new((world->packets_sent + 1) * sizeof *drawing->arrows);
     for (uint32_t i = 0; i <= world->packets_sent; i++) {

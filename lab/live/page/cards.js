@@ -241,7 +241,7 @@ function drawNode(state, card) {
     drawHead(state, card, given && box("span", "given", given)),
     drawNetwork(state, card),
     drawSection(state, card, "log", say("outputs"), "delivered"),
-    drawVariables("prints", "", listsLast(card.facts)),
+    drawVariables("prints", "", [...card.facts].sort(byName)),
     drawVariables("timers", say("timers"), card.timers),
     drawVariables("disk", say("disk"), listsLast(card.values)),
   );

@@ -1,7 +1,7 @@
 /* The saved page: it plays the frames of a scene without a server. A student answers each question before the
  * votes of the class and the result appear. */
 
-const PAPER_ROWS = 24; // of the diagram on one sheet
+const PAPER_ROWS = 28; // of the diagram on one sheet
 
 class SavedScene {
   at = 0;
@@ -18,7 +18,10 @@ class SavedScene {
 
   start() {
     addEventListener("beforeprint", () => this.layOutPaper());
-    addEventListener("afterprint", () => byId("paper").replaceChildren());
+    addEventListener("afterprint", () => {
+      byId("paper").replaceChildren();
+      refresh();
+    });
     refresh();
   }
 
@@ -44,7 +47,10 @@ class SavedScene {
     return say(isScripted ? `next_${state.next}` : "forward");
   }
 
+  /* The sheets for printing are copies of the screen with the same ids. They come first in the page, because
+   * all diagrams take the heads of their arrows from the first. */
   show() {
+    if (byId("paper").hasChildNodes()) return;
     const { state, diagram } = this.frames[this.at];
     const answer = this.answers.get(state.question?.id);
     const own = { vote: answer !== undefined && { answer }, showsDiagram: page.showsDiagram };
@@ -110,8 +116,8 @@ class SavedScene {
   }
 
   layOutPaper() {
+    byId("paper").replaceChildren();
     const sheets = [...this.framesOfSteps().map((frame) => this.drawSheet(frame)), this.drawAnswerSheet()];
     byId("paper").replaceChildren(...sheets.filter(Boolean));
-    refresh();
   }
 }

@@ -172,15 +172,23 @@ def test_a_blocked_commit_shows_on_the_cards_and_in_the_verdict():
     show_step(browser, 5)
     assert "BLOCKED" not in text_of(browser, "#cards") and text_of(browser, "#verdict.good")
 
-    # A message that is flying to its card when the printing begins is on no sheet.
+
+def test_each_printed_sheet_shows_only_its_own_step():
+    with tempfile.TemporaryDirectory() as folder:
+        browser = visit(*save_pages(folder, "vector-clocks"))
+    show_step(browser, 6)
+    browser.run("dispatchEvent(new Event('beforeprint')); dispatchEvent(new Event('resize'))")
     browser.devtools("Emulation.setEmulatedMedia", media="print")
-    shown = browser.run(
-        """const row = document.querySelector('.row');
-           flyRow(row, new DOMRect(), new DOMRect(0, 0, 99, 20));
-           return document.querySelector('.flying').checkVisibility()"""
+    steps = visible_text(browser, "#title b")
+
+    # All arrows take their heads from the first marker. A message may be flying when the printing begins.
+    has_heads, has_stray_message = browser.run(
+        """flyRow(document.querySelector('.row'), new DOMRect(), new DOMRect(0, 0, 99, 20));
+           return ['.markers', '.flying'].map((each) => document.querySelector(each).checkVisibility())"""
     )
     browser.devtools("Emulation.setEmulatedMedia", media="")
-    assert not shown
+    assert steps == "1/6|2/6|3/6|4/6|5/6|6/6"
+    assert has_heads and not has_stray_message
 
 
 def long_no_label_collides_in_the_failing_run_of_any_known_mistake():
