@@ -95,10 +95,10 @@ static bool is_enclosed(struct text value, const char *opening, const char *clos
            is_one_of(value.bytes[value.length - 1], closing);
 }
 
-/* An empty list stays the text "[]". */
+/* An object counts as the list of its members, like a vector clock by node. An empty list stays "[]". */
 static bool is_list(struct text value)
 {
-    return is_enclosed(value, "[", "]");
+    return is_enclosed(value, "[{", "]}");
 }
 
 static struct text inside_of(struct text enclosed)
@@ -106,9 +106,13 @@ static struct text inside_of(struct text enclosed)
     return (struct text){enclosed.bytes + 1, enclosed.length - 2};
 }
 
+/* Commas separate items, and spaces separate fields. */
 static struct text take_cell(struct text *cells)
 {
-    return text_trim(take_item(cells, ","));
+    struct text ahead = *cells;
+    bool is_field = part_of(take_item(&ahead, ", "), 0).name.length > 0;
+
+    return text_trim(take_item(cells, is_field ? ", " : ","));
 }
 
 /* ---- writing a part ---- */

@@ -119,6 +119,7 @@ static void a_list_becomes_cells(void **state)
     assert_string_equal(shorten("a e=[{term=1 value=a},{term=2 value=b}]", NULL, 80), "a e=1 a|2 b| (more)");
     assert_string_equal(shorten("log = [[1,a],[1,\"b, c\"]]", NULL, 80), "log = 1 a|1 &quot;b, c&quot;|");
     assert_string_equal(shorten("log = [{'term': 1}, {'term': 2}]", NULL, 80), "log = 1|2| (more)");
+    assert_string_equal(shorten("a clock={n1=0 n2=[1,2]}", NULL, 80), "a clock=n1=0|n2=[1,2]|");
     assert_string_equal(shorten(list, NULL, 80), "log = +4|5|6|7|8|9|10|11|12| (more)");
     assert_string_equal(shorten(list, "log = [1,7]", 80), "log = +1|2|3|4|5|6|7|8|9|+3| (more)");
 }

@@ -158,8 +158,8 @@ function fitRows(list) {
   }
 }
 
-/* A log shows its end, and no row in part. Its title counts the earlier rows, to which the reader can
- * scroll. */
+/* A log shows its end, and no row in part. A count of the earlier rows replaces its title. The reader can
+ * scroll to them. */
 function fitLog(list) {
   if (overflows(list)) list.classList.add("small");
   if (!overflows(list)) return;
@@ -168,15 +168,19 @@ function fitLog(list) {
   const isAbove = (row) => row.getBoundingClientRect().top < top;
   const earlier = [...list.children].filter(isAbove);
   list.style.maxHeight = `${Math.max(0, bottom - earlier.at(-1).getBoundingClientRect().bottom)}px`;
-  list.classList.toggle("spare", earlier.length === list.children.length);
   list.scrollTop = list.scrollHeight;
-  list.previousSibling.append(box("small", "earlierRows", `↑ ${earlier.length}`));
+  list.before(box("h3", "earlierRows", say("earlierRows", earlier.length)));
 }
 
-/* Variables are never cut off. They get smaller before they take the last row of a card's log. */
-function fitVariables(card) {
-  for (const size of ["small", "smaller"]) {
-    if (overflows(card)) card.classList.add(size);
+/* Variables are never cut off. They get smaller before they take the last message or output of a card. A card
+ * that is still too full shows its parts at their own height, and scrolls. */
+function fitCard(card) {
+  const log = card.querySelector(".log");
+  const messages = card.querySelector(".network .rows");
+  log.style.minHeight = `calc(2rem + ${log.lastChild.lastChild?.offsetHeight ?? 0}px)`;
+  const isTooFull = () => overflows(card) || messages.firstChild?.offsetHeight > messages.clientHeight;
+  for (const size of ["small", "smaller", "scrolls"]) {
+    if (isTooFull()) card.classList.add(size);
   }
 }
 

@@ -50,7 +50,7 @@ function showCards(state) {
   cards.className = `${kind} of${state.cards.length} ${classesOf({ flows })}`;
   if (!fill("cards", ...drawCards(state))) return;
   for (const copy of document.querySelectorAll(".flying")) copy.remove();
-  for (const card of cards.querySelectorAll(".card:has(.variables)")) fitVariables(card);
+  for (const card of cards.querySelectorAll(".exercise .card")) fitCard(card);
   for (const list of cards.querySelectorAll(":is(.network, .queue) .rows")) fitRows(list);
   for (const list of cards.querySelectorAll(".log .rows")) fitLog(list);
   if (state.animates && !matchMedia("(prefers-reduced-motion: reduce)").matches) animateRows(positions);

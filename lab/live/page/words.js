@@ -17,6 +17,7 @@ const WORDS = {
   stored: ["stored", "gravadas"],
   heldBack: ["hold-back queue", "fila de retenção"],
   more: ["and {0} more", "e mais {0}"],
+  earlierRows: ["↑ {0} more", "↑ mais {0}"],
   recovered: ["recovered up to #{0}", "recuperou até o #{0}"],
   wants: ["client waits", "cliente espera"],
   read: ["client read", "cliente leu"],

@@ -208,7 +208,9 @@ def long_no_label_collides_in_the_failing_run_of_any_known_mistake():
 
 def long_no_label_collides_in_any_step_of_any_scene():
     with tempfile.TemporaryDirectory() as folder:
-        scenes = sorted(glob.glob(os.path.join(SCENES, "*.scene")))
+        shutil.copy(HERE / "paper_raft.py", folder)
+        Path(folder, "five.scene").write_text(THREE_ENTRIES.replace("raft 3", "raft 5"), encoding="utf-8")
+        scenes = [*sorted(glob.glob(os.path.join(SCENES, "*.scene"))), f"{folder}/five.scene"]
         check_scenes(save_pages(folder, *scenes, AMQP_URL=shared_broker().url))
 
 
