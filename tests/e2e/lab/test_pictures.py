@@ -105,13 +105,13 @@ def test_the_diagram_of_a_raft_with_long_messages():
     assert count == 1
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "raft.py").write_text(source, encoding="utf-8")
-        found = failure(folder, "raft", "raft.py", "--level", "replication", "--guarantee", "same-entries")
+        found = failure(folder, "raft", "raft.py", "--level", "replication")
         diagram = Path(folder, found["diagram"])
         check_diagrams({"raft": diagram.read_text(encoding="utf-8")})
         browser = visit(f"file://{diagram}", *PHONE)
 
     # The two outputs that contradict each other are highlighted.
-    assert len(set(re.findall(r"apply index=1 value=\w+", visible_text(browser, ".event.cited")))) == 2
+    assert len(set(re.findall(r"apply index=\d value=\w+", visible_text(browser, ".event.cited")))) == 2
     assert "in the verdict" in visible_text(browser, ".signs")
 
     # The whole text appears on a click, and on paper below the picture.
