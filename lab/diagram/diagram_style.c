@@ -2,8 +2,6 @@
  * A page with a theme (common/web/colours.css) sets the variables; any other page gets a white diagram. */
 #include "lab/diagram/diagram.h"
 
-#define VERTICAL_NAMES(class) class "{--names:calc(var(--longest)*.62em + .6em);--writing:vertical-rl}"
-
 static const char *const rules[] = {
     "{container-type:inline-size;display:flex;flex-direction:column}",
     "{--leading:1.5;line-height:var(--leading)}",
@@ -40,7 +38,7 @@ static const char *const rules[] = {
     ".names div{grid-auto-columns:1fr;place-items:center}",
     ".names b{padding:0 .3em;white-space:nowrap;writing-mode:var(--writing)}",
     ".crowded .names b{font-size:.85em}",
-    VERTICAL_NAMES(".packed"),
+    ".packed{--names:calc(var(--longest)*.62em + .6em);--writing:vertical-rl}",
 
     /* labels */
     ".label{grid-column:3;padding:0 .3em;overflow-wrap:anywhere}",
@@ -84,7 +82,9 @@ static const char *const rules[] = {
     ".signs :is(svg,.cited){margin-right:.2em;vertical-align:middle}",
 };
 
-static const char *const tablet_rules[] = {VERTICAL_NAMES(".crowded")};
+static const char *const tablet_rules[] = {
+    ".crowded{--names:calc(var(--longest)*.62em + .6em);--writing:vertical-rl}",
+};
 static const char *const phone_rules[] = {".picture{font-size:.85em}", ".names b{padding:0 .15em}"};
 
 /* Paper has the whole texts below the picture. A browser misplaces the lines of a grid that it breaks into
