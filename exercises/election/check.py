@@ -53,12 +53,29 @@ def last_crash_of_a_possible_leader(run: Run) -> int:
     return last
 
 
-def check_election_ends(run: Run, index: int, node: str) -> Findings:
+def lost_candidates(run: Run) -> set[str]:
+    """The nodes that are down, and crashed after the first `suspect` or restart.
+
+    An earlier election may still carry such a name around a ring, and end after a later one. The requests of
+    the calm ending come when it is over.
+    """
+    crashed: set[str] = set()
+    lost: set[str] = set()
+    has_begun = False
+    for node, kind, _ in run.events:
+        has_begun = has_begun or kind == "request" or (kind == "start" and node in crashed)
+        if kind == "crash":
+            crashed.add(node)
+        if kind == "crash" and has_begun:
+            lost.add(node)
+    return set() if run.of("finally") else lost.difference(run.running)
+
+
+def check_election_ends(run: Run, node: str) -> Findings:
     """The winner may crash unnoticed, but the alerted node must not keep a leader that was down already."""
     leaders = [body["id"] for each, body in run.outputs("leader") if each == node]
     leader = leaders[-1] if leaders else max(run.nodes)
-    has_run_since = any(each == leader and kind == "crash" for each, kind, _ in run.events[index:])
-    if leader not in run.running and not has_run_since:
+    if leader not in run.running and leader not in lost_candidates(run):
         yield (
             "highest",
             f"the election of {node} never ends: it still follows {leader}, which had crashed before",
@@ -69,9 +86,10 @@ def check_election_ends(run: Run, index: int, node: str) -> Findings:
 def check_final_leaders(run: Run) -> Findings:
     follows = {node: body["id"] for node, body in run.outputs("leader")}
     first_leader, highest = max(run.nodes), max(run.running)
+    allowed = {highest} | {node for node in lost_candidates(run) if node > highest}
     for node in run.running:
         leader = follows.get(node, first_leader)
-        if leader != highest:
+        if leader not in allowed:
             yield (
                 "highest",
                 f"in the end {node} follows {leader}, but the highest running node is {highest}",
@@ -95,7 +113,7 @@ def check(run: Run) -> Findings:
     if index > last_crash_of_a_possible_leader(run):
         yield from check_final_leaders(run)
     else:
-        yield from check_election_ends(run, index, node)
+        yield from check_election_ends(run, node)
 
 
 serve(check)

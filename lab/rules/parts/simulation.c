@@ -10,10 +10,9 @@
 
 #define STEPS_MAX 20000 /* a longer run counts as endless */
 
-#define ROUND_MS 500 /* between two ticks while the run heals */
-
 #define DISGUISE_ODDS 6 /* one run in so many of an exercise is disguised */
 
+#define ROUND_MS 500  /* between two ticks while the run heals */
 #define QUIET_MS 4000 /* healing ends after this time without a log line */
 /* Healing also ends after this time without a delivery. It is longer than a leader waits for a state. */
 #define STUCK_MS     15000
