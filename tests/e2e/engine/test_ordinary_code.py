@@ -10,6 +10,7 @@ import textwrap
 
 from tap import main
 from test_libraries import TWO_NODES_AND_A_RESTART, answers, counter, counts, request, start, timer, written
+from test_try_command import CAREFUL, NAIVE, OUTPUT, SEND, new_desk
 
 NOW = 1_767_268_800_125
 FIRST_NUMBER = 0xE220A8397B1DCDAF  # of SplitMix64 with the seed 0
@@ -395,6 +396,47 @@ def test_each_node_has_its_own_logging_handlers():
         file = python(top, "log.warning('hi')", f"def on_start(self): {on_start}")
         got = answers(file, start(), start("node2"), start(), request(), request("node2"))
         assert got[3:] == [[["print", "node1 hi"]], [["print", "node2 hi"]]], (on_start, got)
+
+
+# ---- lab try ----
+
+STAMPED = "import time\n" + CAREFUL.replace(SEND, f"print(time.time()); {SEND}")
+SPEAKER = """#!/usr/bin/env python3
+import json, sys
+for event in map(json.loads, sys.stdin):
+    value = event.get("body", {}).get("value") if IS_RIGHT else "wrong"
+    actions = MARKS + [["output", {"type": "got", "value": value}]]
+    print(json.dumps(actions if event["event"] == "request" else []), flush=True)
+"""
+
+
+def test_a_time_stamp_in_a_print_changes_nothing_in_the_search():
+    with new_desk() as desk:
+        assert desk.result(STAMPED, "--level", "twice") == desk.result(CAREFUL, "--level", "twice")
+
+
+def test_a_clock_that_decides_is_noticed_also_in_a_step_that_prints():
+    twice_later = f"print(); [{SEND} for _ in range(1 + (self.now() != self.seen))]"
+    with new_desk() as desk:
+        result = desk.result(
+            NAIVE.replace("set()", "self.now()").replace(SEND, twice_later), "--level", "plain"
+        )
+        assert result["failure"]["guarantee"] == "once", result
+
+
+def test_a_program_without_a_library_gets_the_time_only_after_it_asks():
+    with new_desk() as desk:
+        for marks, is_right in ("[]", '"now" not in event'), ('[["clock"]]', '"now" in event'):
+            desk.write("speaker", SPEAKER.replace("MARKS", marks).replace("IS_RIGHT", is_right))
+            os.chmod(desk.path("speaker"), 0o755)
+            status, out, err = desk.lab("./greetings", "speaker", "--level", "plain")
+            assert status == 0, (marks, out, err)
+
+
+def test_an_endless_loop_is_blamed_on_its_own_event():
+    with new_desk() as desk:
+        status, _, err = desk.attempt(NAIVE.replace(OUTPUT, "while True: pass"), RULE_PATIENCE_MS="700")
+        assert status == 2 and "greeter.py:11: an endless loop" in err and "node2 gets tell" in err, err
 
 
 # No sanitizer: most of the time goes into students' programs and simulations, which are built without one.
