@@ -277,7 +277,7 @@ static void try_batch(struct search *search)
     int batch = size_batch(search);
 
     begin_batch(search, batch);
-    for (bool waits = true; waits;) {
+    for (bool waits = true; waits; host_flush(&search->testbed->host)) {
         waits = false;
         for (int i = 0; i < batch; i++) {
             waits = !run_advance(&search->runs[i]) || waits;

@@ -590,8 +590,8 @@ bool world_prepare(struct world *world, struct move move)
 {
     struct node_event event = event_of(world, &move);
 
-    (void)event; /* the host answers each question at once */
-    return true;
+    return event.content == NULL ||
+           host_prepare(&world->testbed->host, move.node, world->nodes[move.node].memory.state, event);
 }
 
 bool world_is_at_rest(const struct world *world)
