@@ -77,6 +77,7 @@ void swarm_draw(struct swarm *swarm, struct random *random, const struct exercis
     swarm->regroup = ONE_OF(0, 0.6);
     swarm->echo = ONE_OF(0, 0.7, 0.7);
     swarm->stutter = ONE_OF(0, 0, 0, 0.5);
+    swarm->starve = level->within_ms == 0 ? ONE_OF(0, 0.4) : 0;
     swarm->late_save = ONE_OF(0, 0.5);
     if (swarm->is_duel) {
         draw_duel(swarm, random);

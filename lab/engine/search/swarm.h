@@ -46,6 +46,7 @@ struct swarm {
     double revival;   /* a node that is down restarts just after a step of another */
     double cut;       /* a node crashes anywhere in its step */
     double silence;   /* a node whose timer fires hears nothing for many more timers */
+    double starve;    /* the same for a node whose client has asked, and now waits */
     double late_save; /* a node that sends before it saves crashes between the two */
 };
 

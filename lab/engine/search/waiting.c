@@ -107,6 +107,18 @@ static bool find_own_message(const struct world *world, int node, struct move *m
     return false;
 }
 
+static double chance_of_silence(const struct world *world, const struct swarm *swarm)
+{
+    const struct move *last = last_move(world);
+    const struct world_node *node = &world->nodes[last->node];
+
+    if (last->kind == MOVE_REQUEST && node->timer_count > 0) {
+        const struct exercise_client *client = &world->level->clients[last->client];
+        return client->script[node->script_at[last->client]].awaited != NULL ? swarm->starve : 0;
+    }
+    return was_routine(world) ? swarm->silence : 0;
+}
+
 bool waiting_continue(struct waiting *waiting, const struct world *world, struct random *random,
                       const struct swarm *swarm, struct move *move)
 {
@@ -117,7 +129,7 @@ bool waiting_continue(struct waiting *waiting, const struct world *world, struct
     if (waiting->loops > 0) {
         return find_own_message(world, last->node, move);
     }
-    if (!waiting->has_had_silence && was_routine(world) && random_chance(random, swarm->silence)) {
+    if (!waiting->has_had_silence && random_chance(random, chance_of_silence(world, swarm))) {
         waiting->has_had_silence = true;
         waiting->silence = random_chance(random, CHANCE_OF_LONG_SILENCE) ? LONG_SILENCE : SHORT_SILENCE;
     }

@@ -1,0 +1,284 @@
+#!/usr/bin/python3
+"""The search of `lab try`: complete small sizes, the ways in which programs measure time, and languages."""
+
+import contextlib
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from ordem import LIMIT, ROOT, Skip, program
+from tap import main
+
+STYLES = Path(ROOT, "tests/exercises/other-styles")
+SEEDS = range(1, int(os.environ.get("SEEDS", "1")) + 1)
+
+# node1 sends each value to node2, which reports it. The checker forbids the order in forbidden.txt.
+SETTINGS = """\
+guarantee  order safety
+guarantee  all progress
+output     got value
+check      check.py
+nodes      2
+client     4 at node1: tell value=$number
+steps      12
+work       10
+"""
+
+CHECKER = """\
+from checker import serve
+
+FORBIDDEN = open("forbidden.txt").read()
+
+def check(run):
+    got = "".join(str(body["value"]) for _, body in run.outputs("got"))
+    if got == FORBIDDEN:
+        yield "order", got
+    if run.ended and len(got) < len(run.requests()):
+        yield "all", "a value is missing"
+
+serve(check)
+"""
+
+RELAY = """\
+from ordem import Node
+
+class Relay(Node):
+    def on_request(self, body):
+        self.send("node2", body)
+
+    def on_message(self, sender, body):
+        self.output({"type": "got", "value": body["value"]})
+"""
+
+RELAY_IN_JAVASCRIPT = """\
+const { Node } = require("ordem");
+
+module.exports = class Relay extends Node {
+  onRequest(body) {
+    this.send("node2", body);
+  }
+
+  onMessage(sender, body) {
+    this.output({ type: "got", value: body.value });
+  }
+};
+"""
+
+RELAY_IN_JAVA = """\
+import ordem.Node;
+
+public class Relay extends Node {
+    public void onRequest(Body request) {
+        send("node2", request);
+    }
+
+    public void onMessage(String sender, Body message) {
+        output(body("got", "value", message.get("value")));
+    }
+}
+"""
+
+
+class Desk:
+    """A student's folder, with the exercise ./relay."""
+
+    def __init__(self, folder):
+        self.folder = Path(folder)
+        self.write("relay/check.py", CHECKER)
+        self.write("relay/exercise.txt", SETTINGS)
+        self.write("relay/forbidden.txt", "none")
+
+    def write(self, name, text):
+        (self.folder / name).parent.mkdir(exist_ok=True)
+        (self.folder / name).write_text(text, encoding="utf-8")
+        return name
+
+    def lab(self, *arguments):
+        done = subprocess.run(
+            [program("lab"), *map(str, arguments)],
+            capture_output=True,
+            text=True,
+            timeout=10 * LIMIT,
+            cwd=self.folder,
+            env=os.environ | {"XDG_CACHE_HOME": str(self.folder / "cache")},
+        )
+        return done.returncode, done.stdout + done.stderr
+
+    def result(self, *arguments):
+        _, out = self.lab("try", *arguments, "--json")
+        return json.loads(out.splitlines()[0])
+
+    def failure(self, *arguments):
+        result = self.result(*arguments)
+        assert result["outcome"] == "violated", result
+        return result["failure"]
+
+    def assert_repeats(self, exercise, file):
+        """The saved run and the saved scene fail as the search has found."""
+        status, out = self.lab("try", exercise, file, "--again")
+        assert status == 1, out
+        (scene,) = self.folder.glob("runs/*/run.scene")
+        status, out = self.lab("live", "--play", scene)
+        assert status == 0 and "expect violated" in scene.read_text(encoding="utf-8"), out
+
+
+@contextlib.contextmanager
+def new_desk():
+    with tempfile.TemporaryDirectory() as folder:
+        yield Desk(folder)
+
+
+def words(text):
+    return " ".join(text.split())
+
+
+# ---- complete sizes ----
+
+
+def test_a_pass_names_the_sizes_that_were_complete():
+    with new_desk() as desk:
+        status, out = desk.lab("try", "./relay", desk.write("relay.py", RELAY))
+        assert status == 0 and "Complete at main: every run with 2 nodes and 4 requests." in words(out), out
+        desk.write("relay/exercise.txt", SETTINGS + "network duplicates\n")
+        (size,) = desk.result("./relay", "relay.py")["levels"]["main"]["complete"]
+        assert size["faults"] == 1, size
+
+
+def test_a_complete_size_includes_every_order_and_fault():
+    """The failing run is the only one that counts, so no random run came before it."""
+    with new_desk() as desk:
+        desk.write("relay.py", RELAY)
+        for network, order in (
+            ("reorders", "4321"),
+            ("reorders", "2413"),
+            ("duplicates", "212"),
+            ("loses", "-"),
+        ):
+            desk.write("relay/exercise.txt", f"{SETTINGS}network {network}\n")
+            desk.write("relay/forbidden.txt", order)
+            result = desk.result("./relay", "relay.py")
+            assert result["outcome"] == "violated" and result["runs"] == 1, result
+
+
+def test_no_size_is_complete_for_a_program_that_depends_on_chance():
+    source = RELAY.replace('self.send("node2", body)', 'self.send("node2", body | {"id": self.random()})')
+    with new_desk() as desk:
+        result = desk.result("./relay", desk.write("relay.py", source))
+        assert result["outcome"] == "holds" and result["levels"]["main"]["complete"] == [], result
+
+
+def long_each_language_gets_the_same_search():
+    if not shutil.which("node") or not shutil.which("javac"):
+        raise Skip("Node.js or Java is not installed")
+    sources = {"relay.py": RELAY, "relay.js": RELAY_IN_JAVASCRIPT, "Relay.java": RELAY_IN_JAVA}
+    with new_desk() as desk:
+        desk.write("relay/exercise.txt", SETTINGS.replace("work       10", "work 2") + "network duplicates\n")
+        results = [desk.result("./relay", desk.write(name, source)) for name, source in sources.items()]
+        searches = [(result["runs"], result["steps"], result["levels"]) for result in results]
+        assert searches[0][0] > 100 and searches.count(searches[0]) == len(sources), searches
+
+
+# ---- time ----
+
+
+def long_ticks_hide_no_mistake_and_share_a_line():
+    with new_desk() as desk:
+        for seed in SEEDS:
+            failure = desk.failure("raft", STYLES / "raft-ticks-no-disk.py", "--seed", seed)
+            assert re.search(r"timer tick: 1\d\d idle ticks", failure["story"]), failure
+            assert failure["steps"] < 40 and "From here on" not in failure["story"], failure
+        desk.assert_repeats("raft", STYLES / "raft-ticks-no-disk.py")
+
+
+def long_heartbeats_hide_no_mistake():
+    with new_desk() as desk:
+        for seed in SEEDS:
+            failure = desk.failure("mutual-exclusion", STYLES / "mutex-drops-silent-peer.py", "--seed", seed)
+            assert failure["guarantee"] == "exclusion", failure
+
+
+def test_the_time_of_day_is_refuted_by_clocks_that_differ():
+    with new_desk() as desk:
+        failure = desk.failure("mutual-exclusion", STYLES / "mutex-time-of-day.py")
+        assert re.search(r"The clock of node\d is \d+ ms fast", failure["story"]), failure
+        assert "(clock 12:00:0" in words(failure["story"]), failure
+        desk.assert_repeats("mutual-exclusion", STYLES / "mutex-time-of-day.py")
+
+
+def test_a_story_has_no_clocks_if_they_do_not_matter():
+    source = RELAY.replace('self.send("node2", body)', 'self.send("node2", body | {"at": self.now()})')
+    with new_desk() as desk:
+        desk.write("relay/forbidden.txt", "21")
+        assert "clock" not in desk.failure("./relay", desk.write("relay.py", source))["story"]
+
+
+def long_a_time_in_seconds_is_named():
+    with new_desk() as desk:
+        status, out = desk.lab("try", "raft", STYLES / "raft-in-seconds.py")
+        assert status == 2 and re.search(r"raft-in-seconds.py:\d+: 0.5 was taken as milliseconds", out), out
+
+
+def test_a_story_explains_a_time_out_in_a_network_that_loses_nothing():
+    with new_desk() as desk:
+        for seed in SEEDS:
+            failure = desk.failure("two-phase-commit", STYLES / "commit-three-phases.py", "--seed", seed)
+            assert (
+                failure["level"] == "reliable" and "This time-out fires although" in failure["story"]
+            ), failure
+
+
+# ---- levels ----
+
+
+def test_a_run_with_a_minority_that_is_gone_can_be_repeated():
+    for kind, line in ("down", "CRASHES, and stays down"), ("cut-off", "is CUT OFF"):
+        with new_desk() as desk:
+            desk.write("relay/exercise.txt", f"{SETTINGS}nodes 3\nminority {kind}\n")
+            failure = desk.failure("./relay", desk.write("relay.py", RELAY))
+            assert failure["guarantee"] == "all" and line in failure["story"], failure
+            desk.assert_repeats("./relay", "relay.py")
+
+
+def test_an_algorithm_for_fifo_channels_is_called_right_there():
+    with new_desk() as desk:
+        status, out = desk.lab("try", "mutual-exclusion", STYLES / "mutex-lamport.py")
+        assert status == 1 and "mutex-lamport.py is right on FIFO channels" in words(out), out
+        assert "(so far)" not in out, out
+
+
+def test_maekawa_without_the_correction_deadlocks_with_four_nodes():
+    source = (
+        (STYLES / "mutex-maekawa.py").read_text(encoding="utf-8").replace("SANDERS = True", "SANDERS = False")
+    )
+    with new_desk() as desk:
+        for seed in SEEDS:
+            failure = desk.failure("mutual-exclusion", desk.write("maekawa.py", source), "--seed", seed)
+            assert (failure["guarantee"], failure["nodes"]) == ("entry", 4), failure
+
+
+def long_a_deadlock_after_seven_requests_is_found():
+    with new_desk() as desk:
+        for seed in SEEDS:
+            for name in "mutex-deep-deadlock.py", "Exclusao.java":
+                failure = desk.failure("mutual-exclusion", STYLES / name, "--seed", seed)
+                assert failure["guarantee"] == "entry", failure
+
+
+def long_an_uncapped_back_off_and_maekawa_pass():
+    with new_desk() as desk:
+        for seed in SEEDS:
+            result = desk.result("consensus", STYLES / "paxos-uncapped-backoff.py", "--seed", seed)
+            assert result["outcome"] == "holds", result
+            result = desk.result(
+                "mutual-exclusion", STYLES / "mutex-maekawa.py", "--seed", seed, "--level", "fifo"
+            )
+            assert result["outcome"] == "holds", result
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
