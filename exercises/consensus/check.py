@@ -54,6 +54,7 @@ class Acceptors:
         self.promised: dict[str, int] = {}  # the highest ballot that each node has promised
         self.accepted: dict[str, int] = {}  # the highest ballot in which each node has accepted
         self.values: dict[int, str] = {}  # by ballot
+        self.all_values: set[str] = set()
         self.voters: dict[int, set[str]] = {}  # by ballot
         self.crashed: set[str] = set()  # a crash may have come between an action and its report
 
@@ -91,7 +92,9 @@ class Acceptors:
             )
         self.accepted[node] = max(ballot, self.accepted.get(node, ballot))
         self.voters.setdefault(ballot, set()).add(node)
-        yield from self.check_chosen_stays(ballot)
+        self.all_values.add(value)
+        if len(self.all_values) > 1:
+            yield from self.check_chosen_stays(ballot)
 
     def check_chosen_stays(self, changed: int) -> Findings:
         """Once a majority has accepted a value in a ballot, all higher ballots must have that value.
