@@ -25,7 +25,7 @@ class Mensagem {
     }
 }
 
-/** The bully algorithm. Each message carries its date, which only the log uses. */
+/** The bully algorithm, with a date in each message. It follows a late announcement of a lower node. */
 public class Valentao extends Node {
     private final int pid = nodes.indexOf(id);
     private boolean emEleicao;
