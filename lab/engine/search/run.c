@@ -10,6 +10,9 @@
 
 #define OVERDUE_FACTOR 20 /* a run that awaits an output may have so many times its steps */
 
+/* A node that repeats its messages must not reach the limit of the network in steps that do not count. */
+#define CONGESTED_FROM (PACKETS_MAX / 8)
+
 #define CHANCE_OF_PROBING 0.35 /* a run looks for nodes that know more than their disks */
 
 /* A node that doubles its time-out would overflow after some thirty, which only the lab fires in a row. So
@@ -111,8 +114,10 @@ static bool has_steps_left(const struct run *run)
 {
     const struct world *world = &run->world;
     bool has_backed_off = world->backoffs >= BACKOFFS_MAX && world->longest_timer_ms >= BACKOFF_MS_MAX;
+    bool is_extended = world->trace.count >= run->plan.start.count + run->plan.steps;
+    bool is_congested = is_extended && world->packet_count > CONGESTED_FROM;
 
-    return world->trace.count < run->length && !has_backed_off;
+    return world->trace.count < run->length && !has_backed_off && !is_congested;
 }
 
 static bool has_output(const struct world *world)
