@@ -43,13 +43,16 @@ class Host:
     def __init__(self, path: str) -> None:
         self.states = States(Solution(path))
         self.prints: Any = Prints()
-        self.stream = io.TextIOWrapper(self.prints, "utf-8", "replace", newline="\n", write_through=True)
+        self.streams = [
+            io.TextIOWrapper(self.prints, "utf-8", "replace", newline="\n", write_through=True)
+            for _ in range(2)
+        ]
         self.answers: list[str] = []  # not yet written
 
     def serve(self) -> None:
         events, self.pipe = os.dup(0), open(os.dup(1), "wb")
         os.dup2(2, 1)  # a direct write to standard output must not break the protocol
-        sys.stdout = sys.stderr = self.stream
+        sys.stdout, sys.stderr = self.streams
         signal.signal(signal.SIGTERM, self.report_stuck)
         gc.set_threshold(_ALLOCATIONS_PER_COLLECTION)
         unfinished = b""
@@ -90,8 +93,8 @@ class Host:
         marks.clear()
         try:
             copy = self.react(event, number, has_wrappers)
-            if sys.stdout is not self.stream:
-                sys.stdout.flush()
+            sys.stdout.flush()  # the solution may have put its own buffers around the streams
+            sys.stderr.flush()
             if self.prints.unfinished:
                 self.prints.write(b"\n")
             if not refusals:

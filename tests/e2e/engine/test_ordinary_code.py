@@ -378,6 +378,7 @@ def test_each_way_to_print_reaches_the_story():
     for file in [
         python("import sys\nsys.stdout.reconfigure(encoding='utf-8')", "print('ação')"),
         python(wrapped, "print('ação')"),
+        python(wrapped.replace("stdout", "stderr"), "print('ação', file=sys.stderr)"),
         javascript("", "console.table([{ a: 'ação' }]);"),
         javascript("", "console.group(); console.dir('ação'); console.time();"),
     ]:
@@ -437,6 +438,16 @@ def test_an_endless_loop_is_blamed_on_its_own_event():
     with new_desk() as desk:
         status, _, err = desk.attempt(NAIVE.replace(OUTPUT, "while True: pass"), RULE_PATIENCE_MS="700")
         assert status == 2 and "greeter.py:11: an endless loop" in err and "node2 gets tell" in err, err
+
+
+def test_a_program_whose_children_compute_does_not_wait():
+    with new_desk() as desk:
+        desk.write(
+            "node.sh", "#!/bin/sh\nwhile :; do sh -c 'i=0; while [ $i -lt 999 ]; do i=$((i+1)); done'; done\n"
+        )
+        os.chmod(desk.path("node.sh"), 0o755)
+        status, _, err = desk.lab("./greetings", "node.sh", RULE_PATIENCE_MS="300")
+        assert status == 2 and "an endless loop" in err, err
 
 
 # No sanitizer: most of the time goes into students' programs and simulations, which are built without one.
