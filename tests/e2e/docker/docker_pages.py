@@ -179,7 +179,7 @@ class Student:
         shell.shows(r"\A/ordem\$\Z")
         shell.type(line)
         opens = " live" not in line or self.live_opens(shell)
-        shell.shows(r".\n+/ordem\$\Z")
+        shell.shows(r"\n.*/ordem\$\Z")
         output = shell.text()
         shell.type("echo status $?")
         status = shell.shows(r"^status (\d+)$")
