@@ -55,3 +55,4 @@ services:
   base:
     image: docker.io/library/debian:trixie-slim
     deploy: {replicas: 0}
+    volumes: ["cache:/cache"] # `down -v` skips a volume that only the services of a profile use
