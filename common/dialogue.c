@@ -451,9 +451,26 @@ struct text dialogue_unread(const struct dialogue *dialogue)
                          dialogue->answers.length - dialogue->taken};
 }
 
+/* bubblewrap passes no signal on to the program that it runs. Returns that program, or else `pid`. */
+static pid_t find_sandboxed(pid_t pid)
+{
+    struct buffer name = {0};
+    struct buffer children = {0};
+    int64_t child;
+
+    file_read(PATH_OF("/proc/%d/comm", (int)pid), CHUNK, &name);
+    file_read(PATH_OF("/proc/%d/task/%d/children", (int)pid, (int)pid), CHUNK, &children);
+    struct text rest = text_of(buffer_string(&children));
+    bool is_wrapper = strcmp(buffer_string(&name), "bwrap\n") == 0 &&
+                      text_to_int(text_take(&rest, ' '), 1, INT32_MAX, &child);
+    buffer_free(&name);
+    buffer_free(&children);
+    return is_wrapper ? find_sandboxed((pid_t)child) : pid;
+}
+
 struct text dialogue_interrupt(struct dialogue *dialogue)
 {
-    kill(dialogue->pid, SIGTERM);
+    kill(find_sandboxed(dialogue->pid), SIGTERM);
     await_end(dialogue);
     return dialogue_unread(dialogue);
 }
