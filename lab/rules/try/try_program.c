@@ -11,9 +11,10 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#define HEADER_MAX (1024 * 1024)
+#define SOURCE_MAX (1024 * 1024) /* bytes of a rule or a header; a compiler needs 60 times as many */
 
 /* ---- the place of the program ---- */
 
@@ -53,9 +54,9 @@ static bool has_own_header(const struct task *task, const char *rule)
     struct buffer own = {0};
     struct buffer original = {0};
 
-    file_read(PATH_OF("%s/%s/order.h", task->top, task->folder), HEADER_MAX, &original);
+    file_read(PATH_OF("%s/%s/order.h", task->top, task->folder), SOURCE_MAX, &original);
     bool differs =
-        file_read(PATH_OF("%.*sorder.h", (int)(basename(rule) - rule), rule), HEADER_MAX, &own) == 0 &&
+        file_read(PATH_OF("%.*sorder.h", (int)(basename(rule) - rule), rule), SOURCE_MAX, &own) == 0 &&
         !text_equal(buffer_text(&own), buffer_text(&original));
     buffer_free(&own);
     buffer_free(&original);
@@ -111,7 +112,7 @@ static int build_cluster(const struct task *task, const char *replaced, const ch
 static bool is_utf16_file(const char *path)
 {
     struct buffer bytes = {0};
-    bool is_utf16 = file_read(path, HEADER_MAX, &bytes) == 0 && encoding_is_utf16(buffer_text(&bytes));
+    bool is_utf16 = file_read(path, SOURCE_MAX, &bytes) == 0 && encoding_is_utf16(buffer_text(&bytes));
 
     buffer_free(&bytes);
     return is_utf16;
@@ -151,6 +152,40 @@ static const char *convert_rule(const char *rule, const char *program, char copy
     return path_format(copy, "%s/%s", folder, basename(rule));
 }
 
+/* ---- the size ---- */
+
+static int check_file_size(const char *path, struct error *error)
+{
+    struct stat status;
+
+    if (stat(path, &status) == 0 && status.st_size > SOURCE_MAX) {
+        return error_set(error, ERROR_CONFIG, "%.200s is too large for a rule: the limit is %d KiB", path,
+                         SOURCE_MAX / 1024);
+    }
+    return 0;
+}
+
+/* Checks the rule, and the headers beside it that it names. ERROR_CONFIG. */
+static int check_sizes(const char *rule, struct error *error)
+{
+    if (check_file_size(rule, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    char *source = utf8_from_file(rule);
+    glob_t headers = {0};
+    int code = 0;
+
+    glob(PATH_OF("%.*s*.h", (int)(basename(rule) - rule), rule), 0, NULL, &headers);
+    for (size_t i = 0; code == 0 && source != NULL && i < headers.gl_pathc; i++) {
+        if (strstr(source, basename(headers.gl_pathv[i])) != NULL) {
+            code = check_file_size(headers.gl_pathv[i], error);
+        }
+    }
+    globfree(&headers);
+    free(source);
+    return code;
+}
+
 /* ---- the whole program ---- */
 
 static int build(const struct task *task, struct rule_choice choice, const char *program, struct error *error)
@@ -185,6 +220,9 @@ static int build(const struct task *task, struct rule_choice choice, const char 
 int try_program_build(const struct task *task, struct rule_choice choice, char program[PATH_MAX],
                       struct error *error)
 {
+    if (choice.file != NULL && check_sizes(choice.file, error) != 0) {
+        return ERROR_CONFIG;
+    }
     if (find_place(task, choice, program, error) != 0) {
         return error->code;
     }
