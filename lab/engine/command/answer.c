@@ -188,6 +188,18 @@ static void print_fifo_pass(const struct exercise_answer *answer)
     }
 }
 
+static void print_score(const struct exercise_answer *answer)
+{
+    struct buffer reasons = {0};
+
+    printf(_("\nPoints: %d of %d.\n"), answer->score.points, SCORE_MOST);
+    score_explain(&answer->score, answer->evaluation->testbed.exercise, &reasons);
+    for (struct text rest = buffer_text(&reasons); rest.length > 0;) {
+        print_wrapped("  ", symbol_of(text_take(&rest, '\n'))->string);
+    }
+    buffer_free(&reasons);
+}
+
 void exercise_answer_print(const struct exercise_answer *answer)
 {
     const struct evaluation *evaluation = answer->evaluation;
@@ -205,6 +217,11 @@ void exercise_answer_print(const struct exercise_answer *answer)
         print_pass(answer);
     } else {
         print_fifo_pass(answer);
+    }
+    if (answer->has_score) {
+        print_score(answer);
+    } else if (answer->points_file != NULL) {
+        printf(_("\nThe points for each guarantee are in %s.\n"), answer->points_file);
     }
 }
 
@@ -295,6 +312,18 @@ static void add_costs(struct buffer *out, const struct costs *costs)
     buffer_add_string(out, "}}");
 }
 
+static void add_score(struct buffer *out, const struct score *score)
+{
+    json_add_int(out, ",\"points\":{\"earned\":", score->points);
+    json_add_int(out, ",\"most\":", SCORE_MOST);
+    json_add_int(out, ",\"clean_percent\":", score->clean_percent);
+    if (score->baseline[0] != '\0') {
+        add_name(out, ",\"baseline\":", score->baseline);
+        json_add_int(out, ",\"repeated_percent\":", score->repeated_percent);
+    }
+    buffer_add_char(out, '}');
+}
+
 static void add_failure(struct buffer *out, const struct exercise_answer *answer)
 {
     const struct exercise *exercise = answer->evaluation->testbed.exercise;
@@ -330,6 +359,9 @@ void exercise_answer_print_json(const struct exercise_answer *answer)
     json_add_int(&out, ",\"steps\":", (int64_t)totals.steps);
     add_levels(&out, evaluation);
     add_costs(&out, &evaluation->costs);
+    if (answer->has_score) {
+        add_score(&out, &answer->score);
+    }
     if (answer->level >= 0) {
         add_failure(&out, answer);
     }

@@ -2,7 +2,7 @@
 #ifndef ORDEM_ENGINE_ANSWER_H
 #define ORDEM_ENGINE_ANSWER_H
 
-#include "lab/engine/search/evaluation.h"
+#include "lab/engine/score/score.h"
 #include "lab/engine/world/story.h"
 
 struct exercise_answer {
@@ -12,6 +12,10 @@ struct exercise_answer {
     const char *command; /* "lab try raft raft.py", as a shell needs it */
 
     bool passes;
+
+    bool has_score;
+    struct score score;
+    const char *points_file; /* has the points instead; or NULL */
 
     /* The failure whose story is told. Without one, `level` is -1. */
     int level, guarantee;

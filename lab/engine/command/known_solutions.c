@@ -14,11 +14,13 @@
 #define LIST_MAX  (256 * 1024)
 #define FILES_MAX 16 /* in one line */
 
+#define CHEAT_POINTS_MAX (SCORE_MOST / 10)
+
 /* A line of the list:  right|wrong|cheat [at LEVEL] [breaks GUARANTEE]: FILE…
  * A cheat is a wrong solution that does not attempt the algorithm. */
 struct claim {
     const char *line;
-    bool is_right;
+    bool is_right, is_cheat;
     int level, guarantee; /* -1 if the line names none */
     const char *files[FILES_MAX + 1];
 };
@@ -30,6 +32,7 @@ static bool read_head(const struct exercise *exercise, struct text head, struct 
     struct text kind = source_take_word(&head);
 
     claim->is_right = text_is(kind, "right");
+    claim->is_cheat = text_is(kind, "cheat");
     if (source_take_if(&head, "at")) {
         claim->level = exercise_find_level(exercise, source_take_word(&head));
         if (claim->level < 0) {
@@ -161,7 +164,33 @@ static void evaluation_claim(struct evaluation *evaluation, const struct exercis
     }
 }
 
-static enum exercise_status check(const struct exercise *exercise, const struct claim *claim, uint64_t seed)
+/* A claim about the first levels does not show whether the solution passes all required ones. */
+static int find_points(struct evaluation *evaluation, const struct claim *claim, struct baselines *baselines,
+                       uint64_t seed)
+{
+    const struct exercise *exercise = evaluation->testbed.exercise;
+    const struct solution *solution = evaluation->testbed.host.solution;
+    unsigned required = levels_of(exercise, &(struct claim){.level = -1});
+
+    if (evaluation_passes(evaluation) && (required & ~levels_of(exercise, claim)) != 0) {
+        evaluation_close(evaluation);
+        evaluation_run(evaluation, exercise, solution,
+                       &(struct evaluation_options){seed, .levels = required});
+    }
+    return score_evaluation(evaluation, baselines).points;
+}
+
+static void print_true_claim(const struct claim *claim, int points)
+{
+    printf("✓ %s (%s)\n", claim->line, STRING_OF(_("points: %d"), points));
+    if (claim->is_cheat && points > CHEAT_POINTS_MAX) {
+        print_paragraph("    ",
+                        _("That is too much for a cheat. Copy it into the exercise's folder baselines/."));
+    }
+}
+
+static enum exercise_status check(const struct exercise *exercise, const struct claim *claim,
+                                  struct baselines *baselines, uint64_t seed)
 {
     struct evaluation *evaluation = memory_new_zeroed(1, sizeof *evaluation);
     struct solution solution;
@@ -171,11 +200,13 @@ static enum exercise_status check(const struct exercise *exercise, const struct 
                        &evaluation->testbed.fatal_error)) {
         evaluation_claim(evaluation, exercise, &solution, claim, seed);
     }
+    bool holds = !testbed_has_fatal_error(&evaluation->testbed) && is_true(claim, evaluation);
+    int points = holds ? find_points(evaluation, claim, baselines, seed) : 0;
     if (testbed_has_fatal_error(&evaluation->testbed)) {
         printf("? %s\n", claim->line);
         exercise_print_fatal_error(&evaluation->testbed.fatal_error, false);
-    } else if (is_true(claim, evaluation)) {
-        printf("✓ %s\n", claim->line);
+    } else if (holds) {
+        print_true_claim(claim, points);
         status = EXERCISE_PASSES;
     } else {
         printf("✗ %s\n", claim->line);
@@ -239,6 +270,7 @@ enum exercise_status exercise_check_solutions(const struct exercise *exercise, c
                                               uint64_t seed)
 {
     size_t counts[EXERCISE_NO_VERDICT + 1] = {0};
+    struct baselines baselines = {0};
     struct claim *claims = NULL;
     size_t count = 0;
     struct error error;
@@ -249,7 +281,7 @@ enum exercise_status exercise_check_solutions(const struct exercise *exercise, c
         return EXERCISE_NO_VERDICT;
     }
     for (size_t i = 0; i < count; i++) {
-        counts[check(exercise, &claims[i], seed)]++;
+        counts[check(exercise, &claims[i], &baselines, seed)]++;
     }
     printf(_("\nAs the list says: %zu of %zu.\n"), counts[EXERCISE_PASSES], count);
     free(claims);

@@ -6,6 +6,7 @@
 #include "lab/engine/command/answer.h"
 #include "lab/engine/command/known_solutions.h"
 #include "lab/engine/command/saved_scene.h"
+#include "lab/engine/exercise/level_limit.h"
 
 #include "common/wrap.h"
 #include "lab/engine/system/system.h"
@@ -20,7 +21,7 @@
 struct request {
     const char *exercise;
     const char *const *files; /* ends with NULL */
-    const char *level, *guarantee;
+    const char *level, *guarantee, *up_to;
     int64_t seed;
     bool is_again, is_complete, checks_solutions, is_json, wants_help;
 };
@@ -32,6 +33,7 @@ struct job {
     int level, guarantee; /* of the options; -1 if not given */
     struct solution solution;
     struct evaluation evaluation;
+    struct baselines baselines;
     const char *folder; /* of the saved run and the diagram */
 };
 
@@ -55,7 +57,8 @@ void exercise_print_help(void)
              "  --again            repeat the last failing run, with every step\n"
              "  --seed N           try other runs (default: 1)\n"
              "  --level NAME       try only this level\n"
-             "  --all              go on after a failure, as lab grade does\n"
+             "  --up-to LEVEL      leave out the later levels; a challenge becomes required\n"
+             "  --all              go on after a failure, and show the points of lab grade\n"
              "  --guarantee NAME   as --all; show a run that breaks it, at --level if given\n"
              "  --solutions        check the exercise against the list of right and wrong\n"
              "                     solutions in FILE (default: its solutions.txt)\n"
@@ -95,6 +98,9 @@ static int read_option(struct request *request, int letter, const char *word, st
     case 'o':
         request->checks_solutions = true;
         return 0;
+    case 'u':
+        request->up_to = optarg;
+        return 0;
     case 's':
         if (!text_to_int(text_of(optarg), 0, INT64_MAX, &request->seed)) {
             return error_set(error, ERROR_CONFIG, "--seed must be a whole number, not \"%.40s\"", optarg);
@@ -128,6 +134,7 @@ static int read_arguments(struct request *request, int argc, char **argv, struct
         {"level", required_argument, NULL, 'l'},
         {"solutions", no_argument, NULL, 'o'},
         {"seed", required_argument, NULL, 's'},
+        {"up-to", required_argument, NULL, 'u'},
         {NULL},
     };
 
@@ -169,10 +176,13 @@ static int refuse_name(const char *option, const char *name, struct buffer *name
 
 static int find_names(struct job *job, struct error *error)
 {
-    const struct exercise *exercise = &job->exercise;
+    struct exercise *exercise = &job->exercise;
     const struct request *request = &job->request;
     struct buffer names = {0};
 
+    if (request->up_to != NULL && exercise_limit_levels(exercise, request->up_to, error) != 0) {
+        return ERROR_CONFIG;
+    }
     job->level = exercise_find_level(exercise, text_of(request->level));
     job->guarantee = exercise_find_guarantee(exercise, text_of(request->guarantee));
     if (request->level != NULL && job->level < 0) {
@@ -336,6 +346,19 @@ static void choose_failure(const struct job *job, struct exercise_answer *answer
     }
 }
 
+/* The points belong to all required levels, so an option that selects a part leaves them out. */
+static void add_points(struct job *job, struct exercise_answer *answer)
+{
+    if (!job->request.is_complete || job->level >= 0 || job->guarantee >= 0) {
+        return;
+    }
+    answer->points_file = getenv(EXERCISE_POINTS_VARIABLE);
+    if (answer->points_file == NULL) {
+        answer->score = score_evaluation(&job->evaluation, &job->baselines);
+        answer->has_score = true;
+    }
+}
+
 static enum exercise_status try_all_runs(struct job *job)
 {
     const struct request *request = &job->request;
@@ -352,6 +375,7 @@ static enum exercise_status try_all_runs(struct job *job)
         story_tell(&evaluation->testbed, &evaluation->levels[answer.level].findings[answer.guarantee].trace,
                    answer.guarantee, STORY_SHORT, &answer.story);
     }
+    add_points(job, &answer);
     answer.passes = options.levels != 0 ? answer.level < 0 : evaluation_passes(evaluation);
     if (!testbed_has_fatal_error(&evaluation->testbed)) {
         if (answer.level >= 0) {

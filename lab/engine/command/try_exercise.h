@@ -6,6 +6,9 @@
 /* In a handout, the words that stand for "lab try EXERCISE" in the commands that the answer suggests. */
 #define EXERCISE_COMMAND_VARIABLE "ORDEM_TRY_COMMAND"
 
+/* In a handout, the file with the teacher's own points. `--all` names it instead of the default points. */
+#define EXERCISE_POINTS_VARIABLE "ORDEM_TRY_POINTS"
+
 enum exercise_status { EXERCISE_PASSES, EXERCISE_FAILS, EXERCISE_NO_VERDICT };
 
 /* `argv[0]` is "try". Returns the exit status. */

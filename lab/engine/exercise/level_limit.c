@@ -1,0 +1,28 @@
+#include "lab/engine/exercise/level_limit.h"
+
+static int refuse_key(const struct exercise *exercise, const char *key, struct error *error)
+{
+    struct buffer keys = {0};
+
+    for (int i = 0; i < exercise->level_count; i++) {
+        buffer_add_format(&keys, "%s%s", i > 0 ? ", " : "", exercise->levels[i].key);
+    }
+    error_set(error, ERROR_CONFIG, "%s is \"%.40s\", but the exercise has: %s", "--up-to", key,
+              buffer_string(&keys));
+    buffer_free(&keys);
+    return ERROR_CONFIG;
+}
+
+int exercise_limit_levels(struct exercise *exercise, const char *key, struct error *error)
+{
+    int last = exercise_find_level(exercise, text_of(key));
+
+    if (last < 0) {
+        return refuse_key(exercise, key, error);
+    }
+    exercise->level_count = last + 1;
+    for (int i = 0; i <= last; i++) {
+        exercise->levels[i].is_challenge = false;
+    }
+    return 0;
+}

@@ -1,0 +1,11 @@
+/* --up-to LEVEL: an exercise with only its first levels. */
+#ifndef ORDEM_ENGINE_LEVEL_LIMIT_H
+#define ORDEM_ENGINE_LEVEL_LIMIT_H
+
+#include "lab/engine/exercise/exercise.h"
+
+/* Removes the levels after the one with this key. All that remain are required, also former challenges.
+ * ERROR_CONFIG. */
+int exercise_limit_levels(struct exercise *exercise, const char *key, struct error *error);
+
+#endif
