@@ -4,6 +4,7 @@
 #include "common/random.h"
 #include "common/uuid.h"
 #include "common/words.h"
+#include "lab/engine/base/source_text.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/results/screen.h"
 #include "lab/grade/task/skeletons.h"
@@ -13,7 +14,6 @@
 
 #include <errno.h>
 #include <glob.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -27,8 +27,7 @@ struct references {
 /* The seed is stored with the results, so that grading again uses the same schedules. */
 static int find_seed(struct grading *grading, struct error *error)
 {
-    const char *path = PATH_OF("%s/seed", grading->out);
-    char *text = utf8_from_file(path);
+    char *text = utf8_from_file(PATH_OF("%s/seed", grading->out));
     int64_t stored = text != NULL ? strtoll(text, NULL, 10) : 0;
     int64_t *seed = &grading->options.seed;
 
@@ -42,7 +41,7 @@ static int find_seed(struct grading *grading, struct error *error)
     if (stored != 0) {
         return 0;
     }
-    return path_replace(path, text_of(STRING_OF("%" PRId64 "\n", *seed)), 0600, error);
+    return grading_save_seed(grading, error);
 }
 
 static int add_reference(struct submissions *references, const char *path, struct error *error)
@@ -74,8 +73,9 @@ static int add_skeleton(const struct grading *grading, struct submissions *refer
 }
 
 /* Returns the files in a line such as "right at loss: a.py b.py". A solution that is right at a challenge is
- * preferred, because it earns all possible points. */
-static struct text choose_right_line(struct text list)
+ * preferred, because it earns all possible points. One that is right only at the first levels is of no use.
+ */
+static struct text choose_right_line(const struct exercise *exercise, struct text list)
 {
     struct text chosen = {0};
 
@@ -83,7 +83,13 @@ static struct text choose_right_line(struct text list)
         struct text line = text_take(&list, '\n');
         line = text_take(&line, '#');
         struct text claim = text_trim(text_take(&line, ':'));
-        if (text_skip(&claim, "right") && (chosen.length == 0 || claim.length > 0)) {
+        if (!source_take_if(&claim, "right")) {
+            continue;
+        }
+        bool names_level = source_take_if(&claim, "at");
+        int next = names_level ? exercise_find_level(exercise, claim) + 1 : 0; /* 0 also beyond --up-to */
+        bool stops_early = next > 0 && next < exercise->level_count && !exercise->levels[next].is_challenge;
+        if (!stops_early && (chosen.length == 0 || names_level)) {
             chosen = text_trim(line);
         }
     }
@@ -102,7 +108,7 @@ static int add_listed_solution(const struct grading *grading, struct submissions
     char *list = utf8_from_file(PATH_OF("%s/solutions.txt", folder));
     struct bundle files = {0};
 
-    for (struct text names = choose_right_line(text_of(list)); names.length > 0;) {
+    for (struct text names = choose_right_line(exercise, text_of(list)); names.length > 0;) {
         struct text name = text_take(&names, ' ');
         const char *path = PATH_OF("%s/%.*s", folder, (int)name.length, name.bytes);
         if (name.length > 0) {
@@ -179,6 +185,7 @@ static void complete_rubric(struct grading *grading, struct references reference
     struct rubric *rubric = &grading->rubric;
     bool has_default_points = grading->options.points == NULL && grading->interface == INTERFACE_RULE;
 
+    rubric->total_points = rubric->default_points;
     for (size_t c = 0; c < rubric->count; c++) {
         struct criterion *criterion = &rubric->criteria[c];
         if (has_default_points && references.solution != NULL) {
@@ -281,13 +288,49 @@ static int try_references(struct grading *grading, const struct submissions *ske
     return code;
 }
 
-static int prepare_trials(struct grading *grading, struct error *error)
+static int read_points(struct grading *grading, struct error *error)
 {
-    const char *points = grading->options.points;
+    const struct grade_options *options = &grading->options;
+    struct rubric *rubric = &grading->rubric;
 
-    if (points != NULL && rubric_read(&grading->rubric, points, error) != 0) {
+    if (options->points != NULL && rubric_read(rubric, options->points, error) != 0) {
         return error->code;
     }
+    if (options->up_to != NULL) {
+        rubric->last_level = options->up_to;
+    }
+    return rubric->last_level != NULL ? rubric_limit_levels(rubric, &grading->exercise, error) : 0;
+}
+
+int calibrate_baselines(struct grading *grading, struct error *error)
+{
+    struct baselines *baselines = &grading->baselines;
+    struct fatal_error fatal_error = {0};
+
+    if (grading->rubric.default_points == 0) {
+        return 0;
+    }
+    if (!baselines_measure(baselines, &grading->exercise, &fatal_error)) {
+        fflush(stdout);
+        fputs(buffer_string(&fatal_error.details), stderr);
+        *error = fatal_error.error;
+        fatal_error_free(&fatal_error);
+        return error->code;
+    }
+    for (size_t i = 0; i < baselines->count; i++) {
+        if (baseline_passes(&baselines->items[i])) {
+            screen_print_note(
+                STRING_OF(_("Warning: these levels may not need the algorithm. A baseline keeps "
+                            "all guarantees in every test run: \"%s\"."),
+                          baselines->items[i].name));
+            break;
+        }
+    }
+    return 0;
+}
+
+static int prepare_trials(struct grading *grading, struct error *error)
+{
     if (find_seed(grading, error) != 0) {
         return error->code;
     }
@@ -298,8 +341,11 @@ int calibrate(struct grading *grading, struct error *error)
 {
     struct submissions skeleton = {0};
     struct submissions solution = {0};
-    int code = add_skeleton(grading, &skeleton, error);
+    int code = read_points(grading, error);
 
+    if (code == 0) {
+        code = add_skeleton(grading, &skeleton, error);
+    }
     if (code == 0) {
         code = add_solution(grading, &solution, error);
     }

@@ -6,11 +6,8 @@
 #include "lab/grade/base/dates.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/calibration.h"
-#include "lab/grade/results/class_page.h"
-#include "lab/grade/results/class_record.h"
-#include "lab/grade/results/feedback.h"
 #include "lab/grade/results/gradebook.h"
-#include "lab/grade/results/moodle_export.h"
+#include "lab/grade/results/ledger.h"
 #include "lab/grade/results/screen.h"
 #include "lab/grade/task_choice.h"
 #include "lab/grade/trial/probes.h"
@@ -33,7 +30,8 @@ static const char *const usage =
        "SUBMISSIONS is a folder or an archive with an entry for each student or group,\n"
        "or one submission to grade again with the options of its class.\n"
        "\n"
-       "  --points FILE       points for each guarantee (1 for each promised one)\n"
+       "  --points FILE       your own points, instead of the default ones\n"
+       "  --up-to LEVEL       grade only the first levels of an exercise\n"
        "  --students FILE     names, a table with names, or Moodle's grading worksheet\n"
        "  --due \"2026-12-01 23:59\"  the deadline, in local time\n"
        "  --only NAME         grade only this student or group again\n"
@@ -57,7 +55,9 @@ struct session {
     bool is_whole; /* false if only some rows of an earlier table are graded */
 
     struct batch batch;
-    size_t printed; /* the number of rows of the roster whose grade is on the screen */
+    struct ledger ledger;
+    struct error write_error; /* the first one while the workers run; its code is 0 for none */
+    size_t printed;           /* the number of rows of the roster whose grade is on the screen */
 };
 
 /* ---- the roster ---- */
@@ -66,7 +66,8 @@ struct session {
 static void recall_students(const struct session *session, const struct student_list *list,
                             struct roster *roster)
 {
-    cJSON *earlier = session->record.has_other_task ? gradebook_new() : gradebook_read(session->grading.out);
+    cJSON *earlier =
+        session->record.other_task[0] != '\0' ? gradebook_new() : gradebook_read(session->grading.out);
 
     gradebook_fill_roster(earlier, list, roster);
     cJSON_Delete(earlier);
@@ -89,6 +90,17 @@ static bool is_named_after_student(const struct session *session)
     return is_known;
 }
 
+static bool stands_alone(const struct submission *entry, const void *context)
+{
+    const struct session *session = context;
+    struct roster known = {0};
+
+    recall_students(session, &session->list, &known);
+    bool is_known = roster_knows(&known, entry);
+    roster_free(&known);
+    return is_known || task_is_solved_in(&session->grading, PATH_OF("%s/%s", entry->folder, entry->entry));
+}
+
 static int read_submissions(struct session *session, struct error *error)
 {
     const struct grading *grading = &session->grading;
@@ -101,6 +113,8 @@ static int read_submissions(struct session *session, struct error *error)
     struct class_hints hints = {.own_files = buffer_string(&own_files),
                                 .class_folder = session->record.submissions,
                                 .is_named_after_student = is_named_after_student(session),
+                                .stands_alone = stands_alone,
+                                .context = session,
                                 .out = grading->out,
                                 .scratch = grading->scratch};
     int code = submissions_read(&session->submissions, grading->submissions, &hints, error);
@@ -140,6 +154,35 @@ static int inherit_from_class(struct session *session, struct error *error)
     return class_record_students(&session->record, &session->list, error);
 }
 
+/* True if the list or the download has a time, or if the files may have one. */
+static bool has_any_time(const struct session *session)
+{
+    for (size_t i = 0; i < session->list.count; i++) {
+        if (session->list.students[i].has_submitted) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < session->submissions.count; i++) {
+        if (session->submissions.items[i].has_file_times || session->submissions.items[i].submitted != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int refuse_due(const struct session *session, struct error *error)
+{
+    if (session->list.is_worksheet) {
+        return error_set(
+            error, ERROR_CONFIG,
+            "--due can have no effect: no column of the worksheet has a time of submission. That "
+            "column must be called \"Last modified (submission)\" or \"Última modificação (envio)\"");
+    }
+    return error_set(error, ERROR_CONFIG,
+                     "--due can have no effect: a download has no times of submission. Pass Moodle's grading "
+                     "worksheet as --students, or leave out --due");
+}
+
 static int make_roster(struct session *session, struct error *error)
 {
     struct grading *grading = &session->grading;
@@ -153,8 +196,17 @@ static int make_roster(struct session *session, struct error *error)
         return error->code;
     }
     session->is_whole = session->submissions.is_class && options->only == NULL;
+    if (!session->is_whole && session->record.other_task[0] != '\0') {
+        return error_set(error, ERROR_CONFIG,
+                         "%.200s has the grades of another task, %s: choose another folder with --out",
+                         options->out, session->record.other_task);
+    }
+    bool has_own_due = options->due != NULL;
     if (inherit_from_class(session, error) != 0 || read_due(grading, error) != 0) {
         return error->code;
+    }
+    if (has_own_due && !has_any_time(session)) {
+        return refuse_due(session, error);
     }
     if (session->submissions.is_class) {
         for (size_t i = 0; i < session->list.count; i++) {
@@ -196,14 +248,35 @@ static struct result *result_of(const struct session *session, const struct rost
     return NULL;
 }
 
+static bool is_open(const struct result *result)
+{
+    return result != NULL && (result->worker != 0 || !state_is_final(result->state));
+}
+
+static void enter_grades(struct session *session, bool also_open_ones)
+{
+    struct error *error = &session->write_error;
+
+    for (size_t r = 0; error->code == 0 && r < session->roster.count; r++) {
+        const struct roster_row *row = &session->roster.rows[r];
+        const struct result *result = result_of(session, row);
+        if (also_open_ones || !is_open(result)) {
+            struct grade grade = grade_of(&session->grading, row, result);
+            ledger_enter(&session->ledger, &grade, error);
+        }
+    }
+    if (error->code == 0) {
+        ledger_save(&session->ledger, error);
+    }
+}
+
 /* Prints grades in the order of the roster, up to the first that is still open. */
 static void print_grades(struct session *session, bool also_open_ones)
 {
     for (; session->printed < session->roster.count; session->printed++) {
         const struct roster_row *row = &session->roster.rows[session->printed];
         const struct result *result = result_of(session, row);
-        bool is_open = result != NULL && (result->worker != 0 || !state_is_final(result->state));
-        if (is_open && !also_open_ones) {
+        if (is_open(result) && !also_open_ones) {
             return;
         }
         struct grade grade = grade_of(&session->grading, row, result);
@@ -211,8 +284,10 @@ static void print_grades(struct session *session, bool also_open_ones)
     }
 }
 
+/* A grade is on the disk before it is on the screen. */
 static void on_progress(void *session)
 {
+    enter_grades(session, false);
     print_grades(session, false);
 }
 
@@ -232,7 +307,7 @@ static void forget_copied_times(struct session *session)
 }
 
 /* A group's submission is tried once. */
-static void try_submissions(struct session *session)
+static void collect_submissions(struct session *session)
 {
     struct grading *grading = &session->grading;
     struct batch *batch = &session->batch;
@@ -249,57 +324,30 @@ static void try_submissions(struct session *session)
     batch_collect(grading, batch);
     forget_copied_times(session);
     probe_languages(grading, batch);
+}
+
+/* ERROR_FILE. */
+static int try_submissions(struct session *session, struct error *error)
+{
+    struct grading *grading = &session->grading;
+
+    session->ledger =
+        (struct ledger){grading, &session->record, &session->list, &session->roster, session->is_whole};
+    if (ledger_open(&session->ledger, error) != 0) {
+        return ERROR_FILE;
+    }
     putchar('\n');
-    batch_try(grading, batch);
+    batch_try(grading, &session->batch);
+    enter_grades(session, true);
     print_grades(session, true);
+    if (session->write_error.code != 0) {
+        *error = session->write_error;
+        return ERROR_FILE;
+    }
+    return ledger_finish(&session->ledger, error);
 }
 
 /* ---- the results ---- */
-
-static int write_tables(const struct session *session, cJSON *gradebook, struct error *error)
-{
-    const struct grading *grading = &session->grading;
-
-    if (!session->is_whole && session->record.has_other_task) {
-        screen_print_note(_("grades.csv belongs to another task and was not changed."));
-        return 0;
-    }
-    gradebook_mark_identical(gradebook);
-    if (gradebook_write(gradebook, grading->out, error) != 0 ||
-        moodle_export(gradebook, &session->list, grading->out, error) != 0 ||
-        class_page_write(grading, gradebook, error) != 0) {
-        return ERROR_FILE;
-    }
-    if (session->is_whole) {
-        return class_record_save(&session->record, grading, &session->list, error);
-    }
-    return 0;
-}
-
-/* After Ctrl-C, an earlier grade stays if the new one is not finished. */
-static int write_results(const struct session *session, const struct grade *grades, struct error *error)
-{
-    const struct grading *grading = &session->grading;
-    bool keeps_earlier = !session->is_whole || (grading->interrupted && session->record.json != NULL);
-    cJSON *gradebook = keeps_earlier ? gradebook_read(grading->out) : gradebook_new();
-    int code = 0;
-
-    for (const struct grade *grade = grades; code == 0 && grade < grades + session->roster.count; grade++) {
-        cJSON *line = keeps_earlier ? gradebook_find_earlier(gradebook, grade->row) : NULL;
-        if (line == NULL) {
-            line = csv_add_row(gradebook);
-        } else if (grade->state == GRADE_PENDING) {
-            continue;
-        }
-        gradebook_set(gradebook, line, grading, grade);
-        code = feedback_write(grading, grade, error);
-    }
-    if (code == 0) {
-        code = write_tables(session, gradebook, error);
-    }
-    cJSON_Delete(gradebook);
-    return code;
-}
 
 static void print_undated(const struct session *session, const struct grade *grades)
 {
@@ -374,14 +422,15 @@ static int grade_class(struct session *session, struct error *error)
     size_t count = session->roster.count;
     struct grade *grades = memory_new_zeroed(count + 1, sizeof *grades);
 
-    try_submissions(session);
+    collect_submissions(session);
+    int status = try_submissions(session, error);
     for (size_t i = 0; i < count; i++) {
         grades[i] = grade_of(grading, &session->roster.rows[i], result_of(session, &session->roster.rows[i]));
     }
-    int status = write_results(session, grades, error);
     if (status == 0) {
         status = print_conclusion(session, grades);
     }
+    ledger_free(&session->ledger);
     batch_free(&session->batch);
     free(grades);
     return status;
@@ -419,6 +468,9 @@ static int run(struct session *session, int argc, char **argv, struct error *err
     }
     screen_print_roster(&session->roster);
     if (check_single_submission(session, error) != 0 || calibrate(grading, error) != 0) {
+        return error->code;
+    }
+    if (session->roster.count > 1 && calibrate_baselines(grading, error) != 0) {
         return error->code;
     }
     return grade_class(session, error);

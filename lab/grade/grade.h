@@ -7,7 +7,7 @@
  *  3. Workers find the code of each submission (code_search.h) and try it (trial_rule.h, trial_node.h).
  *     A submission is untrusted, so it runs in a sandbox. The simulated network and the judge run outside.
  *  4. Each row of the roster gets its points (points.h), its page (feedback.h) and its line in the tables
- *     (gradebook.h, moodle_export.h). */
+ *     (ledger.h). */
 #ifndef ORDEM_GRADE_H
 #define ORDEM_GRADE_H
 

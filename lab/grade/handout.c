@@ -25,7 +25,8 @@ static const char *const usage =
        "\n"
        "  --language NAME     only python, java, javascript or c (all that the task has)\n"
        "  --out DIR           a new or empty folder (handout-TASK)\n"
-       "  --points FILE       points for each guarantee (1 for each promised one)\n"
+       "  --points FILE       your own points, instead of the default ones\n"
+       "  --up-to LEVEL       only the first levels of an exercise\n"
        "  --seed N            selects the schedules for the whole class (random)\n"
        "  --solution FILE     code that must earn all points; it is not handed out\n"
        "  --interface KIND    node or rule (order.c), for an exercise that has both\n"
@@ -213,7 +214,9 @@ static int write_handout(struct grading *grading, struct error *error)
         return error_set(error, ERROR_FILE,
                          "%s already exists: remove it, or choose another folder with --out", out);
     }
-    if (grading_make_folders(grading, out, error) != 0 || calibrate(grading, error) != 0) {
+    bool skips_checks = text_is(text_of(grading->options.solution), "none");
+    if (grading_make_folders(grading, out, error) != 0 || calibrate(grading, error) != 0 ||
+        (!skips_checks && calibrate_baselines(grading, error) != 0)) {
         unlink(PATH_OF("%s/seed", out)); /* leaves the folder empty for the next attempt */
         return error->code;
     }

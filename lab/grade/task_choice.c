@@ -42,6 +42,9 @@ static enum interface infer_interface(const struct grading *grading)
     bool given[INTERFACES] = {0};
     bool submitted[INTERFACES] = {0};
 
+    if (options->up_to != NULL) {
+        return INTERFACE_NODE;
+    }
     find_interfaces(options->solution, given);
     find_interfaces(options->skeleton, given);
     if (given[INTERFACE_RULE] != given[INTERFACE_NODE]) {
@@ -92,6 +95,14 @@ static int choose_interface(struct grading *grading, const char *name, struct er
             _("This is the exercise with nodes. For the older task with order.c, add --interface rule."));
     }
     return 0;
+}
+
+bool task_is_solved_in(const struct grading *grading, const char *path)
+{
+    bool found[INTERFACES] = {0};
+
+    find_interfaces(path, found);
+    return found[grading->interface];
 }
 
 int task_choose(struct grading *grading, const char *name, struct error *error)

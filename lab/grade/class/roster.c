@@ -399,6 +399,11 @@ void roster_match(struct roster *roster, const struct submissions *submissions, 
     free(matcher.uses);
 }
 
+void roster_name_rows(struct roster *roster)
+{
+    name_rows(roster, false);
+}
+
 bool roster_knows(const struct roster *roster, const struct submission *submission)
 {
     struct submission_names found = submission_names_of(submission);

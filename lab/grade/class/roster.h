@@ -45,6 +45,9 @@ struct roster_row *roster_add(struct roster *roster, const struct student *stude
  * one submission it keeps only the rows concerned. With `needs_times`, an unreadable date is a problem. */
 void roster_match(struct roster *roster, const struct submissions *submissions, bool needs_times);
 
+/* Names the rows that have no name yet. */
+void roster_name_rows(struct roster *roster);
+
 /* True if the submission would get an existing row. */
 bool roster_knows(const struct roster *roster, const struct submission *submission);
 

@@ -156,6 +156,20 @@ static bool is_download(const struct submissions *list)
     return count_layout(list, LAYOUT_PLAIN) < list->count;
 }
 
+/* A file such as mutex.py may lie loose among the submissions of a class. */
+static bool has_several_students(const struct submissions *list, const struct class_hints *hints)
+{
+    size_t students = 0;
+
+    for (size_t i = 0; students < 2 && i < list->count; i++) {
+        const struct submission *entry = &list->items[i];
+        bool is_part =
+            path_matches(entry->entry, hints->own_files) || path_matches(entry->entry, PROJECT_ENTRIES);
+        students += !is_part && hints->stands_alone(entry, hints->context);
+    }
+    return students >= 2;
+}
+
 /* Adds each entry of the folder, unless the folder is one student's work. */
 static void add_entries(struct submissions *list, const char *folder, const struct class_hints *hints)
 {
@@ -170,7 +184,7 @@ static void add_entries(struct submissions *list, const char *folder, const stru
             submissions_add(list, path);
         }
     }
-    list->is_class = !has_own_file || is_download(list);
+    list->is_class = !has_own_file || is_download(list) || has_several_students(list, hints);
     bundle_free(&entries);
 }
 

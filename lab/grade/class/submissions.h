@@ -32,6 +32,11 @@ struct class_hints {
     const char *own_files;    /* patterns for files that only a submission has at its top, such as order.c */
     const char *class_folder; /* of an earlier run; NULL for none */
     bool is_named_after_student;
+
+    /* True for an entry that is a submission by itself, and no part of one. */
+    bool (*stands_alone)(const struct submission *entry, const void *context);
+    const void *context;
+
     const char *out;     /* the folder of the results, which is no submission */
     const char *scratch; /* for unpacking */
 };

@@ -61,15 +61,34 @@ static bool take_condition(const struct grading *grading, struct text *line, enu
     return true;
 }
 
+/* True if `lab try --all` shows the share of the points that the grader gives. */
+static bool has_only_default_points(const struct rubric *rubric)
+{
+    return rubric->default_points == rubric->total_points;
+}
+
+/* The same for the marks @default@, @table@ and @up-to@, which depend on the points. */
+static bool take_points_condition(const struct rubric *rubric, struct text *line)
+{
+    if (text_skip(line, "@default@")) {
+        return has_only_default_points(rubric);
+    }
+    if (text_skip(line, "@table@")) {
+        return !has_only_default_points(rubric);
+    }
+    return !text_skip(line, "@up-to@") || rubric->last_level != NULL;
+}
+
 static void add_template_line(struct buffer *out, const struct grading *grading, struct text line)
 {
     const struct task *task = &grading->task;
     enum language language = first_language(grading);
     const char *library = task->library;
     const char *folder = task->folder;
+    const char *last_level = grading->rubric.last_level;
     struct buffer languages = {0};
 
-    if (!take_condition(grading, &line, &language)) {
+    if (!take_condition(grading, &line, &language) || !take_points_condition(&grading->rubric, &line)) {
         return;
     }
     if (grading->interface == INTERFACE_NODE) {
@@ -86,6 +105,7 @@ static void add_template_line(struct buffer *out, const struct grading *grading,
                                                {"@INTERFACE@", interface_name(grading->interface)},
                                                {"@LANGUAGE@", language_folder(language)},
                                                {"@FILE@", skeleton_name(grading, language)},
+                                               {"@LEVEL@", last_level != NULL ? last_level : ""},
                                                {"@LIBRARY@", library},
                                                {"@FOLDER@", folder},
                                                {"@SEED@", STRING_OF("%" PRId64, grading->options.seed)},
@@ -188,8 +208,9 @@ static void add_with_links(struct buffer *out, const struct bundle *files, const
     buffer_add_string(out, page);
 }
 
-/* The handout's script knows its task, so "build/lab try TASK" becomes "./lab try". */
-static void add_with_commands(struct buffer *out, const char *page)
+/* The handout's script knows its task, so "build/lab try TASK" becomes "./lab try". A file in a language that
+ * the handout lacks becomes the handout's skeleton. */
+static void add_with_commands(struct buffer *out, const struct grading *grading, const char *page)
 {
     static const char command[] = "build/lab try ";
 
@@ -197,11 +218,18 @@ static void add_with_commands(struct buffer *out, const char *page)
         const char *task = found + strlen(command);
         buffer_add_format(out, "%.*s./lab try", (int)(found - page), page);
         page = task + strcspn(task, " `\n");
+
+        size_t length = page[0] == ' ' ? 1 + strcspn(page + 1, " `\n") : 0;
+        enum language language = language_of(PATH_OF("%.*s", (int)length, page));
+        if (language != LANGUAGE_UNKNOWN && !handout_has_language(grading, language)) {
+            buffer_add_format(out, " %s", skeleton_name(grading, first_language(grading)));
+            page += length;
+        }
     }
     buffer_add_string(out, page);
 }
 
-static void add_page(struct bundle *out, const char *text, const char *path)
+static void add_page(struct bundle *out, const struct grading *grading, const char *text, const char *path)
 {
     static const struct replacement titles[] = {{"[All exercises", "[How to run it"},
                                                 {"[Todos os exercícios", "[Como executar"},
@@ -211,7 +239,7 @@ static void add_page(struct bundle *out, const char *text, const char *path)
     struct buffer with_links = {0};
 
     add_replaced(&with_titles, text_of(text), titles, COUNT_OF(titles));
-    add_with_commands(&with_commands, buffer_string(&with_titles));
+    add_with_commands(&with_commands, grading, buffer_string(&with_titles));
     add_with_links(&with_links, out, buffer_string(&with_commands));
     bundle_add(out, path, text_of(buffer_string(&with_links)));
     buffer_free(&with_titles);
@@ -229,8 +257,8 @@ void handout_add_pages(struct bundle *out, const struct grading *grading, const 
     if (fallback == NULL) {
         fallback = symbol_of_string(STRING_OF("# %s\n", grading->task.name))->string;
     }
-    add_page(out, fallback, PATH_OF("%s.md", name));
-    add_page(out, portuguese != NULL ? portuguese : fallback, PATH_OF("%s.pt-BR.md", name));
+    add_page(out, grading, fallback, PATH_OF("%s.md", name));
+    add_page(out, grading, portuguese != NULL ? portuguese : fallback, PATH_OF("%s.pt-BR.md", name));
     free(english);
     free(portuguese);
 }

@@ -1,14 +1,25 @@
 #include "lab/grade/results/class_page.h"
 
+#include "common/memory.h"
 #include "common/words.h"
 #include "lab/diagram/diagram.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/base/html.h"
 #include "lab/grade/results/gradebook.h"
+#include "lab/grade/results/level_table.h"
 
 #include <ctype.h>
+#include <math.h>
+#include <stdlib.h>
 
 #define NAMES_MAX 10 /* a row of the table of messages names its students up to this number */
+
+#define BARS       12
+#define BAR_PIXELS 70
+#define DISTRIBUTION_STYLE                                                                                   \
+    ".distribution td{width:3.4em;padding:0 2px;text-align:center;vertical-align:bottom;font-size:.85em}"    \
+    ".distribution th{border:0;vertical-align:bottom}.distribution "                                         \
+    "div{background:#4a80c8;border-bottom:1px solid #8888}"
 
 static size_t count_lines(const cJSON *gradebook, int column, const char *value)
 {
@@ -45,19 +56,84 @@ static void start_table(struct buffer *out, const char *heading, const char *con
     }
 }
 
-static void add_guarantees(struct buffer *out, const struct rubric *rubric, const cJSON *gradebook)
+/* ---- the distribution ---- */
+
+/* From 0 to 1. A student who was graded again may have another scale than the class. */
+static double share_of_points(const cJSON *gradebook, const cJSON *line)
+{
+    double most = csv_number(gradebook, line, "most");
+
+    return most > 0 ? fmin(1, fmax(0, csv_number(gradebook, line, "points") / most)) : 0;
+}
+
+static bool has_points(const cJSON *gradebook, const cJSON *line)
+{
+    return csv_cell(gradebook, line, "points")[0] != '\0';
+}
+
+/* The first bar counts the grades of 0, and the last those with all points. Each other one ends at a tenth.
+ */
+static size_t bar_of(double share)
+{
+    return share < 1 ? (size_t)ceil(share * (BARS - 2) - 1e-9) : BARS - 1;
+}
+
+static void add_distribution(struct buffer *out, const cJSON *gradebook, double most)
+{
+    size_t counts[BARS] = {0};
+    size_t highest = 1;
+
+    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+        if (has_points(gradebook, line)) {
+            size_t count = ++counts[bar_of(share_of_points(gradebook, line))];
+            highest = count > highest ? count : highest;
+        }
+    }
+    buffer_add_string(out, "<style>" DISTRIBUTION_STYLE "</style><table class=\"distribution\"><tr>");
+    html_add_element(out, "th", _("Students"));
+    for (size_t bar = 0; bar < BARS; bar++) {
+        buffer_add_format(out, "<td>%s<div style=\"height:%zupx\"></div>",
+                          counts[bar] > 0 ? STRING_OF("%zu", counts[bar]) : "",
+                          BAR_PIXELS * counts[bar] / highest);
+    }
+    buffer_add_string(out, "<tr>");
+    html_add_element(out, "th", _("Points"));
+    html_add_element(out, "td", "0");
+    for (int tenth = 1; tenth < BARS - 2; tenth++) {
+        html_add_element(out, "td", STRING_OF("≤\u00A0%.3g", most * tenth / (BARS - 2)));
+    }
+    html_add_element(out, "td", STRING_OF("<\u00A0%g", most));
+    html_add_element(out, "td", STRING_OF("%g", most));
+    buffer_add_string(out, "</table>");
+}
+
+/* ---- guarantees and messages ---- */
+
+static void add_kept_by(struct buffer *out, const struct grading *grading, size_t c, const void *gradebook)
 {
     size_t tried = count_lines(gradebook, csv_column(gradebook, "state"), "tried");
+    size_t holding = count_lines(gradebook, csv_column(gradebook, grading->rubric.criteria[c].name), "holds");
 
-    start_table(out, _("Guarantees"), LIST_OF(_("Guarantee"), _("Kept by"), ""));
-    for (size_t c = 0; c < rubric->count; c++) {
-        const struct criterion *criterion = &rubric->criteria[c];
-        if (criterion->points > 0) {
-            size_t holding = count_lines(gradebook, csv_column(gradebook, criterion->name), "holds");
+    buffer_add_format(out, "<meter value=\"%zu\" max=\"%zu\"></meter> %zu&nbsp;/&nbsp;%zu", holding, tried,
+                      holding, tried);
+}
+
+static void add_guarantees(struct buffer *out, const struct grading *grading, const cJSON *gradebook)
+{
+    const char *heading = _("Students who kept each guarantee");
+
+    if (grading->interface == INTERFACE_NODE) {
+        html_add_element(out, "h2", heading);
+        level_table_add(out, grading, add_kept_by, gradebook);
+        return;
+    }
+    start_table(out, heading, LIST_OF(_("Guarantee"), _("Kept by")));
+    for (size_t c = 0; c < grading->rubric.count; c++) {
+        if (grading->rubric.criteria[c].points > 0) {
             buffer_add_string(out, "<tr>");
-            html_add_element(out, "td", criterion->title);
-            buffer_add_format(out, "<td>%zu / %zu<td><meter value=\"%zu\" max=\"%zu\"></meter>", holding,
-                              tried, holding, tried);
+            html_add_element(out, "td", grading->rubric.criteria[c].title);
+            buffer_add_string(out, "<td>");
+            add_kept_by(out, grading, c, gradebook);
         }
     }
     buffer_add_string(out, "</table>");
@@ -121,22 +197,84 @@ static bool is_messages_column(const char *column)
     return strncmp(column, MESSAGES_COLUMN, strlen(MESSAGES_COLUMN)) == 0;
 }
 
+/* ---- the students ---- */
+
+/* The sections of the table. The teacher must act on the first, and should look at the next two. */
+enum section { NOT_GRADED, DOES_NOT_RUN, SAME_CODE, NO_WORK, SOME_POINTS, ALL_POINTS };
+
+struct ranked_line {
+    const cJSON *line;
+    enum section section;
+    double share;
+    size_t position; /* in the gradebook */
+};
+
+static enum section section_of(const cJSON *gradebook, const cJSON *line)
+{
+    enum grade_state state = gradebook_state(gradebook, line);
+    double share = share_of_points(gradebook, line);
+    int same_as = csv_column(gradebook, "same_as");
+
+    if (!has_points(gradebook, line)) {
+        return NOT_GRADED;
+    }
+    if (state != GRADE_TRIED && state != GRADE_MISSING) {
+        return DOES_NOT_RUN;
+    }
+    if (csv_cell_at(line, same_as)[0] != '\0' ||
+        count_lines(gradebook, same_as, csv_cell(gradebook, line, "name")) > 0) {
+        return SAME_CODE;
+    }
+    if (share == 0) {
+        return NO_WORK;
+    }
+    return share < 1 ? SOME_POINTS : ALL_POINTS;
+}
+
+static int compare_lines(const void *a, const void *b)
+{
+    const struct ranked_line *left = a;
+    const struct ranked_line *right = b;
+
+    if (left->section != right->section) {
+        return left->section < right->section ? -1 : 1;
+    }
+    if (left->share != right->share) {
+        return left->share < right->share ? -1 : 1;
+    }
+    return left->position < right->position ? -1 : 1;
+}
+
+/* An exercise's guarantee is named once, at the first level that breaks it. */
+static void add_violations(struct buffer *out, const struct rubric *rubric, const cJSON *gradebook,
+                           const cJSON *line)
+{
+    unsigned named = 0;
+
+    for (size_t c = 0; c < rubric->count; c++) {
+        const struct criterion *criterion = &rubric->criteria[c];
+        bool is_violated = strcmp(csv_cell(gradebook, line, criterion->name), "violated") == 0;
+        if (is_violated && rubric_grades(rubric, criterion) && !has_bit(named, criterion->guarantee)) {
+            buffer_add_format(out, "✗\u00A0%s ", criterion->name);
+            named |= rubric->has_levels ? BIT_OF(criterion->guarantee) : 0;
+        }
+    }
+}
+
 static void add_remarks(struct buffer *out, const struct rubric *rubric, const cJSON *gradebook,
                         const cJSON *line)
 {
     const char *same_as = csv_cell(gradebook, line, "same_as");
     const char *reason = csv_cell(gradebook, line, "reason");
+    const char *remark = csv_cell(gradebook, line, "remark");
     struct buffer remarks = {0};
 
-    buffer_add_format(&remarks, "%s", grade_state_words(gradebook_state(gradebook, line)));
+    buffer_add_format(&remarks, "%s%s", grade_state_words(gradebook_state(gradebook, line)), remark);
     if (reason[0] != '\0') {
         buffer_add_format(&remarks, ": %s", reason);
     }
-    for (size_t c = 0; c < rubric->count; c++) {
-        const struct criterion *criterion = &rubric->criteria[c];
-        if (criterion->points > 0 && strcmp(csv_cell(gradebook, line, criterion->name), "violated") == 0) {
-            buffer_add_format(&remarks, "✗\u00A0%s ", criterion->name);
-        }
+    if (remark[0] == '\0') {
+        add_violations(&remarks, rubric, gradebook, line);
     }
     if (strcmp(csv_cell(gradebook, line, "late"), "yes") == 0) {
         buffer_add_format(&remarks, "%s ", _("  late"));
@@ -148,28 +286,71 @@ static void add_remarks(struct buffer *out, const struct rubric *rubric, const c
     buffer_free(&remarks);
 }
 
-static void add_students(struct buffer *out, const struct grading *grading, const cJSON *gradebook)
+static void add_student(struct buffer *out, const struct grading *grading, const cJSON *gradebook,
+                        const cJSON *line)
 {
-    start_table(out, _("Students"), LIST_OF(_("Student"), _("Points"), _("Language")));
+    const struct rubric *rubric = &grading->rubric;
+    const char *name = csv_cell(gradebook, line, "name");
+    const char *points = csv_cell(gradebook, line, "points");
+    const char *most = csv_cell(gradebook, line, "most");
+    bool has_own_scale = points[0] != '\0' && strcmp(most, STRING_OF("%g", rubric->total_points)) != 0;
+
+    buffer_add_string(out, "<tr><td>");
+    if (path_exists(PATH_OF("%s/pages/%s", grading->out, name))) {
+        add_link(out, name);
+    } else {
+        diagram_add_escaped(out, text_of(name));
+    }
+    html_add_element(out, "td", has_own_scale ? STRING_OF("%s / %s", points, most) : points);
+    html_add_element(out, "td", csv_cell(gradebook, line, "language"));
     for (const cJSON *column = gradebook->child->child; column != NULL; column = column->next) {
         if (is_messages_column(column->valuestring)) {
-            html_add_element(out, "th", column->valuestring + strlen(MESSAGES_COLUMN));
+            html_add_element(out, "td", csv_cell(gradebook, line, column->valuestring));
+        }
+    }
+    add_remarks(out, rubric, gradebook, line);
+}
+
+static void add_section_head(struct buffer *out, const cJSON *gradebook, enum section section)
+{
+    static const char *const titles[] = {
+        [NOT_GRADED] = N_("Not graded"),   [DOES_NOT_RUN] = N_("Does not run"),
+        [SAME_CODE] = N_("The same code"), [NO_WORK] = N_("No points"),
+        [SOME_POINTS] = N_("Some points"), [ALL_POINTS] = N_("All points")};
+
+    buffer_add_string(out, "<tr class=\"section\">");
+    html_add_element(out, "th", _(titles[section]));
+    html_add_element(out, "th", _("Points"));
+    html_add_element(out, "th", _("Language"));
+    for (const cJSON *column = gradebook->child->child; column != NULL; column = column->next) {
+        if (is_messages_column(column->valuestring)) {
+            html_add_element(out, "th",
+                             STRING_OF(_("Messages for each %s"),
+                                       column->valuestring + strlen(MESSAGES_COLUMN)));
         }
     }
     html_add_element(out, "th", "");
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
-        buffer_add_string(out, "<tr><td>");
-        add_link(out, csv_cell(gradebook, line, "name"));
-        html_add_element(out, "td", csv_cell(gradebook, line, "points"));
-        html_add_element(out, "td", csv_cell(gradebook, line, "language"));
-        for (const cJSON *column = gradebook->child->child; column != NULL; column = column->next) {
-            if (is_messages_column(column->valuestring)) {
-                html_add_element(out, "td", csv_cell(gradebook, line, column->valuestring));
-            }
+}
+
+static void add_students(struct buffer *out, const struct grading *grading, const cJSON *gradebook)
+{
+    struct ranked_line *lines = memory_new_zeroed((size_t)cJSON_GetArraySize(gradebook), sizeof *lines);
+    size_t count = 0;
+
+    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next, count++) {
+        lines[count] =
+            (struct ranked_line){line, section_of(gradebook, line), share_of_points(gradebook, line), count};
+    }
+    qsort(lines, count, sizeof *lines, compare_lines);
+    buffer_add_string(out, "<style>.section th{padding-top:1em}</style><table>");
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || lines[i].section != lines[i - 1].section) {
+            add_section_head(out, gradebook, lines[i].section);
         }
-        add_remarks(out, &grading->rubric, gradebook, line);
+        add_student(out, grading, gradebook, lines[i].line);
     }
     buffer_add_string(out, "</table>");
+    free(lines);
 }
 
 int class_page_write(const struct grading *grading, const cJSON *gradebook, struct error *error)
@@ -183,11 +364,13 @@ int class_page_write(const struct grading *grading, const cJSON *gradebook, stru
                      STRING_OF(_("Students: %d. With all %s points: %zu. Not graded: %zu."),
                                cJSON_GetArraySize(gradebook) - 1, most, count_lines(gradebook, points, most),
                                count_lines(gradebook, points, "")));
+    add_distribution(&out, gradebook, grading->rubric.total_points);
+    add_students(&out, grading, gradebook);
     html_add_element(
         &out, "p",
         _("The lab checks the guarantees of the problem, not which algorithm was used. If you asked for a "
           "particular algorithm, read the code."));
-    add_guarantees(&out, &grading->rubric, gradebook);
+    add_guarantees(&out, grading, gradebook);
     for (const cJSON *column = gradebook->child->child; column != NULL; column = column->next) {
         if (is_messages_column(column->valuestring)) {
             add_messages(&out, gradebook, column->valuestring);
@@ -196,7 +379,6 @@ int class_page_write(const struct grading *grading, const cJSON *gradebook, stru
                 _("Counted in runs without faults. An unusual number often means another algorithm."));
         }
     }
-    add_students(&out, grading, gradebook);
     int code = path_replace(PATH_OF("%s/index.html", grading->out), buffer_text(&out), 0666, error);
     buffer_free(&out);
     return code;

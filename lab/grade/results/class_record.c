@@ -37,11 +37,16 @@ void class_record_load(struct class_record *record, const struct grading *gradin
 
     *record = (struct class_record){.json = cJSON_Parse(text)};
     free(text);
+    bool is_named = string_in(record->json, "task") != NULL;
     bool is_same_task = text_is(text_of(string_in(record->json, "task")), grading->task.name) &&
                         interface_in(record->json) == grading->interface;
     if (record->json != NULL && !is_same_task) {
+        snprintf(record->other_task, sizeof record->other_task, "%.60s (%s)",
+                 is_named ? string_in(record->json, "task") : "?",
+                 interface_name(interface_in(record->json)));
+    }
+    if (!is_same_task || string_in(record->json, "submissions") == NULL) {
         class_record_free(record);
-        record->has_other_task = true;
     }
     record->submissions = string_in(record->json, "submissions");
     record->files_were_copied = cJSON_IsTrue(cJSON_GetObjectItem(record->json, "copied"));
@@ -83,17 +88,41 @@ int class_record_students(const struct class_record *record, struct student_list
     return student_list_load(list, "class.json", cJSON_Duplicate(table, true), error);
 }
 
-/* Only the teacher may read class.json, because it contains the seed. */
+static cJSON *start_record(const struct grading *grading)
+{
+    cJSON *json = cJSON_CreateObject();
+
+    cJSON_AddStringToObject(json, "task", grading->task.name);
+    cJSON_AddStringToObject(json, "interface", interface_name(grading->interface));
+    return json;
+}
+
+/* Deletes `json`. Only the teacher may read class.json, because it contains the seed. */
+static int write_record(const struct grading *grading, cJSON *json, struct error *error)
+{
+    struct buffer text = {0};
+
+    document_write(&text, json);
+    int code = path_replace(PATH_OF("%s/class.json", grading->out), buffer_text(&text), 0600, error);
+    buffer_free(&text);
+    return code;
+}
+
+int class_record_claim(const struct grading *grading, struct error *error)
+{
+    if (path_exists(PATH_OF("%s/class.json", grading->out))) {
+        return 0;
+    }
+    return write_record(grading, start_record(grading), error);
+}
+
 int class_record_save(const struct class_record *record, const struct grading *grading,
                       const struct student_list *list, struct error *error)
 {
     const struct grade_options *options = &grading->options;
-    cJSON *json = cJSON_CreateObject();
-    struct buffer text = {0};
+    cJSON *json = start_record(grading);
     char skeleton[PATH_MAX];
 
-    cJSON_AddStringToObject(json, "task", grading->task.name);
-    cJSON_AddStringToObject(json, "interface", interface_name(grading->interface));
     cJSON_AddStringToObject(json, "submissions", grading->submissions);
     cJSON_AddStringToObject(json, "seed", STRING_OF("%" PRId64, options->seed));
     cJSON_AddBoolToObject(json, "copied", record->files_were_copied);
@@ -106,11 +135,8 @@ int class_record_save(const struct class_record *record, const struct grading *g
     if (list->table != NULL) {
         cJSON_AddItemReferenceToObject(json, "students", list->table);
     }
-    document_write(&text, json);
-    int code = path_replace(PATH_OF("%s/class.json", grading->out), buffer_text(&text), 0600, error);
-    buffer_free(&text);
-    if (code != 0) {
-        return code;
+    if (write_record(grading, json, error) != 0 || grading_save_seed(grading, error) != 0) {
+        return ERROR_FILE;
     }
     return rubric_write(&grading->rubric, record->points, error);
 }

@@ -6,8 +6,8 @@
 #include "lab/grade/task/grading.h"
 
 struct class_record {
-    cJSON *json;             /* NULL if there is none for this task */
-    bool has_other_task;     /* the results in OUT belong to another task */
+    cJSON *json;             /* NULL unless a whole class was graded for this task */
+    char other_task[80];     /* to which the results in OUT belong; "" if it is this one, or none */
     const char *submissions; /* the folder or archive of the class; NULL for none */
     bool files_were_copied;  /* their times are those of a copy, not those of the submissions */
     char points[PATH_MAX];   /* the file with the points of the class */
@@ -25,7 +25,11 @@ void class_record_inherit(const struct class_record *record, struct grade_option
 /* Loads the stored list, if there is one. ERROR_FILE. */
 int class_record_students(const struct class_record *record, struct student_list *list, struct error *error);
 
-/* Writes class.json and the file with the points. ERROR_FILE. */
+/* Notes the task in a folder that has no record, so that the grades of another task cannot get into its
+ * table. ERROR_FILE. */
+int class_record_claim(const struct grading *grading, struct error *error);
+
+/* Writes class.json, the seed and the file with the points. ERROR_FILE. */
 int class_record_save(const struct class_record *record, const struct grading *grading,
                       const struct student_list *list, struct error *error);
 

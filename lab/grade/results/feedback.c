@@ -61,6 +61,9 @@ static void summarize(const struct grading *grading, const struct grade *grade, 
     if (reason != NULL) {
         buffer_add_format(out, "%s\n", reason);
     }
+    if (reason == NULL && grade->state == GRADE_TRIED && grading->rubric.default_points > 0) {
+        score_explain(&grade->result->score, &grading->exercise, out);
+    }
     if (problem != NULL) {
         buffer_add_format(out, _("In some runs: %s\n"), problem);
     }
@@ -141,17 +144,50 @@ static void describe_check(struct feedback_item *item, const struct grade *grade
     }
 }
 
-static void add_item(struct feedback *feedback, const struct grading *grading, size_t c,
-                     const cJSON *findings, const char *folder)
+/* For a broken criterion that has no points of its own. */
+static void describe_sample(struct feedback_item *item, const struct sample *sample, int guarantee)
 {
-    const struct criterion *criterion = &feedback->rubric->criteria[c];
+    int broken = sample->broken[PACE_WITH_TIMERS][guarantee] + sample->broken[PACE_WITHOUT_TIMERS][guarantee];
+
+    if (broken > 0) {
+        snprintf(item->result, sizeof item->result, _("broken in %d of %d test runs"), broken, sample->runs);
+    } else {
+        snprintf(item->result, sizeof item->result, "%s", _("broken in a run that the search found"));
+    }
+}
+
+static void add_default_points(struct feedback *feedback)
+{
+    const struct grade *grade = feedback->grade;
+    struct feedback_item *item = &feedback->items[feedback->count++];
+
+    *item =
+        (struct feedback_item){"default", _("All guarantees"), grade_default_points(feedback->grading, grade),
+                               feedback->grading->rubric.default_points};
+    if (grade->state == GRADE_TRIED) {
+        snprintf(item->result, sizeof item->result, _("kept in %d%% of the test runs that count"),
+                 grade->result->score.clean_percent);
+    } else {
+        snprintf(item->result, sizeof item->result, "%s", grade_state_words(grade->state));
+    }
+}
+
+static void add_item(struct feedback *feedback, size_t c, const cJSON *findings, const char *folder)
+{
+    const struct grading *grading = feedback->grading;
+    const struct result *result = feedback->grade->result;
+    const struct criterion *criterion = &grading->rubric.criteria[c];
     const cJSON *found = cJSON_GetObjectItem(cJSON_GetObjectItem(findings, "guarantees"), criterion->name);
     const char *logs = string_in(found, "logs");
     struct feedback_item *item = &feedback->items[feedback->count++];
 
-    item->criterion = criterion;
-    item->points = grade_points_for(grading, feedback->grade, c);
-    describe_check(item, feedback->grade, &feedback->grade->result->checks[c]);
+    *item = (struct feedback_item){criterion->name, criterion->title,
+                                   grade_points_for(grading, feedback->grade, c), criterion->points};
+    if (criterion->points > 0) {
+        describe_check(item, feedback->grade, &result->checks[c]);
+    } else {
+        describe_sample(item, &result->score.samples[criterion->level], criterion->guarantee);
+    }
     if (grading->interface == INTERFACE_NODE) {
         item->story = copy_string(string_in(found, "story"));
         item->diagram = copy_string(string_in(found, "diagram"));
@@ -181,9 +217,15 @@ static void feedback_fill(struct feedback *feedback, const struct grading *gradi
 
     feedback->details = utf8_from(text_cut(text_of(details), DETAILS_MAX));
     summarize(grading, feedback->grade, findings, &feedback->summary);
+    if (grading->rubric.default_points > 0) {
+        add_default_points(feedback);
+    }
     for (size_t c = 0; c < grading->rubric.count; c++) {
-        if (grading->rubric.criteria[c].points > 0) {
-            add_item(feedback, grading, c, findings, folder);
+        const struct criterion *criterion = &grading->rubric.criteria[c];
+        bool is_broken =
+            feedback->grade->state == GRADE_TRIED && feedback->grade->result->checks[c].broken > 0;
+        if (criterion->points > 0 || (is_broken && rubric_grades(&grading->rubric, criterion))) {
+            add_item(feedback, c, findings, folder);
         }
     }
     cJSON_Delete(findings);
@@ -238,7 +280,7 @@ int feedback_write(const struct grading *grading, const struct grade *grade, str
                    {"classroom.json", feedback_for_classroom}};
     const struct submission *submission = grade->row->submission;
     const char *folder = PATH_OF("%s/pages/%s", grading->out, grade->row->name);
-    struct feedback feedback = {&grading->rubric, grade};
+    struct feedback feedback = {grading, grade};
     int code = 0;
 
     if (directory_remove(folder, error) != 0 || directory_make(folder, "--out", error) != 0) {

@@ -2,46 +2,98 @@
 
 #include "common/words.h"
 #include "lab/grade/base/html.h"
+#include "lab/grade/results/level_table.h"
+
+/* Appends "title: 1 / 2, result". */
+static void add_item_line(struct buffer *out, const struct feedback_item *item)
+{
+    buffer_add_format(out, "%s: ", item->title);
+    if (item->most > 0) {
+        buffer_add_format(out, "%g / %g, ", item->points, item->most);
+    }
+    buffer_add_format(out, "%s\n", item->result);
+}
+
+/* ---- the page ---- */
+
+static void add_item_table(struct buffer *out, const struct feedback *feedback)
+{
+    buffer_add_string(out, "<table>");
+    for (size_t i = 0; i < feedback->count; i++) {
+        const struct feedback_item *item = &feedback->items[i];
+        buffer_add_string(out, "<tr>");
+        html_add_element(out, "td", item->title);
+        html_add_element(out, "td", STRING_OF("%g / %g", item->points, item->most));
+        html_add_element(out, "td", item->result);
+    }
+    buffer_add_string(out, "</table>");
+}
+
+static void add_mark(struct buffer *out, const struct grading *grading, size_t c, const void *context)
+{
+    const struct grade *grade = context;
+    double most = grading->rubric.criteria[c].points;
+
+    buffer_add_string(out, check_mark(&grade->result->checks[c]));
+    if (most > 0) {
+        buffer_add_format(out, " %g / %g", grade_points_for(grading, grade, c), most);
+    }
+}
+
+static void add_marks(struct buffer *out, const struct feedback *feedback)
+{
+    bool has_idle_level = false;
+
+    level_table_add(out, feedback->grading, add_mark, feedback->grade);
+    for (size_t c = 0; c < feedback->grading->rubric.count; c++) {
+        const struct check *check = &feedback->grade->result->checks[c];
+        has_idle_level = has_idle_level || (check->is_idle && check->broken == 0);
+    }
+    if (has_idle_level) {
+        html_add_element(
+            out, "p",
+            STRING_OF("? %s", _("does not count: at this level the node hardly ever finishes its work")));
+    }
+}
 
 void feedback_as_html(const struct feedback *feedback, struct buffer *out)
 {
+    bool has_run = feedback->grade->state == GRADE_TRIED;
+
     html_start(out, feedback->grade->row->name);
     html_add_element(out, "p", feedback->summary.bytes);
     if (feedback->details[0] != '\0') {
         html_add_element(out, "pre", feedback->details);
     }
-    buffer_add_string(out, "<table>");
-    for (size_t i = 0; i < feedback->count && feedback->grade->state == GRADE_TRIED; i++) {
-        const struct feedback_item *item = &feedback->items[i];
-        buffer_add_string(out, "<tr>");
-        html_add_element(out, "td", item->criterion->title);
-        html_add_element(out, "td", STRING_OF("%g / %g", item->points, item->criterion->points));
-        html_add_element(out, "td", item->result);
+    if (has_run && feedback->grading->interface == INTERFACE_NODE) {
+        add_marks(out, feedback);
+    } else if (has_run) {
+        add_item_table(out, feedback);
     }
-    buffer_add_string(out, "</table>");
     for (size_t i = 0; i < feedback->count; i++) {
         const struct feedback_item *item = &feedback->items[i];
         if (item->story != NULL) {
-            html_add_element(out, "h2", item->criterion->title);
+            html_add_element(out, "h2", item->title);
             html_add_element(out, "pre", item->story);
         }
         if (item->diagram != NULL) {
             buffer_add_format(out, "<figure>%s</figure>", item->diagram);
         }
         if (item->has_page) {
-            buffer_add_format(out, "<p><a href=\"%s.html\">%s</a></p>", item->criterion->name,
-                              _("The same run, drawn"));
+            buffer_add_format(out, "<p><a href=\"%s.html\">%s</a></p>", item->name, _("The same run, drawn"));
         }
     }
 }
+
+/* ---- text, and the formats of grading services ---- */
 
 void feedback_as_text(const struct feedback *feedback, struct buffer *out)
 {
     buffer_add_format(out, "%s%s", feedback->summary.bytes, feedback->details);
     for (size_t i = 0; i < feedback->count && feedback->grade->state == GRADE_TRIED; i++) {
         const struct feedback_item *item = &feedback->items[i];
-        buffer_add_format(out, "\n%s: %g / %g, %s\n", item->criterion->title, item->points,
-                          item->criterion->points, item->result);
+        buffer_add_char(out, '\n');
+        add_item_line(out, item);
         buffer_add_string(out, item->story != NULL ? item->story : "");
     }
 }
@@ -74,9 +126,12 @@ void feedback_for_gradescope(const struct feedback *feedback, struct buffer *out
     for (size_t i = 0; i < feedback->count; i++) {
         const struct feedback_item *item = &feedback->items[i];
         cJSON *test = document_add(tests, NULL, cJSON_CreateObject());
-        cJSON_AddStringToObject(test, "name", item->criterion->title);
+        cJSON_AddStringToObject(test, "name", item->title);
         add_points(test, "score", item->points);
-        add_points(test, "max_score", item->criterion->points);
+        add_points(test, "max_score", item->most);
+        if (item->most == 0) { /* 0 of 0 would count as passed */
+            cJSON_AddStringToObject(test, "status", "failed");
+        }
         add_joined(test, "output", item->result, item->story);
     }
     document_write(out, results);
@@ -89,14 +144,16 @@ void feedback_for_classroom(const struct feedback *feedback, struct buffer *out)
 
     document_add_int(results, "version", 1);
     cJSON_AddStringToObject(results, "status",
-                            feedback->grade->points >= feedback->rubric->total_points ? "pass" : "fail");
-    add_points(results, "max_score", feedback->rubric->total_points);
+                            feedback->grade->points >= feedback->grading->rubric.total_points ? "pass"
+                                                                                              : "fail");
+    add_points(results, "max_score", feedback->grading->rubric.total_points);
     cJSON *tests = cJSON_AddArrayToObject(results, "tests");
     for (size_t i = 0; i < feedback->count; i++) {
         const struct feedback_item *item = &feedback->items[i];
         cJSON *test = document_add(tests, NULL, cJSON_CreateObject());
-        cJSON_AddStringToObject(test, "name", item->criterion->title);
-        cJSON_AddStringToObject(test, "status", item->points > 0 ? "pass" : "fail");
+        cJSON_AddStringToObject(test, "name", item->title);
+        cJSON_AddStringToObject(test, "status",
+                                item->points > 0 && item->points >= item->most ? "pass" : "fail");
         add_points(test, "score", item->points);
         cJSON_AddStringToObject(test, "message", item->result);
     }
@@ -128,8 +185,8 @@ void feedback_for_vpl(const struct feedback *feedback, struct buffer *out)
     add_vpl_block(out, feedback->details);
     for (size_t i = 0; i < feedback->count && feedback->grade->state == GRADE_TRIED; i++) {
         const struct feedback_item *item = &feedback->items[i];
-        buffer_add_format(out, "Comment :=>>- %s: %g / %g, %s\n", item->criterion->title, item->points,
-                          item->criterion->points, item->result);
+        buffer_add_string(out, "Comment :=>>- ");
+        add_item_line(out, item);
         add_vpl_block(out, item->story);
     }
     if (state_is_graded(feedback->grade->state)) {

@@ -4,10 +4,10 @@
 
 #include "lab/grade/task/points.h"
 
-/* One criterion that is worth points. */
+/* The default points, a criterion that is worth points, or a broken one that lowers the default points. */
 struct feedback_item {
-    const struct criterion *criterion;
-    double points;
+    const char *name, *title;
+    double points, most;
     char result[400]; /* "broken in 12 of 2000 runs" */
     char *story;      /* the smallest failing run and the command that repeats it; owned; NULL for none */
     char *diagram;    /* of that run, as SVG; owned; NULL for none */
@@ -15,11 +15,11 @@ struct feedback_item {
 };
 
 struct feedback {
-    const struct rubric *rubric;
+    const struct grading *grading;
     const struct grade *grade;
     struct buffer summary; /* the points and their reasons, one sentence on each line; ends with NUL */
     char *details;         /* the output of the compiler or the simulation; owned */
-    struct feedback_item items[CRITERIA_MAX];
+    struct feedback_item items[CRITERIA_MAX + 1];
     size_t count;
 };
 

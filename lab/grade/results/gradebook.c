@@ -224,7 +224,7 @@ void gradebook_set(cJSON *gradebook, cJSON *line, const struct grading *grading,
     csv_set(gradebook, line, "late", grade->is_late ? "yes" : "no");
     for (size_t c = 0; c < grading->rubric.count; c++) {
         const struct criterion *criterion = &grading->rubric.criteria[c];
-        if (criterion->points > 0 || grading->interface == INTERFACE_RULE) {
+        if (rubric_grades(&grading->rubric, criterion) || grading->interface == INTERFACE_RULE) {
             csv_set(gradebook, line, criterion->name, verdict_of(&result->checks[c]));
         }
     }
@@ -241,6 +241,7 @@ void gradebook_set(cJSON *gradebook, cJSON *line, const struct grading *grading,
     if (grading->interface == INTERFACE_NODE) {
         set_costs(gradebook, line, &grading->exercise.levels[0], result);
     }
+    csv_set(gradebook, line, "remark", grade_remark(grading, grade));
 }
 
 static bool is_marked(const cJSON *gradebook, const cJSON *line)

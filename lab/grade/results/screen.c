@@ -98,15 +98,21 @@ static void print_levels(const struct grading *grading)
         struct buffer line = {0};
         for (size_t c = 0; c < rubric->count; c++) {
             const struct criterion *criterion = &rubric->criteria[c];
-            if (criterion->level == level && criterion->points > 0) {
-                buffer_add_format(&line, " %s (%g)", exercise->guarantees[criterion->guarantee].key,
-                                  criterion->points);
+            if (criterion->level != level || !rubric_grades(rubric, criterion)) {
+                continue;
+            }
+            buffer_add_format(&line, " %s", exercise->guarantees[criterion->guarantee].key);
+            if (criterion->points > 0) {
+                buffer_add_format(&line, " (%g)", criterion->points);
             }
         }
         if (line.length > 0) {
             print_wrapped(STRING_OF("%s:%s", exercise->levels[level].key, buffer_string(&line)), 2);
         }
         buffer_free(&line);
+    }
+    if (rubric->default_points > 0) {
+        print_wrapped(STRING_OF(_("Default points, from the test runs: %g"), rubric->default_points), 2);
     }
     putchar('\n');
 }
@@ -148,7 +154,7 @@ static void print_marks(const struct grading *grading, const struct result *resu
 
     for (size_t c = 0; c < grading->rubric.count; c++) {
         const struct criterion *criterion = &grading->rubric.criteria[c];
-        if (criterion->points > 0) {
+        if (rubric_grades(&grading->rubric, criterion)) {
             bool is_spaced = grading->interface == INTERFACE_RULE || criterion->level != level;
             printf("%s%s", is_spaced ? " " : "", check_mark(&result->checks[c]));
             level = criterion->level;
@@ -161,7 +167,10 @@ void screen_print_grade(const struct grading *grading, const struct grade *grade
     fputs("  ", stdout);
     print_padded(grade->row->name, NAME_WIDTH);
     printf(" %6s ", state_is_graded(grade->state) ? STRING_OF("%.4g", grade->points) : "-");
-    if (grade->state == GRADE_TRIED) {
+    const char *remark = grade_remark(grading, grade);
+    if (remark[0] != '\0' && grading->interface == INTERFACE_NODE) {
+        printf(" %s", remark);
+    } else if (grade->state == GRADE_TRIED) {
         print_marks(grading, grade->result);
     } else {
         printf(" %s", grade_state_words(grade->state));

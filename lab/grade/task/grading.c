@@ -2,9 +2,11 @@
 
 #include "common/directory.h"
 #include "common/processors.h"
+#include "lab/grade/base/files.h"
 
 #include <errno.h>
 #include <getopt.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
 const char *interface_name(enum interface interface)
@@ -54,6 +56,9 @@ static bool take_option(struct grade_options *options, int letter, const char *v
     case 'O':
         options->only = value;
         return true;
+    case 'U':
+        options->up_to = value;
+        return true;
     case 'o':
         options->out = value;
         return true;
@@ -83,6 +88,7 @@ int grading_read_options(struct grade_options *options, int argc, char **argv, s
                                              {"out", required_argument, NULL, 'o'},
                                              {"seed", required_argument, NULL, 's'},
                                              {"interface", required_argument, NULL, 'i'},
+                                             {"up-to", required_argument, NULL, 'U'},
                                              {"students", required_argument, NULL, 'l'},
                                              {"skeleton", required_argument, NULL, 'k'},
                                              {"due", required_argument, NULL, 'd'},
@@ -96,6 +102,7 @@ int grading_read_options(struct grade_options *options, int argc, char **argv, s
                                                {"out", required_argument, NULL, 'o'},
                                                {"seed", required_argument, NULL, 's'},
                                                {"interface", required_argument, NULL, 'i'},
+                                               {"up-to", required_argument, NULL, 'U'},
                                                {"language", required_argument, NULL, 'L'},
                                                {"help", no_argument, NULL, 'h'},
                                                {NULL}};
@@ -130,6 +137,13 @@ int grading_make_folders(struct grading *grading, const char *out, struct error 
     }
     memcpy(grading->scratch, scratch, sizeof scratch);
     return 0;
+}
+
+int grading_save_seed(const struct grading *grading, struct error *error)
+{
+    const char *seed = STRING_OF("%" PRId64 "\n", grading->options.seed);
+
+    return path_replace(PATH_OF("%s/seed", grading->out), text_of(seed), 0600, error);
 }
 
 bool grading_is_skeleton(const struct grading *grading, uint64_t fingerprint)

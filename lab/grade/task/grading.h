@@ -2,6 +2,7 @@
 #ifndef ORDEM_GRADING_H
 #define ORDEM_GRADING_H
 
+#include "lab/engine/score/baselines.h"
 #include "lab/grade/base/sandbox.h"
 #include "lab/grade/task/code_text.h"
 #include "lab/grade/task/rubric.h"
@@ -11,9 +12,9 @@
 #define JOBS_MAX 64
 
 struct grade_options {
-    const char *points, *students, *solution, *skeleton, *due, *only, *out; /* NULL if not given */
-    enum interface interface;                                               /* INTERFACES if not given */
-    enum language language;                                                 /* LANGUAGE_UNKNOWN for all */
+    const char *points, *students, *solution, *skeleton, *due, *only, *up_to, *out; /* NULL if not given */
+    enum interface interface; /* INTERFACES if not given */
+    enum language language;   /* LANGUAGE_UNKNOWN for all */
     int64_t seed, jobs;
     bool unsafe, help;
 };
@@ -26,6 +27,7 @@ struct grading {
     bool has_both_interfaces; /* the task's name means a rule and a node */
     struct bundle skeletons;  /* what students start with, one file for each language */
     struct rubric rubric;
+    struct baselines baselines; /* see calibrate_baselines */
     struct sandbox sandbox;
     char submissions[PATH_MAX], out[PATH_MAX]; /* absolute paths */
     char scratch[64];
@@ -40,6 +42,9 @@ int grading_read_options(struct grade_options *options, int argc, char **argv, s
 
 /* Creates `out` and `scratch`. ERROR_FILE. */
 int grading_make_folders(struct grading *grading, const char *out, struct error *error);
+
+/* Writes OUT/seed, which only the teacher may read. ERROR_FILE. */
+int grading_save_seed(const struct grading *grading, struct error *error);
 
 /* True for the fingerprint of unchanged code. */
 bool grading_is_skeleton(const struct grading *grading, uint64_t fingerprint);

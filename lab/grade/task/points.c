@@ -31,7 +31,7 @@ const char *grade_forfeit(const struct grading *grading, const struct grade *gra
             return _("No points: the rule leaves its work unfinished in more than half of the runs. The "
                      "other guarantees do not count then, because doing nothing keeps them too.");
         }
-        if (criterion->points > 0 && !criterion->holds_in_skeleton) {
+        if (rubric_grades(rubric, criterion) && !criterion->holds_in_skeleton) {
             can_improve = true;
             improves = improves || (check->holds && !check->is_idle);
         }
@@ -52,6 +52,36 @@ double grade_points_for(const struct grading *grading, const struct grade *grade
     return earned ? grading->rubric.criteria[criterion].points : 0;
 }
 
+double grade_default_points(const struct grading *grading, const struct grade *grade)
+{
+    bool counts = grade->state == GRADE_TRIED && grade_forfeit(grading, grade) == NULL;
+
+    return counts ? grading->rubric.default_points * ((double)grade->result->score.points / SCORE_MOST) : 0;
+}
+
+const char *grade_remark(const struct grading *grading, const struct grade *grade)
+{
+    const struct result *result = grade->result;
+
+    if (grade->state != GRADE_TRIED) {
+        return "";
+    }
+    if (grading_is_skeleton(grading, result->fingerprint)) {
+        return _("the unchanged skeleton");
+    }
+    if (grade_forfeit(grading, grade) != NULL) {
+        return _("does too little for any points");
+    }
+    if (grading->rubric.default_points == 0 || result->score.points > 0) {
+        return "";
+    }
+    if (result->score.limit == LIMIT_NO_MESSAGES) {
+        return _("sends no message");
+    }
+    return result->score.limit == LIMIT_BASELINE ? _("no better than a baseline")
+                                                 : _("fails in every test run");
+}
+
 struct grade grade_of(const struct grading *grading, const struct roster_row *row,
                       const struct result *result)
 {
@@ -70,6 +100,7 @@ struct grade grade_of(const struct grading *grading, const struct roster_row *ro
     /* Like --due, an extension includes its last minute. */
     bool is_within_extension = student->extension != 0 && grade.submitted < student->extension + 60;
     grade.is_late = grading->due != 0 && grade.submitted > grading->due && !is_within_extension;
+    grade.points = grade_default_points(grading, &grade);
     for (size_t c = 0; c < grading->rubric.count; c++) {
         grade.points += grade_points_for(grading, &grade, c);
     }

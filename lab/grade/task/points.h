@@ -25,6 +25,12 @@ const char *grade_forfeit(const struct grading *grading, const struct grade *gra
 
 double grade_points_for(const struct grading *grading, const struct grade *grade, size_t criterion);
 
+/* The part of the rubric's default points that the grade has. */
+double grade_default_points(const struct grading *grading, const struct grade *grade);
+
+/* Returns a few words on a program that runs but shows no work, such as "the unchanged skeleton"; or "". */
+const char *grade_remark(const struct grading *grading, const struct grade *grade);
+
 /* Returns words such as "does not compile", or "" for GRADE_TRIED. */
 const char *grade_state_words(enum grade_state state);
 

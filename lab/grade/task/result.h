@@ -3,6 +3,7 @@
 #define ORDEM_RESULT_H
 
 #include "lab/engine/program/solution.h"
+#include "lab/engine/score/score.h"
 #include "lab/grade/class/submissions.h"
 #include "lab/grade/task/rubric.h"
 
@@ -52,6 +53,7 @@ struct result {
     enum grade_state state;
     char reason[400]; /* for GRADE_REFUSED */
     struct check checks[CRITERIA_MAX];
+    struct score score; /* if the rubric has default points */
 
     /* For a node: how many messages a request causes when nothing fails. */
     struct request_cost {

@@ -2,6 +2,8 @@
 
 #include "common/encoding.h"
 #include "common/words.h"
+#include "lab/engine/exercise/level_limit.h"
+#include "lab/engine/score/score.h"
 #include "lab/grade/base/files.h"
 #include "lab/judge/judge.h"
 
@@ -37,7 +39,7 @@ int rubric_init(struct rubric *rubric, const struct task *task, struct error *er
 
 void rubric_init_exercise(struct rubric *rubric, const struct exercise *exercise)
 {
-    *rubric = (struct rubric){0};
+    *rubric = (struct rubric){.has_levels = true, .default_points = SCORE_MOST};
     for (int l = 0; l < exercise->level_count; l++) {
         const struct exercise_level *level = &exercise->levels[l];
         for (int g = 0; g < exercise->guarantee_count; g++) {
@@ -49,12 +51,29 @@ void rubric_init_exercise(struct rubric *rubric, const struct exercise *exercise
             const char *title = STRING_OF("%s: %s", level->key, wording_choose(guarantee->title));
             rubric->criteria[rubric->count++] = (struct criterion){.name = symbol_of_string(name)->string,
                                                                    .title = symbol_of_string(title)->string,
-                                                                   .points = level->is_challenge ? 0 : 1,
+                                                                   .is_required = !level->is_challenge,
                                                                    .is_progress = guarantee->is_progress,
                                                                    .level = l,
                                                                    .guarantee = g};
         }
     }
+}
+
+int rubric_limit_levels(struct rubric *rubric, struct exercise *exercise, struct error *error)
+{
+    if (!rubric->has_levels) {
+        return error_set(error, ERROR_CONFIG, "--up-to needs an exercise with nodes: a rule has no levels");
+    }
+    if (exercise_limit_levels(exercise, rubric->last_level, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    while (rubric->criteria[rubric->count - 1].level >= exercise->level_count) {
+        rubric->count--;
+    }
+    for (size_t c = 0; c < rubric->count; c++) {
+        rubric->criteria[c].is_required = true;
+    }
+    return 0;
 }
 
 /* ---- the file of --points ---- */
@@ -80,12 +99,20 @@ static bool read_points_line(struct rubric *rubric, struct text line)
     }
     double points = strtod(line.bytes + start, &end);
     struct text name = text_trim((struct text){line.bytes, start});
+    if (rubric->has_levels && text_is(name, "up-to")) {
+        rubric->last_level = symbol_of((struct text){line.bytes + start, line.length - start})->string;
+        return true;
+    }
     if (start == 0 || end != line.bytes + line.length || !isfinite(points)) {
         return false;
     }
     if (text_is(name, "late")) {
         rubric->late_penalty = fabs(points);
         return true;
+    }
+    if (rubric->has_levels && text_is(name, "default")) {
+        rubric->default_points = points;
+        return points >= 0;
     }
     bool is_known = false;
     for (size_t c = 0; c < rubric->count && points >= 0; c++) {
@@ -106,6 +133,7 @@ int rubric_read(struct rubric *rubric, const char *path, struct error *error)
     if (lines == NULL) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", path);
     }
+    rubric->default_points = 0;
     for (size_t c = 0; c < rubric->count; c++) {
         rubric->criteria[c].points = 0;
     }
@@ -122,19 +150,30 @@ int rubric_read(struct rubric *rubric, const char *path, struct error *error)
     return code;
 }
 
+void rubric_format(const struct rubric *rubric, struct buffer *out)
+{
+    if (rubric->last_level != NULL) {
+        buffer_add_format(out, "up-to %s\n", rubric->last_level);
+    }
+    if (rubric->default_points > 0) {
+        buffer_add_format(out, "default %.15g\n", rubric->default_points);
+    }
+    for (size_t c = 0; c < rubric->count; c++) {
+        if (rubric->criteria[c].points > 0) {
+            buffer_add_format(out, "%s %.15g\n", rubric->criteria[c].name, rubric->criteria[c].points);
+        }
+    }
+    if (rubric->late_penalty > 0) {
+        buffer_add_format(out, "late -%.15g\n", rubric->late_penalty);
+    }
+}
+
 int rubric_write(const struct rubric *rubric, const char *path, struct error *error)
 {
     struct buffer lines = {0};
 
-    for (size_t c = 0; c < rubric->count; c++) {
-        if (rubric->criteria[c].points > 0) {
-            buffer_add_format(&lines, "%s %.15g\n", rubric->criteria[c].name, rubric->criteria[c].points);
-        }
-    }
-    if (rubric->late_penalty > 0) {
-        buffer_add_format(&lines, "late -%.15g\n", rubric->late_penalty);
-    }
-    int code = path_write(path, buffer_text(&lines), error);
+    rubric_format(rubric, &lines);
+    int code = path_replace(path, buffer_text(&lines), 0666, error);
     buffer_free(&lines);
     return code;
 }

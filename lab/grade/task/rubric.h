@@ -11,6 +11,7 @@
 struct criterion {
     const char *name, *title;
     double points;
+    bool is_required; /* its level is no challenge, so it affects the default points */
     bool holds_in_skeleton;
     bool is_progress;     /* a rule that does nothing breaks it */
     int level, guarantee; /* indexes in the exercise; 0 for a rule */
@@ -19,19 +20,34 @@ struct criterion {
 struct rubric {
     struct criterion criteria[CRITERIA_MAX];
     size_t count;
+    bool has_levels;       /* it belongs to an exercise for nodes */
+    double default_points; /* what a perfect score (score.h) is worth; only in an exercise */
     double total_points;
-    double late_penalty; /* not negative */
+    double late_penalty;    /* not negative */
+    const char *last_level; /* of --up-to; NULL for all levels */
 };
+
+/* True if the criterion affects a grade, so that the results show it. */
+static inline bool rubric_grades(const struct rubric *rubric, const struct criterion *criterion)
+{
+    return criterion->points > 0 || (criterion->is_required && rubric->default_points > 0);
+}
 
 /* Lists the task's criteria, without points. Returns ERROR_CONFIG for a task that cannot be graded. */
 int rubric_init(struct rubric *rubric, const struct task *task, struct error *error);
 
-/* Lists the guarantees that each level demands. They are worth 1, except at a challenge. */
+/* Lists the guarantees that each level demands. The exercise gets the default points. */
 void rubric_init_exercise(struct rubric *rubric, const struct exercise *exercise);
 
-/* Replaces all points. The file has lines such as "total_order 5", "*.entry 2" and "late -2". ERROR_FILE,
- * ERROR_CONFIG. */
+/* Removes the levels after `last_level` from the exercise and from its rubric. ERROR_CONFIG. */
+int rubric_limit_levels(struct rubric *rubric, struct exercise *exercise, struct error *error);
+
+/* Replaces all points. The file has lines such as "total_order 5", "*.entry 2", "default 10", "up-to fifo"
+ * and "late -2". ERROR_FILE, ERROR_CONFIG. */
 int rubric_read(struct rubric *rubric, const char *path, struct error *error);
+
+/* Appends the lines of such a file. */
+void rubric_format(const struct rubric *rubric, struct buffer *out);
 int rubric_write(const struct rubric *rubric, const char *path, struct error *error);
 
 #endif

@@ -160,6 +160,9 @@ static void add_story(const struct grading *grading, const struct result *result
     buffer_add_format(&text, "✗ %s\n\n%s\n", buffer_string(&story.headline), buffer_string(&story.lines));
     buffer_add_format(&text, "%s\n  ./lab try", _("To repeat this run, in the folder of the handout:"));
     add_own_files(&text, result);
+    if (grading->rubric.last_level != NULL) {
+        buffer_add_format(&text, " --up-to %s", grading->rubric.last_level);
+    }
     buffer_add_format(&text, " --seed %" PRId64 " --level %s --guarantee %s\n", grading->options.seed,
                       exercise->levels[criterion->level].key, exercise->guarantees[criterion->guarantee].key);
     cJSON_AddStringToObject(found, "story", buffer_string(&text));
@@ -181,18 +184,19 @@ static void take_costs(struct result *result, const struct costs *costs)
     }
 }
 
-/* Writes the stories to WORK/found. */
+/* Writes the stories to WORK/found. Each guarantee gets one, at the first level that breaks it. */
 static bool take_findings(const struct grading *grading, struct result *result, struct evaluation *evaluation)
 {
     cJSON *findings = cJSON_CreateObject();
     cJSON *stories = cJSON_AddObjectToObject(findings, "guarantees");
     struct buffer text = {0};
+    unsigned told = 0;
 
     for (size_t c = 0; c < grading->rubric.count; c++) {
         const struct criterion *criterion = &grading->rubric.criteria[c];
         const struct level_result *level = &evaluation->levels[criterion->level];
         bool is_broken = has_bit(level->broken, criterion->guarantee);
-        if (criterion->points == 0) {
+        if (!rubric_grades(&grading->rubric, criterion)) {
             continue;
         }
         struct check *check = &result->checks[c];
@@ -201,7 +205,10 @@ static bool take_findings(const struct grading *grading, struct result *result, 
                                 .runs = criterion->is_progress ? level->calm_runs : level->runs};
         if (is_broken) {
             check->broken = level->findings[criterion->guarantee].runs;
+        }
+        if (is_broken && !has_bit(told, criterion->guarantee)) {
             add_story(grading, result, evaluation, criterion, stories);
+            told |= BIT_OF(criterion->guarantee);
         }
     }
     if (!is_idle_at(&grading->exercise, &evaluation->levels[0])) {
@@ -220,7 +227,7 @@ static unsigned levels_with_points(const struct rubric *rubric)
     unsigned levels = 0;
 
     for (size_t c = 0; c < rubric->count; c++) {
-        if (rubric->criteria[c].points > 0) {
+        if (rubric_grades(rubric, &rubric->criteria[c])) {
             levels |= BIT_OF(rubric->criteria[c].level);
         }
     }
@@ -248,12 +255,22 @@ static void run_evaluation(const struct grading *grading, const struct result *r
     }
 }
 
+static void take_score(const struct grading *grading, struct result *result, struct evaluation *evaluation)
+{
+    struct baselines baselines = grading->baselines;
+
+    if (grading->rubric.default_points > 0 && !result->is_probe) {
+        result->score = score_evaluation(evaluation, &baselines);
+    }
+}
+
 static void try_solution(const struct grading *grading, struct result *result,
                          const struct solution *solution)
 {
     struct evaluation evaluation;
 
     run_evaluation(grading, result, solution, &evaluation);
+    take_score(grading, result, &evaluation);
     bool is_saved = false;
     if (!testbed_has_fatal_error(&evaluation.testbed)) {
         is_saved =

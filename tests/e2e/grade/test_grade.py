@@ -225,8 +225,8 @@ def test_moodles_archive_yields_a_worksheet_and_feedback_for_moodle():
         expected["Absent"] = ("0", "nothing was handed in")
         archive = write(folder, "all.zip", zipped(entries))
         students = write(folder, "students", "\ufeffJoão D'Ávila\r\nAbsent\r\n")
-        status, text, rows = grade(folder, archive, "--students", students, "--due", "2020-01-01 12:00")
-        assert status == 0 and "without a reliable time: 8" in text and len(rows) == len(expected), text
+        status, text, rows = grade(folder, archive, "--students", students)
+        assert status == 0 and len(rows) == len(expected), text
 
         for name, (points, phrase) in expected.items():
             row = rows["'" + name if name[0] == "=" else name]  # a spreadsheet must see no formula
@@ -385,23 +385,51 @@ def test_a_time_out_is_not_graded():
         assert "Grade :=>>" not in read(folder, "out/pages/sleeps/vpl.txt")
 
 
-def test_ctrl_c_keeps_finished_grades():
+def interrupt(folder, *options):
+    """Grades ana and bia, and sends Ctrl-C when ana has her grade. Returns the exit status, and the table and
+    ana's page from before the signal."""
+    write(folder, "files/ana.c", rule())
+    write(folder, "files/bia.c", rule(*SLEEPS))
+    with subprocess.Popen(
+        [
+            program("lab"),
+            "grade",
+            "parte2",
+            f"{folder}/files",
+            "--out",
+            f"{folder}/out",
+            "--jobs",
+            "2",
+            *options,
+        ],
+        stdout=subprocess.PIPE,
+        text=True,
+        env=os.environ | {"RULE_PATIENCE_MS": "500000"},
+        preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
+    ) as process:
+        assert any(line.startswith("  ana") for line in process.stdout)
+        process.send_signal(signal.SIGSTOP)
+        state = table(folder), read(folder, "out/pages/ana/index.html")  # kill -9 would leave this
+        process.send_signal(signal.SIGINT)
+        process.send_signal(signal.SIGCONT)
+        process.communicate(timeout=5 * LIMIT)
+    return process.returncode, state
+
+
+def test_an_interrupted_grading_keeps_its_finished_grades_and_mixes_in_no_earlier_ones():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
-        write(folder, "files/ana.c", rule())
-        write(folder, "files/bia.c", rule(*SLEEPS))
-        with subprocess.Popen(
-            [program("lab"), "grade", "parte2", f"{folder}/files", "--out", f"{folder}/out", "--jobs", "2"],
-            stdout=subprocess.PIPE,
-            text=True,
-            env=os.environ | {"RULE_PATIENCE_MS": "500000"},
-            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
-        ) as process:
-            assert any(line.startswith("  ana") for line in process.stdout)
-            process.send_signal(signal.SIGINT)
-            process.communicate(timeout=5 * LIMIT)
-        assert process.returncode == 130 and column(table(folder), "points") == {"ana": "4", "bia": ""}
-        assert "4 of 4" in read(folder, "out/pages/ana/index.html")
+        write(folder, "files/ana.c", "")
+        write(folder, "files/bia.c", rule())
+        grade(folder, f"{folder}/files")
+        points = write(folder, "points", "delivery 10\n")
+        status, (rows, page) = interrupt(folder, "--points", points, "--seed", "8")
+        assert column(rows, "points") == {"ana": "10", "bia": ""} and "10 of 10" in page, rows
+
+        assert status == 130 and column(table(folder), "points") == {"ana": "10", "bia": ""}
+        assert set(column(table(folder), "most").values()) == {"10"} and read(folder, "out/seed") == "8\n"
+        assert column(table(folder, "out/earlier/1/grades.csv"), "points") == {"ana": "0", "bia": "4"}
+        assert read(folder, "out/earlier/1/seed") == "7\n"
 
 
 def long_sixty_submissions_get_the_same_grades_twice():

@@ -184,6 +184,48 @@ def test_dates_and_extensions_decide_lateness_and_unreadable_dates_are_quoted():
                 assert rows[name]["points"] == "" and f'the date "{answer}" cannot be read' in text, text
 
 
+def test_a_deadline_without_any_time_of_submission_is_refused():
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/Ana_1_assignsubmission_file/essay.pdf", "")
+        sheet = COLUMNS.replace("Last modified (submission)", "Sent") + f"Participant 1,Ana,,,,10,{TIME}\n"
+        for students, remedy in (sheet, '"Last modified (submission)"'), (None, "worksheet as --students"):
+            status, text, rows = grade(
+                folder, f"{folder}/class", "--due", "2020-01-01 12:00", students=students
+            )
+            assert status == 2 and "--due can have no effect" in text and remedy in text and not rows, text
+
+
+def test_a_loose_file_does_not_hide_the_class_and_each_listed_student_has_a_row():
+    with tempfile.TemporaryDirectory() as folder:
+        names = '#include "order.h"\nvoid order_submit(); void order_receive(); wrong'
+        for name in "ana.c", "bruno.c", "order.c":
+            write(folder, f"class/{name}", names)
+        for students, more in ("ana\nbruno\ncarla\n", {"carla"}), (None, set()):
+            status, text, rows = grade(folder, f"{folder}/class", students=students)
+            assert status == 0 and set(rows) == {"ana", "bruno", "order"} | more, text
+
+    with tempfile.TemporaryDirectory() as folder:
+        for name in "order.c", "queue.c", "stamps.c":
+            write(folder, f"ana/{name}", names if name == "order.c" else "int helper;")
+        status, text, rows = grade(folder, f"{folder}/ana", students="ana\nbruno\n")
+        assert column(rows, "state") == {"ana": "no_program", "bruno": "not_graded"}, text
+
+
+def test_the_grades_of_another_task_are_never_overwritten():
+    with tempfile.TemporaryDirectory() as folder:
+        ana = write(folder, "class/ana.pdf", "")
+        corrected = "name,points,most\nana,7.5,8\n"
+        write(folder, "out/grades.csv", corrected)
+        write(folder, "out/class.json", '{"task":"parte3","submissions":"/elsewhere"}')
+        status, text, _ = grade(folder, ana)
+        assert status == 2 and "the grades of another task, parte3" in text, text
+        assert read(folder, "out/grades.csv") == corrected
+
+        status, text, rows = grade(folder, f"{folder}/class")
+        assert status == 0 and "out/earlier/1" in text and set(column(rows, "most").values()) == {"4"}, text
+        assert read(folder, "out/earlier/1/grades.csv") == corrected
+
+
 def with_deflate64(files):
     """Marks all entries of a zip file with a method that libarchive lacks."""
     data = bytearray(zipped(files))
@@ -233,6 +275,15 @@ def test_lab_try_accepts_a_rule_in_utf16():
             env=os.environ | {"TRY_MAKE": "true"},
         )
         assert done.returncode == 0 and done.stderr == "", done
+
+
+def test_lab_try_refuses_a_huge_rule_or_header():
+    with tempfile.TemporaryDirectory() as folder:
+        huge = "/* padding */\n" * 100_000
+        write(folder, "own.h", huge)
+        for code, name in (huge + rule(), "order.c"), ('#include "own.h"\n' + rule(), "own.h"):
+            status, _, err = lab("try", "parte2", "--rule", write(folder, "order.c", code))
+            assert status == 2 and f"{name} is too large for a rule" in err, err
 
 
 # ---- random classes ----

@@ -18,7 +18,8 @@ PYTHON = read(SOLUTIONS, "ricart_agrawala.py")
 JAVA = read(SOLUTIONS, "java/RicartAgrawala.java")
 JAVASCRIPT = read(SOLUTIONS, "javascript/ricart_agrawala.js")
 C = read(SOLUTIONS, "c/ricart_agrawala.c")
-ALL_POINTS = "8"  # no-error and three guarantees, at two levels
+ALL_POINTS = "100"
+SOME_POINTS = "some"
 
 
 def changed(code, old, new):
@@ -42,7 +43,7 @@ def need_languages():
 def quick_exercise(folder, work=5):
     """A teacher's own copy of mutual exclusion, with a short search."""
     exercise = shutil.copytree(os.path.join(ROOT, "exercises/mutual-exclusion"), f"{folder}/printer")
-    write(exercise, "exercise.txt", f"work {work}\n" + read(exercise, "exercise.txt"))
+    write(exercise, "exercise.txt", re.sub(r"(?m)^work .*", f"work {work}", read(exercise, "exercise.txt")))
     return exercise
 
 
@@ -51,6 +52,10 @@ def grade(folder, task, submissions, *options, **environment):
         "grade", task, submissions, "--out", f"{folder}/out", "--seed", "7", *options, **environment
     )
     return status, text + err, grades_in(folder)
+
+
+def rough(points):
+    return SOME_POINTS if 10 < int(points) <= 90 else points
 
 
 def skeletons():
@@ -94,11 +99,15 @@ def sample_class():
         "Caio": ({"file/tp.zip": zipped(modules)}, ALL_POINTS, "python"),
         "Davi": ({"file/all.zip": zipped(skeletons() | {"mutex.js": JAVASCRIPT})}, ALL_POINTS, "javascript"),
         "Eva": ({f"file/{name}": code for name, code in two_files.items()}, ALL_POINTS, "c"),
-        "Fabio": ({"onlinetext/onlinetext.html": f"<pre>{html.escape(BOTH_ENTER)}</pre>"}, "6", "python"),
+        "Fabio": (
+            {"onlinetext/onlinetext.html": f"<pre>{html.escape(BOTH_ENTER)}</pre>"},
+            SOME_POINTS,
+            "python",
+        ),
         "Gil": ({"file/mutex.py.txt": read(SOLUTIONS, "coordinator.py")}, ALL_POINTS, "python"),
         "Hugo": ({"file/mutex.py": skeletons()["mutex.py"]}, "0", "python"),
         "Iris": ({"file/mutex.py": SYNTAX_ERROR}, "0", "python"),
-        "Joana": ({"file/mutex.py": DEADLOCKS}, "6", "python"),
+        "Joana": ({"file/mutex.py": DEADLOCKS}, SOME_POINTS, "python"),
     }
 
 
@@ -119,7 +128,7 @@ def test_a_class_in_four_languages_gets_points_stories_and_an_overview():
             folder, exercise, write(folder, "all.zip", zipped(moodle_archive(students)))
         )
         assert status == 0 and all(len(line) <= 80 for line in text.split("Results")[0].splitlines()), text
-        found = {name: (row["points"], row["language"]) for name, row in rows.items()}
+        found = {name: (rough(row["points"]), row["language"]) for name, row in rows.items()}
         assert found == {name: student[1:] for name, student in students.items()}, text
         assert rows["Joana"]["fifo.entry"] == rows["Fabio"]["reorders.exclusion"] == "violated", rows
         assert not {"total_order", "delivery", "loss.entry"} & set(rows["Ana"]), rows["Ana"]
@@ -128,10 +137,15 @@ def test_a_class_in_four_languages_gets_points_stories_and_an_overview():
 
         overview = read(folder, "out/index.html")
         assert "not which algorithm was used" in overview and 'href="pages/Gil/index.html"' in overview
-        assert rows["Ana"]["messages.acquire"] == "4" != rows["Gil"]["messages.acquire"], rows
+        students_table = overview.split('class="section"', 1)[1]
+        order = list(dict.fromkeys(re.findall(r'href="pages/(\w+)/', students_table)))
+        assert order[0] == "Iris" and order.index("Hugo") < order.index("Joana") < order.index("Fabio"), order
+        assert re.search(r"Hugo</a>[^✗]*?the unchanged skeleton</td><tr", overview), overview
+        assert re.findall(r"<td>(\d+)<div", overview) == ["2", "1", "1", "6"], "the bars of the distribution"
+        assert rows["Ana"]["messages.acquire"] == "6" != rows["Gil"]["messages.acquire"], rows
 
         page = read(folder, "out/pages/Fabio/index.html")
-        assert page.count('class="sequence"') == 2 and "/tmp/" not in page, page
+        assert page.count('class="sequence"') == 1 and "/tmp/" not in page, page
         feedback = read(folder, "out/pages/Fabio/feedback.txt")
         story_and_command = r"\n✗ [^\n]*\n\n(.*?)\nTo repeat.*?\./lab try ([^\n]*)"
         story, command = re.search(story_and_command, feedback, re.S).groups()
@@ -139,6 +153,12 @@ def test_a_class_in_four_languages_gets_points_stories_and_an_overview():
         solution = write(folder, f"home/{file}", BOTH_ENTER)
         status, text, err = lab("try", exercise, solution, *options, cwd=folder)  # it writes below ./runs
         assert status == 1 and story.strip() in text, (feedback, text, err)
+
+        # The student sees the grader's figure before handing in, although the seed is another one.
+        status, text, err = lab(
+            "try", exercise, write(folder, "home/deadlocks.py", DEADLOCKS), "--all", cwd=folder
+        )
+        assert f"\nPoints: {rows['Joana']['points']} of 100.\n" in text, text + err
 
 
 def test_a_challenge_counts_only_if_the_teacher_gives_it_points():
@@ -185,7 +205,15 @@ __attribute__((constructor)) static void look_around(void)
 }}
 """
         write(folder, "class/curious.c", C + looks_around)
-        arguments = folder, quick_exercise(folder, 1), f"{folder}/class", "--seed", "987654321"
+        arguments = (
+            folder,
+            quick_exercise(folder, 1),
+            f"{folder}/class",
+            "--seed",
+            "987654321",
+            "--only",
+            "curious",
+        )
         status, text, rows = grade(*arguments, SECRET="987654321")
         assert rows["curious"]["points"] == ALL_POINTS, text + read(folder, "out/pages/curious/feedback.txt")
 
@@ -201,7 +229,7 @@ def test_a_language_that_does_not_run_here_is_not_graded():
         write(folder, "class/bia.py", PYTHON)
         path = f"{folder}/bin:{os.environ['PATH']}"
         status, text, rows = grade(
-            folder, quick_exercise(folder, 1), f"{folder}/class", "--unsafe", PATH=path
+            folder, quick_exercise(folder, 1), f"{folder}/class", "--unsafe", "--up-to", "fifo", PATH=path
         )
         assert status == 2 and column(rows, "points") == {"ana": "", "bia": ALL_POINTS}, text
         assert "Java is not installed" in rows["ana"]["reason"] and "no JDK" in rows["ana"]["reason"], rows
@@ -326,9 +354,13 @@ def long_a_class_gets_the_same_grades_twice_and_an_endless_loop_gets_none():
         for jobs in "1", "8":
             status, text, rows = grade(folder, exercise, archive, "--jobs", jobs)
             expected = {name: points for name, (_, points, _) in students.items()}
-            assert status == 0 and column(rows, "points") == expected, text
+            assert (
+                status == 0 and {name: rough(row["points"]) for name, row in rows.items()} == expected
+            ), text
             results.append([read(folder, "out/grades.csv"), read(folder, "out/pages/Joana/index.html")])
         assert results[0] == results[1]
+        line = 1 + endless[: endless.index("while True")].count("\n")
+        assert f"mutex.py:{line}: an endless loop" in read(folder, "out/pages/Lia/index.html")
 
 
 # No sanitizer: most of the time goes into students' programs and simulations, which are built without one.

@@ -12,7 +12,7 @@ import tempfile
 
 from grading import read, write
 from node_solutions import EXERCISES
-from ordem import ROOT, lab
+from ordem import ROOT, lab, program
 from tap import main
 from test_grade_nodes import ALL_POINTS, BOTH_ENTER, JAVA, PYTHON, grade, need_languages, quick_exercise
 from test_handout import borrow_build, gradescope, shell, unpack
@@ -74,14 +74,14 @@ def test_a_teachers_exercise_is_handed_out_solved_and_graded():
         # Gradescope, VPL and GitHub Classroom grade single files.
         for tree in classroom, server, f"{folder}/autograder/source":
             borrow_build(tree)
-        assert gradescope(folder, "mutex.py", PYTHON)["score"] == 8
+        assert gradescope(folder, "mutex.py", PYTHON)["score"] == 100
 
         write(folder, "jail/mutex.py", BOTH_ENTER)
         write(folder, "jail/vpl_environment.sh", "export VPL_GRADEMAX=10\n")
         text = shell(
             f"{folder}/jail", "bash ../handout/vpl/vpl_evaluate.sh; ./vpl_execution", ORDEM_HOME=server
         )
-        assert text.endswith("\nGrade :=>> 7.5\n"), text
+        assert text.endswith("\nGrade :=>> 9\n"), text
 
         write(classroom, "mutex.py", BOTH_ENTER)
         assert "✗ at most one client" in shell(classroom, "! bash .ordem/autograde . 1 feedback.txt")
@@ -96,7 +96,30 @@ def test_no_handout_has_a_solution_or_another_language():
             student = hand_out(folder, exercise, "--language", "java", "--solution", "none")
             assert not solutions & contents_of(f"{folder}/handout"), exercise
             assert not glob.glob("*.py", root_dir=student) and "| Python" not in read(student, "README.md")
+            assert re.search(r"\./lab try \w+\.java\n", read(student, "TASK.md")), exercise
             assert len(read(student, "TASK.pt-BR.md")) > 1000 and len(read(student, "NODE.md")) > 1000
+
+
+def test_a_handout_may_have_only_the_first_levels():
+    with tempfile.TemporaryDirectory() as folder:
+        exercise = quick_exercise(folder, 10)
+        lamport = write(
+            folder, "class/ana.py", read(ROOT, "tests/exercises/mutual-exclusion/lamport_queue.py")
+        )
+        student = hand_out(folder, exercise, "--up-to", "fifo", "--solution", "none")
+        assert "levels up to `fifo`" in read(student, "README.md")
+        text = shell(student, f"sh lab try {lamport} --all", ORDEM_ENGINE=program("lab"))
+        assert "Points: 100 of 100" in text and "reorders" not in text, text
+
+        status, text, rows = grade(folder, exercise, f"{folder}/class", "--points", f"{student}/points.txt")
+        assert (
+            status == 0 and rows["ana"]["points"] == ALL_POINTS and "reorders.entry" not in rows["ana"]
+        ), text
+        status, text, rows = grade(folder, exercise, lamport)
+        assert rows["ana"]["points"] == ALL_POINTS and "reorders" not in text, "the class keeps its levels"
+
+        status, text, _ = grade(folder, "parte2", lamport, "--up-to", "fifo", "--out", f"{folder}/rule")
+        assert status == 2 and "a rule has no levels" in text, text
 
 
 def test_the_older_task_of_the_same_name_is_still_handed_out():
@@ -112,7 +135,7 @@ def long_the_grader_of_an_exercise_builds_from_its_own_sources():
         hand_out(folder, quick_exercise(folder), "--language", "python")
         unpack(f"{folder}/handout/gradescope.zip", f"{folder}/autograder/source")
         shell(folder, "make -C autograder/source/.ordem -f autograde.mk build/grader", MAKEFLAGS="")
-        assert gradescope(folder, "mutex.py", PYTHON)["score"] == 8
+        assert gradescope(folder, "mutex.py", PYTHON)["score"] == 100
 
 
 # No sanitizer: most of the time goes into students' programs and simulations, which are built without one.
