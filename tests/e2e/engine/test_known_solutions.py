@@ -75,6 +75,8 @@ def long_each_mistake_is_found_at_its_level():
 
 
 def long_the_listed_solutions_pass_their_levels():
+    if len(SEEDS) == 1:
+        raise Skip("make test-seeds runs it; test_points.py tries the first seed")
     for exercise in EXERCISES:
         for seed in SEEDS:
             said = check_list(exercise, os.path.join(folder_of(exercise), "solutions.txt"), seed)
