@@ -206,7 +206,7 @@ def grades_in(folder, *columns):
         return [tuple(row[column] for column in columns) for row in csv.DictReader(file)]
 
 
-def test_grading_continues_in_an_old_folder_of_grades():
+def long_grading_continues_in_an_old_folder_of_grades():
     skip_under_a_sanitizer()
     with saved("grading") as folder:
         done = lab_in(folder, "grade", "parte3", "submissions/carla", TZ="UTC", TRY_MAKE="true")
@@ -220,7 +220,7 @@ def test_grading_continues_in_an_old_folder_of_grades():
         ], rows
 
 
-def test_a_run_that_lab_try_saved_is_repeated():
+def long_a_run_that_lab_try_saved_is_repeated():
     skip_under_a_sanitizer()
     with saved("try") as folder:
         scene = "try-parte3-own.found/total_order/run.scene"
