@@ -85,9 +85,11 @@ static bool infer_language(struct code *code)
 
 static bool is_library(const struct code *code)
 {
-    bool is_rule_helper = path_matches(code->source.path, "*/Ordem.java") && code_has_word(code, "System.in");
+    const char *path = code->source.path;
+    bool is_java_helper = path_matches(path, "*/Ordem.java") && code_has_word(code, "System.in");
+    bool is_python_helper = path_matches(path, "*/ordem.py") && code_has_word(code, "sys.stdin");
 
-    return is_rule_helper || source_is_library(&code->source);
+    return is_java_helper || is_python_helper || source_is_library(&code->source);
 }
 
 static void add_code(struct codes *codes, const struct bundle_file *file)
