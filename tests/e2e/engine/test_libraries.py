@@ -138,7 +138,7 @@ def test_all_languages_give_the_same_actions():
             [
                 ["save", "saved", entries],
                 ["send", "node3", body],
-                ["timer", "once", 5, 5, *["Probe.java:31"] * (language == "java")],
+                ["timer", "once", 5, 5],
                 ["timer", "random", 5, 10],
                 ["cancel", "once"],
                 ["print", "olá " + text],
