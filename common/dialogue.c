@@ -271,7 +271,7 @@ static int64_t read_clock_ms(clockid_t clock)
     return (int64_t)time.tv_sec * 1000 + time.tv_nsec / 1000000;
 }
 
-/* What a process and, where /proc lists them, its descendants do: a sandbox or a script is their parent. */
+/* The activity of a process and, where /proc lists them, its descendants: a sandbox or a script has some. */
 struct activity {
     int64_t used_ms;  /* of processor time */
     bool is_runnable; /* a thread runs, or waits for a processor or the disk */

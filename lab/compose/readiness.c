@@ -12,7 +12,7 @@
  * deliveries. That happens when a group starts on the data of an earlier run. */
 #define RECOVERY_US 2500000
 
-/* What a member has logged since its latest start. */
+/* A summary of the lines that a member has logged since its latest start. */
 struct member_report {
     bool is_ready;
     bool lacks_broker;

@@ -1,4 +1,4 @@
-/* What a solution sees in place of Node.js' clocks, random numbers, timers and console. The lab must be able
+/* Replaces Node.js' clocks, random numbers, timers and console for a solution. The lab must be able
  * to repeat a run. A refusal explains a mistake at its line; this is not a sandbox. */
 /* global BigInt */
 "use strict";

@@ -76,7 +76,7 @@ struct exercise_level {
     bool may_restart, must_restart;
     unsigned spared; /* nodes that never crash */
 
-    /* What may happen to any minority of the nodes, and last through the calm ending. */
+    /* Any minority of the nodes may stop, or be cut off. That fault lasts through the calm ending. */
     bool minority_stops, minority_is_cut_off;
 
     const struct symbol *givens[GIVENS_MAX]; /* JSON objects; each node gets one */

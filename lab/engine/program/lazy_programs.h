@@ -8,7 +8,7 @@
 
 #define LAZY_PROGRAM_COUNT 7
 
-/* What the program does, as the rest of a sentence in the user's language: "does nothing". */
+/* Describes the program, as the rest of a sentence in the user's language: "does nothing". */
 const char *lazy_program_description(size_t index);
 
 /* Like solution_build, for a copy of the program that knows the requests and outputs of this exercise. */

@@ -134,9 +134,12 @@ static void search_later_shards(struct evaluation *evaluation, const struct eval
                                 struct shards model)
 {
     int processors = options->processors > 0 ? options->processors : processors_available(SHARDS);
-    int part_count = processors >= SHARDS ? SHARDS : processors > 1 ? 2 : 1;
+    int part_count = processors < SHARDS ? processors : SHARDS;
     struct shards parts[SHARDS];
 
+    while (SHARDS % part_count != 0) { /* all parts have the same size */
+        part_count--;
+    }
     for (int i = 0; i < part_count; i++) {
         parts[i] = model;
         parts[i].count = SHARDS / part_count;

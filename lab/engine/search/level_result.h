@@ -1,4 +1,4 @@
-/* What the searches of one level have tried and found. */
+/* The counts and the failing runs of one level's searches. */
 #ifndef ORDEM_ENGINE_LEVEL_RESULT_H
 #define ORDEM_ENGINE_LEVEL_RESULT_H
 

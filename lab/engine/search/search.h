@@ -7,7 +7,7 @@
 
 #include <signal.h>
 
-/* What the searches of one level have learned about a solution. Initialise it with zeros. */
+/* The knowledge about a solution that the searches of one level share. Initialise it with zeros. */
 struct experience {
     struct corpus corpus;
     bool has_disks;        /* a node has saved something */

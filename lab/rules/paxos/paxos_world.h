@@ -45,7 +45,7 @@ struct world_options {
     bool brief;    /* record only the start of the healing */
 };
 
-/* What happened in a run. The tests check with it that the schedules reach the hard cases. */
+/* Counts the events of a run. The tests check with it that the schedules reach the hard cases. */
 struct world_counts {
     unsigned snapshots, restores, leaders, changes, finished;
     size_t writes; /* that learners have applied */
