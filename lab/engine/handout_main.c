@@ -1,6 +1,6 @@
 /* The lab of a handout, which knows only `lab try EXERCISE FILE…`. sources.txt lists its files:
  *
- *     cc -O1 -I. -D_GNU_SOURCE $(cat lab/engine/sources.txt) */
+ *     cc -O1 -I. -D_GNU_SOURCE $(cat lab/engine/sources.txt) -lm */
 #include "common/program.h"
 #include "lab/engine/command/try_exercise.h"
 

@@ -454,7 +454,7 @@ def test_a_handout_builds_with_the_c_library_alone():
         status, headers, err = desk.run("cc", "-M", "-I", ROOT, "-D_GNU_SOURCE", *sources)
         foreign = re.findall(r"\b(?:cJSON|uv|pcre2|zlib|uthash)\.h", headers)
         assert status == 0 and not foreign, (foreign, err)
-        status, _, err = desk.run("cc", "-I", ROOT, "-D_GNU_SOURCE", "-o", "lab", *sources)
+        status, _, err = desk.run("cc", "-I", ROOT, "-D_GNU_SOURCE", "-o", "lab", *sources, "-lm")
         assert status == 0, err
         expected = desk.attempt(NAIVE, "--json")
         exercises = os.path.join(ROOT, "exercises")
