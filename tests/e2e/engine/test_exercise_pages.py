@@ -38,7 +38,7 @@ def bodies(exercise):
     return found
 
 
-def test_a_page_has_every_request_output_guarantee_and_level_and_no_other():
+def long_a_page_has_every_request_output_guarantee_and_level_and_no_other():
     assert len(EXERCISES) >= 9
     for exercise in EXERCISES:
         keys = [re.match(r"[\w-]+", line)[0] for line in settings(exercise, "guarantee", "level")]
@@ -54,7 +54,7 @@ def test_a_page_has_every_request_output_guarantee_and_level_and_no_other():
                 assert f"{bound} ms" in page, (exercise, language)
 
 
-def test_a_checker_reads_only_fields_that_the_settings_declare():
+def long_a_checker_reads_only_fields_that_the_settings_declare():
     for exercise in EXERCISES:
         source = read("exercises", exercise, "check.py")
         if "from broadcasts import" in source:
@@ -69,7 +69,7 @@ def blocks(text):
     return re.findall(r"^```(\w*)\n(.*?)^```$", text, re.S | re.M)
 
 
-def test_both_languages_have_the_same_structure_and_examples():
+def long_both_languages_have_the_same_structure_and_examples():
     for page in PAGES:
         english, portuguese = (read(f"{page}{language}.md") for language in LANGUAGES)
         assert blocks(english) == blocks(portuguese), page
@@ -78,7 +78,7 @@ def test_both_languages_have_the_same_structure_and_examples():
             assert counts[0] == counts[1], (page, start)
 
 
-def test_links_lead_somewhere():
+def long_links_lead_somewhere():
     for path in (f"{page}{language}.md" for page in PAGES for language in LANGUAGES):
         for target, anchor in re.findall(r"\]\(([^)#]*)#?([^)]*)\)", read(path)):
             target = os.path.join(ROOT, os.path.dirname(path), target)
@@ -87,7 +87,7 @@ def test_links_lead_somewhere():
             assert anchor in [re.sub(r"[^\w -]", "", each.lower()).replace(" ", "-") for each in titles], path
 
 
-def test_each_exercise_has_a_skeleton_in_each_language_with_its_requests_and_outputs():
+def long_each_exercise_has_a_skeleton_in_each_language_with_its_requests_and_outputs():
     for exercise in EXERCISES:
         files = glob.glob(os.path.join(ROOT, "exercises", exercise, "skeleton/*.*"))
         assert sorted(file.rpartition(".")[2] for file in files) == ["c", "java", "js", "py"], exercise
@@ -108,7 +108,7 @@ def write(path, text):
         file.write(text)
 
 
-def test_the_exercise_that_a_page_builds_from_nothing_works():
+def long_the_exercise_that_a_page_builds_from_nothing_works():
     page = read("docs/exercises/writing.md")
     files = re.findall(r"[Cc]reate\s+`([^`]*)`:\n\n```\w+\n(.*?)^```$", page, re.S | re.M)
     wrong, listed = (text.split()[1:] for kind, text in blocks(page) if kind == "sh")
@@ -135,7 +135,7 @@ def test_the_exercise_that_a_page_builds_from_nothing_works():
         assert status == 0 and re.findall("^! .*", out, re.M) == [LAZY_PASS], out + err
 
 
-def test_the_example_of_each_language_runs_and_prints_into_the_story():
+def long_the_example_of_each_language_runs_and_prints_into_the_story():
     names = {"python": "hello.py", "java": "Hello.java", "js": "hello.js", "c": "hello.c"}
     examples = blocks(read("docs/exercises/node.md"))
     assert [kind for kind, _ in examples] == list(names)

@@ -67,7 +67,7 @@ def outputs(answer):
     return [action[1] for action in answer if action[0] == "output"]
 
 
-def test_what_is_sent_or_saved_arrives_in_another_process():
+def long_what_is_sent_or_saved_arrives_in_another_process():
     """The receiver describes each value with its classes, and so does the sender."""
     for name in "Typed", "Untyped":
         _, sent = answers(name, start(), request())
@@ -79,7 +79,7 @@ def test_what_is_sent_or_saved_arrives_in_another_process():
         assert "@class" not in str(outputs(sent)), sent
 
 
-def test_what_cannot_travel_is_named_and_no_catch_hides_it():
+def long_what_cannot_travel_is_named_and_no_catch_hides_it():
     words = {"comparator": "comparator", "lambda": "lambda", "bits": "BitSet", "cast": "name the type"}
     reasons = {"sleep": "sleep", "thread": "thread", "input": "input"}
     marks = [*words, *reasons]
@@ -90,13 +90,13 @@ def test_what_cannot_travel_is_named_and_no_catch_hides_it():
         assert (words | reasons)[mark] in text and where == line_of("Untyped", mark), (mark, answer)
 
 
-def test_a_node_of_version_1_2_0_keeps_its_own_names_and_its_maps():
+def long_a_node_of_version_1_2_0_keeps_its_own_names_and_its_maps():
     (sent,) = answers("Earlier", start())
     _, got = answers("Earlier", start("node2"), message(sent[0][2]))
     assert got == [["output", {"type": "read", "term": 7, "role": "LEADER", "now": 5, "random": 0}]], got
 
 
-def test_the_clocks_and_random_numbers_of_the_jdk_are_the_simulations():
+def long_the_clocks_and_random_numbers_of_the_jdk_are_the_simulations():
     events = [timer(name) | {"now": NOW, "seed": seed} for name, seed in [("clocks", 1), ("draws", 42)]]
     events += [events[1], events[1] | {"seed": 43}, timer("seeded")]
     _, clocks, draws, again, other, seeded = answers("Clocks", start(), *events)
@@ -106,12 +106,12 @@ def test_the_clocks_and_random_numbers_of_the_jdk_are_the_simulations():
     assert seeded == [["output", {"type": "seeded", "number": -1170105035}]], seeded
 
 
-def test_a_static_field_that_reads_the_clock_is_set_at_each_start():
+def long_a_static_field_that_reads_the_clock_is_set_at_each_start():
     got = answers("Started", start(now=1), start("node2", now=2), request(), request("node2"))
     assert got[:2] == [[["clock"]]] * 2 and [outputs(each)[0]["at"] for each in got[2:]] == [1, 2], got
 
 
-def test_a_numbered_state_behaves_as_its_events_do():
+def long_a_numbered_state_behaves_as_its_events_do():
     """Each event begins in a random earlier state, and must do what it does after that state's events."""
     draw = random.Random(1)
     numbered, histories = [start(), start("node2")], [[start()], [start("node2")]]
@@ -130,17 +130,17 @@ def test_a_numbered_state_behaves_as_its_events_do():
         assert answer[:-1] == [next(repeated) for _ in history][-1], history
 
 
-def test_idle_ticks_are_answered_at_once():
+def long_idle_ticks_are_answered_at_once():
     got = answers("Stateful", start(), timer("tick") | {"ticks": 9}, timer("tick") | {"ticks": 2})
     assert [answer[-1][0] for answer in got[1:]] == ["more", "more", "output", "more", "timer"], got
 
 
-def test_two_nodes_in_one_file_are_named():
+def long_two_nodes_in_one_file_are_named():
     (((kind, text, *_),),) = answers("Two", start())
     assert kind == "error" and "two nodes, Client and Server" in text, text
 
 
-def test_a_loop_that_fills_the_heap_is_an_endless_loop():
+def long_a_loop_that_fills_the_heap_is_an_endless_loop():
     _, got = answers("Stateful", start(), request())
     assert got == [["stuck", line_of("Stateful", "heap")]], got
 

@@ -44,7 +44,7 @@ def test_each_exercise_has_several_mistakes_and_cheats():
         assert sorted(cheats(exercise)) == sorted(files), exercise
 
 
-def test_a_skeleton_fails_the_first_level_by_doing_nothing():
+def long_a_skeleton_fails_the_first_level_by_doing_nothing():
     """Only the skeletons in Python: tools/lint compiles the others."""
     for exercise in EXERCISES:
         settings = read("exercises", exercise, "exercise.txt")
@@ -54,7 +54,7 @@ def test_a_skeleton_fails_the_first_level_by_doing_nothing():
         assert f"guarantee  {found['guarantee']} progress" in settings, found
 
 
-def test_each_cheat_is_refuted():
+def long_each_cheat_is_refuted():
     for exercise in EXERCISES:
         for claim, (file,) in listed(exercise, "cheat"):
             expect_refuted(exercise, claim, file)

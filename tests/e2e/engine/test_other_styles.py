@@ -42,15 +42,15 @@ def assert_passes(name):
         assert result["outcome"] == "holds", (name, result)
 
 
-def test_a_crash_comes_where_the_node_knows_more_than_its_disk():
+def long_a_crash_comes_where_the_node_knows_more_than_its_disk():
     assert_found("raft-saves-only-if-longer.py")
 
 
-def test_the_search_continues_runs_in_which_two_values_compete():
+def long_the_search_continues_runs_in_which_two_values_compete():
     assert_found("RaftWithLongerLog.java")
 
 
-def test_a_slow_coordinator_passes():
+def long_a_slow_coordinator_passes():
     assert_passes("commit-slow.py")
 
 

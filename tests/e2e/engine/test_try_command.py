@@ -325,7 +325,7 @@ def test_sources_from_windows_and_their_neighbours_give_the_same_answer():
         assert "both greeter.py and other.py define a node" in desk.lab("./greetings", "work")[2]
 
 
-def test_java_is_compiled_only_after_a_change():
+def long_java_is_compiled_only_after_a_change():
     need("javac")
     source = """import ordem.*;
         public class Greeter extends Node {
@@ -447,7 +447,7 @@ def test_a_saved_scene_can_be_moved_together_with_its_exercise():
 # ---- the engine alone ----
 
 
-def test_a_handout_builds_with_the_c_library_alone():
+def long_a_handout_builds_with_the_c_library_alone():
     with open(os.path.join(ROOT, "lab/engine/sources.txt"), encoding="utf-8") as file:
         sources = [path for name in file.read().split() for path in glob.glob(os.path.join(ROOT, name))]
     with new_desk() as desk:
@@ -464,7 +464,7 @@ def test_a_handout_builds_with_the_c_library_alone():
         )
 
 
-def test_an_installed_lab_finds_the_exercises_beside_it():
+def long_an_installed_lab_finds_the_exercises_beside_it():
     with new_desk() as desk:
         shutil.copytree(os.path.join(ROOT, "exercises"), desk.path("usr/lib/ordem/exercises"))
         os.mkdir(desk.path("usr/bin"))

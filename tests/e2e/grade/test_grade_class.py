@@ -39,7 +39,7 @@ def moodle_grades(folder):
     return column(table(folder, "out/moodle.csv", "Full name"), "Grade")
 
 
-def test_the_members_of_a_moodle_group_share_its_grade_and_page():
+def long_the_members_of_a_moodle_group_share_its_grade_and_page():
     with tempfile.TemporaryDirectory() as folder:
         entries = {
             "Dupla A_12_assignsubmission_file/order.c": rule(),
@@ -65,7 +65,7 @@ def test_the_members_of_a_moodle_group_share_its_grade_and_page():
         assert set(column(rows, "moodle_id").values()) == {""}, "a group's number is no student's"
 
 
-def test_similar_names_do_not_take_each_others_grades():
+def long_similar_names_do_not_take_each_others_grades():
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/ana_paula.c", rule())
         write(folder, "class/grupo1-1.c", rule())
@@ -76,7 +76,7 @@ def test_similar_names_do_not_take_each_others_grades():
         assert column(rows, "points") == expected | {"grupo11": "0"} and "not on the list" in text, text
 
 
-def test_a_file_with_an_addition_in_its_name_reaches_moodle():
+def long_a_file_with_an_addition_in_its_name_reaches_moodle():
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/Ana Souza_final.c", rule())
         sheet = COLUMNS + "Participant 1,Ana Souza,,,,10,\nParticipant 2,Caio Reis,,,,10,\n"
@@ -85,7 +85,7 @@ def test_a_file_with_an_addition_in_its_name_reaches_moodle():
         assert moodle_grades(folder) == {"Ana Souza": "10.00", "Caio Reis": "0.00"}
 
 
-def test_an_unclear_case_gets_no_grade_and_is_named():
+def long_an_unclear_case_gets_no_grade_and_is_named():
     with tempfile.TemporaryDirectory() as folder:
         for name in "Ana Lima.pdf.zip", "Bia Reis.c", "Bia Reis.zip", "Caio Melo.c":
             write(folder, f"class/{name}", "wrong")
@@ -117,7 +117,7 @@ def test_an_unclear_case_gets_no_grade_and_is_named():
         assert read(folder, "out/grades.csv") == before, text
 
 
-def test_vpls_download_is_a_class_and_the_newest_attempt_counts():
+def long_vpls_download_is_a_class_and_the_newest_attempt_counts():
     with tempfile.TemporaryDirectory() as folder:
         entries = {
             "Report.txt": "VPL",
@@ -133,7 +133,7 @@ def test_vpls_download_is_a_class_and_the_newest_attempt_counts():
         assert status == 0 and column(rows, "points") == {"Ana Lima": "4", "Bia Reis": "2"}, text
 
 
-def test_a_list_may_be_any_table_with_names():
+def long_a_list_may_be_any_table_with_names():
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/Ana Lima.c", "")
         for students in (
@@ -157,7 +157,7 @@ def test_a_list_may_be_any_table_with_names():
             assert status == 2 and cause in text, text
 
 
-def test_dates_and_extensions_decide_lateness_and_unreadable_dates_are_quoted():
+def long_dates_and_extensions_decide_lateness_and_unreadable_dates_are_quoted():
     with tempfile.TemporaryDirectory() as folder:
         extension = "Submitted - Extension granted until: Saturday, 5 December 2026, 9:51 PM - Graded"
         cases = {
@@ -184,7 +184,7 @@ def test_dates_and_extensions_decide_lateness_and_unreadable_dates_are_quoted():
                 assert rows[name]["points"] == "" and f'the date "{answer}" cannot be read' in text, text
 
 
-def test_a_deadline_without_any_time_of_submission_is_refused():
+def long_a_deadline_without_any_time_of_submission_is_refused():
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/Ana_1_assignsubmission_file/essay.pdf", "")
         sheet = COLUMNS.replace("Last modified (submission)", "Sent") + f"Participant 1,Ana,,,,10,{TIME}\n"
@@ -195,7 +195,7 @@ def test_a_deadline_without_any_time_of_submission_is_refused():
             assert status == 2 and "--due can have no effect" in text and remedy in text and not rows, text
 
 
-def test_a_loose_file_does_not_hide_the_class_and_each_listed_student_has_a_row():
+def long_a_loose_file_does_not_hide_the_class_and_each_listed_student_has_a_row():
     with tempfile.TemporaryDirectory() as folder:
         names = '#include "order.h"\nvoid order_submit(); void order_receive(); wrong'
         for name in "ana.c", "bruno.c", "order.c":
@@ -211,7 +211,7 @@ def test_a_loose_file_does_not_hide_the_class_and_each_listed_student_has_a_row(
         assert column(rows, "state") == {"ana": "no_program", "bruno": "not_graded"}, text
 
 
-def test_the_grades_of_another_task_are_never_overwritten():
+def long_the_grades_of_another_task_are_never_overwritten():
     with tempfile.TemporaryDirectory() as folder:
         ana = write(folder, "class/ana.pdf", "")
         corrected = "name,points,most\nana,7.5,8\n"
@@ -237,7 +237,7 @@ def with_deflate64(files):
     return bytes(data)
 
 
-def test_an_unreadable_or_ambiguous_submission_gets_no_grade_instead_of_zero():
+def long_an_unreadable_or_ambiguous_submission_gets_no_grade_instead_of_zero():
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/ana.zip", with_deflate64({"order.c": rule()}))
         write(folder, "class/bia/tp.arj", b"\x60\xea\0")
@@ -251,7 +251,7 @@ def test_an_unreadable_or_ambiguous_submission_gets_no_grade_instead_of_zero():
         assert status == 2 and "unpack it and grade the folder" in text, text
 
 
-def test_moodle_gets_no_number_for_a_scale():
+def long_moodle_gets_no_number_for_a_scale():
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/Ana_1_assignsubmission_file/order.c", "<img src=x>")
         sheet = 'Identifier,Full name,Grade,Scale\nParticipant 1,Ana,,"Fail\nPass"\n'
@@ -264,7 +264,7 @@ def test_moodle_gets_no_number_for_a_scale():
         assert "<img src=x>" in results["output"] and results["output_format"] == "text", results
 
 
-def test_lab_try_accepts_a_rule_in_utf16():
+def long_lab_try_accepts_a_rule_in_utf16():
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "own.h", "/* ação */\n".encode("utf-16"))
         code = write(folder, "order.c", ('#include "own.h"\n' + rule()).encode("utf-16"))
@@ -277,7 +277,7 @@ def test_lab_try_accepts_a_rule_in_utf16():
         assert done.returncode == 0 and done.stderr == "", done
 
 
-def test_lab_try_refuses_a_huge_rule_or_header():
+def long_lab_try_refuses_a_huge_rule_or_header():
     with tempfile.TemporaryDirectory() as folder:
         huge = "/* padding */\n" * 100_000
         write(folder, "own.h", huge)
@@ -396,7 +396,7 @@ def check_random_class(seed):
         return sum(row["state"] == "no_rule" for row in rows.values())
 
 
-def test_random_classes_give_no_student_the_grade_of_another():
+def long_random_classes_give_no_student_the_grade_of_another():
     assert sum(check_random_class(seed) for seed in range(16)) > 16 * 3, "most students get a grade"
 
 

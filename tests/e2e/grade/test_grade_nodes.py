@@ -119,7 +119,7 @@ def moodle_archive(students, first=100):
     }
 
 
-def test_a_class_in_four_languages_gets_points_stories_and_an_overview():
+def long_a_class_in_four_languages_gets_points_stories_and_an_overview():
     need_languages()
     with tempfile.TemporaryDirectory() as folder:
         exercise = quick_exercise(folder)
@@ -161,7 +161,7 @@ def test_a_class_in_four_languages_gets_points_stories_and_an_overview():
         assert f"\nPoints: {rows['Joana']['points']} of 100.\n" in text, text + err
 
 
-def test_a_challenge_counts_only_if_the_teacher_gives_it_points():
+def long_a_challenge_counts_only_if_the_teacher_gives_it_points():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/textbook.py", PYTHON)
@@ -177,7 +177,7 @@ def test_a_challenge_counts_only_if_the_teacher_gives_it_points():
         assert 0 < earned["deadlocks"] < 8 <= earned["textbook"] < earned["robust"] == 10, text
 
 
-def test_a_node_sees_neither_the_seed_nor_another_submission():
+def long_a_node_sees_neither_the_seed_nor_another_submission():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         other = write(folder, "class/other.txt", "")
@@ -221,7 +221,7 @@ __attribute__((constructor)) static void look_around(void)
         assert rows["curious"]["state"] == "stopped", "without the sandbox, the node must find the secrets"
 
 
-def test_a_language_that_does_not_run_here_is_not_graded():
+def long_a_language_that_does_not_run_here_is_not_graded():
     with tempfile.TemporaryDirectory() as folder:
         for name in "javac", "setpriv":  # without setpriv, root's submissions keep its PATH
             os.chmod(write(folder, f"bin/{name}", "#!/bin/sh\necho no JDK >&2\nexit 1\n"), 0o755)
@@ -235,7 +235,7 @@ def test_a_language_that_does_not_run_here_is_not_graded():
         assert "Java is not installed" in rows["ana"]["reason"] and "no JDK" in rows["ana"]["reason"], rows
 
 
-def test_a_name_with_two_meanings_is_decided_by_the_code_or_refused():
+def long_a_name_with_two_meanings_is_decided_by_the_code_or_refused():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/ana/order.c", read(SOLUTIONS, "ricart_agrawala.c"))
@@ -321,7 +321,7 @@ ordem.run(Leader)
 """
 
 
-def test_parts_accept_rules_in_python_and_java():
+def long_parts_accept_rules_in_python_and_java():
     need_languages()
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/ana.py", read(ROOT, "docs/languages/sequencer.py"))

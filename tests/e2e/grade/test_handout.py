@@ -130,7 +130,7 @@ def check_classroom(classroom, solution):
     assert "order.c:1" in shell(classroom, f"! {step}")
 
 
-def test_a_solved_handout_gets_its_points_from_each_service():
+def long_a_solved_handout_gets_its_points_from_each_service():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         student = hand_out(folder, "parte3")

@@ -37,7 +37,7 @@ def contents_of(folder):
     return {path.read_bytes() for path in pathlib.Path(folder).rglob("*") if path.is_file()}
 
 
-def test_a_teachers_exercise_is_handed_out_solved_and_graded():
+def long_a_teachers_exercise_is_handed_out_solved_and_graded():
     need_languages()
     with tempfile.TemporaryDirectory() as folder:
         exercise = quick_exercise(folder)
@@ -87,7 +87,7 @@ def test_a_teachers_exercise_is_handed_out_solved_and_graded():
         assert "✗ at most one client" in shell(classroom, "! bash .ordem/autograde . 1 feedback.txt")
 
 
-def test_no_handout_has_a_solution_or_another_language():
+def long_no_handout_has_a_solution_or_another_language():
     solutions = contents_of(f"{ROOT}/tests/exercises") | contents_of(
         os.path.join(ROOT, "docs/scenes", "programs")
     )
@@ -100,7 +100,7 @@ def test_no_handout_has_a_solution_or_another_language():
             assert len(read(student, "TASK.pt-BR.md")) > 1000 and len(read(student, "NODE.md")) > 1000
 
 
-def test_a_handout_may_have_only_the_first_levels():
+def long_a_handout_may_have_only_the_first_levels():
     with tempfile.TemporaryDirectory() as folder:
         exercise = quick_exercise(folder, 10)
         lamport = write(
@@ -122,7 +122,7 @@ def test_a_handout_may_have_only_the_first_levels():
         assert status == 2 and "a rule has no levels" in text, text
 
 
-def test_the_older_task_of_the_same_name_is_still_handed_out():
+def long_the_older_task_of_the_same_name_is_still_handed_out():
     with tempfile.TemporaryDirectory() as folder:
         student = hand_out(folder, "causal-order", "--interface", "rule")
         assert '#include "order.h"' in read(student, "order.c") and "ordem.run" in read(student, "order.py")

@@ -21,7 +21,7 @@ def expect_all_holds(run):
     assert run.status == 0 and run.outcomes() == {}, (run.outcomes(), run.judgement["verdicts"])
 
 
-def test_each_request_is_decided_and_reaches_every_learner():
+def long_each_request_is_decided_and_reaches_every_learner():
     with Run("paxos", "--ops", "300", "--reads", "0.3", "--rate", "100", "--timeout", "60s") as run:
         expect_all_holds(run)
         requests = run.requests()
@@ -55,7 +55,7 @@ def test_each_request_is_decided_and_reaches_every_learner():
         assert not os.path.exists(os.path.join(run.folder, "lab.jsonl"))
 
 
-def test_the_options_set_the_numbers_of_members():
+def long_the_options_set_the_numbers_of_members():
     with Run(
         *"paxos --proposers 2 --acceptors 5 --learners 1 --ops 60 --writers 2 --rate 100".split(),
         *("--timeout", "60s"),
@@ -72,7 +72,7 @@ def test_the_options_set_the_numbers_of_members():
         assert again == 2 and err == "" and json.loads(out)["clients"]["ok"] == 60
 
 
-def test_another_proposer_takes_over_when_the_leader_is_killed():
+def long_another_proposer_takes_over_when_the_leader_is_killed():
     with Run("paxos", *USERS, "--kill", "leader@1s", "--restart-after", "3s") as run:
         expect_all_holds(run)
         (kill, dead), (restart, back) = run.planned()
@@ -86,7 +86,7 @@ def test_another_proposer_takes_over_when_the_leader_is_killed():
         assert run.judgement["clients"]["longest_silence_us"] > 0
 
 
-def test_a_leader_with_a_minority_is_replaced():
+def long_a_leader_with_a_minority_is_replaced():
     with Run("paxos", *USERS, "--partition", "leader,acceptor-1@800ms-4s") as run:
         expect_all_holds(run)
         (cut, side), (heal, _) = run.planned()
@@ -96,7 +96,7 @@ def test_a_leader_with_a_minority_is_replaced():
         assert run.statuses().get("ok", 0) > 800, run.statuses()
 
 
-def test_a_pause_is_as_long_as_planned_even_if_it_waited_for_a_leader():
+def long_a_pause_is_as_long_as_planned_even_if_it_waited_for_a_leader():
     with Run(
         "paxos",
         *USERS,
@@ -111,7 +111,7 @@ def test_a_pause_is_as_long_as_planned_even_if_it_waited_for_a_leader():
         assert length.total_seconds() > 0.8
 
 
-def test_an_invalid_target_of_a_kill_is_named():
+def long_an_invalid_target_of_a_kill_is_named():
     for arguments, words in [
         (["--kill", "node1@1s"], 'there is no "node1" in this run'),
         (["--kill", "acceptor-4@1s"], 'there is no "acceptor-4"'),

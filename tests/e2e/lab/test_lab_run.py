@@ -51,7 +51,7 @@ def note_suffix(run):
     run.suffix = re.search("QUEUE_SUFFIX=([^\0]*)", environment)[1]
 
 
-def test_every_part_answers_every_client():
+def long_every_part_answers_every_client():
     for part in PARTS:
         with Run(part, "--timeout", "60s", meanwhile=note_suffix) as run:
             requests = run.requests()
@@ -80,7 +80,7 @@ def test_every_part_answers_every_client():
             assert queues == {}, "the run left its queues on the shared broker"
 
 
-def test_one_seed_is_one_workload_in_every_part():
+def long_one_seed_is_one_workload_in_every_part():
     workloads = []
     with scratch_folder() as folder:
         status, _, err = lab("run", "parte1", "--seed", "9", "--ops", "60", "--out", folder)
@@ -99,7 +99,7 @@ def test_one_seed_is_one_workload_in_every_part():
         assert commands_by_writer([invocation for invocation, _ in run.requests()]) != workloads[0]
 
 
-def test_queues_are_removed_through_the_second_broker_if_the_first_is_down():
+def long_queues_are_removed_through_the_second_broker_if_the_first_is_down():
     with socket.socket() as down:
         down.bind(("127.0.0.1", 0))
         urls = f"amqp://127.0.0.1:{down.getsockname()[1]},{shared_broker().url}"
@@ -107,14 +107,14 @@ def test_queues_are_removed_through_the_second_broker_if_the_first_is_down():
             assert run.statuses() == {"ok": 30} and shared_broker().count_messages(run.suffix) == {}
 
 
-def test_the_option_reads_sets_the_share_of_reads():
+def long_the_option_reads_sets_the_share_of_reads():
     for share, low, high in (("0", 0, 0), ("0.5", 100, 200), ("1", 300, 300)):
         with Run("parte2", "--reads", share) as run:
             gets = sum(invocation["command_type"] == "GET" for invocation, _ in run.requests())
             assert low <= gets <= high, (share, gets)
 
 
-def test_sets_go_to_the_leader_and_gets_to_the_clients_own_node():
+def long_sets_go_to_the_leader_and_gets_to_the_clients_own_node():
     with Run("parte4", "--writers", "4") as run:
         for invocation, _ in run.requests():
             writer = int(invocation["node"].removeprefix("client"))
@@ -123,7 +123,7 @@ def test_sets_go_to_the_leader_and_gets_to_the_clients_own_node():
             assert 1 <= writer <= 4
 
 
-def test_each_client_has_one_open_request_at_a_time():
+def long_each_client_has_one_open_request_at_a_time():
     for arguments, clients in (
         (["--rate", "0", "--in-flight", "4"], 12),
         (["--rate", "0"], 96),
@@ -140,7 +140,7 @@ def test_each_client_has_one_open_request_at_a_time():
             assert clients / 4 <= len(waiting) <= clients, (arguments, len(waiting))
 
 
-def test_a_waiting_client_learns_the_number_of_its_command():
+def long_a_waiting_client_learns_the_number_of_its_command():
     with Run("parte3", "--wait", "--timeout", "60s") as run:
         places = {
             event["message_uuid"]: event["seq"] for node in NODES for event in run.events(node, "deliver")
@@ -150,7 +150,7 @@ def test_a_waiting_client_learns_the_number_of_its_command():
                 assert completion["seq"] == places[invocation["message_uuid"]]
 
 
-def test_a_killed_node_is_started_again_with_the_same_log():
+def long_a_killed_node_is_started_again_with_the_same_log():
     with Run(
         "parte2", "--kill", "node2@3500ms", "--restart-after", "200ms", "--rate", "50", "--ops", "900"
     ) as run:
@@ -172,7 +172,7 @@ def test_a_killed_node_is_started_again_with_the_same_log():
                 assert completion["reason"] != "", completion
 
 
-def test_the_sequencer_and_the_leader_can_be_killed():
+def long_the_sequencer_and_the_leader_can_be_killed():
     with Run("parte3", "--kill", "sequencer@200ms", "--restart-after", "200ms", "--wait") as run:
         assert run.planned() == [("kill", "sequencer"), ("restart", "sequencer")]
         assert len(run.events("sequencer", "start")) == 2
@@ -185,7 +185,7 @@ def test_the_sequencer_and_the_leader_can_be_killed():
         assert not list(Path(run.folder).glob("*.data")), "the run left the members' data behind"
 
 
-def test_a_private_broker_can_be_paused_and_killed_and_waiting_clients_give_up():
+def long_a_private_broker_can_be_paused_and_killed_and_waiting_clients_give_up():
     """test_lab_demo.py tests that the broker is restarted."""
     with Run(
         *"parte3 --pause broker@100ms-400ms --kill broker@600ms --wait --timeout 500ms".split(),
@@ -199,7 +199,7 @@ def test_a_private_broker_can_be_paused_and_killed_and_waiting_clients_give_up()
         assert not list(Path(run.folder).glob("broker*")), "the run left the broker's scratch folder behind"
 
 
-def test_a_paused_node_goes_on_later():
+def long_a_paused_node_goes_on_later():
     with Run(
         "parte2", "--pause", "node3@100ms-600ms", "--pause", "node1@300-400ms", "--timeout", "60s"
     ) as run:
@@ -215,7 +215,7 @@ def length_of(run, beginning, end):
     return (datetime.datetime.fromisoformat(last) - datetime.datetime.fromisoformat(first)).total_seconds()
 
 
-def test_a_pause_is_as_long_as_planned_also_when_the_lab_is_late():
+def long_a_pause_is_as_long_as_planned_also_when_the_lab_is_late():
     def hold_the_lab_up(run):
         run.wait_for("node1", "deliver", 1)
         run.process.send_signal(signal.SIGSTOP)
@@ -231,7 +231,7 @@ def expect_all_but_reads(run):
     assert set(run.outcomes()) <= {"linearizable_reads"}, run.judgement["verdicts"]
 
 
-def test_a_paused_process_does_not_count_as_idle():
+def long_a_paused_process_does_not_count_as_idle():
     """Each run pauses one process midway, and resumes it long after the others have become idle."""
 
     def pause_midway(run, name, watched, kind, last):
@@ -255,7 +255,7 @@ def test_a_paused_process_does_not_count_as_idle():
         assert [len(run.events(name, "deliver")) for name in ("node1", "node2", "node3")] == [300, 300, 300]
 
 
-def test_a_request_to_a_paused_node_ends_as_unknown():
+def long_a_request_to_a_paused_node_ends_as_unknown():
     with Run("parte2", "--pause", "node3@100ms-12s", "--ops", "90", "--rate", "60") as run:
         statuses = run.statuses()
         assert statuses["unknown"] >= 1 and "error" not in statuses, statuses
@@ -264,7 +264,7 @@ def test_a_request_to_a_paused_node_ends_as_unknown():
                 assert invocation["sender_id"] == "node3" and "DEADLINE_EXCEEDED" in completion["reason"]
 
 
-def test_a_member_that_is_never_restarted_is_given_up():
+def long_a_member_that_is_never_restarted_is_given_up():
     with Run("parte4", "--kill", "leader@200ms") as run:
         assert run.planned() == [("kill", "node1")]
         left = [event for event in run.log("clients") if event["event"] == "give_up"]
@@ -284,7 +284,7 @@ def long_a_cluster_outlives_the_death_of_one_broker():
         assert sum(completion["status"] == "ok" for completion in late) > 100, run.statuses()
 
 
-def test_an_impossible_schedule_is_refused_in_one_line():
+def long_an_impossible_schedule_is_refused_in_one_line():
     for arguments, expected in (
         (
             ["parte2", "--kill", "sequencer@1s"],
@@ -313,7 +313,7 @@ def test_an_impossible_schedule_is_refused_in_one_line():
     assert status == 2 and "AMQP_URL" in err, err
 
 
-def test_an_error_shows_the_settings_of_the_nodes_without_passwords():
+def long_an_error_shows_the_settings_of_the_nodes_without_passwords():
     with scratch_folder() as folder:
         status, out, err = lab(
             "run",
@@ -347,7 +347,7 @@ def run_in(house, part, *options):
     return subprocess.run(command, capture_output=True, text=True, timeout=LIMIT, cwd=house)
 
 
-def test_two_runs_never_share_a_folder():
+def long_two_runs_never_share_a_folder():
     with house_with_parte1() as house:
         slow = [f"{house}/build/lab", "run", "parte1", "--ops", "3000", "--rate", "1"]
         with subprocess.Popen(slow, stdout=subprocess.PIPE, stderr=subprocess.PIPE, cwd=house) as first:
@@ -367,7 +367,7 @@ def test_two_runs_never_share_a_folder():
         assert "The logs: build/runs/parte1-seed42\n" in later.stdout, "the name must be free again"
 
 
-def test_a_source_that_is_newer_than_the_program_is_named():
+def long_a_source_that_is_newer_than_the_program_is_named():
     """After a compile error, make leaves the old object and the old program."""
     dependencies = "build/obj/parte1-multicast/order.o: order.c \\\n order.h\norder.h:\n"
     files = {
@@ -394,7 +394,7 @@ def test_a_source_that_is_newer_than_the_program_is_named():
         assert "The logs: " in done.stdout and done.stderr.startswith(warning), done
 
 
-def test_a_missing_program_or_missing_sources_are_named():
+def long_a_missing_program_or_missing_sources_are_named():
     with house_with_parte1() as house:
         done = run_in(house, "parte3")
         assert done.returncode == 2 and done.stderr.startswith("lab: parte3 is not built"), done
@@ -404,7 +404,7 @@ def test_a_missing_program_or_missing_sources_are_named():
         assert done.returncode == 2 and "needs Ordem's sources" in done.stderr, done
 
 
-def test_no_signal_leaves_processes_or_scratch_folders_behind():
+def long_no_signal_leaves_processes_or_scratch_folders_behind():
     """This includes the run's own RabbitMQ. test_broker.py also tests one that has finished starting."""
     for end, moment, broker in (
         (signal.SIGKILL, "starting", ""),

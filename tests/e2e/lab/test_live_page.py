@@ -14,7 +14,7 @@ from tap import main
 # ---- during a lesson ----
 
 
-def test_a_teacher_needs_only_the_keyboard():
+def long_a_teacher_needs_only_the_keyboard():
     with Live() as live:
         browser = visit(live.address)
         see(browser, "#title", "1/6")
@@ -66,7 +66,7 @@ def test_a_teacher_needs_only_the_keyboard():
         assert browser.errors() == []
 
 
-def test_a_student_votes_once_on_a_phone():
+def long_a_student_votes_once_on_a_phone():
     with Live(FIRST) as live:
         live.do("ask x at node3")
         browser = visit(live.class_address, 390, 844)
@@ -84,7 +84,7 @@ def test_a_student_votes_once_on_a_phone():
         assert live.do("next")["question"]["counts"] == [0, 1]
 
 
-def test_a_phone_catches_up_and_sends_its_vote_after_an_outage():
+def long_a_phone_catches_up_and_sends_its_vote_after_an_outage():
     with Live(FIRST) as live:
         live.do("ask x at node3")
         browser = visit(live.class_address, 390, 844)
@@ -110,7 +110,7 @@ def test_a_phone_catches_up_and_sends_its_vote_after_an_outage():
         see(browser, "#voted", "closed")
 
 
-def test_quick_writes_differ_and_no_message_is_clipped():
+def long_quick_writes_differ_and_no_message_is_clipped():
     with Live("parte1") as live:
         browser = visit(live.address)
         see(browser, "#tools", "Write")
@@ -128,7 +128,7 @@ def test_quick_writes_differ_and_no_message_is_clipped():
         assert shown > 3 and more == f"and {12 - shown} more" and not is_clipped
 
 
-def test_two_primaries_are_not_shown_as_good():
+def long_two_primaries_are_not_shown_as_good():
     with Live("parte5") as live:
         browser = visit(live.address)
         live.until(lambda state: state["step"] == 1)
@@ -141,7 +141,7 @@ def test_two_primaries_are_not_shown_as_good():
 SHOWN = "#sentence, #cards .text, #cards .value, #verdict"
 
 
-def test_the_saved_page_matches_the_projector():
+def long_the_saved_page_matches_the_projector():
     with Live(FIRST, "1b-a-lost-datagram") as live:
         question = live.do("next", "next")["question"]
         for voter, answer in enumerate((0, 1, 1)):
@@ -192,7 +192,7 @@ def test_the_saved_page_matches_the_projector():
         assert browser.requests() == [] and browser.errors() == []
 
 
-def test_a_rehearsal_saves_a_page_that_prints_one_step_on_a_sheet():
+def long_a_rehearsal_saves_a_page_that_prints_one_step_on_a_sheet():
     with tempfile.TemporaryDirectory() as folder:
         assert lab("live", "--play", "--save", folder, "--out", f"{folder}/logs", "raft-election")[0] == 0
         browser = visit(f"file://{folder}/raft-election.html")
@@ -211,7 +211,7 @@ def test_a_rehearsal_saves_a_page_that_prints_one_step_on_a_sheet():
         assert browser.run("return document.images.length") == 0 and browser.errors() == []
 
 
-def test_the_report_draws_the_protocol_messages():
+def long_the_report_draws_the_protocol_messages():
     with tempfile.TemporaryDirectory() as folder:
         assert lab("live", "--play", "--out", f"{folder}/logs", "paxos-take-over")[0] == 0
         assert lab("report", f"{folder}/logs", "--out", f"{folder}/report.html")[0] == 0

@@ -41,7 +41,7 @@ def ending_of(out):
     return [sorted(re.findall(r"\[[^]]*\]|\(down\)|✗.*", line)) for line in lines]
 
 
-def test_every_scene_plays_to_its_end():
+def long_every_scene_plays_to_its_end():
     for path, out in zip(PATHS, play_all(3)):
         with open(path, encoding="utf-8") as file:
             for step in (line[4:] for line in file if line.startswith("step")):
@@ -49,7 +49,7 @@ def test_every_scene_plays_to_its_end():
                 assert english.strip() in out and portuguese.strip(), (path, step)
 
 
-def test_the_list_of_scenes_has_each_once_in_the_order_of_the_semester():
+def long_the_list_of_scenes_has_each_once_in_the_order_of_the_semester():
     with open(f"{SCENES}/order.txt", encoding="utf-8") as file:
         order = [line.strip() for line in file if not line.startswith("#")]
     assert sorted(order) == [os.path.basename(path) for path in PATHS]

@@ -125,7 +125,7 @@ def pixels(browser, colour):
     )
 
 
-def test_first_view_is_the_counterexample():
+def long_first_view_is_the_counterexample():
     path = diverging_run()
     browser = open_report(os.path.join(path, "report.html"))
     verdict = json.loads(lab("compare", "--json", path)[1])["verdicts"]["total_order"]
@@ -141,7 +141,7 @@ def test_first_view_is_the_counterexample():
     assert drawn(browser)["highlighted"] == 0 and pixels(browser, "first") == 0
 
 
-def test_the_counterexample_fits_a_projector_without_scrolling():
+def long_the_counterexample_fits_a_projector_without_scrolling():
     early = run("parte2-early", "parte2", "--ops", "60", "--reorder", "0.1")
     below = (
         "return [...document.querySelectorAll('canvas.diagram, .story')]"
@@ -205,7 +205,7 @@ def scripted_report(name, events, part="parte1"):
     return report(name, write_logs(name, nodes=lines))
 
 
-def test_close_events_of_a_proof_are_drawn_apart_and_axis_labels_differ():
+def long_close_events_of_a_proof_are_drawn_apart_and_axis_labels_differ():
     events = [
         (10, "node1", "send", 1),
         (20, "node1", "send", 2),
@@ -225,14 +225,14 @@ def test_close_events_of_a_proof_are_drawn_apart_and_axis_labels_differ():
         assert len(set(ticks)) == len(ticks) > 1, ticks
 
 
-def test_the_verdict_on_a_running_group_does_not_look_final():
+def long_the_verdict_on_a_running_group_does_not_look_final():
     events = [(10, "node1", "send", 1), (20, "node1", "deliver", 1), (30, "node2", "deliver", 1)]
     browser = open_report(scripted_report("running", events))
     assert "(✓) so far" in browser.run("return document.querySelector('.verdicts').innerText")
     assert browser.run("return document.querySelectorAll('.mark.holds').length") == 0
 
 
-def test_critical_sections_are_drawn():
+def long_critical_sections_are_drawn():
     events = [
         (10, "node1", "send", 1),
         (20, "node1", "send", 2),
@@ -244,7 +244,7 @@ def test_critical_sections_are_drawn():
     assert drawn(browser)["sections"] == 2
 
 
-def test_nothing_is_wider_than_a_telephone():
+def long_nothing_is_wider_than_a_telephone():
     for language in ("C.UTF-8", "pt_BR.UTF-8"):
         browser = open_report(
             report(f"narrow-{language}", diverging_run(), ordered_run(), LANG=language, LC_ALL=language),
@@ -256,7 +256,7 @@ def test_nothing_is_wider_than_a_telephone():
         )
 
 
-def test_no_label_of_the_latency_plot_is_cut_off():
+def long_no_label_of_the_latency_plot_is_cut_off():
     events = [(1000, "node1", "send", 1), (1100, "node1", "deliver", 1), (51000, "node2", "deliver", 1)]
     browser = open_report(scripted_report("slow", events))
     labels = dict(
@@ -269,7 +269,7 @@ def test_no_label_of_the_latency_plot_is_cut_off():
     assert any(text.split() == ["100", "ms"] for text in labels) and all(labels.values()), labels
 
 
-def test_everything_in_the_logs_is_drawn():
+def long_everything_in_the_logs_is_drawn():
     path = diverging_run()
     browser = open_report(os.path.join(path, "report.html"))
     show_all(browser)
@@ -285,7 +285,7 @@ def test_everything_in_the_logs_is_drawn():
     assert browser.run("return window.ordem.runs[0].lanes.map(({name}) => name)") == expected
 
 
-def test_the_page_rebuilds_the_original_log_lines():
+def long_the_page_rebuilds_the_original_log_lines():
     for path in (diverging_run(), ordered_run()):
         browser = open_report(os.path.join(path, "report.html"))
         rebuilt = [json.loads(line) for line in browser.run("return window.ordem.lines(0)")]
@@ -302,7 +302,7 @@ def test_the_page_rebuilds_the_original_log_lines():
         assert {"start", "ready", "stop"} <= kinds
 
 
-def test_a_crash_breaks_the_line():
+def long_a_crash_breaks_the_line():
     browser = open_report(os.path.join(ordered_run(), "report.html"))
     show_all(browser)
     assert drawn(browser)["crashes"] == 1 and drawn(browser)["restarts"] == 1, drawn(browser)
@@ -311,7 +311,7 @@ def test_a_crash_breaks_the_line():
     browser.picture("parte3-light")
 
 
-def test_a_missing_delivery_is_not_shown_as_another_order():
+def long_a_missing_delivery_is_not_shown_as_another_order():
     logs = {}
     for node, numbers in (("node1", (1, 2, 3)), ("node2", (1, 3))):
         lines = [log_line(0, node, "start", part="parte1"), log_line(1, node, "ready")]
@@ -327,7 +327,7 @@ def test_a_missing_delivery_is_not_shown_as_another_order():
     assert "opposite" in browser.run("return document.querySelector('#orders .finding').innerText")
 
 
-def test_held_commands_and_partitions_are_drawn():
+def long_held_commands_and_partitions_are_drawn():
     """A synthetic log: the second command arrives first and is held back; then node2 is cut off."""
     events = [
         ("start", {"part": "parte3"}),
@@ -357,7 +357,7 @@ def test_held_commands_and_partitions_are_drawn():
     assert pixels(browser, "lost") > 10
 
 
-def test_a_killed_leader_and_a_paused_follower_are_drawn():
+def long_a_killed_leader_and_a_paused_follower_are_drawn():
     browser = open_report(os.path.join(leader_run(), "report.html"), width=1024, height=768)
     show_all(browser)
     counts = drawn(browser)
@@ -375,7 +375,7 @@ def test_a_killed_leader_and_a_paused_follower_are_drawn():
     assert browser.run("return document.querySelectorAll('#orders .bad, #orders .differs').length") == 0
 
 
-def test_a_chat_and_a_store_share_one_table_of_verdicts():
+def long_a_chat_and_a_store_share_one_table_of_verdicts():
     """A chat and a store have different guarantees. The table shows "–" where one does not apply."""
     chat = run("chat", "parte5", "--ops", "60", "--rate", "60")
     browser = open_report(report("chat-and-store", chat, ordered_run()))
@@ -395,7 +395,7 @@ def test_a_chat_and_a_store_share_one_table_of_verdicts():
     assert any(f'publish {post["key"]}="{post["value"]}"' in cells for post in posts)
 
 
-def test_a_mark_shows_its_log_line_on_hover_and_can_be_pinned():
+def long_a_mark_shows_its_log_line_on_hover_and_can_be_pinned():
     browser = open_report(os.path.join(diverging_run(), "report.html"))
     x, y = mark(browser, "deliver")
     browser.pointer(x, y)
@@ -414,7 +414,7 @@ def test_a_mark_shows_its_log_line_on_hover_and_can_be_pinned():
     assert browser.run("return window.ordem.pinned") is None
 
 
-def test_the_search_finds_commands_by_id_and_by_value():
+def long_the_search_finds_commands_by_id_and_by_value():
     path = diverging_run()
     browser = open_report(os.path.join(path, "report.html"))
     wanted = next(e for e in lines_of(path) if e["event"] == "deliver")
@@ -440,7 +440,7 @@ def test_the_search_finds_commands_by_id_and_by_value():
     wait_until(lambda: browser.run("return window.ordem.found") == 0, "nothing found")
 
 
-def test_the_diagram_zooms_and_pans():
+def long_the_diagram_zooms_and_pans():
     browser = open_report(os.path.join(diverging_run(), "report.html"))
     show_all(browser)
 
@@ -472,7 +472,7 @@ def test_the_diagram_zooms_and_pans():
     assert abs(view()["from"] - whole["from"]) < 1
 
 
-def test_verdicts_lead_to_the_diagram():
+def long_verdicts_lead_to_the_diagram():
     browser = open_report(os.path.join(diverging_run(), "report.html"))
     show_all(browser)
     browser.click(".verdicts button.go")
@@ -480,7 +480,7 @@ def test_verdicts_lead_to_the_diagram():
     assert browser.run("return document.querySelector('.story').hidden") is False
 
 
-def test_the_tables_show_differing_states_and_the_first_different_delivery():
+def long_the_tables_show_differing_states_and_the_first_different_delivery():
     path = diverging_run()
     browser = open_report(os.path.join(path, "report.html"))
     judgement = json.loads(lab("compare", "--json", path)[1])
@@ -505,7 +505,7 @@ def test_the_tables_show_differing_states_and_the_first_different_delivery():
     assert browser.run("return document.querySelectorAll('.plot polyline').length") == 1
 
 
-def test_choosing_other_runs_ends_the_search():
+def long_choosing_other_runs_ends_the_search():
     browser = open_report(report("searched", diverging_run(), ordered_run()))
     browser.type("#search", "k1")
     wait_until(lambda: browser.run("return window.ordem.query") == "k1", "the query is typed")
@@ -518,7 +518,7 @@ def test_choosing_other_runs_ends_the_search():
     assert browser.run("return window.ordem.query") == "", "the old query still dims the diagram"
 
 
-def test_two_runs_are_linked():
+def long_two_runs_are_linked():
     browser = open_report(report("two", diverging_run(), ordered_run()), width=1920, height=1080)
     assert browser.run("return window.ordem.runs.map(({name}) => name)") == ["parte1", "parte3"]
     assert drawn(browser, 0)["highlighted"] > 0
@@ -550,7 +550,7 @@ def test_two_runs_are_linked():
     assert browser.errors() == []
 
 
-def test_the_report_has_two_themes_and_can_be_printed():
+def long_the_report_has_two_themes_and_can_be_printed():
     browser = open_report(os.path.join(diverging_run(), "report.html"), scheme="dark")
     back = "return getComputedStyle(document.body).backgroundColor"
     dark = browser.run(back)
@@ -562,7 +562,7 @@ def test_the_report_has_two_themes_and_can_be_printed():
     assert pdf.startswith(b"%PDF")
 
 
-def test_the_report_uses_the_language_of_its_user():
+def long_the_report_uses_the_language_of_its_user():
     for language, tag in (("C.UTF-8", "en"), ("pt_BR.UTF-8", "pt-BR")):
         browser = open_report(
             report(f"in-{tag}", diverging_run(), LANG=language, LC_ALL=language, LANGUAGE="")
@@ -618,7 +618,7 @@ def hostile_run():
     return path
 
 
-def test_hostile_logs_neither_break_nor_script_the_page():
+def long_hostile_logs_neither_break_nor_script_the_page():
     path = report("hostile", hostile_run())
     browser = open_report(path)
     assert browser.run("return window.stolen === undefined")
@@ -697,7 +697,7 @@ def long_a_large_run_is_loaded_window_by_window():
     assert browser.errors() == []
 
 
-def test_unusable_logs_and_output_files_are_refused():
+def long_unusable_logs_and_output_files_are_refused():
     empty = os.path.join(folder(), "empty")
     os.makedirs(empty, exist_ok=True)
     nothing = os.path.join(folder(), "nothing.jsonl")

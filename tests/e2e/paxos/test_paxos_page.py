@@ -94,7 +94,7 @@ def foreign_requests(browser, client):
     return [url for url in browser.requests() if not url.startswith(f"http://{client.address}/")]
 
 
-def test_the_page_shows_all_members_and_the_leaders_ballot():
+def long_the_page_shows_all_members_and_the_leaders_ballot():
     cluster = shared_cluster()
     browser = open_page(cluster.clients[0])
     marked_leader(cluster, browser)
@@ -120,7 +120,7 @@ def test_the_page_shows_all_members_and_the_leaders_ballot():
     assert browser.errors() == [] and foreign_requests(browser, cluster.clients[0]) == []
 
 
-def test_a_value_written_on_one_page_is_read_on_another():
+def long_a_value_written_on_one_page_is_read_on_another():
     cluster = shared_cluster()
     browser = open_page(cluster.clients[0])
     fill(browser, resource="greeting", value="olá")
@@ -160,7 +160,7 @@ def test_a_value_written_on_one_page_is_read_on_another():
     assert browser.errors() == []
 
 
-def test_hostile_names_and_values_are_text():
+def long_hostile_names_and_values_are_text():
     cluster = shared_cluster()
     browser = open_page(cluster.clients[0])
     fill(browser, resource=HOSTILE, value=HOSTILE)
@@ -185,7 +185,7 @@ def test_hostile_names_and_values_are_text():
     cluster.write(HOSTILE, "gone")
 
 
-def test_the_page_shows_a_dead_leader_and_its_successor():
+def long_the_page_shows_a_dead_leader_and_its_successor():
     cluster = shared_cluster()
     browser = open_page(cluster.clients[0])
     old = marked_leader(cluster, browser)
@@ -233,7 +233,7 @@ def test_the_page_shows_a_dead_leader_and_its_successor():
     cluster.leader()
 
 
-def test_the_page_starts_and_stops_a_load():
+def long_the_page_starts_and_stops_a_load():
     cluster = shared_cluster()
     client = cluster.clients[1]
     browser = open_page(client)
@@ -264,7 +264,7 @@ def test_the_page_starts_and_stops_a_load():
     assert not client.status()["running"], "the form must refuse values out of range"
 
 
-def test_the_page_merges_and_filters_the_logs_of_all_members():
+def long_the_page_merges_and_filters_the_logs_of_all_members():
     cluster = shared_cluster()
     browser = open_page(cluster.clients[0])
 
@@ -313,7 +313,7 @@ def test_the_page_merges_and_filters_the_logs_of_all_members():
     assert shown_members() == set() and "No line matches" in text(browser, ".logs")
 
 
-def test_a_tile_opens_the_details_of_its_member():
+def long_a_tile_opens_the_details_of_its_member():
     cluster = shared_cluster()
     browser = open_page(cluster.clients[0])
 
@@ -341,7 +341,7 @@ def test_a_tile_opens_the_details_of_its_member():
     assert not browser.run("return document.getElementById('detail').open")
 
 
-def test_the_page_says_when_its_client_does_not_answer():
+def long_the_page_says_when_its_client_does_not_answer():
     with Cluster(0, 0, clients=1, PROPOSERS="127.0.0.1:9") as cluster:
         client = cluster.start().clients[0]
         browser = open_page(client)
@@ -367,7 +367,7 @@ def is_dark(browser):
     return browser.run("return getComputedStyle(document.body).backgroundColor") == "rgb(16, 20, 26)"
 
 
-def test_the_page_fits_each_screen_language_and_theme():
+def long_the_page_fits_each_screen_language_and_theme():
     """In English and Portuguese, light and dark, on a projector, a small screen and a telephone."""
     cluster = shared_cluster()
     client = cluster.clients[0]
@@ -395,7 +395,7 @@ def test_the_page_fits_each_screen_language_and_theme():
     client.post("/stop", {})
 
 
-def test_every_text_is_there_in_both_languages():
+def long_every_text_is_there_in_both_languages():
     browser = open_page(shared_cluster().clients[0])
     words = browser.run("return Object.entries(WORDS)")
     assert len(words) > 50

@@ -109,17 +109,17 @@ def check_page(name, language, output_count):
     path.write_text(page, encoding="utf-8")
 
 
-def test_the_tutorial_shows_the_real_output():
+def long_the_tutorial_shows_the_real_output():
     for language in LANGUAGES:
         check_page("docs/tutorial", language, 6)
 
 
-def test_the_readme_shows_the_real_output():
+def long_the_readme_shows_the_real_output():
     for language in LANGUAGES:
         check_page("README", language, 1)
 
 
-def test_the_tutorial_quotes_the_real_rules():
+def long_the_tutorial_quotes_the_real_rules():
     for language in LANGUAGES:
         page = Path(ROOT, f"docs/tutorial{language}.md").read_text(encoding="utf-8")
         quotes = [step["body"] for step in STEP.finditer(page) if step["kind"] == "c"]

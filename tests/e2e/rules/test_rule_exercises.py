@@ -261,17 +261,17 @@ def expect_right(name, file):
     return answer
 
 
-def test_causal_and_total_order_are_accepted():
+def long_causal_and_total_order_are_accepted():
     expect_right("causal-order", "vector_clocks.c")
     expect_right("total-order", "acknowledgements.c")
 
 
-def test_mutual_exclusion_is_accepted():
+def long_mutual_exclusion_is_accepted():
     found = expect_right("mutual-exclusion", "ricart_agrawala.c")
     assert found["messages"] == 3 * found["entries"] > 0, found  # a request, and two replies
 
 
-def test_an_election_is_accepted():
+def long_an_election_is_accepted():
     found = expect_right("election", "bully.c")
     assert found["messages"] > found["elections"] > 0, found
 
@@ -289,7 +289,7 @@ def long_each_cheat_fails():
                 assert status == 1, (name, cheat, answer)
 
 
-def test_the_skeletons_compile_and_fail():
+def long_the_skeletons_compile_and_fail():
     for name in MISTAKES:
         assert try_exercise(name, os.path.join(ROOT, "docs/exercises", name, "order.c"))[0] == 1
 
@@ -302,7 +302,7 @@ def long_the_textbook_passes_and_gets_duplicates_as_a_challenge():
     assert "stamp=" in Path(ROOT, re.search("The diagram: (.*)", out)[1]).read_text(encoding="utf-8")
 
 
-def test_the_messages_of_each_node_reveal_a_coordinator():
+def long_the_messages_of_each_node_reveal_a_coordinator():
     for file, different_counts in ("ricart_agrawala.c", 1), ("coordinator.c", 2):
         _, out, _ = lab(
             "try", "mutual-exclusion", "--rule", os.path.join(SOLUTIONS, "mutual-exclusion", file)
@@ -311,7 +311,7 @@ def test_the_messages_of_each_node_reveal_a_coordinator():
         assert len(counts) == 3 and len(set(counts)) == different_counts, out
 
 
-def test_the_story_shows_a_message_to_oneself():
+def long_the_story_shows_a_message_to_oneself():
     with tempfile.TemporaryDirectory() as folder:
         rule = changed_rule("mutual-exclusion", EXCLUSION["answers its own request"], folder)
         status, out, _ = lab("try", "mutual-exclusion", "--rule", rule)
@@ -325,7 +325,7 @@ def long_a_short_time_out_fails_without_a_crash():
     assert status == 1 and "✗ steady" in out and "CRASHES" not in out, out
 
 
-def test_the_logs_of_a_failing_run_show_the_same_violation():
+def long_the_logs_of_a_failing_run_show_the_same_violation():
     for name, guarantees in {
         "mutual-exclusion": ["mutual_exclusion"],
         "election": ["same_leader", "highest_leads"],
@@ -336,7 +336,7 @@ def test_the_logs_of_a_failing_run_show_the_same_violation():
             assert verdicts[guarantee]["outcome"] == "violated", (guarantee, verdicts)
 
 
-def test_a_saved_run_is_repeated_with_the_output_of_the_rule():
+def long_a_saved_run_is_repeated_with_the_output_of_the_rule():
     prints = (
         "    if (text_equal(command->key",
         '    int puts(const char *);\n    puts("hello");\n    if (text_equal(command->key',
@@ -356,7 +356,7 @@ def test_a_saved_run_is_repeated_with_the_output_of_the_rule():
     assert status == 1 and "An earlier version saved this run" in out and "enters while" in out, out
 
 
-def test_a_crash_of_a_rule_is_reported_with_its_line():
+def long_a_crash_of_a_rule_is_reported_with_its_line():
     crashes = ("    section->heard[sender] = stamp[0];", "    section->heard[sender + 100000] = stamp[0];")
     with tempfile.TemporaryDirectory() as folder:
         status, out, _ = lab(
