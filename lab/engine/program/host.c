@@ -337,6 +337,13 @@ static bool asks_again(const struct host *host)
     return host->is_verifying || host->mode == HOST_APART;
 }
 
+/* The search often looks at a reaction before it takes the step. To ask a second time, the host would have to
+ * repeat all events of the node, so the cost of a run would grow with the square of its length. */
+static bool was_just_answered(const struct host *host, const struct node_state *known)
+{
+    return known != NULL && known == host->last_answer && is_held(host, known->result);
+}
+
 bool host_prepare(struct host *host, int node, const struct node_state *state, struct node_event event)
 {
     struct host_question question = make_question(host, node, state, event);
@@ -358,8 +365,11 @@ const struct reaction *host_react(struct host *host, int node, const struct node
                                   struct node_event event)
 {
     struct host_question question = make_question(host, node, *state, event);
-    const struct node_state *known = asks_again(host) ? NULL : look_up(host, &question);
+    const struct node_state *known = look_up(host, &question);
 
+    if (asks_again(host) && !was_just_answered(host, known)) {
+        known = NULL;
+    }
     while (known == NULL && !has_failed(host)) {
         ask(host, question);
         host_flush(host);
@@ -368,6 +378,7 @@ const struct reaction *host_react(struct host *host, int node, const struct node
     if (has_failed(host)) {
         return &no_reaction;
     }
+    host->last_answer = known;
     *state = known->result;
     return known->reaction;
 }

@@ -60,6 +60,7 @@ struct host {
     size_t question_count, question_capacity;
     struct table transitions, numbered_states, reactions;
     struct buffer answer;
+    const struct node_state *last_answer; /* of host_react */
     bool has_asked_for_clock; /* a program without a library has used the time or the seed */
     size_t racing_events;     /* that have checked the frozen clock */
     const struct node_state *
