@@ -326,7 +326,7 @@ const char *text_find_last(struct text text, char mark)
 {
     for (size_t end = text.length; end > 0; end--) {
         if (text.bytes[end - 1] == mark) {
-            return &text.bytes[end - 1];
+            return text.bytes + end - 1;
         }
     }
     return NULL;
