@@ -61,8 +61,8 @@ struct host {
     struct table transitions, numbered_states, reactions;
     struct buffer answer;
     const struct node_state *last_answer; /* of host_react */
-    bool has_asked_for_clock; /* a program without a library has used the time or the seed */
-    size_t racing_events;     /* that have checked the frozen clock */
+    bool has_asked_for_clock;             /* a program without a library has used the time or the seed */
+    size_t racing_events;                 /* that have checked the frozen clock */
     const struct node_state *
         *path; /* the events that are being repeated; of each question, the last one first */
     size_t path_length, path_capacity;
