@@ -65,7 +65,7 @@ C_CLOCKS = """
 """
 
 
-def test_each_clock_shows_the_time_of_the_event():
+def long_each_clock_shows_the_time_of_the_event():
     imports = "import time\nfrom time import perf_counter\nfrom datetime import datetime"
     for file in python(imports, PYTHON_CLOCKS), javascript("", JAVASCRIPT_CLOCKS), c("", C_CLOCKS):
         started, (output, mark) = answers(file, start(now=5), request(now=NOW))
@@ -88,7 +88,7 @@ C_DRAWS = (
 )
 
 
-def test_random_numbers_depend_only_on_the_seed_of_the_event():
+def long_random_numbers_depend_only_on_the_seed_of_the_event():
     imports = "import os, random, secrets, uuid\nfrom random import randint"
     for file in python(imports, PYTHON_DRAWS), javascript("", JAVASCRIPT_DRAWS), c("", C_DRAWS):
         started, *got = answers(file, start(), request(seed=0), request(seed=1), request(seed=0))
@@ -98,7 +98,7 @@ def test_random_numbers_depend_only_on_the_seed_of_the_event():
         assert first[0] == (FIRST_NUMBER >> 11) / 2**53, (file, first)
 
 
-def test_a_seed_that_a_node_chooses_is_its_own():
+def long_a_seed_that_a_node_chooses_is_its_own():
     for file in [
         python("import random\nrandom.seed(7)", 'self.output({"type": "n", "count": random.random()})'),
         c("void on_start(void) { srand(7); }", """output("{'type':'n','count':%d}", rand());"""),
@@ -108,7 +108,7 @@ def test_a_seed_that_a_node_chooses_is_its_own():
         assert [got.index(each) for each in got] == [0, 1, 0, 3, 0, 1], (file, got)
 
 
-def test_the_top_level_reads_the_clock_and_draws_for_each_start():
+def long_the_top_level_reads_the_clock_and_draws_for_each_start():
     for file in [
         python(
             "import random, time\nAT = [time.time() * 1000, random.random()]",
@@ -123,7 +123,7 @@ def test_the_top_level_reads_the_clock_and_draws_for_each_start():
         assert first == third and (first[0], second[0]) == (1000, 2000) and first[1] != second[1], (file, got)
 
 
-def test_a_node_may_have_its_own_now_and_random():
+def long_a_node_may_have_its_own_now_and_random():
     for file in [
         python(
             "",
@@ -194,7 +194,7 @@ JAVASCRIPT_CHECKS = """
 """
 
 
-def test_what_is_sent_or_saved_arrives_with_its_types():
+def long_what_is_sent_or_saved_arrives_with_its_types():
     for file in [
         python(
             PYTHON_TYPES,
@@ -208,7 +208,7 @@ def test_what_is_sent_or_saved_arrives_with_its_types():
         assert travelled(file) == [{"type": "checked", "wrong": []}] * 2, file
 
 
-def test_an_error_names_what_cannot_travel():
+def long_an_error_names_what_cannot_travel():
     for file, words, line in [
         (python("", 'self.save("k", [self])'), "type A", "a.py:5"),
         (python("", 'body["me"] = body; self.send("node2", body)'), "contains itself", "a.py:5"),
@@ -240,7 +240,7 @@ FROZEN = "@dataclasses.dataclass(frozen=True)\nclass Frozen:\n    __slots__ = ('
 DECORATOR = "def counted(f):\n    calls = []\n    return lambda: f(calls)\n@counted\n"
 
 
-def test_python_keeps_apart_closures_counters_and_queues():
+def long_python_keeps_apart_closures_counters_and_queues():
     for file, has_numbers in [
         (counter(CLOSURE + "bump = make()", count="bump()"), True),
         (counter(CLOSURE + "bumps = {'a': make()}", count="bumps['a']()"), True),
@@ -256,7 +256,7 @@ def test_python_keeps_apart_closures_counters_and_queues():
         assert counts(file, *TWO_NODES_AND_A_RESTART, *back) == [1, 2, 1, 3, 1, 2] + [1] * len(back), file
 
 
-def test_javascript_keeps_apart_all_that_is_outside_this():
+def long_javascript_keeps_apart_all_that_is_outside_this():
     for top, count in [
         ("n = 0;", "++n"),
         ('function bump() { n = typeof n === "undefined" ? 1 : n + 1; return n; }', "bump()"),
@@ -271,7 +271,7 @@ def test_javascript_keeps_apart_all_that_is_outside_this():
         assert counts(file, *TWO_NODES_AND_A_RESTART) == [1, 2, 1, 3, 1, 2], top
 
 
-def test_copies_of_a_node_share_nothing_and_idle_timers_tick_on():
+def long_copies_of_a_node_share_nothing_and_idle_timers_tick_on():
     for file in [
         python(
             "n = 0",
@@ -300,7 +300,7 @@ def test_copies_of_a_node_share_nothing_and_idle_timers_tick_on():
 # ---- refusals, and other habits ----
 
 
-def test_a_refusal_ends_the_step_although_it_is_caught():
+def long_a_refusal_ends_the_step_although_it_is_caught():
     swallowed = "print(1)\ntry: {}\nexcept: pass\nprint(2)"
     caught = "console.log(1); try {{ {} }} catch (e) {{}} console.log(2);"
     for file, kind, line in [
@@ -314,7 +314,7 @@ def test_a_refusal_ends_the_step_although_it_is_caught():
         assert printed == ["print", "1"] and (refusal[0], refusal[2]) == (kind, line), (file, refusal)
 
 
-def test_two_nodes_in_one_file_are_both_named():
+def long_two_nodes_in_one_file_are_both_named():
     for file, names in [
         (python("class B(Node): pass", "pass"), "B (a.py:2), A (a.py:3)"),
         (
@@ -326,7 +326,7 @@ def test_two_nodes_in_one_file_are_both_named():
         assert kind == "error" and names in text, text
 
 
-def test_a_time_in_seconds_has_its_line_and_a_long_time_is_allowed():
+def long_a_time_in_seconds_has_its_line_and_a_long_time_is_allowed():
     for file, action in [
         (python("", 'self.set_timer("t", 0.5)'), [0.5, 0.5, "a.py:5"]),
         (javascript("", 'this.setTimer("t", 1.5, 3);'), [1.5, 3, "a.js:3"]),
@@ -337,7 +337,7 @@ def test_a_time_in_seconds_has_its_line_and_a_long_time_is_allowed():
         assert reaction(file) == [["timer", "t", *action]], file
 
 
-def test_promises_take_effect_in_the_step_that_resolves_them():
+def long_promises_take_effect_in_the_step_that_resolves_them():
     file = javascript(
         "",
         "Promise.resolve().then(() => this.go());",
@@ -365,7 +365,7 @@ export default (x) => 2 * x;
 """
 
 
-def test_javascript_may_use_import_and_export():
+def long_javascript_may_use_import_and_export():
     file = written("a.mjs", MODULE)
     with open(os.path.join(os.path.dirname(file), "b.mjs"), "w", encoding="utf-8") as imported:
         imported.write(IMPORTED)
@@ -373,7 +373,7 @@ def test_javascript_may_use_import_and_export():
     assert answers(file, start(), timer("t"))[1][0][2] == "a.mjs:8"
 
 
-def test_each_way_to_print_reaches_the_story():
+def long_each_way_to_print_reaches_the_story():
     wrapped = "import io, sys\nsys.stdout = io.TextIOWrapper(sys.stdout.buffer, encoding='utf-8')"
     for file in [
         python("import sys\nsys.stdout.reconfigure(encoding='utf-8')", "print('ação')"),
@@ -386,7 +386,7 @@ def test_each_way_to_print_reaches_the_story():
         assert all(action[0] == "print" for action in got) and sum("ação" in a[1] for a in got) == 1, got
 
 
-def test_each_node_has_its_own_logging_handlers():
+def long_each_node_has_its_own_logging_handlers():
     add = "h = logging.StreamHandler(); h.setFormatter(logging.Formatter(FORM % self.id)); log.addHandler(h)"
     top = "import logging\nlog = logging.getLogger('a')\nFORM = '%s %%(message)s'"
     for on_start in [
@@ -411,12 +411,12 @@ for event in map(json.loads, sys.stdin):
 """
 
 
-def test_a_time_stamp_in_a_print_changes_nothing_in_the_search():
+def long_a_time_stamp_in_a_print_changes_nothing_in_the_search():
     with new_desk() as desk:
         assert desk.result(STAMPED, "--level", "twice") == desk.result(CAREFUL, "--level", "twice")
 
 
-def test_a_clock_that_decides_is_noticed_also_in_a_step_that_prints():
+def long_a_clock_that_decides_is_noticed_also_in_a_step_that_prints():
     twice_later = f"print(); [{SEND} for _ in range(1 + (self.now() != self.seen))]"
     with new_desk() as desk:
         result = desk.result(
@@ -425,7 +425,7 @@ def test_a_clock_that_decides_is_noticed_also_in_a_step_that_prints():
         assert result["failure"]["guarantee"] == "once", result
 
 
-def test_a_program_without_a_library_gets_the_time_only_after_it_asks():
+def long_a_program_without_a_library_gets_the_time_only_after_it_asks():
     with new_desk() as desk:
         for marks, is_right in ("[]", '"now" not in event'), ('[["clock"]]', '"now" in event'):
             desk.write("speaker", SPEAKER.replace("MARKS", marks).replace("IS_RIGHT", is_right))
@@ -434,13 +434,13 @@ def test_a_program_without_a_library_gets_the_time_only_after_it_asks():
             assert status == 0, (marks, out, err)
 
 
-def test_an_endless_loop_is_blamed_on_its_own_event():
+def long_an_endless_loop_is_blamed_on_its_own_event():
     with new_desk() as desk:
         status, _, err = desk.attempt(NAIVE.replace(OUTPUT, "while True: pass"), RULE_PATIENCE_MS="700")
         assert status == 2 and "greeter.py:11: an endless loop" in err and "node2 gets tell" in err, err
 
 
-def test_a_program_whose_children_compute_does_not_wait():
+def long_a_program_whose_children_compute_does_not_wait():
     with new_desk() as desk:
         desk.write(
             "node.sh", "#!/bin/sh\nwhile :; do sh -c 'i=0; while [ $i -lt 999 ]; do i=$((i+1)); done'; done\n"

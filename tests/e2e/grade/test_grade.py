@@ -103,7 +103,7 @@ def check_feedback(pages, points):
     assert os.path.exists(f"{pages}/no_duplicates.html")
 
 
-def test_thirty_odd_submissions_are_all_graded():
+def long_thirty_odd_submissions_are_all_graded():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         files = os.path.join(folder, "files")
@@ -125,7 +125,7 @@ def test_thirty_odd_submissions_are_all_graded():
         check_feedback(f"{folder}/out/pages/twice", rows["twice"]["points"])
 
 
-def test_grading_without_a_sandbox_needs_the_option_unsafe():
+def long_grading_without_a_sandbox_needs_the_option_unsafe():
     with tempfile.TemporaryDirectory() as folder:
         bwrap = write(folder, "bin/bwrap", "#!/bin/sh\nexit 1\n")
         os.chmod(bwrap, 0o755)
@@ -141,7 +141,7 @@ def test_grading_without_a_sandbox_needs_the_option_unsafe():
         assert read(folder, "out/seed") == seed, "grading again uses the same schedules"
 
 
-def test_guarantees_that_the_skeleton_keeps_earn_no_points():
+def long_guarantees_that_the_skeleton_keeps_earn_no_points():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         skeleton = write(
@@ -156,7 +156,7 @@ def test_guarantees_that_the_skeleton_keeps_earn_no_points():
         assert "the skeleton already keeps" in page and "held, but does not count" in page, page
 
 
-def test_a_rule_of_parte1_that_ignores_other_nodes_earns_nothing():
+def long_a_rule_of_parte1_that_ignores_other_nodes_earns_nothing():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         right = read(ROOT, "parte1-multicast/order.c")
@@ -170,7 +170,7 @@ def test_a_rule_of_parte1_that_ignores_other_nodes_earns_nothing():
         assert status == 0 and column(table(folder), "points") == {"right": "1", "deaf": "0"}, text + err
 
 
-def test_points_come_from_a_file_and_the_solution_must_get_all():
+def long_points_come_from_a_file_and_the_solution_must_get_all():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         late = write(folder, "late.c", rule((DELIVER, DELIVER + DELIVER)))
@@ -217,7 +217,7 @@ def moodle_class(first=100):
     return entries, {name: student[:2] for name, student in students.items()}
 
 
-def test_moodles_archive_yields_a_worksheet_and_feedback_for_moodle():
+def long_moodles_archive_yields_a_worksheet_and_feedback_for_moodle():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         entries, expected = moodle_class()
@@ -253,7 +253,7 @@ def test_moodles_archive_yields_a_worksheet_and_feedback_for_moodle():
         assert read(folder, "out/grades.csv") == before, text
 
 
-def test_moodles_worksheet_gives_times_and_gets_scaled_grades():
+def long_moodles_worksheet_gives_times_and_gets_scaled_grades():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         for number in 1, 2:
@@ -290,7 +290,7 @@ def commit(repository, date):
         )
 
 
-def test_clones_are_dated_by_commits_and_one_is_graded_again_like_its_class():
+def long_clones_are_dated_by_commits_and_one_is_graded_again_like_its_class():
     need_sandbox()
     if not shutil.which("git"):
         raise Skip("no git")
@@ -320,7 +320,7 @@ def test_clones_are_dated_by_commits_and_one_is_graded_again_like_its_class():
         assert "8 of 10 points" in read(folder, "out/pages/tp-bia/index.html")
 
 
-def test_submissions_that_arrive_later_join_the_table_of_their_class():
+def long_submissions_that_arrive_later_join_the_table_of_their_class():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "files/ana.c", "wrong")
@@ -335,7 +335,7 @@ def test_submissions_that_arrive_later_join_the_table_of_their_class():
             assert os.stat(f"{folder}/out/{name}").st_mode & 0o077 == 0, f"{name} reveals the seed"
 
 
-def test_the_skeleton_in_a_returned_handout_is_not_taken_for_the_rule():
+def long_the_skeleton_in_a_returned_handout_is_not_taken_for_the_rule():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         skeleton = write(folder, "skeleton.c", HEAD + "\n/* order_receive */\nint unfinished;\n")
@@ -345,14 +345,14 @@ def test_the_skeleton_in_a_returned_handout_is_not_taken_for_the_rule():
         assert column(rows, "points") == {"ana": "4"}, text
 
 
-def test_an_impossible_deadline_is_refused():
+def long_an_impossible_deadline_is_refused():
     with tempfile.TemporaryDirectory() as folder:
         for due in "26-12-01 23:59", "2026-02-31 12:00", "2026-12-01":
             status, text, _ = grade(folder, write(folder, "ana.c", rule()), "--due", due)
             assert status == 2 and "expected a time such as" in text, text
 
 
-def test_grading_again_keeps_the_table_of_an_earlier_version():
+def long_grading_again_keeps_the_table_of_an_earlier_version():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         write(
@@ -369,7 +369,7 @@ def test_grading_again_keeps_the_table_of_an_earlier_version():
 SLEEPS = (HEAD, HEAD + "\n#include <unistd.h>"), (SEND, "pause();")
 
 
-def test_a_time_out_is_not_graded():
+def long_a_time_out_is_not_graded():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         # Only the sleeping rule runs, so that a short patience cannot hit another one.
@@ -416,7 +416,7 @@ def interrupt(folder, *options):
     return process.returncode, state
 
 
-def test_an_interrupted_grading_keeps_its_finished_grades_and_mixes_in_no_earlier_ones():
+def long_an_interrupted_grading_keeps_its_finished_grades_and_mixes_in_no_earlier_ones():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "files/ana.c", "")
