@@ -202,4 +202,4 @@ function main() {
     );
 }
 
-module.exports = { main };
+module.exports = { Host, main };

@@ -16,6 +16,15 @@ static void print_wrapped(const char *head, const char *text)
     buffer_free(&out);
 }
 
+/* Prints each line as a paragraph, and frees the buffer. */
+static void print_paragraphs(const char *head, struct buffer *lines)
+{
+    for (struct text rest = buffer_text(lines); rest.length > 0;) {
+        print_wrapped(head, symbol_of(text_take(&rest, '\n'))->string);
+    }
+    buffer_free(lines);
+}
+
 static void print_buffer(struct buffer *out)
 {
     puts(buffer_string(out));
@@ -76,24 +85,22 @@ void exercise_print_levels(const struct evaluation *evaluation)
     }
 }
 
-static void print_costs(const struct costs *costs)
+static void word_costs(const struct evaluation *evaluation, struct buffer *out)
 {
-    struct buffer text = {0};
+    const struct costs *costs = &evaluation->costs;
     char number[WORDS_NUMBER_MAX];
 
-    if (costs->count == 0) {
+    if (costs->count == 0 || evaluation_first_failure(evaluation) == 0) {
         return;
     }
-    buffer_add_format(&text, _("Messages for each request, with %d nodes:"), costs->nodes);
+    buffer_add_format(out, _("Messages for each request, with %d nodes:"), costs->nodes);
     for (int i = 0; i < costs->count; i++) {
         double messages = costs->items[i].messages;
         int decimals = messages == (int)messages ? 0 : 1;
-        buffer_add_format(&text, "%s %s %s", i > 0 ? ";" : "", costs->items[i].request,
+        buffer_add_format(out, "%s %s %s", i > 0 ? ";" : "", costs->items[i].request,
                           words_number(number, messages, decimals));
     }
-    buffer_add_format(&text, ". %s", costs->never_rests ? _("The nodes also send without a request.") : "");
-    print_wrapped("", buffer_string(&text));
-    buffer_free(&text);
+    buffer_add_format(out, ". %s\n", costs->never_rests ? _("The nodes also send without a request.") : "");
 }
 
 void exercise_print_story(const struct story *story)
@@ -142,7 +149,7 @@ static void word_complete_sizes(const struct level_result *result, struct buffer
     }
 }
 
-static void print_complete_sizes(const struct evaluation *evaluation)
+static void word_complete_levels(const struct evaluation *evaluation, struct buffer *out)
 {
     const struct exercise *exercise = evaluation->testbed.exercise;
     struct buffer sizes = {0};
@@ -151,8 +158,9 @@ static void print_complete_sizes(const struct evaluation *evaluation)
         buffer_clear(&sizes);
         word_complete_sizes(&evaluation->levels[level], &sizes);
         if (evaluation->outcomes[level] == LEVEL_PASSES && sizes.length > 0) {
-            print_wrapped("  ", STRING_OF(_("Complete at %s: %s."), exercise->levels[level].key,
-                                          buffer_string(&sizes)));
+            buffer_add_format(out, _("Complete at %s: %s."), exercise->levels[level].key,
+                              buffer_string(&sizes));
+            buffer_add_char(out, '\n');
         }
     }
     buffer_free(&sizes);
@@ -162,6 +170,7 @@ static void print_pass(const struct exercise_answer *answer)
 {
     const struct evaluation *evaluation = answer->evaluation;
     struct totals totals = {0};
+    struct buffer complete = {0};
 
     for (int level = 0; level < LEVELS_MAX; level++) {
         if (evaluation->outcomes[level] == LEVEL_PASSES) {
@@ -170,21 +179,33 @@ static void print_pass(const struct exercise_answer *answer)
         }
     }
     print_wrapped("✓ ", STRING_OF(_("%s passes: nothing failed in %lu runs with %lu steps. That is no proof; "
-                                    "--seed %lu tries other runs."),
+                                    "--seed %llu tries other runs."),
                                   answer->solution->main, (unsigned long)totals.runs,
-                                  (unsigned long)totals.steps, (unsigned long)(answer->seed + 1)));
-    print_complete_sizes(evaluation);
+                                  (unsigned long)totals.steps, (unsigned long long)answer->seed + 1));
+    word_complete_levels(evaluation, &complete);
+    print_paragraphs("  ", &complete);
 }
 
-static void print_fifo_pass(const struct exercise_answer *answer)
+static void word_fifo_pass(const struct exercise_answer *answer, struct buffer *out)
 {
     const struct evaluation *evaluation = answer->evaluation;
 
     if (evaluation_fifo_levels(evaluation) != 0 && evaluation->outcomes[0] == LEVEL_PASSES) {
-        print_wrapped(
-            "", STRING_OF(_("%s is right on FIFO channels, as far as the search can tell. This "
+        buffer_add_format(out,
+                          _("%s is right on FIFO channels, as far as the search can tell. This "
                             "exercise also demands an algorithm for messages that overtake each other."),
-                          answer->solution->main));
+                          answer->solution->main);
+        buffer_add_char(out, '\n');
+    }
+}
+
+void exercise_answer_add_remarks(const struct exercise_answer *answer, struct buffer *out)
+{
+    word_costs(answer->evaluation, out);
+    if (answer->passes) {
+        word_complete_levels(answer->evaluation, out);
+    } else {
+        word_fifo_pass(answer, out);
     }
 }
 
@@ -194,15 +215,13 @@ static void print_score(const struct exercise_answer *answer)
 
     printf(_("\nPoints: %d of %d.\n"), answer->score.points, SCORE_MOST);
     score_explain(&answer->score, answer->evaluation->testbed.exercise, &reasons);
-    for (struct text rest = buffer_text(&reasons); rest.length > 0;) {
-        print_wrapped("  ", symbol_of(text_take(&rest, '\n'))->string);
-    }
-    buffer_free(&reasons);
+    print_paragraphs("  ", &reasons);
 }
 
 void exercise_answer_print(const struct exercise_answer *answer)
 {
     const struct evaluation *evaluation = answer->evaluation;
+    struct buffer remarks = {0};
 
     printf("%s: %s\n\n", wording_choose(evaluation->testbed.exercise->title), answer->solution->main);
     exercise_print_levels(evaluation);
@@ -210,13 +229,13 @@ void exercise_answer_print(const struct exercise_answer *answer)
     if (answer->level >= 0) {
         print_failure(answer);
     }
-    if (evaluation_first_failure(evaluation) != 0) {
-        print_costs(&evaluation->costs);
-    }
+    word_costs(evaluation, &remarks);
+    print_paragraphs("", &remarks);
     if (answer->passes) {
         print_pass(answer);
     } else {
-        print_fifo_pass(answer);
+        word_fifo_pass(answer, &remarks);
+        print_paragraphs("", &remarks);
     }
     if (answer->has_score) {
         print_score(answer);

@@ -34,7 +34,8 @@ struct job {
     struct solution solution;
     struct evaluation evaluation;
     struct baselines baselines;
-    const char *folder; /* of the saved run and the diagram */
+    const char *folder;                       /* of the saved run and the diagram */
+    const struct exercise_listener *listener; /* may be NULL */
 };
 
 void exercise_print_help(void)
@@ -322,6 +323,9 @@ static enum exercise_status try_again(struct job *job)
             printf(_("This run does not fail any more. To try all runs again:\n  %s\n"),
                    repeat_command(&job->request));
         }
+        if (job->listener != NULL) {
+            job->listener->on_repetition(testbed, &story);
+        }
     }
     enum exercise_status status = story.is_broken ? EXERCISE_FAILS : EXERCISE_PASSES;
     story_free(&story);
@@ -386,6 +390,9 @@ static enum exercise_status try_all_runs(struct job *job)
         } else {
             exercise_answer_print(&answer);
         }
+        if (job->listener != NULL) {
+            job->listener->on_answer(&answer);
+        }
     }
     story_free(&answer.story);
     return answer.passes ? EXERCISE_PASSES : EXERCISE_FAILS;
@@ -416,10 +423,16 @@ static enum exercise_status run_job(struct job *job)
 
 int exercise_command(int argc, char **argv)
 {
+    return exercise_command_with(argc, argv, NULL);
+}
+
+int exercise_command_with(int argc, char **argv, const struct exercise_listener *listener)
+{
     struct job *job = memory_new_zeroed(1, sizeof *job);
     enum exercise_status status = EXERCISE_NO_VERDICT;
     struct error error;
 
+    job->listener = listener;
     if (read_arguments(&job->request, argc, argv, &error) != 0) {
         fprintf(stderr, "lab: %s\n", error.words);
     } else if (job->request.wants_help) {

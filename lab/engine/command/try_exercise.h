@@ -14,6 +14,18 @@ enum exercise_status { EXERCISE_PASSES, EXERCISE_FAILS, EXERCISE_NO_VERDICT };
 /* `argv[0]` is "try". Returns the exit status. */
 int exercise_command(int argc, char **argv);
 
+struct exercise_answer;
+struct story;
+struct testbed;
+
+/* Gets the result after it is printed, while the testbed is still open. The page in the browser uses it. */
+struct exercise_listener {
+    void (*on_answer)(const struct exercise_answer *answer);
+    void (*on_repetition)(const struct testbed *testbed, const struct story *story); /* with --again */
+};
+
+int exercise_command_with(int argc, char **argv, const struct exercise_listener *listener);
+
 void exercise_print_help(void);
 
 #endif

@@ -47,9 +47,29 @@ struct teller {
 
 /* ---- lines ---- */
 
+static const char *keep(const char *text)
+{
+    return symbol_of_string(text)->string;
+}
+
+/* `head` stands before the text in `lines`. */
+static void add_line(struct teller *teller, const char *head, struct story_line line)
+{
+    struct story *story = teller->story;
+
+    wrap_paragraph(&story->lines, head, line.text);
+    line.text = keep(line.text);
+    *memory_add(story->parts, story->part_count, story->part_capacity) = line;
+}
+
 static void add_remark(struct teller *teller, const char *text)
 {
-    wrap_paragraph(&teller->story->lines, "      ", text);
+    add_line(teller, "      ", (struct story_line){LINE_REMARK, text});
+}
+
+static size_t index_of(const struct teller *teller, const struct happening *happening)
+{
+    return (size_t)(happening - teller->world.journal);
 }
 
 static const char *show_text(const struct teller *teller, struct text text)
@@ -105,7 +125,7 @@ static void describe(const struct teller *teller, struct episode *episode, const
             episode->shape = hash_add(episode->shape, at->action->name->hash);
         } else if (at->kind == HAPPENED_CUT || episode->number == 0) {
             /* The position in the journal makes the shape unique, so the story never folds this episode. */
-            episode->shape = hash_add(episode->shape, (uint64_t)(at - teller->world.journal));
+            episode->shape = hash_add(episode->shape, index_of(teller, at));
         }
     }
 }
@@ -252,7 +272,6 @@ static void word_print(const struct teller *teller, const struct node_action *pr
 static void add_details(struct teller *teller, const struct episode *episode, const char *head)
 {
     bool is_cut = episode->end[-1].kind == HAPPENED_CUT;
-    struct buffer *out = &teller->story->lines;
     struct buffer text = {0};
     int prints = 0;
 
@@ -270,7 +289,7 @@ static void add_details(struct teller *teller, const struct episode *episode, co
             word_action(teller, at->action, &text);
         }
         if (text.length > 0) {
-            wrap_paragraph(out, head, buffer_string(&text));
+            add_line(teller, head, (struct story_line){LINE_DETAIL, buffer_string(&text)});
         }
     }
     buffer_free(&text);
@@ -330,11 +349,15 @@ static void add_step(struct teller *teller, const struct episode *episode)
     bool lists_outputs = !teller->is_full && episode->end[-1].kind != HAPPENED_CUT;
     struct buffer head = {0};
     struct buffer text = {0};
+    struct story_line line = {LINE_STEP, .first = index_of(teller, first),
+                              .end = index_of(teller, episode->end)};
 
-    buffer_add_format(&head, "%4s  ", episode->number > 0 ? STRING_OF("%zu", episode->number) : "");
+    line.number = episode->number > 0 ? keep(STRING_OF("%zu", episode->number)) : "";
+    buffer_add_format(&head, "%4s  ", line.number);
     if (teller->shows_times && first->time_ms >= 0) {
         bool is_new = first->time_ms != teller->shown_ms;
-        buffer_add_format(&head, "%8s  ", is_new ? STRING_OF("%" PRId64 " ms", first->time_ms) : "");
+        line.time = is_new ? keep(STRING_OF("%" PRId64 " ms", first->time_ms)) : "";
+        buffer_add_format(&head, "%8s  ", line.time);
         teller->shown_ms = first->time_ms;
     }
     buffer_add_format(&head, "%s  ", node_name(first->node));
@@ -347,7 +370,8 @@ static void add_step(struct teller *teller, const struct episode *episode)
             buffer_add_format(&text, "  ⇒ %s", show(teller, at->action->body));
         }
     }
-    wrap_paragraph(&teller->story->lines, buffer_string(&head), buffer_string(&text));
+    line.text = buffer_string(&text);
+    add_line(teller, buffer_string(&head), line);
     if (episode->ticks == 0) {
         add_details(teller, episode, STRING_OF("%*s", (int)head.length + 2, ""));
     }
@@ -420,7 +444,10 @@ static void add_omission(struct teller *teller, size_t from, size_t to, const ch
     const char *range = first == last ? STRING_OF("%zu", first) : STRING_OF("%zu–%zu", first, last);
     int padding = first < 1000 ? 4 - (int)strcspn(range, "–") : 0; /* aligns `first` with the other numbers */
 
-    wrap_paragraph(&teller->story->lines, STRING_OF("%*s%s  ", padding, "", range), text);
+    add_line(teller, STRING_OF("%*s%s  ", padding, "", range),
+             (struct story_line){LINE_OMISSION, text, keep(range),
+                                 .first = index_of(teller, teller->episodes[from].first),
+                                 .end = index_of(teller, teller->episodes[to - 1].end)});
     story_diagram_omit(&teller->drawing, teller->episodes[from].first, teller->episodes[to - 1].end,
                        STRING_OF("%s: %s", range, text));
 }
@@ -611,6 +638,9 @@ void story_tell(struct testbed *testbed, const struct trace *trace, int guarante
     buffer_string(&story->lines);
     story_diagram_end(&teller.drawing);
     free(teller.episodes);
+    story->node_count = world->trace.size;
+    story->journal = teller.world.journal;
+    teller.world.journal = NULL;
     world_free(&teller.world);
 }
 
@@ -619,5 +649,7 @@ void story_free(struct story *story)
     buffer_free(&story->headline);
     buffer_free(&story->lines);
     diagram_free(&story->diagram);
+    free(story->parts);
+    free(story->journal);
     *story = (struct story){0};
 }

@@ -10,6 +10,18 @@ enum story_detail {
     STORY_FULL,  /* every step, with all that the node sends, saves and sets */
 };
 
+/* A line of a story before it is wrapped, for a reader that has its own layout. */
+struct story_line {
+    enum story_line_kind {
+        LINE_STEP,
+        LINE_DETAIL,   /* what the node did in the step before */
+        LINE_OMISSION, /* stands for several steps */
+        LINE_REMARK,
+    } kind;
+    const char *text, *number, *time; /* they belong to symbols; the last two may be NULL */
+    size_t first, end;                /* of a step or an omission: its entries in the journal */
+};
+
 /* Initialise it with zeros. */
 struct story {
     bool is_broken;         /* the run breaks the guarantee */
@@ -19,6 +31,11 @@ struct story {
     struct buffer lines;    /* of at most 80 columns */
     struct diagram diagram;
     size_t steps; /* before the calm ending */
+
+    int node_count;
+    struct story_line *parts; /* owned; the same as `lines` */
+    size_t part_count, part_capacity;
+    struct happening *journal; /* owned; its actions are valid while the testbed is open */
 };
 
 /* Repeats the run, and tells how it breaks `guarantee`. The testbed may have a fatal error afterwards. */

@@ -383,6 +383,7 @@ static const struct reaction *give_event(struct world *world, int index, struct 
     world->reaction = reaction;
     world->was_tick = event.kind == ON_TIMER && ticks_include(node, reaction);
     if (world->keeps_journal) { /* its last entry is the move */
+        world->journal[world->journal_count - 1].event = event;
         world->journal[world->journal_count - 1].is_tick = world->was_tick;
         world->journal[world->journal_count - 1].clock_read_ms = reaction->reads_clock ? event.now_ms : 0;
     }

@@ -96,6 +96,7 @@ struct happening {
     bool is_missed;               /* the step finds its node down, or a partition drops what is sent */
     bool is_tick;                 /* of a move: see ticks.h */
     int64_t clock_read_ms;        /* of a move: what the node has read on its clock; or 0 */
+    struct node_event event;      /* of a move: what its node got; without `content` if it got nothing */
     const struct node_action *action;
     struct packet packet; /* that is sent, delivered or lost; or that is under way when a timer fires */
 };
