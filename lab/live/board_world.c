@@ -297,6 +297,8 @@ void journal_draw(const struct world *world, size_t first, size_t end, const boo
             diagram_mark(diagram, node_name(entry->node), DIAGRAM_RESTART, _("starts again"));
         } else if (is_move(entry, MOVE_CUT_OFF)) {
             diagram_mark(diagram, node_name(entry->node), DIAGRAM_CUT, _("is cut off"));
+        } else if (is_move(entry, MOVE_RECONNECT)) {
+            diagram_mark(diagram, node_name(entry->node), DIAGRAM_HEAL, _("the partition ends"));
         } else if (is_recent) {
             draw_event(entry, arrows, diagram);
         }

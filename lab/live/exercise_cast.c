@@ -232,18 +232,19 @@ static bool end_calmly(struct cast *cast, const char *minority)
 
     for (int node = 0; node < world->trace.size; node++) {
         struct move move = {world->nodes[node].is_up ? MOVE_CUT_OFF : MOVE_STOP, (int8_t)node};
-        if (!schedule_is_named(minority, node_name(node))) {
-            continue;
+        if (schedule_is_named(minority, node_name(node))) {
+            nodes->is_beyond_level |= !world_may_join_minority(world, move);
+            world_take(world, move);
         }
-        nodes->is_beyond_level |= !world_may_join_minority(world, move);
-        world_take(world, move);
-        if (move.kind == MOVE_CUT_OFF) {
+    }
+    calm_play(world, PATIENCE_FULL);
+    for (int node = 0; node < world->trace.size; node++) {
+        if (has_bit(world->cut_off, node)) { /* a partition may have healed */
             buffer_add_format(&cut_off, "%s%s", cut_off.length > 0 ? "," : "", node_name(node));
         }
     }
     board_set_partition(&cast->board, buffer_string(&cut_off));
     buffer_free(&cut_off);
-    calm_play(world, PATIENCE_FULL);
     return show_world(cast);
 }
 
@@ -444,6 +445,28 @@ static int find_given(const struct exercise_level *level, const char *line)
     return -1;
 }
 
+/* The world would replace a given that an earlier node has, even if the scene names it. So the nodes without
+ * a `given` line get those that are left. */
+static int separate_givens(const struct scene *scene, struct trace *trace, struct error *error)
+{
+    unsigned taken = 0;
+
+    for (int card = 0; card < scene->card_count; card++) {
+        bool is_named = scene->givens[card][0] != '\0';
+        if (is_named && has_bit(taken, trace->givens[card])) {
+            return error_set(error, ERROR_CONFIG, "only one node may get \"%s\"", scene->givens[card]);
+        }
+        taken |= is_named ? BIT_OF(trace->givens[card]) : 0;
+    }
+    for (int card = 0; card < scene->card_count; card++) {
+        while (scene->givens[card][0] == '\0' && has_bit(taken, trace->givens[card])) {
+            trace->givens[card]++;
+        }
+        taken |= BIT_OF(trace->givens[card]);
+    }
+    return 0;
+}
+
 static int choose_trace(const struct scene *scene, const struct exercise *exercise, struct trace *trace,
                         struct error *error)
 {
@@ -456,6 +479,10 @@ static int choose_trace(const struct scene *scene, const struct exercise *exerci
         return error_set(error, ERROR_CONFIG, "free play has three nodes, but %s needs more: write a scene",
                          exercise->name);
     }
+    if (level->has_distinct_givens && level->given_count < trace->size) {
+        return error_set(error, ERROR_CONFIG, "the level %s has %d nodes, but only %d distinct values",
+                         level->key, trace->size, level->given_count);
+    }
     for (int card = 0; card < scene->card_count; card++) {
         const char *wanted = scene->givens[card];
         int given = find_given(level, wanted);
@@ -464,9 +491,13 @@ static int choose_trace(const struct scene *scene, const struct exercise *exerci
         }
         trace->givens[card] = (uint8_t)given;
         trace->clock_leads_ms[card] = scene->clock_leads_ms[card];
+        trace->clock_drifts_ppm[card] = scene->clock_drifts_ppm[card];
+        if (scene->clock_drifts_ppm[card] != 0 && !level->has_true_time) {
+            return error_set(error, ERROR_CONFIG, "a clock can drift only at a level with a clocks line");
+        }
     }
     trace->seed = scene->seed;
-    return 0;
+    return level->has_distinct_givens ? separate_givens(scene, trace, error) : 0;
 }
 
 static bool build_solution(struct cast *cast, struct exercise_nodes *nodes)
@@ -507,6 +538,7 @@ static bool open_exercise(struct cast *cast)
     cast->processes = nodes;
     testbed_open(&nodes->testbed, &nodes->exercise, &nodes->solution, HOST_APART);
     nodes->world.keeps_journal = true;
+    nodes->is_beyond_level = !trace_has_clocks_of(&trace, &nodes->exercise.levels[trace.level]);
     world_begin(&nodes->world, &nodes->testbed, &trace);
     return show_world(cast);
 }

@@ -81,6 +81,13 @@ static void a_mistake_is_reported_with_its_line(void **state)
         {HEAD "client 2 at any: await x", ":4: a client must begin with a request"},
         {HEAD "client 2 at any: ask v=$random", ":4: $random is unknown"},
         {HEAD "given id $unique", ":4: $unique is a variable, and only a request"},
+        {HEAD "distinct id 1 2 1", ":4: the values of this line must differ"},
+        {HEAD "level a\ndistinct id 1 2", ":4: the level a has 3 nodes, but only 2 distinct"},
+        {HEAD "partition lasts", ":4: this line must look like: partition"},
+        {HEAD "level a\npartition heals\nminority down", ":4: the level a may have a minority or"},
+        {HEAD "clocks drift=5", ":4: this line must look like: clocks"},
+        {HEAD "clocks offset=1 drift=1%", ":4: \"1%\" is not a number"},
+        {HEAD "level a\nclocks offset=1 drift=1", ":4: the level a has a clocks line, so it needs"},
         {HEAD "guarantee safe progress", ":4: safe is defined twice"},
         {HEAD "guarantee other: text", ":4: this line must look like: guarantee"},
         {HEAD "skip unsafe", ":4: no guarantee line above defines unsafe"},
@@ -159,6 +166,32 @@ static void a_trace_survives_a_round_trip_and_a_cut_one_is_refused(void **state)
     trace_free(&read);
     buffer_free(&first);
     buffer_free(&second);
+}
+
+static void a_timer_lasts_its_time_on_a_clock_that_drifts(void **state)
+{
+    (void)state;
+    struct trace trace = {.size = 3, .clock_leads_ms = {0, -70, 5}, .clock_drifts_ppm = {0, -33333, 10000}};
+    struct trace read = {0};
+    struct buffer text = {0};
+
+    parse(HEAD "network within=9\nclocks offset=70 drift=40000 except node1");
+    trace_write(&trace, &exercise, &text);
+    assert_true(trace_read(&read, &exercise, &(struct text){text.bytes, text.length}));
+    assert_true(trace_has_clocks_of(&read, &exercise.levels[0]));
+    assert_int_equal(trace_read_clock(&read, 1, 3000), 2830);
+    assert_int_equal(trace_read_clock(&read, 2, 3000), 3035);
+    for (int node = 0; node < read.size; node++) {
+        for (int64_t set_ms = 0; set_ms < 200; set_ms++) {
+            int64_t fired_ms = set_ms + trace_true_duration(&read, node, 77);
+            assert_in_range(trace_read_clock(&read, node, fired_ms) - trace_read_clock(&read, node, set_ms),
+                            77, 79);
+        }
+    }
+    read.clock_leads_ms[0] = 1;
+    assert_false(trace_has_clocks_of(&read, &exercise.levels[0]));
+    trace_free(&read);
+    buffer_free(&text);
 }
 
 /* ---- the orders, against the judge of logs ---- */
@@ -265,4 +298,5 @@ UNIT_MAIN(cmocka_unit_test(each_level_starts_from_the_defaults), cmocka_unit_tes
           cmocka_unit_test(equal_reactions_may_differ_in_order_and_prints),
           cmocka_unit_test(a_body_is_shown_without_quotes_or_control_characters),
           cmocka_unit_test(a_trace_survives_a_round_trip_and_a_cut_one_is_refused),
+          cmocka_unit_test(a_timer_lasts_its_time_on_a_clock_that_drifts),
           cmocka_unit_test(the_orders_agree_with_the_judge))

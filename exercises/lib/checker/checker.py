@@ -28,14 +28,19 @@ class Run:
     """What happened in one run, in order.
 
     An event is (node, kind, body). The kinds are "start" (the body is what the node was given), "request",
-    "finally" (a request in the calm ending), "output", "crash", "cut-off" (from the majority, for good), and
-    "end" as the last event of a calm ending.
+    "finally" (a request in the calm ending), "output", "crash", "cut-off" (from the majority),
+    "reconnect" (a partition heals for the node), and "end" as the last event of a calm ending.
     """
 
-    def __init__(self, events: list[tuple[str, str, Body]]) -> None:
+    def __init__(self, events: list[Any]) -> None:
         has_level = bool(events) and events[0][1] == "level"
         self.level: str = events[0][2]["name"] if has_level else ""  # its key in exercise.txt
-        self.events = events[1:] if has_level else events
+        self.events: list[tuple[str, str, Body]] = events[1:] if has_level else events
+        # The true time of each event, in milliseconds since 1970. Only at a level with a `clocks` line.
+        self.times: list[int] = []
+        if self.events and len(events[-1]) > 3:
+            self.times = [event[3] for event in events[has_level:]]
+            self.events = [event[:3] for event in self.events]
         # The run had a calm ending, so the nodes must have done all that they owe.
         self.ended = bool(events) and events[-1][1] == "end"
         # A node may have had a reason to give up: a crash, a loss, or a time-out before the calm ending.
@@ -70,9 +75,15 @@ class Run:
         return sorted(node for node, kind in last.items() if kind == "start")
 
     @property
+    def cut_off(self) -> list[str]:
+        """The nodes that are cut off at the end. They reach each other, but no other node."""
+        last = {node: kind for node, kind, _ in self.events if kind in ("cut-off", "reconnect")}
+        return sorted(node for node, kind in last.items() if kind == "cut-off")
+
+    @property
     def connected(self) -> list[str]:
-        """The running nodes that are not cut off. Only they can owe progress."""
-        cut_off = {node for node, _ in self.of("cut-off")}
+        """The running nodes that are not cut off."""
+        cut_off = self.cut_off
         return [node for node in self.running if node not in cut_off]
 
     @property
@@ -99,6 +110,14 @@ def integer(node: str, body: Body, name: str) -> int:
     value = body.get(name)
     if type(value) is not int:
         raise bad_field(node, body, name, "a whole number", "um número inteiro")
+    return value
+
+
+def number(node: str, body: Body, name: str) -> float:
+    """A field of an output that must be a number, with or without a fraction."""
+    value = body.get(name)
+    if isinstance(value, bool) or not isinstance(value, (int, float)):
+        raise bad_field(node, body, name, "a number", "um número")
     return value
 
 

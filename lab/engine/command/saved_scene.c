@@ -159,7 +159,10 @@ static void describe_move(const struct world *world, const struct move *move, st
         }
         break;
     case MOVE_CUT_OFF:
-        buffer_add_format(caption, _("%s is cut off from the majority for good."), node);
+        buffer_add_format(caption,
+                          world->level->has_partition ? _("%s is cut off by a partition.")
+                                                      : _("%s is cut off from the majority for good."),
+                          node);
         add_nodes(lines, "  cut", world->cut_off | BIT_OF(move->node));
         break;
     case MOVE_START:
@@ -266,8 +269,12 @@ static void add_head(struct buffer *out, const struct exercise *exercise, const 
         buffer_add_format(out, "given %s %s\n", node_name(node), shown(level->givens[trace->givens[node]]));
     }
     for (int node = 0; node < trace->size; node++) {
-        if (trace->clock_leads_ms[node] > 0) {
-            buffer_add_format(out, "clock %s %d\n", node_name(node), trace->clock_leads_ms[node]);
+        int lead_ms = trace->clock_leads_ms[node];
+        int drift_ppm = trace->clock_drifts_ppm[node];
+        if (drift_ppm != 0) {
+            buffer_add_format(out, "clock %s %d drift=%d\n", node_name(node), lead_ms, drift_ppm);
+        } else if (lead_ms != 0) {
+            buffer_add_format(out, "clock %s %d\n", node_name(node), lead_ms);
         }
     }
     if (trace->seed > 0) {
@@ -314,7 +321,7 @@ bool exercise_scene_save(struct testbed *testbed, const struct solution *solutio
     replay_record(&world, &taken);
     world_free(&world);
 
-    add_head(&scene, testbed->exercise, trace, guarantee, folder);
+    add_head(&scene, testbed->exercise, &taken, guarantee, folder);
     bool is_saved = add_program(&scene, solution, folder);
     add_caption(&scene, "\nstep", text_of(_("The nodes start.")));
     add_steps(&scene, testbed, &taken);

@@ -17,6 +17,9 @@ void observations_add(struct observations *observations, struct observation item
     *memory_add(observations->items, observations->count, observations->capacity) = item;
     observations->hash = hash_add(observations->hash, symbol_hash(item.body));
     observations->hash = hash_add(observations->hash, (uint64_t)(item.node + 1) << 8 | item.kind);
+    if (item.true_ms != 0) {
+        observations->hash = hash_add(observations->hash, (uint64_t)item.true_ms);
+    }
 }
 
 static const char *name_of(const struct checker *checker)
@@ -50,8 +53,8 @@ static bool start(struct checker *checker)
 
 static void write_question(struct buffer *out, const struct observations *observations)
 {
-    static const char *const kinds[] = {"level",  "start", "request", "finally",
-                                        "output", "crash", "end",     "cut-off"};
+    static const char *const kinds[] = {"level", "start", "request", "finally",  "output",
+                                        "crash", "end",   "cut-off", "reconnect"};
 
     for (size_t i = 0; i < observations->count; i++) {
         const struct observation *item = &observations->items[i];
@@ -59,6 +62,9 @@ static void write_question(struct buffer *out, const struct observations *observ
         json_add_string(out, i == 0 ? "[[" : ",[", text_of(node));
         json_add_string(out, ",", text_of(kinds[item->kind]));
         json_add_value(out, ",", item->body != NULL ? symbol_text(item->body) : text_of("{}"));
+        if (item->true_ms != 0) {
+            json_add_int(out, ",", item->true_ms);
+        }
         buffer_add_char(out, ']');
     }
     buffer_add_string(out, "]\n");

@@ -18,10 +18,12 @@ struct observation {
         OBSERVED_CRASH,
         OBSERVED_END,
         OBSERVED_CUT_OFF,
+        OBSERVED_RECONNECT,
     } kind;
     int node;                  /* -1 for the level and the end */
     const struct symbol *type; /* of a request or an output */
     const struct symbol *body;
+    int64_t true_ms; /* since 1970, at a level with a true time; else 0 */
 };
 
 struct observations {

@@ -181,7 +181,7 @@ bool level_adds_only_minority(const struct exercise *exercise, int level)
 {
     const struct exercise_level *own = &exercise->levels[level];
 
-    if (level == 0 || !level_has_minority(own)) {
+    if (level == 0 || !level_has_lasting_fault(own)) {
         return false;
     }
     const struct exercise_level *before = own - 1;

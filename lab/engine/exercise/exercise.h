@@ -16,6 +16,9 @@
 #define OUTPUTS_MAX    16
 #define CHECK_MAX      16 /* words of the checker's command */
 
+#define CLOCK_LEAD_MS_MAX   (24 * 3600 * 1000)
+#define CLOCK_DRIFT_PPM_MAX 500000 /* parts per million */
+
 #define NO_ERROR 0 /* the index of the guarantee that the engine adds to each exercise */
 #define ANY_NODE (-1)
 
@@ -79,17 +82,42 @@ struct exercise_level {
     /* Any minority of the nodes may stop, or be cut off. That fault lasts through the calm ending. */
     bool minority_stops, minority_is_cut_off;
 
+    /* The network may split in two, with clients on both sides. It heals in the middle of the calm ending. */
+    bool has_partition;
+
+    /* The checker gets the true time of each event. The nodes' clocks differ from it within these bounds. */
+    bool has_true_time;
+    int offset_max_ms, drift_max_ppm;
+    unsigned exact_clocks; /* nodes whose clock shows the true time */
+
     const struct symbol *givens[GIVENS_MAX]; /* JSON objects; each node gets one */
     int given_count;
+    bool has_distinct_givens; /* no two nodes get the same */
     struct exercise_client clients[CLIENTS_MAX];
     int client_count;
     struct request_form finally;
     int steps, calm_ms;
+    int own_work_percent; /* 0 if the level has a share of the exercise's work */
 };
 
 static inline bool level_has_minority(const struct exercise_level *level)
 {
     return level->minority_stops || level->minority_is_cut_off;
+}
+
+/* True if some nodes may be missing when the calm ending begins. */
+static inline bool level_has_lasting_fault(const struct exercise_level *level)
+{
+    return level_has_minority(level) || level->has_partition;
+}
+
+/* The most nodes that such a fault strikes. The sides of a partition may have the same size. */
+static inline int level_minority_max(const struct exercise_level *level, int size)
+{
+    if (level->has_partition) {
+        return size / 2;
+    }
+    return level_has_minority(level) ? (size - 1) / 2 : 0;
 }
 
 struct exercise_output {
@@ -145,7 +173,7 @@ const struct exercise_output *exercise_find_output(const struct exercise *exerci
 /* True for the type of an output that a node need not give. */
 bool exercise_is_optional(const struct exercise *exercise, const struct symbol *type);
 
-/* True if the level has a minority line, and otherwise the faults of the level before it. */
+/* True if the level has a lasting fault, and otherwise the faults of the level before it. */
 bool level_adds_only_minority(const struct exercise *exercise, int level);
 
 /* The set of its progress guarantees. */

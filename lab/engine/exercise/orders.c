@@ -167,8 +167,8 @@ static bool judge_deliveries(enum decider order, const struct observations *obse
 /* The time of an observation is its index. */
 struct call {
     int node;
-    const struct symbol *key, *value;
-    uint32_t lost_at; /* the time of its node's next crash */
+    const struct symbol *key, *value, *id; /* as member_of returns them */
+    uint32_t lost_at;                      /* the time of its node's next crash */
     struct register_operation operation;
 };
 
@@ -184,12 +184,13 @@ static void collect_calls(struct matching *matching)
 {
     for (uint32_t time = 0; time < matching->observations->count; time++) {
         const struct observation *item = &matching->observations->items[time];
-        bool is_write = is_request(item, "write");
+        bool is_write = is_request(item, "write") || is_request(item, "delete"); /* it writes null */
         if (is_write || is_request(item, "read")) {
             matching->calls[matching->count++] =
                 (struct call){.node = item->node,
                               .key = member_of(item, "key"),
                               .value = member_of(item, "value"),
+                              .id = member_of(item, "id"),
                               .lost_at = REGISTER_NEVER,
                               .operation = {time, REGISTER_NEVER, REGISTER_NO_SEQ, .is_write = is_write}};
         }
@@ -202,6 +203,11 @@ static void collect_calls(struct matching *matching)
     }
 }
 
+static bool is_null(const struct symbol *member)
+{
+    return strcmp(member->string, "null") == 0;
+}
+
 /* Equal values get equal numbers; null, the initial value, gets 0. */
 static uint32_t number_of(const struct call *calls, const struct symbol *value)
 {
@@ -210,7 +216,7 @@ static uint32_t number_of(const struct call *calls, const struct symbol *value)
     while (calls[index].value != value) {
         index++;
     }
-    return strcmp(value->string, "null") == 0 ? 0 : index + 1;
+    return is_null(value) ? 0 : index + 1;
 }
 
 static bool judge_key(const struct call *calls, size_t count, const struct symbol *key, struct buffer *why)
@@ -265,13 +271,19 @@ static bool judge_matching(struct matching *matching)
     return holds;
 }
 
-static bool may_be_answered(const struct call *call, int node, uint32_t time)
+static bool may_be_answered(const struct call *call, const struct observation *answer, uint32_t time)
 {
-    return call->node == node && call->operation.invoked < time && time < call->lost_at &&
-           call->operation.completed == REGISTER_NEVER;
+    bool is_open = call->node == answer->node && call->operation.invoked < time && time < call->lost_at &&
+                   call->operation.completed == REGISTER_NEVER;
+
+    if (!is_open || is_null(call->id)) {
+        return is_open;
+    }
+    const struct symbol *id = member_of(answer, "id");
+    return is_null(id) || id == call->id;
 }
 
-/* An answer does not name its request, and a node may have several open ones. Returns true if the answers
+/* An answer need not name its request, and a node may have several open ones. Returns true if the answers
  * from `time` on can be matched to requests so that the run is linearizable. */
 static bool match_answers(struct matching *matching, uint32_t time)
 {
@@ -280,7 +292,7 @@ static bool match_answers(struct matching *matching, uint32_t time)
         bool has_request = false;
         for (size_t i = 0; is_output(item, "answer") && i < matching->count; i++) {
             struct call *call = &matching->calls[i];
-            if (!may_be_answered(call, item->node, time)) {
+            if (!may_be_answered(call, item, time)) {
                 continue;
             }
             has_request = true;

@@ -271,7 +271,10 @@ static int read_check(struct reader *reader, struct text rest)
 
 static int read_work(struct reader *reader, struct text rest)
 {
-    return read_number(reader, rest, 1, 1000, &reader->exercise->work_percent);
+    bool is_in_level = reader->level != &reader->defaults;
+
+    return read_number(reader, rest, 1, 1000,
+                       is_in_level ? &reader->level->own_work_percent : &reader->exercise->work_percent);
 }
 
 /* ---- the settings of a level ---- */
@@ -355,6 +358,21 @@ static int read_network(struct reader *reader, struct text rest)
     return 0;
 }
 
+/* [except NODE…]. Returns false for anything else. */
+static bool read_exceptions(struct text rest, unsigned *nodes)
+{
+    bool has_exceptions = source_take_if(&rest, "except");
+
+    for (*nodes = 0; rest.length > 0;) {
+        int node = node_find(source_take_word(&rest));
+        if (!has_exceptions || node < 0) {
+            return false;
+        }
+        *nodes |= BIT_OF(node);
+    }
+    return true;
+}
+
 /* COUNT stop|restart|stop or restart [except NODE…] */
 static int read_crashes(struct reader *reader, struct text rest)
 {
@@ -368,19 +386,10 @@ static int read_crashes(struct reader *reader, struct text rest)
     bool has_or = may_stop && source_take_if(&rest, "or");
     level->may_restart = source_take_if(&rest, "restart");
     level->must_restart = level->may_restart && !may_stop;
-    level->spared = 0;
     bool is_joined_wrongly = has_or != (may_stop && level->may_restart);
     bool lacks_kind = level->crashes > 0 && !may_stop && !level->may_restart;
-    if (is_joined_wrongly || lacks_kind) {
+    if (is_joined_wrongly || lacks_kind || !read_exceptions(rest, &level->spared)) {
         return refuse_form(reader, example);
-    }
-    bool has_exceptions = source_take_if(&rest, "except");
-    while (rest.length > 0) {
-        int node = node_find(source_take_word(&rest));
-        if (!has_exceptions || node < 0) {
-            return refuse_form(reader, example);
-        }
-        level->spared |= BIT_OF(node);
     }
     return 0;
 }
@@ -403,6 +412,31 @@ static int read_minority(struct reader *reader, struct text rest)
     return 0;
 }
 
+/* heals|none */
+static int read_partition(struct reader *reader, struct text rest)
+{
+    reader->level->has_partition = text_is(rest, "heals");
+    return text_is_one_of(rest, "heals none") ? 0 : refuse_form(reader, "partition heals|none");
+}
+
+/* offset=MS drift=PPM [except NODE…] */
+static int read_clocks(struct reader *reader, struct text rest)
+{
+    struct exercise_level *level = reader->level;
+    struct text offset = source_take_word(&rest);
+    struct text drift = source_take_word(&rest);
+
+    level->has_true_time = true;
+    if (!text_skip(&offset, "offset=") || !text_skip(&drift, "drift=") ||
+        !read_exceptions(rest, &level->exact_clocks)) {
+        return refuse_form(reader, "clocks offset=5000 drift=100 [except node1]");
+    }
+    if (read_number(reader, offset, 0, CLOCK_LEAD_MS_MAX, &level->offset_max_ms) != 0) {
+        return ERROR_CONFIG;
+    }
+    return read_number(reader, drift, 0, CLOCK_DRIFT_PPM_MAX, &level->drift_max_ppm);
+}
+
 /* NAME VALUE… */
 static int read_given(struct reader *reader, struct text rest)
 {
@@ -412,6 +446,7 @@ static int read_given(struct reader *reader, struct text rest)
     if (rest.length == 0) {
         return refuse_form(reader, "given vote yes no");
     }
+    level->has_distinct_givens = false;
     for (level->given_count = 0; rest.length > 0; level->given_count++) {
         struct buffer object = {0};
         if (level->given_count == GIVENS_MAX) {
@@ -421,7 +456,7 @@ static int read_given(struct reader *reader, struct text rest)
         if (value.bytes[0] == '$') {
             return error_set(reader->error, ERROR_CONFIG,
                              "%s is a variable, and only a request may have one: list the values, as in "
-                             "\"given id 1 2 3\"",
+                             "\"distinct id 1 2 3\"",
                              quote(value));
         }
         json_add_string(&object, "{", name);
@@ -429,6 +464,25 @@ static int read_given(struct reader *reader, struct text rest)
         add_literal(&object, value);
         buffer_add_char(&object, '}');
         level->givens[level->given_count] = symbol_take(&object);
+    }
+    return 0;
+}
+
+/* NAME VALUE… */
+static int read_distinct(struct reader *reader, struct text rest)
+{
+    struct exercise_level *level = reader->level;
+
+    if (read_given(reader, rest) != 0) {
+        return ERROR_CONFIG;
+    }
+    level->has_distinct_givens = true;
+    for (int later = 1; later < level->given_count; later++) {
+        for (int earlier = 0; earlier < later; earlier++) {
+            if (level->givens[earlier] == level->givens[later]) {
+                return error_set(reader->error, ERROR_CONFIG, "the values of this line must differ");
+            }
+        }
     }
     return 0;
 }
@@ -497,13 +551,14 @@ static const struct setting {
 } settings[] = {
     {"title", read_title, true},   {"guarantee", read_guarantee, true},
     {"output", read_output, true}, {"optional", read_optional, true},
-    {"check", read_check, true},   {"work", read_work, true},
+    {"check", read_check, true},   {"work", read_work},
     {"level", read_level},         {"nodes", read_nodes},
     {"network", read_network},     {"crashes", read_crashes},
     {"given", read_given},         {"client", read_client},
     {"finally", read_finally},     {"steps", read_steps},
     {"calm", read_calm},           {"skip", read_skip},
-    {"minority", read_minority},
+    {"minority", read_minority},   {"partition", read_partition},
+    {"clocks", read_clocks},       {"distinct", read_distinct},
 };
 
 static int refuse_setting(struct reader *reader, struct text name)
@@ -551,21 +606,45 @@ static int read_line(struct reader *reader, struct text line)
     return refuse_setting(reader, name);
 }
 
-static int finish_level(const struct exercise *exercise, struct exercise_level *level, struct error *error)
+/* Refuses lines of a level that do not fit together. */
+static int check_combination(const struct exercise_level *level, struct error *error)
 {
-    level->demanded &= BIT_OF(exercise->guarantee_count) - 1;
-    if (level->size_count == 0) {
-        return error_set(error, ERROR_CONFIG, "the level %s needs a line such as: nodes 3", level->key);
-    }
+    int size_max = level->sizes[level->size_count - 1];
+
     if (level_has_minority(level) && level->crashes > 0 && !level->must_restart) {
         return error_set(
             error, ERROR_CONFIG,
             "the level %s has a minority line, so other nodes must come back: crashes %d restart", level->key,
             level->crashes);
     }
-    if (level_has_minority(level) && level->sizes[level->size_count - 1] < 3) {
+    if (level_has_minority(level) && size_max < 3) {
         return error_set(error, ERROR_CONFIG, "the level %s has a minority line, so it needs 3 nodes or more",
                          level->key);
+    }
+    if (level_has_minority(level) && level->has_partition) {
+        return error_set(error, ERROR_CONFIG, "the level %s may have a minority or a partition, but not both",
+                         level->key);
+    }
+    if (level->has_true_time && level->within_ms == 0) {
+        return error_set(error, ERROR_CONFIG,
+                         "the level %s has a clocks line, so it needs a line such as: network within=100",
+                         level->key);
+    }
+    if (level->has_distinct_givens && level->given_count < size_max) {
+        return error_set(error, ERROR_CONFIG, "the level %s has %d nodes, but only %d distinct values",
+                         level->key, size_max, level->given_count);
+    }
+    return 0;
+}
+
+static int finish_level(const struct exercise *exercise, struct exercise_level *level, struct error *error)
+{
+    level->demanded &= BIT_OF(exercise->guarantee_count) - 1;
+    if (level->size_count == 0) {
+        return error_set(error, ERROR_CONFIG, "the level %s needs a line such as: nodes 3", level->key);
+    }
+    if (check_combination(level, error) != 0) {
+        return ERROR_CONFIG;
     }
     for (const struct exercise_client *client = level->clients; client < level->clients + level->client_count;
          client++) {

@@ -71,6 +71,11 @@ static const struct move *find_offer(struct world *world, enum move_kind kind, i
     return NULL;
 }
 
+static bool is_on_slow_link(const struct run *run, const struct move *delivery)
+{
+    return delivery->peer == run->late_from && delivery->node == run->late_to;
+}
+
 /* Returns the oldest message that is due, or NULL. Where delays have a bound, no message is late. */
 static const struct move *find_delivery(struct run *run)
 {
@@ -81,8 +86,7 @@ static const struct move *find_delivery(struct run *run)
         if (offer->kind != MOVE_DELIVER || (offer->is_again && offer->message != run->duplicated_message)) {
             continue;
         }
-        bool is_on_slow_link = offer->peer == run->late_from && offer->node == run->late_to;
-        if (run->late_message == 0 && is_on_slow_link && world->level->within_ms == 0) {
+        if (run->late_message == 0 && is_on_slow_link(run, offer) && world->level->within_ms == 0) {
             run->late_message = offer->message;
         }
         if (offer->message != run->late_message) {
@@ -90,6 +94,16 @@ static const struct move *find_delivery(struct run *run)
         }
     }
     return NULL;
+}
+
+/* Only a level with a true time needs steps in which nothing else happens. */
+static void let_time_pass(struct world *world)
+{
+    const struct move *wait = world->level->has_true_time ? find_offer(world, MOVE_WAIT, ANY_NODE, 0) : NULL;
+
+    if (wait != NULL) {
+        world_take(world, *wait);
+    }
 }
 
 static void deliver_messages(struct run *run)
@@ -102,7 +116,11 @@ static void deliver_messages(struct run *run)
         if (offer->is_again) {
             run->duplicated_message = 0;
         }
-        world_take(run->world, *offer);
+        struct move delivery = *offer;
+        if (is_on_slow_link(run, &delivery)) {
+            let_time_pass(run->world);
+        }
+        world_take(run->world, delivery);
     }
 }
 
@@ -153,6 +171,7 @@ static void play_round(struct run *run)
     }
     if (!is_hasty) {
         deliver_messages(run);
+        let_time_pass(world);
     }
     if (run->pace == PACE_WITH_TIMERS) {
         give_each_node(run, MOVE_TIMER, choice);
@@ -195,10 +214,26 @@ static void crash_early(struct world *world, int plan)
 
 /* ---- runs ---- */
 
+/* Bounded clocks are fast and slow in turns, as far as the level allows. */
+static void set_clocks(struct trace *settings, const struct exercise_level *level, int plan, int fast_node)
+{
+    if (!level->has_true_time) {
+        settings->clock_leads_ms[fast_node] = CLOCK_LEAD_MS;
+        return;
+    }
+    for (int node = 0; node < settings->size; node++) {
+        int sign = (plan / level->size_count + node) % 2 == 0 ? 1 : -1;
+        if (!has_bit(level->exact_clocks, node)) {
+            settings->clock_leads_ms[node] = sign * level->offset_max_ms;
+            settings->clock_drifts_ppm[node] = sign * level->drift_max_ppm;
+        }
+    }
+}
+
 static void begin_run(struct run *run, struct testbed *testbed, int index, int plan)
 {
     const struct exercise_level *level = &testbed->exercise->levels[index];
-    int size = level->sizes[level_has_minority(level) ? 0 : plan % level->size_count];
+    int size = level->sizes[level_has_lasting_fault(level) ? 0 : plan % level->size_count];
     struct trace settings = {.level = index, .size = size, .seed = (uint32_t)(plan % NODE_SEEDS)};
 
     for (int node = 0; node < size; node++) {
@@ -207,9 +242,9 @@ static void begin_run(struct run *run, struct testbed *testbed, int index, int p
     run->late_from = draw(run, size);
     run->late_to = (run->late_from + 1 + draw(run, size - 1)) % size;
     run->duplicated_message = 1 + (uint32_t)draw(run, DUPLICATE_AMONG);
-    settings.clock_leads_ms[run->late_to] = CLOCK_LEAD_MS;
+    set_clocks(&settings, level, plan, run->late_to);
     world_begin(run->world, testbed, &settings);
-    if (level_has_minority(level)) {
+    if (level_has_lasting_fault(level)) {
         strike_minority(run->world, plan);
     } else if (!level->must_restart) {
         crash_early(run->world, plan);

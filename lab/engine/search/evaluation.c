@@ -83,12 +83,23 @@ static void check_start(struct testbed *testbed)
     world_free(&world);
 }
 
+/* A level with its own work must not change the search of the others. */
+static int last_sharing_level(const struct exercise *exercise)
+{
+    int level = exercise->level_count - 1;
+
+    while (level > 0 && exercise->levels[level].own_work_percent > 0) {
+        level--;
+    }
+    return level;
+}
+
 /* Remembered reactions would hide that a node does not do the same twice. So some runs ask for each reaction
  * again. */
 static void verify_sample(struct testbed *testbed, uint64_t seed)
 {
     struct level_result result = {0};
-    struct search_options options = {testbed->exercise->level_count - 1, seed, VERIFIED_WORK / 2};
+    struct search_options options = {last_sharing_level(testbed->exercise), seed, VERIFIED_WORK / 2};
 
     testbed->host.is_verifying = true;
     search_level(testbed, &options, &result);
@@ -273,7 +284,7 @@ static bool fits_level(const struct trace *trace, const struct exercise_level *l
             return false;
         }
     }
-    return has_size;
+    return has_size && trace_has_clocks_of(trace, level);
 }
 
 /* Plays a shrunk run at another level, which skips the steps that it does not allow. Returns true if the run

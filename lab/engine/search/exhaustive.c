@@ -263,7 +263,7 @@ bool exhaustive_search(struct testbed *testbed, int level, uint64_t work, struct
     const struct exercise_level *settings = &testbed->exercise->levels[level];
     uint64_t work_limit = testbed->work + work;
 
-    if (settings->within_ms > 0 || level_has_minority(settings)) {
+    if (settings->within_ms > 0 || level_has_lasting_fault(settings)) {
         return false;
     }
     struct explorer *explorer = memory_new_zeroed(1, sizeof *explorer);

@@ -66,6 +66,24 @@ static uint64_t work_done(const struct search *search)
 
 /* ---- planning ---- */
 
+/* A number within a bound. Most mistakes show at the bound, but a node must not be able to guess it. */
+static int draw_within(struct search *search, int most)
+{
+    const int choices[] = {-most, -most / 3, most / 2, most};
+
+    return choices[draw(search, COUNT_OF(choices))];
+}
+
+static void draw_bounded_clock(struct search *search, struct trace *settings, int node)
+{
+    const struct exercise_level *level = search->level;
+
+    if (!has_bit(level->exact_clocks, node)) {
+        settings->clock_leads_ms[node] = draw_within(search, level->offset_max_ms);
+        settings->clock_drifts_ppm[node] = draw_within(search, level->drift_max_ppm);
+    }
+}
+
 /* Half of the runs have the level's size with the index `smallest`. */
 static struct trace draw_settings(struct search *search, int smallest)
 {
@@ -81,7 +99,11 @@ static struct trace draw_settings(struct search *search, int smallest)
     settings.seed = (uint32_t)random_mix(search->options->seed, (uint64_t)draw(search, SEEDS));
     for (int node = 0; node < settings.size; node++) {
         settings.givens[node] = (uint8_t)draw(search, level->given_count);
-        settings.clock_leads_ms[node] = has_skew ? clock_leads_ms[draw(search, COUNT_OF(clock_leads_ms))] : 0;
+        if (level->has_true_time) {
+            draw_bounded_clock(search, &settings, node);
+        } else if (has_skew) {
+            settings.clock_leads_ms[node] = clock_leads_ms[draw(search, COUNT_OF(clock_leads_ms))];
+        }
     }
     return settings;
 }
@@ -208,7 +230,7 @@ static void begin_batch(struct search *search, int batch)
 /* Chooses the nodes that the calm ending must do without. */
 static void strike_minority(struct search *search, struct world *world)
 {
-    int room = level_has_minority(search->level) ? (world->trace.size - 1) / 2 : 0;
+    int room = level_minority_max(search->level, world->trace.size);
 
     for (; room > 0 && random_chance(&search->random, CHANCE_OF_MINORITY); room--) {
         struct move allowed[2 * NODES_MAX];

@@ -23,21 +23,30 @@ static unsigned weigh_level(const struct exercise *exercise, int index)
     return is_hard && !level->is_challenge ? 4 * weight : weight;
 }
 
+/* `work` is that of a shard of the exercise. */
+static uint64_t work_of_level(const struct exercise *exercise, int level, uint64_t work)
+{
+    int own_percent = exercise->levels[level].own_work_percent;
+    unsigned total = 0;
+
+    if (own_percent > 0) {
+        return work * (uint64_t)own_percent / (uint64_t)exercise->work_percent;
+    }
+    for (int each = 0; each < exercise->level_count; each++) {
+        total += exercise->levels[each].own_work_percent == 0 ? weigh_level(exercise, each) : 0;
+    }
+    assert(total > 0);
+    return work * weigh_level(exercise, level) / total;
+}
+
 void shards_search_level(const struct shards *shards, struct testbed *testbed, int level,
                          struct level_result *result)
 {
-    const struct exercise *exercise = testbed->exercise;
     struct experience copy = shards->experiences[level];
-    unsigned total = 0;
-
-    for (int each = 0; each < exercise->level_count; each++) {
-        total += weigh_level(exercise, each);
-    }
-    assert(total > 0);
     struct search_options options = {
         .level = level,
         .seed = random_mix(random_mix(shards->seed, (uint64_t)shards->first), (uint64_t)level),
-        .work = shards->work * weigh_level(exercise, level) / total,
+        .work = work_of_level(testbed->exercise, level, shards->work),
         .wanted = shards->is_complete ? 0 : ~0U,
         .is_stopped = shards->is_stopped,
         .experience = shards->first == 0 ? &shards->experiences[level] : &copy,

@@ -32,7 +32,8 @@ size_t shrink_weight(const struct trace *trace)
     size_t weight = WEIGHT_OF_NODE * (size_t)trace->size + (trace->ends_calmly ? WEIGHT_OF_CALM : 0);
 
     for (int node = 0; node < trace->size; node++) {
-        weight += (trace->givens[node] > 0) + (trace->clock_leads_ms[node] > 0);
+        weight += (trace->givens[node] > 0) + (trace->clock_leads_ms[node] != 0) +
+                  (trace->clock_drifts_ppm[node] != 0);
     }
     weight += trace->seed > 0;
     for (const struct move *move = trace->moves; move < trace->moves + trace->count; move++) {
@@ -102,6 +103,16 @@ static void plan_without_calm(struct trace *plan, const struct world *world)
     }
 }
 
+/* A partition heals only in a calm ending. Without one, the messages that it drops are late. */
+static void remove_partition(struct trace *plan)
+{
+    for (size_t at = plan->count; at-- > 0;) {
+        if (plan->moves[at].kind == MOVE_CUT_OFF) {
+            trace_remove(plan, at, 1);
+        }
+    }
+}
+
 /* A failure of safety is told without a calm ending, whose steps become ordinary ones if it needs them. */
 static void drop_calm(struct shrinker *shrinker)
 {
@@ -118,6 +129,9 @@ static void drop_calm(struct shrinker *shrinker)
         return;
     }
     plan_without_calm(&shrinker->plan, &shrinker->world);
+    if (shrinker->world.level->has_partition) {
+        remove_partition(&shrinker->plan);
+    }
     if (shrinker->plan.count <= CALM_STEPS_MAX) {
         attempt(shrinker);
     }
@@ -214,8 +228,12 @@ static bool reset_chance(struct shrinker *shrinker)
         is_better = attempt(shrinker) || is_better;
     }
     for (int node = 0; node < best->size; node++) {
-        if (best->clock_leads_ms[node] > 0) {
+        if (best->clock_leads_ms[node] != 0) {
             new_plan(shrinker)->clock_leads_ms[node] = 0;
+            is_better = attempt(shrinker) || is_better;
+        }
+        if (best->clock_drifts_ppm[node] != 0) {
+            new_plan(shrinker)->clock_drifts_ppm[node] = 0;
             is_better = attempt(shrinker) || is_better;
         }
     }
@@ -234,6 +252,7 @@ static void rename_nodes(struct shrinker *shrinker, struct trace *plan)
     for (int node = 0; node < plan->size; node++) {
         plan->givens[names[node]] = shrinker->best->givens[node];
         plan->clock_leads_ms[names[node]] = shrinker->best->clock_leads_ms[node];
+        plan->clock_drifts_ppm[names[node]] = shrinker->best->clock_drifts_ppm[node];
     }
     for (struct move *move = plan->moves; move < plan->moves + plan->count; move++) {
         if (move->kind == MOVE_DELIVER || move->kind == MOVE_REQUEST || move->kind == MOVE_FINALLY) {
@@ -257,7 +276,7 @@ static bool remove_nodes(struct shrinker *shrinker)
                 rename_nodes(shrinker, plan);
             }
             plan->size = level->sizes[i];
-            if (attempt(shrinker)) {
+            if (trace_has_clocks_of(plan, level) && attempt(shrinker)) {
                 return true;
             }
         }

@@ -132,17 +132,11 @@ static bool may_go_on(const struct world *world, int round)
     return (has_requests || !world_is_at_rest(world)) && world->observations.count < OBSERVATIONS_MAX / 4;
 }
 
-unsigned calm_play(struct world *world, enum patience patience)
+static unsigned play_rounds(struct world *world, enum patience patience)
 {
     unsigned progress = exercise_progress(world->testbed->exercise);
     unsigned broken = 0;
 
-    world_become_calm(world);
-    for (int node = 0; world->level->must_restart && node < world->trace.size; node++) {
-        if (!world->nodes[node].is_up && !has_bit(world->stopped, node) && !world_has_stopped(world)) {
-            world_take(world, (struct move){MOVE_START, (int8_t)node});
-        }
-    }
     for (int round = 0; round < (int)patience; round++) {
         play_half(world, round);
         ask_finally(world);
@@ -153,4 +147,30 @@ unsigned calm_play(struct world *world, enum patience patience)
         }
     }
     return broken;
+}
+
+static void heal_partition(struct world *world)
+{
+    for (int node = 0; node < world->trace.size; node++) {
+        if (has_bit(world->cut_off, node)) {
+            world_take(world, (struct move){MOVE_RECONNECT, (int8_t)node});
+        }
+    }
+}
+
+unsigned calm_play(struct world *world, enum patience patience)
+{
+    world_become_calm(world);
+    for (int node = 0; world->level->must_restart && node < world->trace.size; node++) {
+        if (!world->nodes[node].is_up && !has_bit(world->stopped, node) && !world_has_stopped(world)) {
+            world_take(world, (struct move){MOVE_START, (int8_t)node});
+        }
+    }
+    unsigned broken = play_rounds(world, patience);
+    bool lacks_progress = (broken & exercise_progress(world->testbed->exercise)) != 0;
+    if (!world->level->has_partition || world->cut_off == 0 || lacks_progress || world_has_stopped(world)) {
+        return broken;
+    }
+    heal_partition(world);
+    return play_rounds(world, patience);
 }

@@ -11,7 +11,8 @@ enum patience {
     PATIENCE_FULL = 5,  /* before a lack of progress is reported */
 };
 
-/* Plays rounds until the checker sees progress. Returns the broken guarantees. */
+/* Plays rounds until the checker sees progress. A partition heals only then, and the rounds begin again.
+ * Returns the broken guarantees. */
 unsigned calm_play(struct world *world, enum patience patience);
 
 /* Takes the next step of a calm world, unless it comes after `until_ms`. Returns false if it takes none. */

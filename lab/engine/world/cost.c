@@ -64,6 +64,16 @@ static bool count_script(struct world *world, struct testbed *testbed, const str
     return !costs->never_rests || window.has_output || outputs_at_once;
 }
 
+static bool has_cost(const struct costs *costs, const char *request)
+{
+    for (int i = 0; i < costs->count; i++) {
+        if (strcmp(costs->items[i].request, request) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void measure_client(struct world *world, struct testbed *testbed, struct costs *costs, int client,
                            uint32_t first_messages)
 {
@@ -72,6 +82,9 @@ static void measure_client(struct world *world, struct testbed *testbed, struct 
     uint32_t sum = 0;
     int count = 0;
 
+    if (has_cost(costs, request)) { /* several clients may begin with one type of request */
+        return;
+    }
     if (settings->is_exact) { /* every calm run has these scripts from its beginning */
         costs->items[costs->count++] = (struct cost){request, (double)first_messages / settings->times};
         return;

@@ -29,7 +29,7 @@ struct episode {
     uint64_t shape; /* equal for steps that repeat each other */
     size_t ticks;   /* if it is several ticks in a row; else 0 */
     bool is_calm;
-    bool has_news; /* an output that differs from the node's last one */
+    bool has_news; /* an output that differs from the node's last one, or the end of a partition */
 };
 
 struct teller {
@@ -107,6 +107,7 @@ static void describe(const struct teller *teller, struct episode *episode, const
     const struct exercise *exercise = teller->world.testbed->exercise;
     const struct move *move = &episode->first->move;
 
+    episode->has_news = episode->first->kind == HAPPENED_MOVE && move->kind == MOVE_RECONNECT;
     if (episode->ticks > 0) {
         episode->shape = episode->is_calm ? 0 : hash_add(episode->ticks, (uint64_t)move->node);
         return;
@@ -227,6 +228,10 @@ static const char *word_event(const struct teller *teller, const struct happenin
         buffer_add_string(&out, _("CRASHES"));
     } else if (move->kind == MOVE_STOP) {
         buffer_add_string(&out, first->is_missed ? _("STAYS DOWN") : _("CRASHES, and stays down"));
+    } else if (move->kind == MOVE_RECONNECT) {
+        buffer_add_string(&out, _("is RECONNECTED: the partition heals"));
+    } else if (move->kind == MOVE_CUT_OFF && teller->world.level->has_partition) {
+        buffer_add_string(&out, _("is CUT OFF by a partition"));
     } else if (move->kind == MOVE_CUT_OFF) {
         buffer_add_string(&out, _("is CUT OFF from the majority, and stays so"));
     } else if (move->kind == MOVE_START) {
@@ -483,9 +488,23 @@ static void add_news(struct teller *teller, size_t at)
     }
 }
 
+static bool has_cut_off(const struct trace *trace)
+{
+    for (size_t i = 0; i < trace->count; i++) {
+        if (trace->moves[i].kind == MOVE_CUT_OFF) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void add_calm(struct teller *teller)
 {
-    if ((teller->world.stopped | teller->world.cut_off) != 0) {
+    if (teller->world.level->has_partition && has_cut_off(&teller->world.trace)) {
+        add_remark(teller,
+                   _("From here on, nothing else fails. The partition lasts until the nodes have done "
+                     "what they owe during it."));
+    } else if ((teller->world.stopped | teller->world.cut_off) != 0) {
         add_remark(teller, _("From here on, nothing else fails. The majority must go on alone."));
     } else {
         add_remark(teller, _("From here on, nothing fails and every message arrives."));
@@ -531,10 +550,18 @@ static void add_clock_leads(struct teller *teller)
     const struct world *world = &teller->world;
 
     for (int node = 0; world->has_used_chance && node < world->trace.size; node++) {
-        if (world->trace.clock_leads_ms[node] > 0) {
-            teller->shows_clocks = true;
-            add_remark(teller, STRING_OF(_("The clock of %s is %d ms fast."), node_name(node),
-                                         world->trace.clock_leads_ms[node]));
+        int lead_ms = world->trace.clock_leads_ms[node];
+        int drift_ppm = world->trace.clock_drifts_ppm[node];
+        teller->shows_clocks = teller->shows_clocks || lead_ms != 0 || drift_ppm != 0;
+        if (lead_ms != 0) {
+            add_remark(teller, STRING_OF(lead_ms > 0 ? _("The clock of %s is %d ms fast.")
+                                                     : _("The clock of %s is %d ms slow."),
+                                         node_name(node), abs(lead_ms)));
+        }
+        if (drift_ppm != 0) {
+            add_remark(teller, STRING_OF(drift_ppm > 0 ? _("The clock of %s gains %d ms in 1000 s.")
+                                                       : _("The clock of %s loses %d ms in 1000 s."),
+                                         node_name(node), abs(drift_ppm)));
         }
     }
 }
@@ -625,7 +652,7 @@ void story_tell(struct testbed *testbed, const struct trace *trace, int guarante
 
     replay_trace(&teller.world, testbed, trace, PATIENCE_FULL);
     set_headline(&teller, guarantee);
-    teller.shows_times = world->longest_timer_ms > 0;
+    teller.shows_times = world->longest_timer_ms > 0 || world->level->has_true_time;
     story_diagram_begin(&teller.drawing, story, &teller.world, guarantee);
     bool is_progress = testbed->exercise->guarantees[guarantee].is_progress;
     find_episodes(&teller);

@@ -70,6 +70,9 @@ static enum diagram_mark mark_of(const struct happening *step, size_t number)
     if (step->move.kind == MOVE_CRASH || (step->move.kind == MOVE_STOP && !step->is_missed)) {
         return DIAGRAM_CRASH;
     }
+    if (step->move.kind == MOVE_RECONNECT) {
+        return DIAGRAM_HEAL;
+    }
     if (step->move.kind == MOVE_CUT_OFF) {
         return DIAGRAM_CUT;
     }

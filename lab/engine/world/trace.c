@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #define MOVES_MAX 100000 /* in a file */
+#define MILLION   1000000
 
 void trace_copy(struct trace *to, const struct trace *from)
 {
@@ -20,6 +21,33 @@ void trace_copy(struct trace *to, const struct trace *from)
     *to = *from;
     to->moves = moves;
     to->capacity = capacity;
+}
+
+int64_t trace_read_clock(const struct trace *trace, int node, int64_t true_ms)
+{
+    int drift_ppm = trace->clock_drifts_ppm[node];
+
+    return trace->clock_leads_ms[node] +
+           (drift_ppm == 0 ? true_ms : true_ms * (MILLION + drift_ppm) / MILLION);
+}
+
+int64_t trace_true_duration(const struct trace *trace, int node, int64_t clock_ms)
+{
+    int64_t rate_ppm = MILLION + trace->clock_drifts_ppm[node];
+
+    return (clock_ms * MILLION + rate_ppm - 1) / rate_ppm;
+}
+
+bool trace_has_clocks_of(const struct trace *trace, const struct exercise_level *level)
+{
+    for (int node = 0; level->has_true_time && node < trace->size; node++) {
+        bool is_exact = has_bit(level->exact_clocks, node);
+        if (abs(trace->clock_leads_ms[node]) > (is_exact ? 0 : level->offset_max_ms) ||
+            abs(trace->clock_drifts_ppm[node]) > (is_exact ? 0 : level->drift_max_ppm)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void trace_insert(struct trace *trace, size_t at, struct move move)
@@ -47,7 +75,8 @@ void trace_free(struct trace *trace)
 /* ---- as text ---- */
 
 /* The first line: the level, the number of steps, 1 for a calm ending, and a given for each node. After a
- * semicolon: 1 for ordered values, the seed, and the lead of each clock. Version 1.2.0 had no semicolon. */
+ * semicolon: 1 for ordered values, the seed, the lead of each clock, and at a level with a true time the
+ * drift of each. Version 1.2.0 had no semicolon. */
 void trace_write(const struct trace *trace, const struct exercise *exercise, struct buffer *out)
 {
     buffer_add_format(out, "%s %zu %d", exercise->levels[trace->level].key, trace->count, trace->ends_calmly);
@@ -57,6 +86,9 @@ void trace_write(const struct trace *trace, const struct exercise *exercise, str
     buffer_add_format(out, ";%d %" PRIu32, trace->has_ordered_values, trace->seed);
     for (int node = 0; node < trace->size; node++) {
         buffer_add_format(out, " %d", trace->clock_leads_ms[node]);
+    }
+    for (int node = 0; exercise->levels[trace->level].has_true_time && node < trace->size; node++) {
+        buffer_add_format(out, " %d", trace->clock_drifts_ppm[node]);
     }
     buffer_add_char(out, '\n');
     for (const struct move *move = trace->moves; move < trace->moves + trace->count; move++) {
@@ -80,6 +112,17 @@ static int64_t take_number(struct text *line, int64_t limit, bool *is_valid)
         *is_valid = false;
     }
     return number;
+}
+
+/* The same for a number from -`most` to `most`. */
+static int take_signed(struct text *line, int most, bool *is_valid)
+{
+    int64_t number = 0;
+
+    if (!text_to_int(text_take(line, ' '), -most, most, &number)) {
+        *is_valid = false;
+    }
+    return (int)number;
 }
 
 static uint64_t take_hash(struct text *line, bool *is_valid)
@@ -119,20 +162,24 @@ static bool read_move(struct trace *trace, struct text line)
 }
 
 /* Reads what follows the semicolon of the first line. */
-static bool read_variation(struct trace *trace, struct text line)
+static bool read_variation(struct trace *trace, const struct exercise_level *level, struct text line)
 {
     bool is_valid = true;
 
     trace->has_ordered_values = true;
     trace->seed = 0;
     memset(trace->clock_leads_ms, 0, sizeof trace->clock_leads_ms);
+    memset(trace->clock_drifts_ppm, 0, sizeof trace->clock_drifts_ppm);
     if (line.length == 0) {
         return true;
     }
     trace->has_ordered_values = take_number(&line, 2, &is_valid);
     trace->seed = (uint32_t)take_number(&line, (int64_t)UINT32_MAX + 1, &is_valid);
     for (int node = 0; node < trace->size; node++) {
-        trace->clock_leads_ms[node] = (int)take_number(&line, CLOCK_LEAD_MS_MAX + 1, &is_valid);
+        trace->clock_leads_ms[node] = take_signed(&line, CLOCK_LEAD_MS_MAX, &is_valid);
+    }
+    for (int node = 0; level->has_true_time && node < trace->size; node++) {
+        trace->clock_drifts_ppm[node] = take_signed(&line, CLOCK_DRIFT_PPM_MAX, &is_valid);
     }
     return is_valid;
 }
@@ -155,7 +202,7 @@ bool trace_read(struct trace *trace, const struct exercise *exercise, struct tex
         trace->givens[trace->size] =
             (uint8_t)take_number(&line, level->given_count > 0 ? level->given_count : 1, &is_valid);
     }
-    is_valid = is_valid && trace->size >= level->sizes[0] && read_variation(trace, variation);
+    is_valid = is_valid && trace->size >= level->sizes[0] && read_variation(trace, level, variation);
     while (is_valid && trace->count < count) {
         is_valid = read_move(trace, text_trim(text_take(text, '\n')));
     }

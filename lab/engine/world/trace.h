@@ -10,11 +10,12 @@ enum move_kind {
     MOVE_REQUEST, /* the next request of a client's script */
     MOVE_FINALLY, /* the request of the calm ending */
     MOVE_CRASH,
-    MOVE_START,   /* the first start of a node, or a restart */
-    MOVE_WAIT,    /* time passes, where delays have a bound */
-    MOVE_STOP,    /* a node of the minority crashes, unless it is down, and never restarts */
-    MOVE_CUT_OFF, /* a node of the minority loses contact with the majority for good */
-    MOVE_TICKS,   /* the timers on the node's clock fire while they are ticks (ticks.h) */
+    MOVE_START,     /* the first start of a node, or a restart */
+    MOVE_WAIT,      /* time passes, where delays have a bound */
+    MOVE_STOP,      /* a node of the minority crashes, unless it is down, and never restarts */
+    MOVE_CUT_OFF,   /* a node of the minority loses contact with the majority */
+    MOVE_TICKS,     /* the timers on the node's clock fire while they are ticks (ticks.h) */
+    MOVE_RECONNECT, /* the partition heals for a node that was cut off; only in a calm ending */
     MOVE_KINDS
 };
 
@@ -42,14 +43,13 @@ static inline bool move_may_be_cut(const struct move *move)
     return move->kind == MOVE_DELIVER || move->kind == MOVE_TIMER || move->kind == MOVE_REQUEST;
 }
 
-#define CLOCK_LEAD_MS_MAX (24 * 3600 * 1000)
-
 struct trace {
     int level, size;
-    uint8_t givens[NODES_MAX];     /* indexes into the level's */
-    int clock_leads_ms[NODES_MAX]; /* how far each node's clock is ahead of the true time */
-    uint32_t seed;                 /* of the nodes' random numbers */
-    bool has_ordered_values;       /* $unique follows the order of all requests, as in version 1.2.0 */
+    uint8_t givens[NODES_MAX];       /* indexes into the level's */
+    int clock_leads_ms[NODES_MAX];   /* how far each node's clock is ahead of the true time at first */
+    int clock_drifts_ppm[NODES_MAX]; /* how much faster it runs, at a level with a true time */
+    uint32_t seed;                   /* of the nodes' random numbers */
+    bool has_ordered_values;         /* $unique follows the order of all requests, as in version 1.2.0 */
     bool ends_calmly;   /* a calm ending follows the steps; it needs no steps of its own to be repeated */
     struct move *moves; /* owned; without the first starts */
     size_t count, capacity;
@@ -57,6 +57,15 @@ struct trace {
 
 /* `to` is zeroed, or is another trace, whose memory is reused. */
 void trace_copy(struct trace *to, const struct trace *from);
+
+/* What a node's clock shows at a true time. Both count from the beginning of the run. */
+int64_t trace_read_clock(const struct trace *trace, int node, int64_t true_ms);
+
+/* The true time in which a node's clock advances by at least `clock_ms`. */
+int64_t trace_true_duration(const struct trace *trace, int node, int64_t clock_ms);
+
+/* True if the level allows the leads and drifts of the trace's clocks. */
+bool trace_has_clocks_of(const struct trace *trace, const struct exercise_level *level);
 
 void trace_insert(struct trace *trace, size_t at, struct move move);
 void trace_remove(struct trace *trace, size_t at, size_t count);

@@ -27,6 +27,11 @@ int64_t world_clock(const struct world *world, int node)
     return has_common_clock(world) ? world->clock_ms : world->nodes[node].clock_ms;
 }
 
+int64_t world_true_time(const struct world *world)
+{
+    return world->level->has_true_time ? WORLD_EPOCH_MS + world->clock_ms : 0;
+}
+
 bool world_has_stopped(const struct world *world)
 {
     return world->fault.kind != FAULT_NONE || testbed_has_fatal_error(world->testbed);
@@ -34,7 +39,7 @@ bool world_has_stopped(const struct world *world)
 
 bool world_is_reachable(const struct world *world, int node)
 {
-    return world->nodes[node].is_up && !has_bit(world->cut_off, node);
+    return world->nodes[node].is_up && (world->level->has_partition || !has_bit(world->cut_off, node));
 }
 
 static void write_journal(struct world *world, struct happening happening)
@@ -54,7 +59,8 @@ static void write_journal(struct world *world, struct happening happening)
 static void observe(struct world *world, enum observation_kind kind, int node, const struct symbol *type,
                     const struct symbol *body)
 {
-    observations_add(&world->observations, (struct observation){kind, node, type, body});
+    observations_add(&world->observations,
+                     (struct observation){kind, node, type, body, world_true_time(world)});
 }
 
 static void fail(struct world *world, enum node_fault_kind kind, int node, const struct node_action *action)
@@ -281,6 +287,8 @@ static void set_timer(struct world *world, const struct move *move, const struct
     int index = (unsigned char)move->node;
     struct world_node *node = &world->nodes[index];
     int64_t now_ms = world_clock(world, index);
+    int64_t low_ms = trace_true_duration(&world->trace, index, action->low_ms);
+    int64_t high_ms = trace_true_duration(&world->trace, index, action->high_ms);
 
     cancel_timer(node, action->name->hash);
     if (node->timer_count == TIMERS_MAX) {
@@ -288,8 +296,8 @@ static void set_timer(struct world *world, const struct move *move, const struct
         return;
     }
     struct node_timer *timer = &node->timers[node->timer_count++];
-    *timer = (struct node_timer){action->name, action->body, now_ms + action->low_ms,
-                                 now_ms + action->high_ms, node->true_ms + action->low_ms};
+    *timer = (struct node_timer){action->name, action->body, now_ms + low_ms, now_ms + high_ms,
+                                 node->true_ms + low_ms};
     if (world->is_calm) {
         fix_timer(world, index, timer);
     }
@@ -361,6 +369,12 @@ static void cut_off(struct world *world, int node)
     observe(world, OBSERVED_CUT_OFF, node, NULL, NULL);
 }
 
+static void reconnect(struct world *world, int node)
+{
+    world->cut_off &= ~BIT_OF(node);
+    observe(world, OBSERVED_RECONNECT, node, NULL, NULL);
+}
+
 static void drop_across_partition(struct world *world)
 {
     for (size_t at = 0; at < world->packet_count;) {
@@ -377,7 +391,9 @@ static const struct reaction *give_event(struct world *world, int index, struct 
     struct world_node *node = &world->nodes[index];
     const struct reaction *reaction = testbed_react(world->testbed, index, &node->memory, event);
 
-    node->true_ms = event.now_ms - WORLD_EPOCH_MS - world->trace.clock_leads_ms[index];
+    node->true_ms = world->level->has_true_time
+                        ? world->clock_ms
+                        : event.now_ms - WORLD_EPOCH_MS - world->trace.clock_leads_ms[index];
     node->draws += reaction->draws_random;
     world->has_used_chance = world->has_used_chance || reaction->reads_clock || reaction->draws_random;
     world->reaction = reaction;
@@ -438,17 +454,24 @@ static int64_t later_of(int64_t a_ms, int64_t b_ms)
     return a_ms > b_ms ? a_ms : b_ms;
 }
 
+/* An event comes at least 1 ms after one that causes it. That would break the bound on delays for a checker
+ * that sees the true time. */
+static int64_t time_after(const struct world *world, int64_t cause_ms)
+{
+    return world->level->has_true_time ? cause_ms : cause_ms + 1;
+}
+
 /* The seed changes only after the node has used it, so that the host can reuse more reactions. */
 static struct node_event stamp(const struct world *world, int index, struct node_event event,
                                int64_t earliest_ms)
 {
     const struct world_node *node = &world->nodes[index];
-    int64_t true_ms = later_of(node->true_ms + 1, earliest_ms);
+    int64_t true_ms = later_of(time_after(world, node->true_ms), earliest_ms);
 
     if (has_common_clock(world)) {
         true_ms = later_of(true_ms, world->clock_ms + world->true_shift_ms);
     }
-    event.now_ms = WORLD_EPOCH_MS + true_ms + world->trace.clock_leads_ms[index];
+    event.now_ms = WORLD_EPOCH_MS + trace_read_clock(&world->trace, index, true_ms);
     event.seed = hash_add(hash_add(world->trace.seed, (uint64_t)index), node->draws);
     return event;
 }
@@ -527,7 +550,7 @@ static struct node_event event_of(struct world *world, const struct move *move)
         const struct packet *packet = world_find_packet(world, move->message);
         assert(packet != NULL && packet->to == move->node);
         struct node_event event = {ON_MESSAGE, packet->from, node->is_up ? packet->body : NULL};
-        return stamp(world, move->node, event, packet->true_ms + 1);
+        return stamp(world, move->node, event, time_after(world, packet->true_ms));
     }
     case MOVE_TIMER: {
         assert(find_timer(node, move->name) >= 0);
@@ -571,6 +594,8 @@ bool world_is_possible(const struct world *world, struct move move)
         return node->is_up;
     case MOVE_STOP:
         return true;
+    case MOVE_RECONNECT:
+        return has_bit(world->cut_off, move.node);
     case MOVE_START:
         return !node->is_up;
     default:
@@ -712,6 +737,8 @@ static void perform(struct world *world, const struct move *move)
         stop(world, move->node);
     } else if (move->kind == MOVE_CUT_OFF) {
         cut_off(world, move->node);
+    } else if (move->kind == MOVE_RECONNECT) {
+        reconnect(world, move->node);
     } else {
         world->clock_ms = world_horizon(world, 0);
     }
@@ -815,6 +842,18 @@ static void reset(struct world *world)
     }
 }
 
+static void make_givens_distinct(struct trace *trace, int given_count)
+{
+    unsigned taken = 0;
+
+    for (int node = 0; node < trace->size && node < given_count; node++) {
+        while (has_bit(taken, trace->givens[node])) {
+            trace->givens[node] = (uint8_t)((trace->givens[node] + 1) % given_count);
+        }
+        taken |= BIT_OF(trace->givens[node]);
+    }
+}
+
 void world_begin(struct world *world, struct testbed *testbed, const struct trace *settings)
 {
     assert(settings->level < testbed->exercise->level_count && settings->size <= NODES_MAX);
@@ -825,6 +864,12 @@ void world_begin(struct world *world, struct testbed *testbed, const struct trac
     without_steps.count = 0;
     without_steps.ends_calmly = false;
     trace_copy(&world->trace, &without_steps);
+    if (world->level->has_distinct_givens) {
+        make_givens_distinct(&world->trace, world->level->given_count);
+    }
+    if (!world->level->has_true_time) { /* a run may come from another level */
+        memset(world->trace.clock_drifts_ppm, 0, sizeof world->trace.clock_drifts_ppm);
+    }
 
     buffer_clear(&world->scratch);
     json_add_string(&world->scratch, "{\"name\":", text_of(world->level->key));

@@ -43,7 +43,8 @@ struct world_node {
 
     /* The true time of its last event. It is later than that of all causes of the event: the node's event
      * before, the sending of the message, and the setting of the timer plus its time. The clock that a node
-     * reads shows the true time plus its lead. */
+     * reads shows the true time plus its lead. At a level with a true time, that is the common clock, and
+     * events may have equal times. */
     int64_t true_ms;
     uint32_t draws; /* the steps in which it has drawn random numbers */
 
@@ -142,7 +143,8 @@ struct world {
     struct buffer scratch;
 };
 
-/* Starts the nodes. It uses all of `settings` but its steps and its ending. */
+/* Starts the nodes. It uses all of `settings` but its steps and its ending. Where givens must be distinct, a
+ * node whose given is taken gets the next free one. */
 void world_begin(struct world *world, struct testbed *testbed, const struct trace *settings);
 
 /* `to` is zeroed, or is another world, whose memory is reused. It gets neither offers nor a journal. */
@@ -183,7 +185,7 @@ bool world_may_crash(const struct world *world, int node);
  * before the calm ending. */
 bool world_may_join_minority(const struct world *world, struct move move);
 
-/* True if the node is up and not cut off. */
+/* True if clients can reach the node: it is up, and not cut off for good. */
 bool world_is_reachable(const struct world *world, int node);
 
 /* Steps, for a caller that chooses without offers. */
@@ -216,6 +218,9 @@ bool world_has_stopped(const struct world *world);
 /* The clock by which a node's timers fire. Without a bound on delays each node has its own, so a timer may
  * fire at any moment. */
 int64_t world_clock(const struct world *world, int node);
+
+/* The time since 1970 that the checker gets for an event now; 0 at a level without a true time. */
+int64_t world_true_time(const struct world *world);
 
 /* The latest time that this clock may reach before a timer must fire or a message must arrive. */
 int64_t world_horizon(const struct world *world, int node);

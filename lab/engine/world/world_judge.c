@@ -36,7 +36,8 @@ static struct observations observations_of(struct world *world)
     struct observations before = *own;
 
     if (has_end(world)) {
-        observations_add(own, (struct observation){OBSERVED_END, -1, .body = end_of(world)});
+        observations_add(own, (struct observation){OBSERVED_END, -1, .body = end_of(world),
+                                                   .true_ms = world_true_time(world)});
     }
     struct observations with_end = *own;
     own->count = before.count;

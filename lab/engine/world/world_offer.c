@@ -5,6 +5,9 @@
 
 #define OFFERS_PER_WORK 40
 
+/* Clocks drift also while nothing happens. So at a level with a true time, one step may let so much pass. */
+#define IDLE_MS 60000
+
 static void offer(struct world *world, struct move move)
 {
     *memory_add(world->offers, world->offer_count, world->offer_capacity) = move;
@@ -13,7 +16,7 @@ static void offer(struct world *world, struct move move)
 int64_t world_horizon(const struct world *world, int node)
 {
     const struct exercise_level *level = world->level;
-    int64_t horizon_ms = INT64_MAX;
+    int64_t horizon_ms = level->has_true_time ? world->clock_ms + IDLE_MS : INT64_MAX;
 
     for (int other = 0; other < world->trace.size; other++) {
         const struct world_node *owner = &world->nodes[other];
@@ -109,11 +112,13 @@ bool world_may_join_minority(const struct world *world, struct move move)
 {
     const struct exercise_level *level = world->level;
     unsigned minority = world->stopped | world->cut_off;
-    bool is_allowed = move.kind == MOVE_STOP ? level->minority_stops : level->minority_is_cut_off;
-    bool has_room = 2 * (__builtin_popcount(minority) + 1) < world->trace.size;
+    bool is_allowed =
+        move.kind == MOVE_STOP ? level->minority_stops : level->minority_is_cut_off || level->has_partition;
+    bool has_room = __builtin_popcount(minority) < level_minority_max(level, world->trace.size);
+    unsigned spared = level->has_partition ? 0 : level->spared;
 
     return is_allowed && has_room && move.node < world->trace.size &&
-           !has_bit(minority | level->spared, move.node) && world_is_possible(world, move);
+           !has_bit(minority | spared, move.node) && world_is_possible(world, move);
 }
 
 size_t world_offer(struct world *world)
@@ -123,7 +128,7 @@ size_t world_offer(struct world *world)
         return 0;
     }
     offer_deliveries(world);
-    if (world->level->within_ms > 0 && world->packet_count > 0) {
+    if (world->level->has_true_time || (world->level->within_ms > 0 && world->packet_count > 0)) {
         int64_t horizon_ms = world_horizon(world, 0);
         if (horizon_ms > world->clock_ms && horizon_ms < INT64_MAX) {
             offer(world, (struct move){MOVE_WAIT});

@@ -112,18 +112,24 @@ static int read_given(struct scene *scene, struct text rest, struct error *error
     return cue_copy(scene->givens[card], sizeof scene->givens[card], rest, error);
 }
 
-/* Parses "NODE MILLISECONDS". */
+/* Parses "NODE MILLISECONDS [drift=PPM]". */
 static int read_clock(struct scene *scene, struct text rest, struct error *error)
 {
     int card;
     int64_t lead_ms;
+    int64_t drift_ppm = 0;
 
     if (cue_read_card(scene, cue_take_word(&rest), &card, error) != 0) {
         return error->code;
     }
-    if (!text_to_int(rest, 0, CLOCK_LEAD_MS_MAX, &lead_ms)) {
-        return error_set(error, ERROR_CONFIG, "this line must look like: %s", "clock node2 100");
+    bool has_lead = text_to_int(cue_take_word(&rest), -CLOCK_LEAD_MS_MAX, CLOCK_LEAD_MS_MAX, &lead_ms);
+    bool ends_well =
+        rest.length == 0 || (text_skip(&rest, "drift=") &&
+                             text_to_int(rest, -CLOCK_DRIFT_PPM_MAX, CLOCK_DRIFT_PPM_MAX, &drift_ppm));
+    if (!has_lead || !ends_well) {
+        return error_set(error, ERROR_CONFIG, "this line must look like: %s", "clock node2 100 [drift=50]");
     }
+    scene->clock_drifts_ppm[card] = (int)drift_ppm;
     scene->clock_leads_ms[card] = (int)lead_ms;
     return 0;
 }

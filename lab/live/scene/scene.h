@@ -90,7 +90,7 @@ struct scene {
     char exercise[1024];        /* a name, or a folder */
     char level[SCENE_NAME_MAX]; /* may be empty */
     char givens[SCENE_CARDS_MAX][SCENE_TEXT_MAX];
-    int clock_leads_ms[SCENE_CARDS_MAX];
+    int clock_leads_ms[SCENE_CARDS_MAX], clock_drifts_ppm[SCENE_CARDS_MAX];
     uint32_t seed;                          /* of the nodes' random numbers */
     char *programs[SCENE_PROGRAMS_MAX + 1]; /* the solution's files, relative to the scene; owned */
     size_t program_count;
