@@ -13,6 +13,15 @@ void arguments_add(struct arguments *list, const char *const *more)
     }
 }
 
+#ifdef _WIN32
+/* Both cmd and PowerShell know double quotes, and no file name on Windows contains one. */
+void argument_quote(const char *argument, struct buffer *out)
+{
+    bool is_plain = argument[0] != '\0' && strpbrk(argument, " \t'$`&;,|<>(){}#@^") == NULL;
+
+    buffer_add_format(out, is_plain ? "%s" : "\"%s\"", argument);
+}
+#else
 void argument_quote(const char *argument, struct buffer *out)
 {
     bool is_plain = argument[0] != '\0' && strpbrk(argument, " \t\n'\"\\$`&;|<>()*?[#~!{") == NULL;
@@ -28,6 +37,7 @@ void argument_quote(const char *argument, struct buffer *out)
     }
     buffer_add_string(out, quote);
 }
+#endif
 
 void arguments_quote(const struct arguments *list, struct buffer *out)
 {

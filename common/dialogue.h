@@ -24,10 +24,7 @@ struct dialogue {
 
     /* The other fields are private. */
     size_t line_max;
-    int wait_status;
-    int input, output, error_output; /* the pipes, named as the child sees them */
-    size_t sent;                     /* bytes of `questions` */
-    bool is_collected;               /* it has ended, and waitpid has returned it */
+    struct coprocess *child;
     struct buffer answers;
     size_t taken; /* bytes of `answers` */
 };
@@ -57,14 +54,12 @@ enum dialogue_status dialogue_read_within(struct dialogue *dialogue, int64_t pat
 /* The bytes that have arrived after the last answer. */
 struct text dialogue_unread(const struct dialogue *dialogue);
 
-/* Sends SIGTERM, and returns what the program writes in the next moment. dialogue_read may take its lines. */
+/* Asks the program to end, and returns what it writes in the next moment. dialogue_read may take its lines.
+ */
 struct text dialogue_interrupt(struct dialogue *dialogue);
 
 /* Kills the program, if it runs. The dialogue may be started again. */
 void dialogue_stop(struct dialogue *dialogue);
-
-/* Makes the system kill this process when its parent ends, where it can. */
-void dialogue_die_with_parent(void);
 
 /* The processor time that a program has for one answer: 5 s, or RULE_PATIENCE_MS. */
 int64_t dialogue_patience_ms(void);

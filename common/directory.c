@@ -2,7 +2,6 @@
 
 #include "common/file.h"
 
-#include "common/log.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -90,20 +89,4 @@ bool directory_copy(const char *from, const char *pattern, const char *to)
     closedir(folder);
     buffer_free(&content);
     return is_copied;
-}
-
-int directory_flush(const char *path)
-{
-    int reason = file_flush_folder(path);
-    return reason == EINVAL ? 0 : reason;
-}
-
-void directory_warn(const char *path, struct log *log)
-{
-    if (file_flush_folder(path) == EINVAL) {
-        log_say(
-            log, LOG_WARNING, "fault",
-            "the file system of %s cannot flush folders: a power failure may lose files that were just made",
-            path);
-    }
 }

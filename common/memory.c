@@ -15,6 +15,7 @@
 void memory_exhausted(void)
 {
     fputs(_("ordem: out of memory\n"), stderr);
+    fflush(stderr); /* it has a buffer on Windows */
     _Exit(EXIT_NO_MEMORY);
 }
 

@@ -1,6 +1,5 @@
 #include "common/program.h"
 
-#include "common/config.h"
 #include "common/version.h"
 #include "common/words.h"
 
@@ -11,6 +10,10 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
+
+#ifdef __APPLE__
+extern char **environ;
+#endif
 
 /* A socket or a data file could get the descriptor of a closed stream, and would then receive the program's
  * output. */
@@ -53,21 +56,6 @@ int program_print_version(const char *name)
 {
     printf("%s (Ordem) %s\n", name, ORDEM_VERSION);
     return EXIT_SUCCESS;
-}
-
-bool program_is_missing_in_image(const char *name, struct error *error)
-{
-    const char *remedy = config_text("ORDEM_IMAGE", NULL);
-
-    if (remedy != NULL) {
-        error_set(error, ERROR_PROCESS, "this container has no %s. Use this one instead: %s", name, remedy);
-    }
-    return remedy != NULL;
-}
-
-const char *program_lab_for_live(const char *usual)
-{
-    return config_text("ORDEM_LAB_FOR_LIVE", usual);
 }
 
 bool program_may_handle(int signal)

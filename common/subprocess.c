@@ -1,6 +1,7 @@
 #include "common/subprocess.h"
 
 #include "common/memory.h"
+#include "common/pipe.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -9,6 +10,10 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#ifdef __APPLE__
+extern char **environ;
+#endif
 
 /* ---- the environment ---- */
 
@@ -92,7 +97,13 @@ static void capture(const struct subprocess *subprocess, int pipe_output)
     char bytes[4096];
     ssize_t length;
 
-    while ((length = TEMP_FAILURE_RETRY(read(pipe_output, bytes, sizeof bytes))) > 0) {
+    while ((length = read(pipe_output, bytes, sizeof bytes)) != 0) {
+        if (length < 0 && errno == EINTR) {
+            continue;
+        }
+        if (length < 0) {
+            return;
+        }
         size_t taken = (size_t)length < room ? (size_t)length : room;
         buffer_add(subprocess->captured, bytes, taken);
         room -= taken;
@@ -103,8 +114,10 @@ static int wait_for(pid_t child)
 {
     int status = 0;
 
-    if (TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) < 0) {
-        return -errno;
+    while (waitpid(child, &status, 0) < 0) {
+        if (errno != EINTR) {
+            return -errno;
+        }
     }
     return WIFEXITED(status) ? WEXITSTATUS(status) : SUBPROCESS_SIGNALLED + WTERMSIG(status);
 }
@@ -116,10 +129,11 @@ int subprocess_run(const struct subprocess *subprocess)
     pid_t child;
 
     assert(!captures || subprocess->captured != NULL);
-    if (pipe2(ends, O_CLOEXEC) != 0) {
-        return -errno;
+    int reason = pipe_open(ends);
+    if (reason != 0) {
+        return -reason;
     }
-    int reason = start(subprocess, ends[1], &child);
+    reason = start(subprocess, ends[1], &child);
     close(ends[1]);
     if (reason == 0 && captures) {
         capture(subprocess, ends[0]);

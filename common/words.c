@@ -1,6 +1,7 @@
 #include "common/words.h"
 
 #include "common/text.h"
+#include "common/words_locale.h"
 
 #include <libgen.h>
 #include <limits.h>
@@ -15,49 +16,6 @@
 #define CATALOGUE "/" LANGUAGE "/LC_MESSAGES/" DOMAIN ".mo"
 
 static bool is_portuguese; /* the catalogue is open */
-
-/* "pt", "pt_BR", "pt_BR.UTF-8" and "pt@x" are Portuguese, "ptx" is not. */
-static bool is_language(const char *name, const char *language)
-{
-    size_t length = strlen(language);
-    return strncmp(name, language, length) == 0 && strchr("_.@:", name[length]) != NULL;
-}
-
-/* The first of these variables that is set and not empty names the locale of messages. */
-static const char *find_locale(void)
-{
-    static const char *const variables[] = {"LC_ALL", "LC_MESSAGES", "LANG"};
-
-    for (size_t i = 0; i < COUNT_OF(variables); i++) {
-        const char *locale = getenv(variables[i]);
-        if (locale != NULL && locale[0] != '\0') {
-            return locale;
-        }
-    }
-    return "C";
-}
-
-/* LANGUAGE is a list in order of preference. As in gettext, the locale C overrides it. */
-static bool wants_portuguese(void)
-{
-    const char *locale = find_locale();
-    const char *languages = getenv("LANGUAGE");
-
-    if (is_language(locale, "C") || is_language(locale, "POSIX")) {
-        return false;
-    }
-    while (languages != NULL && *languages != '\0') {
-        if (is_language(languages, "pt")) {
-            return true;
-        }
-        if (is_language(languages, "en")) {
-            return false;
-        }
-        const char *colon = strchr(languages, ':');
-        languages = colon != NULL ? colon + 1 : NULL;
-    }
-    return is_language(locale, "pt");
-}
 
 /* The catalogue is in `locale` beside a built program, or in `../share/locale` of an installed one. Programs
  * that `lab try` compiles use the lab's catalogue. */
@@ -109,17 +67,7 @@ bool words_are_portuguese(void)
 void words_open(void)
 {
     setlocale(LC_CTYPE, "C.UTF-8");
-    if (wants_portuguese()) {
+    if (words_want_portuguese("C")) {
         words_use_portuguese(true);
     }
-}
-
-const char *words_number(char room[WORDS_NUMBER_MAX], double value, int decimals)
-{
-    snprintf(room, WORDS_NUMBER_MAX, "%.*f", decimals, value);
-    char *point = strchr(room, '.');
-    if (point != NULL && is_portuguese) {
-        *point = ',';
-    }
-    return room;
 }

@@ -6,7 +6,7 @@ format: ## formats the C and Python files
 	@tools/setup lint
 	@tools/lint --format
 
-lint: setup_groups = build run test lint
+lint: setup_groups = build run test lint windows
 lint: | ready ## formatters, linters, type checkers, and the order of the folders
 	@MAKE="$(MAKE)" tools/lint
 
@@ -26,7 +26,7 @@ pictures: $(programs) ## makes the READMEs' pictures anew, from real runs (needs
 build/lint/%.ok: %.c .clang-tidy
 	$(Q)mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) $(warnings) -Wformat=2 -Werror -MMD -MP -MF build/lint/$*.d -MT $@ -fsyntax-only $<
-	$(Q)clang-tidy --quiet $< -- $(CPPFLAGS) -std=c11 2>/dev/null
+	$(Q)clang-tidy --quiet $< -- $(CPPFLAGS) $(tidy_flags) -std=c11 2>/dev/null
 	$(Q)touch $@
 
 # These files include the "order.h" of a part. The exercises in C are rules for Parte 2.

@@ -45,10 +45,10 @@ try_archives = $(try_libraries) $(cluster_libraries) $(model_library) $(lab_libr
 exercise_files = $(shell test -d exercises && find exercises -type f ! -path '*/__pycache__/*')
 
 # The sources from which `lab handout` chooses.
-source_folders = common common/* common/*/* lab lab/* lab/*/* parte*-* parte*-*/* paxos paxos/*
+source_folders = common common/* common/*/* lab lab/* lab/*/* lab/engine/system/* parte*-* parte*-*/* paxos paxos/*
 handout_patterns = po/*.po docs/scenes/*.* docs/languages/[Oo]rdem.*
 handout_patterns += docs/exercises/*/* docs/exercises/node*.md
-handout_patterns += lab/live/compile lab/rules/*/compile lab/engine/sources.txt lab/grade/handout/templates/*
+handout_patterns += lab/live/compile lab/rules/*/compile lab/engine/sources* lab/grade/handout/templates/*
 handout_files = Makefile LICENSE tools/setup \
 	$(sort $(wildcard $(handout_patterns)) $(call files_in,$(source_folders),c h S mk js css html))
 

@@ -1,15 +1,158 @@
-/* The lab of a handout, which knows only `lab try EXERCISE FILE…`. sources.txt lists its files:
+/* The lab of a handout: the program behind its ./lab, and its lab.exe. sources.txt lists its files.
  *
- *     cc -O1 -I. -D_GNU_SOURCE $(cat lab/engine/sources.txt) -lm */
+ * It completes the student's command from the handout's settings: `try Raft.java` becomes
+ * `lab try raft src/Raft.java`. Outside a handout, it takes the arguments of `lab try`. */
+#include "common/encoding.h"
 #include "common/program.h"
 #include "lab/engine/command/try_exercise.h"
+#include "lab/engine/exercise/exercise.h"
+#include "lab/engine/system/system.h"
 
-#include <string.h>
+#include <stdlib.h>
+
+#define SETTINGS_FILE ".ordem/handout.txt"
+
+/* The strings belong to symbols, and are NULL for a missing line. */
+struct handout {
+    char folder[PATH_MAX];
+    const char *task;
+    const char *file;   /* the default solution */
+    const char *up_to;  /* the last level that counts */
+    const char *points; /* the file with the teacher's own points */
+};
+
+/* ---- the settings ---- */
+
+/* Finds the line "KEY VALUE". */
+static const char *find_setting(const char *settings, const char *key)
+{
+    for (struct text rest = text_of(settings); rest.length > 0;) {
+        struct text line = text_take(&rest, '\n');
+        if (text_is(text_take(&line, ' '), key)) {
+            return symbol_of(text_trim(line))->string;
+        }
+    }
+    return NULL;
+}
+
+static bool read_settings(struct handout *handout, const char *folder)
+{
+    char *settings = utf8_from_file(PATH_OF("%s/" SETTINGS_FILE, folder));
+
+    handout->task = find_setting(settings, "task");
+    handout->file = find_setting(settings, "file");
+    handout->up_to = find_setting(settings, "up-to");
+    handout->points = find_setting(settings, "points");
+    free(settings);
+    return handout->task != NULL && system_resolve(folder, handout->folder);
+}
+
+/* lab.exe lies at the top of its handout. The script ./lab names the handout's .ordem/exercises instead. */
+static bool find_handout(struct handout *handout)
+{
+    const char *exercises = getenv(EXERCISES_VARIABLE);
+    char program[PATH_MAX];
+
+    return (system_program_path(program) && read_settings(handout, FOLDER_OF(program))) ||
+           (exercises != NULL && read_settings(handout, PATH_OF("%s/../..", exercises)));
+}
+
+static void set_variables(const struct handout *handout)
+{
+    struct buffer command = {0};
+
+    system_set_variable(EXERCISES_VARIABLE, PATH_OF("%s/.ordem/exercises", handout->folder));
+    system_set_variable("XDG_CACHE_HOME", PATH_OF("%s/.ordem/build/cache", handout->folder));
+    if (handout->points != NULL) {
+        system_set_variable(EXERCISE_POINTS_VARIABLE, handout->points);
+    }
+    if (getenv(EXERCISE_COMMAND_VARIABLE) == NULL) {
+        argument_quote(system_program_name(), &command);
+        buffer_add_string(&command, " try");
+        system_set_variable(EXERCISE_COMMAND_VARIABLE, buffer_string(&command));
+    }
+    buffer_free(&command);
+}
+
+/* ---- the arguments ---- */
+
+static bool exists(const char *path)
+{
+    return system_is_file(path) || system_is_folder(path);
+}
+
+/* Java files lie in src/. */
+static void add_argument(struct arguments *words, const struct handout *handout, const char *argument)
+{
+    struct text in_sources = text_of(PATH_OF("%s/src/%s", handout->folder, argument));
+    char here[PATH_MAX];
+
+    if (exists(argument) || !exists(in_sources.bytes)) {
+        arguments_add(words, LIST_OF(argument));
+        return;
+    }
+    if (system_resolve(".", here)) {
+        text_skip(&in_sources, PATH_OF("%s/", here));
+    }
+    arguments_add(words, LIST_OF(in_sources.bytes));
+}
+
+/* Takes the first of the arguments if it is this word. */
+static bool take(char ***arguments, const char *word)
+{
+    bool matches = **arguments != NULL && strcmp(**arguments, word) == 0;
+
+    *arguments += matches;
+    return matches;
+}
+
+static void complete_command(struct arguments *words, const struct handout *handout, char **given)
+{
+    take(&given, handout->task);
+    arguments_add(words, LIST_OF(handout->task));
+    if (handout->up_to != NULL) {
+        arguments_add(words, LIST_OF("--up-to", handout->up_to));
+    }
+    if (*given == NULL && handout->file != NULL) {
+        add_argument(words, handout, handout->file);
+    }
+    for (; *given != NULL; given++) {
+        add_argument(words, handout, *given);
+    }
+}
+
+/* ---- the command ---- */
+
+/* The Explorer of Windows starts a program inside a zip file without its neighbours, and so without the
+ * translations. */
+static int refuse_alone(void)
+{
+    fputs("lab: the folder .ordem is missing beside this program. Unpack the whole zip file first.\n"
+          "lab: falta a pasta .ordem ao lado deste programa. Descompacte antes o arquivo zip inteiro.\n",
+          stderr);
+    return EXERCISE_NO_VERDICT;
+}
 
 int main(int argc, char **argv)
 {
-    int skipped = argc > 1 && strcmp(argv[1], "try") == 0;
+    char **given = argv + (argc > 0);
+    struct arguments words = {0};
+    struct handout handout;
+    char home[PATH_MAX];
 
     program_start();
-    return exercise_command(argc - skipped, argv + skipped);
+    take(&given, "try");
+    arguments_add(&words, LIST_OF("try"));
+    if (find_handout(&handout)) {
+        set_variables(&handout);
+        complete_command(&words, &handout, given);
+    } else if (exercise_find_home(home, NULL) == 0) {
+        arguments_add(&words, (const char *const *)given);
+    } else {
+        arguments_free(&words);
+        return refuse_alone();
+    }
+    int status = exercise_command((int)words.count, (char **)words.items);
+    arguments_free(&words);
+    return status;
 }

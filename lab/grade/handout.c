@@ -98,7 +98,7 @@ static void add_node_task(struct bundle *out, const struct grading *grading)
 {
     handout_add_engine(out, grading);
     handout_add_exercise(out, grading);
-    handout_add_templates(out, grading, ".devcontainer/devcontainer.json");
+    handout_add_templates(out, grading, ".devcontainer/devcontainer.json .ordem/handout.txt");
     if (handout_has_language(grading, LANGUAGE_JAVA)) {
         handout_add_templates(out, grading, "pom.xml");
     }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import _thread
 import gc
 import io
 import os
@@ -54,6 +55,8 @@ class Host:
         os.dup2(2, 1)  # a direct write to standard output must not break the protocol
         sys.stdout, sys.stderr = self.streams
         signal.signal(signal.SIGTERM, self.report_stuck)
+        if pipe := os.environ.get("ORDEM_INTERRUPT"):
+            _thread.start_new_thread(self.await_interrupt, (pipe, _thread.get_ident()))
         gc.set_threshold(_ALLOCATIONS_PER_COLLECTION)
         unfinished = b""
         while chunk := os.read(events, 1 << 16):
@@ -132,6 +135,11 @@ class Host:
             self.answers.append(write([("stuck", where)]) + "\n")
             self.flush()
         os._exit(1)
+
+    def await_interrupt(self, pipe: str, main_thread: int) -> None:
+        """Windows has no SIGTERM. There the lab closes this pipe instead."""
+        os.read(os.open(pipe, os.O_RDONLY), 1)
+        self.report_stuck(signal.SIGTERM, sys._current_frames()[main_thread])
 
 
 def _start(node_class: type[Node], event: dict[str, Any]) -> Node:

@@ -91,7 +91,7 @@ class Solution:
         exec(self.compiled[path], vars(module))
 
     def compile(self, path: str) -> None:
-        step.files[path] = os.path.relpath(path, self.folder)
+        step.files[path] = os.path.relpath(path, self.folder).replace(os.sep, "/")
         with open(path, encoding="utf-8-sig") as file:
             self.compiled[path] = compile(file.read(), path, "exec", dont_inherit=True)
         instructions = list(_instructions(self.compiled[path]))

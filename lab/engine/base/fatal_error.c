@@ -20,7 +20,11 @@ struct error *fatal_error_blame(struct fatal_error *fatal_error, enum blame blam
 void fatal_error_quote(struct fatal_error *fatal_error, struct text output)
 {
     for (int lines = 0; output.length > 0 && lines < QUOTED_LINES_MAX; lines++) {
-        body_show_text(&fatal_error->details, text_take(&output, '\n'), QUOTED_COLUMNS_MAX);
+        struct text line = text_take(&output, '\n');
+        if (line.length > 0 && line.bytes[line.length - 1] == '\r') { /* from a program on Windows */
+            line.length--;
+        }
+        body_show_text(&fatal_error->details, line, QUOTED_COLUMNS_MAX);
         buffer_add_char(&fatal_error->details, '\n');
     }
     if (output.length > 0) {

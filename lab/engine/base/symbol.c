@@ -4,7 +4,12 @@
 #include "common/words.h"
 #include "lab/engine/base/table.h"
 
+#include <stdatomic.h>
+
+/* This table is the engine's only global variable. On Windows, workers are threads that share it. A thread
+ * holds the lock for one look-up, so the others wait in a loop. */
 static struct table symbols;
+static atomic_flag is_locked = ATOMIC_FLAG_INIT;
 
 /* Every answer of a program is hashed, so this function mixes eight bytes at a time. The result does
  * not depend on the machine's byte order. */
@@ -25,8 +30,10 @@ uint64_t symbol_hash_of(struct text text)
 const struct symbol *symbol_of(struct text text)
 {
     uint64_t hash = symbol_hash_of(text);
-    struct symbol *symbol = table_get(&symbols, hash);
 
+    while (atomic_flag_test_and_set_explicit(&is_locked, memory_order_acquire)) {
+    }
+    struct symbol *symbol = table_get(&symbols, hash);
     if (symbol == NULL) {
         symbol = memory_new(sizeof *symbol + text.length + 1);
         symbol->hash = hash;
@@ -37,6 +44,7 @@ const struct symbol *symbol_of(struct text text)
         symbol->string[text.length] = '\0';
         table_put(&symbols, hash, symbol);
     }
+    atomic_flag_clear_explicit(&is_locked, memory_order_release);
     return symbol;
 }
 

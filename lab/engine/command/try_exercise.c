@@ -9,6 +9,7 @@
 #include "lab/engine/exercise/level_limit.h"
 
 #include "common/wrap.h"
+#include "lab/engine/system/platform.h"
 #include "lab/engine/system/system.h"
 #include <errno.h>
 #include <getopt.h>
@@ -113,10 +114,10 @@ static int read_option(struct request *request, int letter, const char *word, st
     }
 }
 
-/* PowerShell completes a file's name to .\mutex.py. */
+/* PowerShell completes a file's name to .\mutex.py. Only on Windows can no name contain a backslash. */
 static void accept_backslashes(char *path)
 {
-    if (system_is_file(path)) {
+    if (!PLATFORM_IS_WINDOWS && system_is_file(path)) {
         return;
     }
     for (char *at = strchr(path, '\\'); at != NULL; at = strchr(at, '\\')) {

@@ -5,6 +5,7 @@
 #include "common/memory.h"
 #include "common/subprocess.h"
 #include "lab/engine/base/body.h"
+#include "lab/engine/exercise/installation.h"
 #include "lab/engine/exercise/orders.h"
 
 #include <errno.h>
@@ -41,7 +42,11 @@ static bool start(struct checker *checker)
     memcpy(command + (is_python ? PYTHON_WORDS : 0), exercise->check, sizeof exercise->check);
     int number =
         dialogue_start(&checker->program, &(struct dialogue_options){command, environment, exercise->folder});
-    if (number != 0) {
+    if (number == ENOENT && is_python) {
+        struct error *error = fatal_error_blame(checker->fatal_error, BLAME_MACHINE);
+        error_set(error, ERROR_PROCESS, "the exercise's checker needs Python, which is not installed");
+        installation_advise(error, PLATFORM_INSTALL_PYTHON);
+    } else if (number != 0) {
         bool is_not_installed = number == ENOENT && strchr(command[0], '/') == NULL;
         error_set_errno(fatal_error_blame(checker->fatal_error,
                                           is_not_installed ? BLAME_MACHINE : BLAME_EXERCISE),

@@ -5,22 +5,29 @@
 #include "common/program.h"
 #include "lab/engine/base/symbol.h"
 #include "lab/engine/base/table.h"
+#include "lab/engine/exercise/installation.h"
 #include "lab/engine/program/source_files.h"
 #include "lab/engine/system/cache.h"
-
 #include "lab/engine/system/system.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #define COMPILER_OUTPUT_MAX (16 * 1024)
+#define JAVA_VERSION_MIN    17
 #define C_PROGRAM           "./ordem-node"
+
+/* On Windows and macOS, Java takes these from the system's settings, and not from LC_ALL and TZ. */
+#define JAVA_SAME_EVERYWHERE(prefix)                                                                         \
+    prefix "-Dfile.encoding=UTF-8", prefix "-Dstdout.encoding=UTF-8", prefix "-Dstderr.encoding=UTF-8",      \
+        prefix "-Duser.language=en", prefix "-Duser.country=", prefix "-Duser.timezone=UTC"
 
 /* A virtual machine that starts fast, and reserves little memory: a sandbox may limit the address space. */
 #define JAVA_FLAGS(prefix)                                                                                   \
     prefix "-XX:+UseSerialGC", prefix "-XX:TieredStopAtLevel=1", prefix "-XX:-UsePerfData",                  \
         prefix "-Xms16m", prefix "-Xmx128m", prefix "-XX:CompressedClassSpaceSize=32m",                      \
-        prefix "-XX:ReservedCodeCacheSize=32m", prefix "-Dfile.encoding=UTF-8"
+        prefix "-XX:ReservedCodeCacheSize=32m", JAVA_SAME_EVERYWHERE(prefix)
 
 /* Gives all plain objects and enums one hash code, so that a HashSet of them has the same order each time. */
 #define JAVA_REPEATABLE_HASHES "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2"
@@ -34,12 +41,12 @@
 static const struct {
     const char *title, *folder, *endings;
     const char *programs[3]; /* that must be installed */
-    const char *package;     /* of Debian and Ubuntu */
+    const char *installation;
 } languages[] = {
-    [LANGUAGE_PYTHON] = {"Python", "python", "py", {"python3"}, "python3"},
-    [LANGUAGE_JAVA] = {"Java", "java", "java", {"javac", "java"}, "default-jdk-headless"},
-    [LANGUAGE_JAVASCRIPT] = {"JavaScript", "javascript", "js cjs mjs", {"node"}, "nodejs"},
-    [LANGUAGE_C] = {"C", "c", "c h", {"cc"}, "gcc"},
+    [LANGUAGE_PYTHON] = {"Python", "python", "py", {"python3"}, PLATFORM_INSTALL_PYTHON},
+    [LANGUAGE_JAVA] = {"Java", "java", "java", {"javac", "java"}, PLATFORM_INSTALL_JAVA},
+    [LANGUAGE_JAVASCRIPT] = {"JavaScript", "javascript", "js cjs mjs", {"node"}, PLATFORM_INSTALL_JAVASCRIPT},
+    [LANGUAGE_C] = {"C", "c", "c h", {"cc"}, PLATFORM_INSTALL_C},
     [LANGUAGE_UNKNOWN] = {"?", "other"},
 };
 
@@ -65,22 +72,66 @@ const char *language_folder(enum language language)
     return languages[language].folder;
 }
 
+static void refuse_missing(enum language language, const char *program, struct fatal_error *fatal_error)
+{
+    struct error *error = fatal_error_blame(fatal_error, BLAME_MACHINE);
+
+    if (!program_is_missing_in_image(program, error)) {
+        error_set(error, ERROR_PROCESS, "a solution in %s needs the program %s, which is not installed",
+                  languages[language].title, program);
+        installation_advise(error, languages[language].installation);
+    }
+}
+
 static bool is_installed(enum language language, struct fatal_error *fatal_error)
 {
+    if (language == LANGUAGE_C && !PLATFORM_IS_LINUX) {
+        error_set(fatal_error_blame(fatal_error, BLAME_MACHINE), ERROR_PROCESS,
+                  "a solution in C needs Linux: use Docker or WSL, as README.md describes");
+        return false;
+    }
     for (const char *const *program = languages[language].programs; *program != NULL; program++) {
         if (!system_has_command(*program)) {
-            struct error *error = fatal_error_blame(fatal_error, BLAME_MACHINE);
-            if (program_is_missing_in_image(*program, error)) {
-                return false;
-            }
-            error_set(error, ERROR_PROCESS,
-                      "a solution in %s needs the program %s, which is not installed; on Debian and Ubuntu: "
-                      "sudo apt install %s",
-                      languages[language].title, *program, languages[language].package);
+            refuse_missing(language, *program, fatal_error);
             return false;
         }
     }
     return true;
+}
+
+/* Returns 17 for "javac 17.0.2", 1 for "javac 1.8.0", and 0 if javac fails. */
+static int64_t find_java_version(void)
+{
+    struct buffer output = {0};
+    int64_t version = 0;
+    int status =
+        subprocess_run(&(struct subprocess){.arguments = LIST_OF("javac", JAVA_FLAGS("-J"), "-version"),
+                                            .output = STREAM_CAPTURED,
+                                            .errors = STREAM_CAPTURED,
+                                            .captured = &output});
+    const char *line = strstr(buffer_string(&output), "javac ");
+
+    if (status == 0 && line != NULL) {
+        version = strtol(line + strlen("javac "), NULL, 10);
+    }
+    buffer_free(&output);
+    return version;
+}
+
+/* Replaces the compiler's errors about the library if the JDK is their cause. macOS has a javac that only
+ * says that Java is missing. */
+static void explain_unusable_java(struct fatal_error *fatal_error)
+{
+    int64_t version = find_java_version();
+    bool is_placeholder = version == 0 && PLATFORM_IS_MACOS;
+
+    if (is_placeholder || (version > 0 && version < JAVA_VERSION_MIN)) {
+        fatal_error_free(fatal_error);
+        struct error *error = fatal_error_blame(fatal_error, BLAME_MACHINE);
+        error_set(error, ERROR_PROCESS, "a solution in Java needs a JDK of version %d or newer",
+                  JAVA_VERSION_MIN);
+        installation_advise(error, PLATFORM_INSTALL_JAVA);
+    }
 }
 
 /* ---- commands ---- */
@@ -179,6 +230,9 @@ static bool compile_java_library(struct builder *builder)
         is_complete = compile(builder, &words, builder->library, builder->library, BLAME_MACHINE);
     }
     cache_leave(&entry, is_complete);
+    if (!is_complete) {
+        explain_unusable_java(builder->fatal_error);
+    }
     return is_complete;
 }
 
@@ -244,7 +298,8 @@ static void set_command(struct builder *builder)
     } else if (solution->language == LANGUAGE_JAVA) {
         arguments_add(&words,
                       LIST_OF("java", JAVA_FLAGS(""), JAVA_REPEATABLE_HASHES, JAVA_OPEN_PACKAGES, "-cp",
-                              PATH_OF("%s:classes", builder->library_classes), "ordem.Host", "classes"));
+                              PATH_OF("%s" PLATFORM_PATH_LIST_SEPARATOR "classes", builder->library_classes),
+                              "ordem.Host", "classes"));
     }
     arguments_add(&words, LIST_OF(solution->language == LANGUAGE_C ? C_PROGRAM : solution->main));
     solution->command = words;

@@ -4,16 +4,18 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 
 /* The absolute path of the folder for `key`, as a symbol's string. The cache is $XDG_CACHE_HOME/ordem,
- * ~/.cache/ordem, or else runs/.cache. Folders that were not used for two weeks are removed. */
+ * ~/.cache/ordem, %LOCALAPPDATA%/ordem, or else runs/.cache. Folders that were not used for two weeks are
+ * removed. */
 const char *cache_folder(uint64_t key);
 
 /* A folder whose content was made from inputs with a hash, its `version`. */
 struct cache_entry {
     const char *folder;
     uint64_t version;
-    int lock;
+    FILE *lock; /* NULL if the folder cannot be written */
 };
 
 /* Makes the folder, and waits until no other process fills it. Returns true if it has this version.

@@ -1,4 +1,4 @@
-/* system.h on Linux and other POSIX systems. */
+/* system.h on Linux and macOS. */
 #include "lab/engine/system/system.h"
 
 #include <dirent.h>
@@ -6,7 +6,11 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
+#ifdef __APPLE__
+#include <mach-o/dyld.h>
+#endif
 
 /* ---- files ---- */
 
@@ -61,7 +65,31 @@ void system_list(const char *folder, struct arguments *names)
     free(entries);
 }
 
+int64_t system_age_seconds(const char *path)
+{
+    struct stat status;
+
+    return stat(path, &status) == 0 ? time(NULL) - status.st_mtime : 0;
+}
+
+FILE *system_open_locked(const char *path)
+{
+    int descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+
+    if (descriptor < 0) {
+        return NULL;
+    }
+    (void)!lockf(descriptor, F_LOCK, 0);
+    return fdopen(descriptor, "r+b");
+}
+
 /* ---- programs ---- */
+
+#ifdef __APPLE__
+#define PROGRAM_MAGIC "\xCF\xFA\xED\xFE" /* Mach-O */
+#else
+#define PROGRAM_MAGIC "\177ELF"
+#endif
 
 /* On a disk of Windows every file is executable, so this also reads its first bytes. */
 bool system_is_program(const char *path)
@@ -73,7 +101,7 @@ bool system_is_program(const char *path)
         (void)!read(descriptor, start, sizeof start);
         close(descriptor);
     }
-    return memcmp(start, "#!", 2) == 0 || memcmp(start, "\177ELF", sizeof start) == 0;
+    return memcmp(start, "#!", 2) == 0 || memcmp(start, PROGRAM_MAGIC, sizeof start) == 0;
 }
 
 bool system_has_command(const char *name)
@@ -89,6 +117,20 @@ bool system_has_command(const char *name)
     return false;
 }
 
+#ifdef __APPLE__
+const char *system_program_name(void)
+{
+    return getprogname();
+}
+
+bool system_program_path(char path[PATH_MAX])
+{
+    char given[PATH_MAX];
+    uint32_t size = sizeof given;
+
+    return _NSGetExecutablePath(given, &size) == 0 && system_resolve(given, path);
+}
+#else
 const char *system_program_name(void)
 {
     return program_invocation_name;
@@ -97,6 +139,12 @@ const char *system_program_name(void)
 bool system_program_path(char path[PATH_MAX])
 {
     return system_resolve("/proc/self/exe", path);
+}
+#endif
+
+void system_set_variable(const char *name, const char *value)
+{
+    setenv(name, value, 1);
 }
 
 const char *system_signal_name(int signal)

@@ -1,10 +1,10 @@
 /* A worker is a child process, which writes its result into a pipe. */
-#include "common/dialogue.h"
+#include "common/coprocess.h"
 #include "common/file.h"
+#include "common/pipe.h"
 #include "lab/engine/system/worker.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -24,7 +24,7 @@ static _Noreturn void work(worker_task *task, void *context, int results)
     struct buffer out = {0};
 
     sigaction(SIGTERM, &(struct sigaction){.sa_handler = cancel}, NULL);
-    dialogue_die_with_parent();
+    coprocess_die_with_parent();
     task(context, &is_cancelled, &out);
     _exit(is_cancelled || file_write(results, buffer_text(&out)) != 0 ? EXIT_FAILURE : EXIT_SUCCESS);
 }
@@ -32,12 +32,13 @@ static _Noreturn void work(worker_task *task, void *context, int results)
 int worker_start(struct worker *worker, worker_task *task, void *context)
 {
     int ends[2];
+    int number = pipe_open(ends);
 
-    if (pipe2(ends, O_CLOEXEC) != 0) {
-        return errno;
+    if (number != 0) {
+        return number;
     }
     pid_t pid = fork();
-    int number = errno;
+    number = errno;
     if (pid == 0) {
         close(ends[0]);
         work(task, context, ends[1]);

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #define ENGINE_LIST "lab/engine/sources.txt"
+#define LIST_READER "lab/engine/sources"
 #define CATALOGUE   "locale/pt_BR/LC_MESSAGES/ordem.mo"
 
 /* Only known kinds of files are copied: an editor's backup file may contain the solution. */
@@ -141,10 +142,16 @@ void handout_add_engine(struct bundle *out, const struct grading *grading)
     char programs[PATH_MAX];
 
     for (struct text rest = text_of(list); rest.length > 0;) {
-        add_matches(out, task, text_trim(text_take(&rest, '\n')));
+        struct text systems = text_take(&rest, '\n');
+        struct text pattern = text_take(&systems, ' ');
+        bool is_for_script = !text_is(text_trim(systems), "windows"); /* lab.exe is compiled already */
+        if (pattern.length > 0 && pattern.bytes[0] != '#' && is_for_script) {
+            add_matches(out, task, pattern);
+        }
     }
     free(list);
     add_sources(out, task, ENGINE_LIST, "*");
+    add_sources(out, task, LIST_READER, "*");
     add_sources(out, task, "LICENSE", "*");
     if (run_program_folder(programs, sizeof programs, NULL) == 0) { /* in build/, or installed */
         add_files(out, PATH_OF("%s/" CATALOGUE, programs), CATALOGUE, "*");

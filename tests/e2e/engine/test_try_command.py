@@ -2,7 +2,6 @@
 """`lab try EXERCISE FILE`: the command, its stories, and its messages about bad programs and exercises."""
 
 import contextlib
-import glob
 import html
 import json
 import os
@@ -448,8 +447,8 @@ def test_a_saved_scene_can_be_moved_together_with_its_exercise():
 
 
 def long_a_handout_builds_with_the_c_library_alone():
-    with open(os.path.join(ROOT, "lab/engine/sources.txt"), encoding="utf-8") as file:
-        sources = [path for name in file.read().split() for path in glob.glob(os.path.join(ROOT, name))]
+    names = subprocess.check_output(["lab/engine/sources", "linux"], cwd=ROOT, text=True).split()
+    sources = [os.path.join(ROOT, name) for name in names]
     with new_desk() as desk:
         status, headers, err = desk.run("cc", "-M", "-I", ROOT, "-D_GNU_SOURCE", *sources)
         foreign = re.findall(r"\b(?:cJSON|uv|pcre2|zlib|uthash)\.h", headers)

@@ -5,6 +5,7 @@ import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.FileDescriptor;
+import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -48,6 +49,10 @@ public final class Host {
         // The usual format of java.util.logging has the time of the real clock.
         System.setProperty("java.util.logging.SimpleFormatter.format", "%4$s: %5$s%6$s%n");
         Runtime.getRuntime().addShutdownHook(new StuckReport(Thread.currentThread()));
+        String pipe = System.getenv("ORDEM_INTERRUPT");
+        if (pipe != null) {
+            new Interruption(pipe).start();
+        }
         BufferedReader events =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8), 1 << 16);
         for (String line; (line = events.readLine()) != null; ) {
@@ -190,6 +195,26 @@ public final class Host {
                 write(Encoder.plain(new Object[][] {{"stuck", where}}) + "\n");
                 answers.flush();
             }
+        }
+    }
+
+    /** Windows has no SIGTERM. There the lab closes a pipe instead, and this thread begins the shutdown. */
+    private static final class Interruption extends Thread {
+        private final String pipe;
+
+        Interruption(String pipe) {
+            this.pipe = pipe;
+            setDaemon(true);
+        }
+
+        @Override
+        public void run() {
+            try (FileInputStream lab = new FileInputStream(pipe)) {
+                lab.read();
+            } catch (IOException error) {
+                return; // the lab then reports an endless loop without its line
+            }
+            System.exit(1);
         }
     }
 }

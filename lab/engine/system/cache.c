@@ -1,16 +1,13 @@
 #include "lab/engine/system/cache.h"
 
 #include "lab/engine/base/symbol.h"
-
 #include "lab/engine/system/system.h"
-#include <fcntl.h>
+
 #include <inttypes.h>
 #include <stdlib.h>
-#include <sys/stat.h>
-#include <time.h>
-#include <unistd.h>
 
 #define VERSION_FILE   ".version" /* it is also the lock, and its time is that of the last use */
+#define NO_VERSION     UINT64_MAX
 #define UNUSED_SECONDS (14 * 24 * 3600)
 
 static bool is_usable(const char *variable, const char *below, char cache[PATH_MAX])
@@ -21,8 +18,7 @@ static bool is_usable(const char *variable, const char *below, char cache[PATH_M
         return false;
     }
     const char *path = PATH_OF("%s/%s", top, below);
-    return directory_make(path, "HOME", NULL) == 0 && access(path, W_OK) == 0 &&
-           realpath(path, cache) != NULL;
+    return directory_make(path, "HOME", NULL) == 0 && system_is_writable(path) && system_resolve(path, cache);
 }
 
 static void remove_unused(const char *cache)
@@ -32,9 +28,7 @@ static void remove_unused(const char *cache)
     system_list(cache, &names);
     for (size_t i = 0; i < names.count; i++) {
         const char *path = PATH_OF("%s/%s", cache, names.items[i]);
-        struct stat status;
-        if (stat(PATH_OF("%s/" VERSION_FILE, path), &status) == 0 &&
-            time(NULL) - status.st_mtime > UNUSED_SECONDS) {
+        if (system_age_seconds(PATH_OF("%s/" VERSION_FILE, path)) > UNUSED_SECONDS) {
             directory_remove(path, NULL);
         }
     }
@@ -46,7 +40,7 @@ const char *cache_folder(uint64_t key)
     char cache[PATH_MAX];
 
     if (is_usable("XDG_CACHE_HOME", "ordem", cache) || is_usable("HOME", ".cache/ordem", cache) ||
-        is_usable(NULL, "runs/.cache", cache)) {
+        is_usable("LOCALAPPDATA", "ordem", cache) || is_usable(NULL, "runs/.cache", cache)) {
         remove_unused(cache);
     } else {
         path_format(cache, "runs/.cache"); /* the first write will report that it cannot be made */
@@ -65,30 +59,34 @@ static void empty(const char *path)
     arguments_free(&names);
 }
 
-/* A file system without locks only loses the protection against two labs at once. */
+static void write_version(FILE *file, uint64_t version)
+{
+    if (file != NULL && fseek(file, 0, SEEK_SET) == 0) {
+        fwrite(&version, sizeof version, 1, file);
+        fflush(file);
+    }
+}
+
 bool cache_enter(struct cache_entry *entry, const char *folder, uint64_t version)
 {
-    uint64_t found = 0;
+    uint64_t found = NO_VERSION;
 
     directory_make(folder, "HOME", NULL);
-    *entry = (struct cache_entry){folder, version};
-    entry->lock = open(PATH_OF("%s/" VERSION_FILE, folder), O_RDWR | O_CREAT | O_CLOEXEC, 0666);
-    (void)!lockf(entry->lock, F_LOCK, 0);
-    if (pread(entry->lock, &found, sizeof found, 0) == sizeof found && found == version) {
+    *entry = (struct cache_entry){folder, version, system_open_locked(PATH_OF("%s/" VERSION_FILE, folder))};
+    if (entry->lock != NULL && fread(&found, sizeof found, 1, entry->lock) == 1 && found == version) {
         return true;
     }
-    (void)!ftruncate(entry->lock, 0);
+    write_version(entry->lock, NO_VERSION);
     empty(folder);
     return false;
 }
 
 void cache_leave(struct cache_entry *entry, bool is_complete)
 {
-    if (entry->lock < 0) {
-        return;
-    }
     if (is_complete) {
-        (void)!pwrite(entry->lock, &entry->version, sizeof entry->version, 0);
+        write_version(entry->lock, entry->version);
     }
-    close(entry->lock);
+    if (entry->lock != NULL) {
+        fclose(entry->lock);
+    }
 }

@@ -1,0 +1,17 @@
+/* How busy another process is. activity.c is for Linux; lab/engine/system has the files for other systems. */
+#ifndef ORDEM_ACTIVITY_H
+#define ORDEM_ACTIVITY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Initialise it with zeros. */
+struct activity {
+    int64_t used_ms;  /* of processor time */
+    bool is_runnable; /* a thread runs, or waits for a processor or the disk */
+};
+
+/* Adds the activity of a process and of its descendants: a sandbox, a script or a launcher has some. */
+void activity_add(struct activity *activity, int pid);
+
+#endif

@@ -1,0 +1,97 @@
+/* program_start, and the questions of system.h about this program, on Windows. */
+#include "common/program.h"
+
+#include "common/words.h"
+#include "lab/engine/system/system.h"
+
+#include <stdlib.h>
+#include <windows.h>
+
+#define STREAM_BUFFER (64 * 1024)
+
+/* The shells of Windows pass *.java on as it is. This variable makes the C library expand it. */
+int _dowildcard = -1;
+
+/* ---- the console ---- */
+
+static UINT shells_code_page;
+
+/* The code page belongs to the console, so the shell would keep the lab's. */
+static BOOL WINAPI restore_code_page(DWORD event)
+{
+    (void)event;
+    SetConsoleOutputCP(shells_code_page);
+    return FALSE; /* Ctrl-C then ends the process */
+}
+
+/* After a double click, the lab has a console of its own, which closes when the lab ends. */
+static bool is_double_clicked(void)
+{
+    DWORD processes[2];
+    DWORD mode;
+
+    return __argc == 1 && GetConsoleMode(GetStdHandle(STD_INPUT_HANDLE), &mode) &&
+           GetConsoleProcessList(processes, COUNT_OF(processes)) == 1;
+}
+
+static void leave_console(void)
+{
+    fflush(stderr);
+    if (is_double_clicked()) {
+        printf("\n%s\n", _("The lab is a program for a terminal: see README.md. Press Enter to close."));
+        fflush(stdout);
+        getchar();
+    }
+    fflush(stdout);
+    restore_code_page(CTRL_CLOSE_EVENT);
+}
+
+/* Without buffers, printf would write the bytes of one character separately, and a console may garble them.
+ */
+void program_start(void)
+{
+    shells_code_page = GetConsoleOutputCP();
+    SetConsoleCtrlHandler(restore_code_page, TRUE);
+    SetConsoleOutputCP(CP_UTF8);
+    setvbuf(stdout, NULL, _IOFBF, STREAM_BUFFER);
+    setvbuf(stderr, NULL, _IOFBF, STREAM_BUFFER);
+    atexit(leave_console);
+    words_open();
+}
+
+/* ---- this program ---- */
+
+/* PowerShell passes the whole path, whatever the user has typed. A command with a path in quotes would need
+ * other words there than in cmd. */
+const char *system_program_name(void)
+{
+    static char name[PATH_MAX];
+    char path[PATH_MAX];
+    char here[PATH_MAX];
+
+    if (!system_program_path(path) || !system_resolve(".", here)) {
+        return __argv[0];
+    }
+    bool is_here = _stricmp(FOLDER_OF(path), here) == 0;
+    return is_here ? path_format(name, ".\\%s", path_name(path)) : __argv[0];
+}
+
+bool system_program_path(char path[PATH_MAX])
+{
+    char native[PATH_MAX];
+    DWORD length = GetModuleFileNameA(NULL, native, sizeof native);
+
+    return length > 0 && length < sizeof native && system_resolve(native, path);
+}
+
+void system_set_variable(const char *name, const char *value)
+{
+    _putenv_s(name, value);
+}
+
+/* No child of the lab ends by a signal here: a crash is an exit status. */
+const char *system_signal_name(int signal)
+{
+    (void)signal;
+    return "?";
+}
