@@ -6,6 +6,7 @@
 #include "common/program.h"
 #include "lab/engine/command/try_exercise.h"
 #include "lab/engine/exercise/exercise.h"
+#include "lab/engine/system/platform.h"
 #include "lab/engine/system/system.h"
 
 #include <stdlib.h>
@@ -81,6 +82,28 @@ static bool exists(const char *path)
     return system_is_file(path) || system_is_folder(path);
 }
 
+/* Windows and macOS open Mutex.java also as mutex.java, but the lab would take these for two files. */
+static void add_with_true_case(struct arguments *words, const char *path)
+{
+    const char *name = path_name(path);
+    const char *true_name = name;
+    struct arguments names = {0};
+
+    if (!PLATFORM_IS_LINUX && system_is_file(path)) {
+        system_list(FOLDER_OF(path), &names);
+    }
+    for (size_t i = 0; i < names.count; i++) {
+        if (text_is_caseless(text_of(names.items[i]), name)) {
+            true_name = names.items[i];
+        }
+        if (strcmp(names.items[i], name) == 0) { /* a disk of macOS may have both */
+            break;
+        }
+    }
+    arguments_add(words, LIST_OF(PATH_OF("%.*s%s", (int)(name - path), path, true_name)));
+    arguments_free(&names);
+}
+
 /* Java files lie in src/. */
 static void add_argument(struct arguments *words, const struct handout *handout, const char *argument)
 {
@@ -88,13 +111,13 @@ static void add_argument(struct arguments *words, const struct handout *handout,
     char here[PATH_MAX];
 
     if (exists(argument) || !exists(in_sources.bytes)) {
-        arguments_add(words, LIST_OF(argument));
+        add_with_true_case(words, argument);
         return;
     }
     if (system_resolve(".", here)) {
         text_skip(&in_sources, PATH_OF("%s/", here));
     }
-    arguments_add(words, LIST_OF(in_sources.bytes));
+    add_with_true_case(words, in_sources.bytes);
 }
 
 /* Takes the first of the arguments if it is this word. */
@@ -125,13 +148,9 @@ static void complete_command(struct arguments *words, const struct handout *hand
 
 /* The Explorer of Windows starts a program inside a zip file without its neighbours, and so without the
  * translations. */
-static int refuse_alone(void)
-{
-    fputs("lab: the folder .ordem is missing beside this program. Unpack the whole zip file first.\n"
-          "lab: falta a pasta .ordem ao lado deste programa. Descompacte antes o arquivo zip inteiro.\n",
-          stderr);
-    return EXERCISE_NO_VERDICT;
-}
+static const char alone_in_both_languages[] =
+    "lab: the folder .ordem is missing beside this program. Unpack the whole zip file first.\n"
+    "lab: falta a pasta .ordem ao lado deste programa. Descompacte antes o arquivo zip inteiro.\n";
 
 int main(int argc, char **argv)
 {
@@ -150,7 +169,8 @@ int main(int argc, char **argv)
         arguments_add(&words, (const char *const *)given);
     } else {
         arguments_free(&words);
-        return refuse_alone();
+        fputs(alone_in_both_languages, stderr);
+        return EXERCISE_NO_VERDICT;
     }
     int status = exercise_command((int)words.count, (char **)words.items);
     arguments_free(&words);

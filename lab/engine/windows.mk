@@ -36,4 +36,4 @@ build/windows/obj/lab.res: $(windows_port)/lab.rc $(windows_port)/lab.manifest |
 
 build/lint/$(windows_port)/%.ok: CC = $(MINGW)-gcc
 build/lint/$(windows_port)/%.ok: CPPFLAGS = $(windows_flags)
-build/lint/$(windows_port)/%.ok: tidy_flags = --target=$(MINGW)
+build/lint/$(windows_port)/%.ok: tidy_flags = --target=$(MINGW) --sysroot=/usr/$(MINGW)

@@ -12,7 +12,7 @@ import tempfile
 
 from grading import read, write
 from node_solutions import EXERCISES
-from ordem import ROOT, lab, program
+from ordem import BUILD, ROOT, lab
 from tap import main
 from test_grade_nodes import ALL_POINTS, BOTH_ENTER, JAVA, PYTHON, grade, need_languages, quick_exercise
 from test_handout import borrow_build, gradescope, shell, unpack
@@ -31,6 +31,13 @@ def hand_out(folder, task, *options):
         assert all(os.path.exists(f"{student}/{link}") for link in links), (page, links)
         assert "build/lab try" not in text and not re.search("@[A-Za-z]+@", text), page
     return student
+
+
+def borrow_engine(folder):
+    """Links the lab of a handout from this tree's libraries, which is faster than its own first build."""
+    libraries = f"{BUILD}/liblab.a {BUILD}/libcore.a -lm"
+    shell(ROOT, f"cc -I. -o {folder}/engine lab/engine/handout_main.c {libraries}")
+    return f"{folder}/engine"
 
 
 def contents_of(folder):
@@ -108,7 +115,7 @@ def long_a_handout_may_have_only_the_first_levels():
         )
         student = hand_out(folder, exercise, "--up-to", "fifo", "--solution", "none")
         assert "levels up to `fifo`" in read(student, "README.md")
-        text = shell(student, f"sh lab try {lamport} --all", ORDEM_ENGINE=program("lab"))
+        text = shell(student, f"sh lab try {lamport} --all", ORDEM_ENGINE=borrow_engine(folder))
         assert "Points: 100 of 100" in text and "reorders" not in text, text
 
         status, text, rows = grade(folder, exercise, f"{folder}/class", "--points", f"{student}/points.txt")
