@@ -5,8 +5,8 @@
 
 Our program and the reference run in turn, and the table shows the median of the rounds. No time is asserted:
 the exit status is 0 unless something could not run. The sections are in multicast.py (Parte 1), broker.py
-(parts 2 to 4), paxos.py, rpc.py (the gRPC server), compare.py (the program lab), chat.py (Parte 5) and
-exercises.py (lab try).
+(parts 2 to 4), paxos.py, rpc.py (the gRPC server), compare.py (the program lab), chat.py (Parte 5),
+exercises.py (lab try) and page.py (the exercises in Chromium).
 """
 
 import argparse
@@ -20,6 +20,7 @@ import chat
 import compare
 import exercises
 import multicast
+import page
 import paxos
 import rpc
 from harness import Failure, say, show_table
@@ -32,6 +33,7 @@ SECTIONS = (
     | rpc.SECTIONS
     | chat.SECTIONS
     | exercises.SECTIONS
+    | page.SECTIONS
 )
 LONG = broker.LONG_SECTIONS | paxos.LONG_SECTIONS  # only when they are named
 

@@ -1,0 +1,154 @@
+/* The messages between the user interface and its web workers, and the types that they contain. */
+
+/** Files by their absolute paths. */
+type FileMap = Map<string, Uint8Array>;
+
+/** One `lab try`. */
+interface Job {
+  /** The words after `lab try`. */
+  arguments: string[];
+  /** The student's files and the saved run. They replace those of the job before. */
+  files: FileMap;
+  isPortuguese: boolean;
+  wantsPoints: boolean;
+  processors: number;
+}
+
+/** A copy of a running engine, which continues with a task in another web worker. */
+interface Fork {
+  memory: ArrayBuffer;
+  stackPointer: number;
+  task: number;
+  context: number;
+  files: FileMap;
+}
+
+/** The end of a job or of a fork. */
+interface Ending {
+  /** The exit status of `lab try`. */
+  status: number;
+  output: string;
+  errors: string;
+  /** What a fork's task has returned. */
+  result: Uint8Array;
+}
+
+type ToWorker =
+  | { kind: "start"; assets: Record<string, string>; files: FileMap }
+  | { kind: "job"; job: Job }
+  | { kind: "fork"; fork: Fork }
+  | { kind: "joined"; result: Uint8Array }
+  | { kind: "cancel" };
+
+type FromWorker =
+  | { kind: "ready" }
+  | { kind: "crashed"; reason: string }
+  | { kind: "ended"; ending: Ending }
+  | { kind: "cancelled" }
+  | { kind: "fork"; fork: Fork }
+  | { kind: "cancelFork" }
+  | News;
+
+/** What a job reports while it runs. port/run.c writes the last three. */
+type News =
+  | { kind: "progress"; events: number }
+  | { kind: "savedRun"; path: string; content: Uint8Array }
+  | { kind: "repetition"; story: Story }
+  | Verdict
+  | Points;
+
+interface Verdict {
+  kind: "verdict";
+  file: string;
+  passes: boolean;
+  /** One on each line. */
+  remarks: string;
+  levels: Level[];
+  /** The index of the level of `story`, or -1. */
+  storyLevel: number;
+  story?: Story;
+}
+
+interface Level {
+  key: string;
+  title: string;
+  outcome: "untried" | "passes" | "passesSoFar" | "fails";
+  isChallenge: boolean;
+  runs: number;
+  /** The titles of guarantees. */
+  broken: string[];
+}
+
+interface Points {
+  kind: "points";
+  earned: number;
+  most: number;
+  reasons: string;
+}
+
+interface Story {
+  headline: string;
+  fails: boolean;
+  nodes: number;
+  /** HTML and CSS from lab/diagram, which escapes all texts. */
+  diagram: string;
+  style: string;
+  lines: StoryLine[];
+}
+
+interface StoryLine {
+  kind: "step" | "detail" | "omission" | "remark";
+  text: string;
+  number: string;
+  time: string;
+  node?: string;
+  /** Of a step or an omission: the steps without a line since the last one, and then its own. */
+  before?: Change;
+  during?: Change;
+}
+
+interface Change {
+  effects: Effect[];
+  /** The nodes that got an event, after the last one. */
+  nodes: Record<string, Description | null>;
+}
+
+interface Effect {
+  kind: "start" | "crash" | "save" | "set" | "cancel";
+  node: string;
+  name: string;
+  value: string;
+}
+
+interface Description {
+  /** Names, and their values as the language prints them. */
+  variables: [string, string][];
+  /** The method for the last event, if the solution defines it. */
+  handler: { file: string; first: number; last: number } | null;
+  /** The lines that ran for that event: a file and a number. */
+  lines: [string, number][];
+}
+
+/** A checker, or a host of nodes, inside a web worker. */
+interface Program {
+  /** Answers each line. Throws if the program has ended. */
+  ask(lines: string, recordsLines: boolean): string | Promise<string>;
+  /** The JSON of a Description; undefined if the program has no such node. */
+  describe(node: string): string | undefined;
+  stop(): void;
+}
+
+/** From common/web/elements.js, which precedes the user interface's script. */
+declare function make<Tag extends keyof HTMLElementTagNameMap>(
+  tag: Tag,
+  properties?: Record<string, unknown>,
+  ...children: (Node | string)[]
+): HTMLElementTagNameMap[Tag];
+
+declare module "*.py" {
+  const source: string;
+  export default source;
+}
+
+declare module "pyodide/pyodide.asm.mjs";
+declare module "pyodide/pyodide-lock.json";

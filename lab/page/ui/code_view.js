@@ -1,0 +1,60 @@
+/* CodeMirror, with the settings of this page, and with marks on lines. */
+import { autocompletion, closeBrackets, closeBracketsKeymap } from "@codemirror/autocomplete";
+import { defaultKeymap, history, historyKeymap, indentWithTab } from "@codemirror/commands";
+import { javascript } from "@codemirror/lang-javascript";
+import { python } from "@codemirror/lang-python";
+import { bracketMatching, indentOnInput, indentUnit, syntaxHighlighting } from "@codemirror/language";
+import { searchKeymap } from "@codemirror/search";
+import { Compartment, EditorState, StateEffect, StateField } from "@codemirror/state";
+import { Decoration, EditorView, highlightSpecialChars, keymap, lineNumbers } from "@codemirror/view";
+import { classHighlighter } from "@lezer/highlight";
+import { editorPhrases, say } from "./words.js";
+
+/** @type {import("@codemirror/state").StateEffectType<import("@codemirror/view").DecorationSet>} */
+export const setMarks = StateEffect.define();
+
+const marks = StateField.define({
+  create: () => Decoration.none,
+  update: (old, transaction) =>
+    transaction.effects.find((effect) => effect.is(setMarks))?.value ?? old.map(transaction.changes),
+  provide: (field) => EditorView.decorations.from(field),
+});
+
+const wording = new Compartment();
+
+function currentWording() {
+  return [
+    EditorState.phrases.of(editorPhrases()),
+    EditorView.contentAttributes.of({ "aria-label": say("code") }),
+  ];
+}
+
+/** The effect that gives a state the reader's language. */
+export const translation = () => wording.reconfigure(currentWording());
+
+/** @param {string} name of the file
+ * @param {string} text
+ * @param {(update: import("@codemirror/view").ViewUpdate) => void} onUpdate */
+export function makeState(name, text, onUpdate) {
+  const keys = defaultKeymap.filter(({ key }) => key !== "Mod-Enter"); // it runs the code
+  return EditorState.create({
+    doc: text,
+    extensions: [
+      name.endsWith(".py") ? python() : javascript(),
+      lineNumbers(),
+      EditorView.lineWrapping,
+      highlightSpecialChars(),
+      history(),
+      indentUnit.of("    "),
+      indentOnInput(),
+      bracketMatching(),
+      closeBrackets(),
+      autocompletion({ activateOnTyping: false }),
+      syntaxHighlighting(classHighlighter),
+      keymap.of([...closeBracketsKeymap, ...keys, ...searchKeymap, ...historyKeymap, indentWithTab]),
+      wording.of(currentWording()),
+      marks,
+      EditorView.updateListener.of(onUpdate),
+    ],
+  });
+}

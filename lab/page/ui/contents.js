@@ -1,0 +1,86 @@
+/* The files in the page, which build.js and page.c have put there, and the exercises among them. */
+import { fromBase64 } from "./packing.js";
+import { language } from "./words.js";
+
+/** @typedef {"python" | "javascript"} Language */
+
+/** @type {Record<Language, {title: string, ending: string, files: RegExp}>} */
+export const LANGUAGES = {
+  python: { title: "Python", ending: ".py", files: /\.py$/ },
+  javascript: { title: "JavaScript", ending: ".js", files: /\.([mc]?js|json)$/ },
+};
+
+/** @param {string} attribute */
+function scriptsWith(attribute) {
+  const scripts = [...document.querySelectorAll(`script[${attribute}]`)];
+  return scripts.map((script) => [String(script.getAttribute(attribute)), String(script.textContent)]);
+}
+
+/** @type {FileMap} */
+export const files = new Map(scriptsWith("data-file").map(([path, text]) => [`/${path}`, fromBase64(text)]));
+
+/** The large parts end the page, so that the task appears before they have arrived.
+ * @type {Promise<Record<string, string>>} */
+export const assets = new Promise((resolve) =>
+  addEventListener("DOMContentLoaded", () => resolve(Object.fromEntries(scriptsWith("data-asset")))),
+);
+
+/** Reads a file as editors save it: in UTF-8, UTF-16 or CP1252.
+ * @param {Uint8Array} bytes */
+export function decodeText(bytes) {
+  const marked = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2).join()];
+  let text;
+  try {
+    text = new TextDecoder(marked ?? "utf-8", { fatal: true }).decode(bytes);
+  } catch {
+    text = new TextDecoder("windows-1252").decode(bytes);
+  }
+  return text.replace(/\r\n?/g, "\n");
+}
+
+/** @param {string} path */
+export function readText(path) {
+  const bytes = files.get(path);
+  return bytes && decodeText(bytes);
+}
+
+/** PATH.md in the reader's language.
+ * @param {string} path */
+export function readPage(path) {
+  return (language.isPortuguese && readText(`${path}.pt-BR.md`)) || readText(`${path}.md`);
+}
+
+export class Exercise {
+  /** @param {string} name */
+  constructor(name) {
+    this.name = name;
+    this.folder = `/exercises/${name}`;
+    /** A handout may end at a level, and may have the teacher's own points. */
+    this.lastLevel = readText(`${this.folder}/last-level`);
+    this.ownPoints = readText(`${this.folder}/points.txt`);
+    this.languages = /** @type {Language[]} */ (Object.keys(LANGUAGES)).filter(
+      (each) => Object.keys(this.skeleton(each)).length > 0,
+    );
+  }
+
+  title() {
+    const line = readText(`${this.folder}/exercise.txt`)?.match(/^title\s+(.*)/m)?.[1] ?? this.name;
+    const [english, portuguese = english] = line.split("|").map((title) => title.trim());
+    return language.isPortuguese ? portuguese : english;
+  }
+
+  /** The texts of its files, by name.
+   * @param {Language} wanted */
+  skeleton(wanted) {
+    const folder = `${this.folder}/skeleton/`;
+    const paths = [...files.keys()].filter(
+      (path) => path.startsWith(folder) && LANGUAGES[wanted].files.test(path),
+    );
+    return Object.fromEntries(paths.map((path) => [path.slice(folder.length), String(readText(path))]));
+  }
+}
+
+export const exercises = [...files.keys()]
+  .flatMap((path) => path.match(/^\/exercises\/([^/]+)\/exercise\.txt$/)?.[1] ?? [])
+  .map((name) => new Exercise(name))
+  .filter((exercise) => exercise.languages.length > 0);

@@ -1,0 +1,134 @@
+/* The buttons that add, replace, remove and download files. None discards a student's code without asking. */
+import { LANGUAGES } from "./contents.js";
+import { field, part } from "./parts.js";
+import { download, isFileName, readFiles } from "./transfer.js";
+import { say } from "./words.js";
+
+const DEFINES_NODE = /^class \w+\(.*\bNode\)|\bextends\s+(\w+\.)?Node\b/m;
+
+/** Shows a message below the editor; without one, the keys.
+ * @param {string} [text] */
+export function announce(text) {
+  part("message").textContent = text ?? say("keys");
+  part("message").classList.toggle("news", text !== undefined);
+}
+
+export class FileCommands {
+  /** @param {import("./editor.js").Editor} editor
+   * @param {(language: import("./contents.js").Language) => void} chooseLanguage */
+  constructor(editor, chooseLanguage) {
+    this.editor = editor;
+    this.chooseLanguage = chooseLanguage;
+
+    part("new-file").onclick = () => this.#add();
+    part("remove-file").onclick = () => this.#remove();
+    part("restore").onclick = () => this.#restore();
+    part("download").onclick = () => this.#download();
+    part("open").onclick = () => part("chosen-files").click();
+    part("chosen-files").onchange = () => {
+      this.#open([...(field("chosen-files").files ?? [])]);
+      field("chosen-files").value = ""; // the same file may be chosen again
+    };
+    addEventListener(
+      "dragover",
+      (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault(),
+    );
+    addEventListener("drop", (event) => this.#drop(event), { capture: true });
+  }
+
+  /** Returns false if the student keeps the old code.
+   * @param {string} name
+   * @param {string} text
+   * @param {string[]} known texts that are no loss */
+  replace(name, text, known = []) {
+    const { workspace } = this.editor;
+    const old = workspace.files()[name];
+    const losesWork = workspace.hasWork(name) && old !== text && !known.includes(old);
+    if (losesWork && !confirm(say("askReplace", name))) {
+      return false;
+    }
+    this.editor.put(name, text);
+    announce(losesWork ? say("replaced", name) : undefined);
+    return true;
+  }
+
+  #add() {
+    const { ending, files } = LANGUAGES[this.editor.workspace.language];
+    const typed = prompt(say("askName"), `helpers${ending}`)?.trim();
+    if (!typed) {
+      return;
+    }
+    const name = typed.includes(".") ? typed : typed + ending;
+    if (!isFileName(name) || !files.test(name)) {
+      announce(say("badName", typed, `helpers${ending}`));
+      return;
+    }
+    this.replace(name, this.editor.workspace.files()[name] ?? "");
+    this.editor.focus();
+  }
+
+  #remove() {
+    const { workspace, name } = this.editor;
+    if (!workspace.hasWork(name) || confirm(say("askRemove", name))) {
+      workspace.remove(name);
+      this.editor.show();
+      this.editor.focus();
+    }
+  }
+
+  #restore() {
+    const { skeleton } = this.editor.workspace;
+    const name = Object.hasOwn(skeleton, this.editor.name) ? this.editor.name : Object.keys(skeleton)[0];
+    this.replace(name, skeleton[name]);
+  }
+
+  #download() {
+    const { workspace } = this.editor;
+    announce(say("downloaded", download(workspace.files(), `${workspace.exercise.name}.zip`)));
+  }
+
+  /** @param {DragEvent} event */
+  #drop(event) {
+    if (event.dataTransfer?.files.length) {
+      event.preventDefault();
+      event.stopPropagation(); // the editor would insert the file's text
+      this.#open([...event.dataTransfer.files]);
+    }
+  }
+
+  /** The files choose the language, if none is in the current one.
+   * @param {File[]} chosen */
+  async #open(chosen) {
+    const { exercise, language: current } = this.editor.workspace;
+    const titles = exercise.languages.map((language) => LANGUAGES[language].title).join(", ");
+    const refusal = (/** @type {string[]} */ names) => say("notOpened", names.join(", "), titles);
+
+    for (const language of new Set([current, ...exercise.languages])) {
+      const { texts, refused } = await readFiles(chosen, LANGUAGES[language].files);
+      if (texts.size > 0) {
+        this.chooseLanguage(language);
+        const names = this.#take(texts);
+        const opened = names.length > 0 ? say("opened", names.join(", ")) : "";
+        announce(`${opened} ${refused.length > 0 ? refusal(refused) : ""}`.trim() || undefined);
+        return;
+      }
+    }
+    announce(refusal(chosen.map(({ name }) => name)));
+  }
+
+  /** Returns the names that were taken. An untouched skeleton makes way for a node with another name.
+   * @param {Map<string, string>} texts */
+  #take(texts) {
+    const { workspace } = this.editor;
+    const names = [...texts].filter(([name, text]) => this.replace(name, text)).map(([name]) => name);
+    const main = names.find((name) => DEFINES_NODE.test(String(texts.get(name))));
+
+    for (const [name, text] of Object.entries(workspace.skeleton)) {
+      if (main !== undefined && !texts.has(name) && !workspace.hasWork(name) && DEFINES_NODE.test(text)) {
+        workspace.remove(name);
+      }
+    }
+    this.editor.show(main);
+    return names;
+  }
+}

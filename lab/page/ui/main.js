@@ -1,0 +1,137 @@
+/* Starts the page, and connects its controls. */
+import { LANGUAGES, exercises } from "./contents.js";
+import { Editor } from "./editor.js";
+import { FileCommands, announce } from "./file_commands.js";
+import { prepare } from "./lab.js";
+import { field, part } from "./parts.js";
+import { drawTask, drawTexts, hasTutorial } from "./reading.js";
+import { showError, showNothing } from "./result.js";
+import { Stepper } from "./stepper.js";
+import { load, save, watchOtherTabs } from "./storage.js";
+import { makeTabs, showTab } from "./tabs.js";
+import { Trial, showPhase } from "./trial.js";
+import { language, say, translatePage } from "./words.js";
+import { workspaceOf } from "./workspace.js";
+
+const FIRST_EXERCISE = "mutual-exclusion";
+
+/** @type {Trial | null} The one whose result is shown. */
+let trial = null;
+
+/** Falls back to what the page has.
+ * @param {string | null} name
+ * @param {string | null} wanted */
+function findWorkspace(name, wanted) {
+  const named = (/** @type {string | null} */ other) => exercises.find((each) => each.name === other);
+  const exercise = named(name) ?? named(FIRST_EXERCISE) ?? exercises[0];
+  return workspaceOf(exercise, exercise.languages.find((each) => each === wanted) ?? exercise.languages[0]);
+}
+
+const editor = new Editor(findWorkspace(load("exercise"), load("language")));
+const stepper = new Stepper(editor, () => showTab("result"));
+const fileCommands = new FileCommands(editor, (wanted) => choose(editor.workspace.exercise.name, wanted));
+
+/** @type {import("./reading.js").Commands} */
+const commands = { run, choose, replace: (name, text, known) => fileCommands.replace(name, text, known) };
+
+// ---- Running ----
+
+function run() {
+  if (field("seed").reportValidity()) {
+    trial?.cancel();
+    trial = new Trial(editor, stepper);
+    announce();
+    showTab("result");
+    trial.run();
+  }
+}
+
+/** @param {"notRun" | "stopped"} word */
+function dropResult(word) {
+  trial?.cancel();
+  trial = null;
+  showPhase("idle");
+  showNothing(word);
+  stepper.show(undefined, "", false);
+}
+
+// ---- Choosing ----
+
+function drawChoice() {
+  const { exercise, language: chosen } = editor.workspace;
+  const titles = exercises.map((each) => new Option(each.title(), each.name, false, each === exercise));
+  const languages = exercise.languages.map(
+    (each) => new Option(LANGUAGES[each].title, each, false, each === chosen),
+  );
+
+  part("exercise").replaceChildren(...titles.sort((a, b) => a.text.localeCompare(b.text)));
+  part("language").replaceChildren(...languages);
+  document.title = `${exercise.title()} · Ordem`;
+  drawTask(exercise, commands);
+  announce();
+  save("exercise", exercise.name);
+  save("language", chosen);
+}
+
+/** @param {string} name
+ * @param {string} wanted */
+function choose(name, wanted = editor.workspace.language) {
+  const workspace = findWorkspace(name, wanted);
+  if (workspace !== editor.workspace) {
+    editor.show("", workspace);
+    dropResult("notRun");
+    drawChoice();
+  }
+}
+
+function translate() {
+  translatePage();
+  drawTexts(commands);
+  drawChoice();
+  editor.show();
+  if (trial === null) {
+    dropResult("notRun");
+  } else {
+    trial.cancel(); // the engine has worded the result
+    trial = new Trial(editor, stepper);
+    trial.run();
+  }
+}
+
+// ---- The controls ----
+
+/** @param {KeyboardEvent} event */
+function onKey(event) {
+  if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) {
+    event.preventDefault();
+    run();
+  } else if (event.key === "F8") {
+    event.preventDefault();
+    stepper.move(event.shiftKey ? -1 : 1);
+  }
+}
+
+addEventListener("keydown", onKey);
+watchOtherTabs(() => editor.show());
+part("run").onclick = () => (document.body.dataset.phase === "running" ? dropResult("stopped") : run());
+part("every-step").onchange = () => trial?.showEveryStep(field("every-step").checked);
+part("language").onchange = () => choose(field("exercise").value, field("language").value);
+part("exercise").onchange = () => {
+  choose(field("exercise").value);
+  showTab("task");
+};
+part("translate").onclick = () => {
+  language.isPortuguese = !language.isPortuguese;
+  save("words", language.isPortuguese ? "pt" : "en");
+  translate();
+};
+
+language.isPortuguese = /^pt\b/.test(load("words") ?? navigator.language);
+makeTabs(
+  hasTutorial ? ["task", "guide", "tutorial", "result", "about"] : ["task", "guide", "result", "about"],
+);
+translate();
+prepare().catch((error) => {
+  showError(say("crashed", error.message));
+  showTab("result");
+});

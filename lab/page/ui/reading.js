@@ -1,0 +1,120 @@
+/* The texts beside the editor: the task, the guide, the tutorial and the licences. */
+import { exercises, readPage, readText } from "./contents.js";
+import { drawMarkdown, findHeading } from "./markdown.js";
+import { part } from "./parts.js";
+import { showTab } from "./tabs.js";
+import { say } from "./words.js";
+
+const TUTORIAL = {
+  page: "/docs/tutorial",
+  exercise: "mutual-exclusion",
+  file: "mutex.py",
+  start: /^## 3\. /m,
+};
+
+/** @typedef {object} Commands
+ * @property {() => void} run
+ * @property {(exercise: string, language?: import("./contents.js").Language) => void} choose
+ * @property {(name: string, text: string, known: string[]) => void} replace */
+
+/** A handout has no tutorial, because that contains a solution. */
+export const hasTutorial = readPage(TUTORIAL.page) !== undefined;
+
+/** @param {import("./tabs.js").Tab} tab
+ * @param {string} anchor */
+function goTo(tab, anchor) {
+  showTab(tab);
+  findHeading(part(tab), anchor)?.scrollIntoView();
+}
+
+/** @param {import("./tabs.js").Tab} tab that has the link
+ * @param {string} target
+ * @param {Commands} commands */
+function resolveLink(tab, target, commands) {
+  const [path, anchor = ""] = target.split("#");
+  const folder = path.match(/([^/]+)\/README[^/]*$/)?.[1];
+  const isRule = path.includes("docs/exercises/"); // exercises for an order.c have the same names
+
+  if (path === "") {
+    return () => goTo(tab, anchor);
+  }
+  if (/(^|\/)node(\.pt-BR)?\.md$/i.test(path)) {
+    return () => goTo("guide", anchor);
+  }
+  if (folder !== undefined && !isRule && exercises.some(({ name }) => name === folder)) {
+    return () => {
+      commands.choose(folder);
+      goTo("task", anchor);
+    };
+  }
+  return undefined;
+}
+
+/** @param {import("./tabs.js").Tab} tab
+ * @param {string} markdown
+ * @param {string} folder
+ * @param {Commands} commands */
+function drawPage(tab, markdown, folder, commands) {
+  const resolve = (/** @type {string} */ target) => resolveLink(tab, target, commands);
+  part(tab).replaceChildren(drawMarkdown(markdown, folder, { run: commands.run, resolve }));
+}
+
+/** @param {import("./contents.js").Exercise} exercise
+ * @param {Commands} commands */
+export function drawTask(exercise, commands) {
+  drawPage(
+    "task",
+    readPage(`${exercise.folder}/README`) ?? `# ${exercise.title()}`,
+    exercise.folder,
+    commands,
+  );
+  if (exercise.lastLevel !== undefined) {
+    part("task").prepend(make("p", { class: "notice" }, say("lastLevel", exercise.lastLevel)));
+  }
+  part("task").scrollTop = 0;
+}
+
+/** The earlier sections need real processes. Lines that name files of the lab are left out of the outputs.
+ * @param {Commands} commands */
+function drawTutorial(commands) {
+  const whole = String(readPage(TUTORIAL.page));
+  const text = whole.slice(whole.search(TUTORIAL.start)).replace(/^[^`\n]+: +build\/.*\n/gm, "");
+  const begin = () => commands.choose(TUTORIAL.exercise, "python");
+  const run = () => {
+    begin();
+    commands.run();
+  };
+
+  drawPage("tutorial", text.replace(TUTORIAL.start, "# "), "/docs", { ...commands, run });
+  const blocks = [...part("tutorial").querySelectorAll("pre:has(.language-python)")];
+  const examples = blocks.map((block) => String(block.textContent));
+  for (const [index, block] of blocks.entries()) {
+    const onclick = () => {
+      begin();
+      commands.replace(TUTORIAL.file, examples[index], examples);
+    };
+    block.after(make("p", {}, make("button", { class: "uses-code", onclick }, say("useCode"))));
+  }
+}
+
+function drawLicences() {
+  /** @type {{name: string, text: string}[]} */
+  const licences = JSON.parse(String(readText("/licences.json")));
+  part("about").replaceChildren(
+    make("h1", {}, say("about")),
+    make("p", {}, say("bundled")),
+    ...licences.map(({ name, text }) =>
+      make("details", {}, make("summary", {}, name), make("pre", {}, text)),
+    ),
+  );
+}
+
+/** Draws all but the task.
+ * @param {Commands} commands */
+export function drawTexts(commands) {
+  drawPage("guide", String(readPage("/docs/exercises/node")), "/docs/exercises", commands);
+  if (hasTutorial) {
+    drawTutorial(commands);
+  }
+  drawLicences();
+}

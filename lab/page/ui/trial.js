@@ -1,0 +1,182 @@
+/* What "Run" does: it repeats the last failing run, searches, and counts the points. */
+import { Silence, SILENCE_SECONDS, prepare, tryJob } from "./lab.js";
+import { field, part } from "./parts.js";
+import * as result from "./result.js";
+import { language, say } from "./words.js";
+
+const NO_VERDICT = 2; // the exit status of `lab try`
+
+/** Tests and the style sheet read the phase from the page.
+ * @param {"idle" | "running" | "counting"} phase */
+export function showPhase(phase) {
+  document.body.dataset.phase = phase;
+  part("run").textContent = say(phase === "running" ? "stop" : "run");
+  part("progress").hidden = phase !== "running";
+}
+
+export class Trial {
+  #controller = new AbortController();
+  #events = 0;
+  #began = 0;
+  /** @type {Story | undefined} The short story of the verdict. */
+  #story;
+  /** @type {Story | undefined} The last failing run, with the new code. */
+  #repetition;
+  #caption = "";
+
+  /** @param {import("./editor.js").Editor} editor
+   * @param {import("./stepper.js").Stepper} stepper */
+  constructor(editor, stepper) {
+    this.editor = editor;
+    this.stepper = stepper;
+    this.workspace = editor.workspace;
+    this.seed = String(field("seed").valueAsNumber);
+
+    // The file in the editor comes first, so it is the solution if several define a node.
+    const texts = this.workspace.files();
+    const names = new Set([editor.name, ...Object.keys(texts)]);
+    /** @type {FileMap} */
+    this.files = new Map(
+      [...names].map((name) => [`/student/${name}`, new TextEncoder().encode(texts[name])]),
+    );
+  }
+
+  cancel() {
+    this.#controller.abort();
+  }
+
+  async run() {
+    this.editor.beginRun();
+    result.beginRun();
+    showPhase("running");
+    await this.#guard(async () => {
+      result.showProgress(say("starting"));
+      await prepare();
+      if (this.workspace.savedRun === null || (await this.#repeat())) {
+        await this.#search();
+      }
+    });
+    if (!this.#controller.signal.aborted) {
+      showPhase("idle");
+    }
+  }
+
+  /** Switches between the short story of the verdict and the one with every step.
+   * @param {boolean} isFull */
+  async showEveryStep(isFull) {
+    if (!isFull) {
+      this.#showFinding();
+      return;
+    }
+    await this.#guard(() =>
+      this.#try(["--again"], (news) => {
+        if (news.kind === "repetition" && field("every-step").checked) {
+          this.stepper.show(news.story, this.#caption, true);
+        }
+      }),
+    );
+  }
+
+  /** @param {() => Promise<unknown>} work */
+  async #guard(work) {
+    try {
+      await work();
+    } catch (/** @type {any} */ error) {
+      if (!this.#controller.signal.aborted) {
+        this.#showError(
+          error instanceof Silence ? say("silent", SILENCE_SECONDS) : say("crashed", error.message),
+        );
+      }
+    }
+  }
+
+  /** Returns false if the job was cancelled or has no verdict.
+   * @param {string[]} options
+   * @param {(news: News) => void} onNews */
+  async #try(options, onNews) {
+    const { exercise, savedRun } = this.workspace;
+    const limit = exercise.lastLevel === undefined ? [] : ["--up-to", exercise.lastLevel];
+    const job = {
+      arguments: [exercise.name, ...this.files.keys(), ...limit, ...options],
+      files: savedRun === null ? this.files : new Map(this.files).set(savedRun.path, savedRun.content),
+      isPortuguese: language.isPortuguese,
+      wantsPoints: exercise.ownPoints === undefined,
+    };
+    const ending = await tryJob(job, this.#controller.signal, onNews);
+    if (ending?.status === NO_VERDICT) {
+      this.#showError(ending.errors.replace(/^lab: /, "").replaceAll("/student/", ""));
+    }
+    return ending !== null && ending.status !== NO_VERDICT;
+  }
+
+  #repeat() {
+    result.showProgress(say("repeating"));
+    return this.#try(["--again"], (news) => {
+      if (news.kind === "repetition") {
+        this.#repetition = news.story;
+        this.#showRepetition();
+      }
+    });
+  }
+
+  #search() {
+    this.#began = performance.now();
+    this.#showProgress(0);
+    return this.#try(["--seed", this.seed], (news) => {
+      if (news.kind === "progress") {
+        this.#showProgress(news.events);
+      } else if (news.kind === "savedRun") {
+        this.workspace.savedRun = news;
+      } else if (news.kind === "verdict") {
+        this.#showVerdict(news);
+      } else if (news.kind === "points") {
+        result.showPoints(news);
+      }
+    });
+  }
+
+  /** @param {number} events */
+  #showProgress(events) {
+    this.#events += events;
+    result.showProgress(say("searching", this.#events, Math.round((performance.now() - this.#began) / 1000)));
+  }
+
+  /** @param {Verdict} verdict */
+  #showVerdict(verdict) {
+    const level = verdict.levels[verdict.storyLevel];
+    this.#story = verdict.story;
+    if (verdict.story) {
+      this.#caption = say(level.isChallenge ? "atChallenge" : "atLevel", level.key, verdict.story.nodes);
+    } else if (!this.#repetition?.fails) {
+      this.workspace.savedRun = null;
+    }
+    showPhase("counting");
+    result.showVerdict(verdict, this.workspace.exercise.ownPoints);
+    this.#showFinding();
+  }
+
+  #showFinding() {
+    field("every-step").checked = false;
+    this.stepper.show(this.#story, this.#caption, true);
+    if (this.#repetition) {
+      result.showRepetition(this.#repetition, {
+        word: "showRepetition",
+        onclick: () => this.#showRepetition(),
+      });
+    }
+  }
+
+  #showRepetition() {
+    const story = /** @type {Story} */ (this.#repetition);
+    const onclick = () => this.#showFinding();
+    this.stepper.show(story, say("repeated"), false);
+    result.showRepetition(story, this.#story && { word: "showFinding", onclick });
+  }
+
+  /** @param {string} text */
+  #showError(text) {
+    result.showError(text);
+    this.stepper.show(undefined, "", false);
+    this.stepper.markError(text);
+  }
+}

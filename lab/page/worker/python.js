@@ -1,0 +1,111 @@
+/* Starts Pyodide from the page's own bytes, and runs the programs of programs.py in it. */
+import { loadPyodide } from "pyodide";
+import lockFile from "pyodide/pyodide-lock.json";
+import createPyodideModule from "pyodide/pyodide.asm.mjs";
+import { Stopwatch } from "./patience.js";
+import processesSource from "./page_processes.py";
+import programsSource from "./page_programs.py";
+import variablesSource from "./page_variables.py";
+
+const SIGTERM = 15;
+const SIGNAL_EVERY_MS = 1000;
+const SOURCES = {
+  page_processes: processesSource,
+  page_variables: variablesSource,
+  page_programs: programsSource,
+};
+
+/** @param {Promise<Uint8Array<ArrayBuffer>>} interpreter
+ * @param {Promise<Uint8Array<ArrayBuffer>>} library */
+async function load(interpreter, library) {
+  const headers = { "Content-Type": "application/wasm" };
+  globalThis.fetch = async (url) =>
+    new Response(await (String(url).endsWith(".wasm") ? interpreter : library), { headers });
+  return loadPyodide({
+    indexURL: "file:///pyodide/",
+    createPyodideModule,
+    lockFileContents: { info: lockFile.info, packages: {} },
+    env: { PYTHONHASHSEED: "0" },
+    stdin: () => null,
+  });
+}
+
+/** Returns a function that makes Python's files equal to `files`.
+ * @param {any} disk Emscripten's file system
+ * @param {FileMap} files */
+function mirror(disk, files) {
+  /** @type {FileMap} */
+  let copied = new Map();
+
+  /** Also removes the folders that this empties: Python would take them for packages.
+   * @param {string} path */
+  function remove(path) {
+    disk.unlink(path);
+    for (let folder = path; disk.readdir((folder = folder.replace(/\/[^/]*$/, "") || "/")).length === 2;) {
+      disk.rmdir(folder); // it has only "." and ".."
+    }
+  }
+
+  return () => {
+    const wanted = new Map([...files].filter(([path]) => /^\/(exercises|cache)\//.test(path)));
+    [...copied.keys()].filter((path) => !wanted.has(path)).forEach(remove);
+    for (const [path, content] of wanted) {
+      if (copied.get(path) !== content) {
+        disk.mkdirTree(path.replace(/\/[^/]*$/, ""));
+        disk.writeFile(path, content);
+      }
+    }
+    copied = wanted;
+  };
+}
+
+/** @param {Promise<Uint8Array<ArrayBuffer>>} interpreter
+ * @param {Promise<Uint8Array<ArrayBuffer>>} library
+ * @param {FileMap} files */
+export async function startPython(interpreter, library, files) {
+  const pyodide = await load(interpreter, library);
+  const updateFiles = mirror(pyodide.FS, files);
+  const stopwatch = new Stopwatch();
+
+  for (const [name, source] of Object.entries(SOURCES)) {
+    pyodide.FS.writeFile(`${pyodide.FS.cwd()}/${name}.py`, source);
+  }
+  const programs = pyodide.pyimport("page_programs");
+
+  // Python polls element 0 of this "buffer" for a signal. It expects shared memory, but a getter works.
+  const signals = {
+    get 0() {
+      if (!stopwatch.hasPassed(SIGNAL_EVERY_MS)) {
+        return 0;
+      }
+      stopwatch.restart();
+      return SIGTERM;
+    },
+    set 0(_) {},
+  };
+  pyodide.setInterruptBuffer(/** @type {any} */ (signals));
+
+  /** @param {any} program an object of page_programs.py
+   * @returns {Program} */
+  function wrap(program) {
+    const ask = program.ask;
+    updateFiles();
+    return {
+      ask(lines, recordsLines) {
+        stopwatch.restart();
+        return ask(lines, recordsLines);
+      },
+      describe: (node) => program.describe(node),
+      stop() {
+        program.stop();
+        program.destroy();
+      },
+    };
+  }
+
+  return {
+    startHost: (/** @type {string} */ path) => wrap(programs.NodeHost(path)),
+    startChecker: (/** @type {string} */ folder, /** @type {string[]} */ words) =>
+      wrap(programs.Checker(folder, ...words)),
+  };
+}

@@ -1,0 +1,166 @@
+"""Builds the page of the exercises, and uses it as a student does."""
+
+import contextlib
+import fcntl
+import functools
+import glob
+import os
+import shutil
+import subprocess
+
+from browser import shared_browser
+from ordem import BUILD, ROOT, Skip, environment_without, wait_until
+
+CONTROL, ENTER, SHIFT, TAB, ESCAPE, F8, DOWN, END = "\ue009\ue007\ue008\ue004\ue00c\ue038\ue015\ue010"
+
+STORED_FILES = 'Object.keys(localStorage).filter((key) => key.startsWith("ordem/files/"))'
+
+CHOOSE_FILES = """
+    const transfer = new DataTransfer();
+    for (const [name, text] of arguments[0]) transfer.items.add(new File([text], name));
+    const input = document.getElementById("chosen-files");
+    input.files = transfer.files;
+    document.getElementById("message").className = "";
+    input.dispatchEvent(new Event("change"));
+"""
+
+# Waits inside the page, because each question from outside takes processor time.
+AWAIT_PHASE = """
+    const [phases] = arguments;
+    return new Promise((resolve) => {
+        const look = () => phases.includes(document.body.dataset.phase) && resolve(true);
+        new MutationObserver(look).observe(document.body, { attributes: true });
+        setTimeout(() => resolve(false), 20000);
+        look();
+    });
+"""
+
+
+def process_tree(pid):
+    """A process and its descendants. Chromium starts some from other threads than its first."""
+    children = []
+    for path in glob.glob(f"/proc/{pid}/task/*/children"):
+        with contextlib.suppress(OSError), open(path) as file:  # it may just have ended
+            children += file.read().split()
+    return [pid, *(each for child in children for each in process_tree(child))]
+
+
+def processor_seconds(browser):
+    ticks = 0
+    for pid in process_tree(browser.process.pid):
+        with contextlib.suppress(OSError), open(f"/proc/{pid}/stat") as file:
+            ticks += sum(map(int, file.read().rpartition(") ")[2].split()[11:15]))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+@functools.cache
+def built_page():
+    """Only these tests need the page's tools, so they build it themselves, one file at a time."""
+    if BUILD != os.path.join(ROOT, "build"):
+        raise Skip("the page has only one variant")
+    if shutil.which("chromium") is None:
+        raise Skip("chromium is not installed")
+    with open(os.path.join(BUILD, "page.lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        environment = environment_without("MAKE", "MFLAGS")
+        done = subprocess.run(["make", "page"], cwd=ROOT, env=environment, capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return os.path.join(BUILD, "page", "ordem.html")
+
+
+class Page:
+    """The page in a browser that has `run(script, *arguments)` and `send("url", url=…)`."""
+
+    def __init__(self, url=None, browser=None):
+        self.url = url or f"file://{built_page()}"
+        self.browser = browser or shared_browser()
+
+    def open(self):
+        self.browser.send("url", url=self.url)
+        return self
+
+    def open_as_new(self):
+        """Opens the page without the files of earlier tests."""
+        if self.open().browser.run(f"return {STORED_FILES}.length") > 0:
+            self.browser.run("localStorage.clear()")
+            self.open()
+        return self
+
+    def texts(self, selector):
+        script = "return [...document.querySelectorAll(arguments[0])].map((each) => each.textContent)"
+        return self.browser.run(script, selector)
+
+    def text(self, selector):
+        return " ".join(" ".join(self.texts(selector)).split())
+
+    def is_shown(self, selector):
+        return self.browser.run("return document.querySelector(arguments[0]).checkVisibility()", selector)
+
+    def press(self, selector):
+        self.browser.run("document.querySelector(arguments[0]).click()", selector)
+
+    def set(self, name, value):
+        script = """const field = document.getElementById(arguments[0]);
+            field.value = arguments[1];
+            field.dispatchEvent(new Event("change"))"""
+        self.browser.run(script, name, value)
+
+    def speak(self, language):
+        if self.browser.run("return document.documentElement.lang") != language:
+            self.press("#translate")
+
+    def chord(self, *keys):
+        """Presses the keys together."""
+        strokes = [{"type": "keyDown", "value": key} for key in keys]
+        strokes += [{"type": "keyUp", "value": key} for key in reversed(keys)]
+        self.browser.send("actions", actions=[{"type": "key", "id": "keyboard", "actions": strokes}])
+
+    def code(self):
+        """The lines that the editor has drawn, which are all of a short file."""
+        return "\n".join(self.texts(".cm-line"))
+
+    def open_files(self, files):
+        """Replaces the student's code by these texts, through "Open"."""
+        self.browser.run(f"{STORED_FILES}.forEach((key) => localStorage.removeItem(key))")
+        self.browser.run(CHOOSE_FILES, list(files.items()))
+        wait_until(lambda: self.texts("#message.news"), "the page opens the files")
+
+    def paste(self, text):
+        script = """const clipboardData = new DataTransfer();
+            clipboardData.setData("text/plain", arguments[0]);
+            const event = new ClipboardEvent("paste", { clipboardData, bubbles: true });
+            document.activeElement.dispatchEvent(event)"""
+        self.browser.run(script, text)
+
+    def download(self, folder):
+        """Downloads the code into a new folder, and returns the file."""
+        folder.mkdir(parents=True)
+        self.browser.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder))
+        self.browser.click("#download")
+        name = self.text("#message").removeprefix("Hand in ").removesuffix(".")
+        wait_until(lambda: os.listdir(folder) == [name], "the download")
+        return folder / name
+
+    def wait_for(self, *phases):
+        wait_until(lambda: self.browser.run(AWAIT_PHASE, phases), lambda: self.text("#result"))
+
+    def run(self, with_points=False):
+        self.press("#run")
+        self.wait_for("idle", *(() if with_points else ("counting",)))
+
+    def try_files(self, exercise, files, with_points=False):
+        self.set("exercise", exercise)
+        self.open_files(files)
+        self.run(with_points)
+
+    def choose_step(self, number):
+        script = """[...document.querySelectorAll("#story .number")]
+            .find((each) => each.textContent === arguments[0]).click()"""
+        self.browser.run(script, str(number))
+
+    def nodes(self, group):
+        """The rows of "variables", "disk" or "timers" by name. A cell that the step changed begins with *."""
+        script = """const show = (cell) => (cell.matches(".changed") ? "*" : "") + cell.textContent;
+            const rows = document.querySelectorAll(`[data-group=${arguments[0]}] tr:has(td)`);
+            return [...rows].map((row) => [...row.children].map(show))"""
+        return {name: cells for name, *cells in self.browser.run(script, group)}

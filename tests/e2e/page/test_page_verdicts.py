@@ -1,0 +1,216 @@
+#!/usr/bin/python3
+"""The page and the native lab give the same verdict, story and diagram for the same file and seed.
+
+With SEEDS, as in `make test-seeds`, the comparison covers all known solutions in Python and JavaScript.
+PAGE_BROWSER=firefox runs these tests in Debian's firefox-esr."""
+
+import functools
+import html
+import json
+import os
+import re
+import sys
+from pathlib import Path
+
+from firefox import Firefox
+from node_solutions import EXERCISES, listed, mistakes, read
+from ordem import Skip, lab, scratch_folder
+from student_page import Page, built_page
+from tap import main
+
+LOCALES = {"en": "C.UTF-8", "pt-BR": "pt_BR.UTF-8"}
+SIGNS = {"holds": "✓", "holds_so_far": "✓", "violated": "✗", "unknown": "·"}
+
+# Most exercises have their known mistakes only in Python. This program is a mistake in any exercise.
+TO_ALL = """const { Node } = require("ordem");
+
+module.exports = class extends Node {
+    onRequest(body) {
+        this.nodes.forEach((node) => this.send(node, { type: "tell", request: body }));
+    }
+
+    onMessage(sender, { request }) {
+        const values = FIELDS.map((name) => [name, request[name] ?? request.value ?? sender]);
+        this.output({ type: TYPE, ...Object.fromEntries(values) });
+    }
+};
+"""
+
+
+@functools.cache
+def page():
+    built_page()
+    return Page(browser=Firefox() if os.environ.get("PAGE_BROWSER") == "firefox" else None).open_as_new()
+
+
+def letters(text):
+    """The page and the terminal break lines at other places."""
+    return "".join(text.split())
+
+
+def try_natively(exercise, files, language, options):
+    """Returns the answer of --json, with the texts of the diagram and of standard error."""
+    with scratch_folder() as folder:
+        for name, text in files.items():
+            Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+            Path(folder, name).write_text(text, encoding="utf-8")
+        settings = {"LC_ALL": LOCALES[language], "XDG_CACHE_HOME": folder}
+        _, out, err = lab("try", exercise, *files, "--json", *options, cwd=folder, **settings)
+        answer = json.loads(out) | {"errors": err.removeprefix("lab: ")}
+        if "failure" in answer:
+            diagram = Path(folder, answer["failure"]["diagram"]).read_text(encoding="utf-8")
+            drawing = diagram[diagram.index('<div class="sequence"') :]
+            answer["drawing"] = html.unescape(re.sub("<[^>]*>", "", drawing))
+    return answer
+
+
+def check_verdict(answer):
+    if answer["outcome"] == "unknown":
+        assert letters(page().text("#verdict pre")) == letters(answer["errors"]), (
+            page().text("#result"),
+            answer,
+        )
+        return
+    verdict = page().text("#verdict")
+    assert verdict.startswith(f"{SIGNS[answer['outcome']]} {answer['file']} "), (verdict, answer)
+    levels = [f"{SIGNS[level['outcome']]} {key}" for key, level in answer["levels"].items()]
+    assert page().texts(".chip") == levels, (page().texts(".chip"), levels)
+    if answer["outcome"] == "holds":
+        runs = sum(level["runs"] for level in answer["levels"].values() if level["outcome"] == "holds")
+        assert re.search(rf" {runs} ", re.sub("[.,]", "", verdict)), (verdict, runs)
+
+    assert page().is_shown("#failure") == ("failure" in answer)
+    if "failure" in answer:
+        failure, story = answer["failure"], "\n".join(page().texts("#story > *"))
+        assert letters(page().text("#headline")).endswith(letters(failure["why"])), (
+            page().text("#headline"),
+            failure,
+        )
+        assert letters(story) == letters(failure["story"]), f"{story}\n{failure['story']}"
+        assert letters(page().text("#diagram")) == letters(answer["drawing"])
+
+
+def compare(exercise, files, language="en", seed=1):
+    """Returns the native answer."""
+    answer = try_natively(exercise, files, language, ["--seed", str(seed)])
+    page().set("exercise", exercise)
+    page().speak(language)
+    page().set("seed", seed)
+    page().try_files(exercise, files)
+    try:
+        check_verdict(answer)
+    except AssertionError as error:
+        raise AssertionError(f"{exercise} {list(files)} in {language}: {error}") from None
+    finally:
+        page().set("exercise", next(other for other in EXERCISES if other != exercise))  # ends the counting
+    return answer
+
+
+def first_mistake(exercise, ending):
+    found = [each for each in mistakes(exercise) if each.file.endswith(ending)]
+    return {found[0].file: found[0].source} if found else None
+
+
+def to_all(exercise):
+    kind, *fields = re.search(r"^output +(.*)", read("exercises", exercise, "exercise.txt"), re.M)[1].split()
+    return {"to_all.js": TO_ALL.replace("TYPE", json.dumps(kind)).replace("FIELDS", json.dumps(fields))}
+
+
+def with_line(line, ending):
+    """Ricart and Agrawala, with one more line at the beginning of the handler of requests."""
+    name = {".py": "ricart_agrawala.py", ".js": "javascript/ricart_agrawala.js"}[ending]
+    source = read("tests/exercises/mutual-exclusion", name)
+    changed = re.sub(r"(?i)on_?request\(.*\n", lambda head: f"{head[0]}        {line}\n", source)
+    assert changed != source
+    return {f"mutex{ending}": changed}
+
+
+def long_a_mistake_of_each_exercise_in_python():
+    for exercise in EXERCISES:
+        assert "failure" in compare(exercise, first_mistake(exercise, ".py"))
+
+
+def long_a_mistake_of_each_exercise_in_javascript_and_in_portuguese():
+    for exercise in EXERCISES:
+        assert "failure" in compare(exercise, first_mistake(exercise, ".js") or to_all(exercise), "pt-BR")
+
+
+def long_a_pass_with_another_seed():
+    """A pass needs the second web worker."""
+    assert compare("mutual-exclusion", with_line("", ".js"), seed=7)["outcome"] == "holds"
+
+
+def long_the_points_are_those_of_the_native_lab():
+    (mistake,) = (each for each in mistakes("mutual-exclusion") if each.name == "replies-while-inside")
+    files = {mistake.file: mistake.source}
+    points = try_natively("mutual-exclusion", files, "en", ["--all"])["points"]["earned"]
+    assert 0 < points < 90, "the baselines must decide the points"
+    page().speak("en")
+    for _ in range(2):  # the second run uses the baselines of the first
+        page().try_files("mutual-exclusion", files, with_points=True)
+        assert page().text("#points") == f"{points} of 100 points"
+
+
+def long_clocks_random_numbers_and_logging_leave_nothing_for_the_next_run():
+    enter = "self.output({'type': 'enter'})"
+    lines = [
+        "import datetime, logging, random, time, uuid; logging.basicConfig(format='A %(message)s'); "
+        f"logging.error((time.time(), random.random(), datetime.datetime.now(), uuid.uuid4())); {enter}",
+        "import logging, random; logging.basicConfig(format='B %(message)s'); "
+        f"logging.error(random.randint(1, 99)); {enter}",
+        "import time; time.sleep(1)",
+        "import threading; threading.Thread().start()",
+    ]
+    for line in lines:
+        assert "failure" in compare("mutual-exclusion", with_line(line, ".py"))
+
+
+def long_javascript_prints_and_runs_promises_as_in_node():
+    lines = [
+        "console.log('ação %d', 1, body, new Map([[1, new Set('a')]]), Math.random(), Date.now()); "
+        "Promise.resolve().then(() => this.output({ type: 'enter' }));",
+        "Promise.reject(new RangeError('late'));",
+        "setTimeout(() => {}, 5);",
+    ]
+    for line in lines:
+        assert "failure" in compare("mutual-exclusion", with_line(line, ".js"))
+
+
+def long_a_solution_may_have_several_files():
+    python = with_line("from parts.door import enter; enter(self)", ".py")
+    python["parts/door.py"] = "def enter(node):\n    node.output({'type': 'enter'})\n"
+    javascript = {
+        "mutex.mjs": 'import { Node } from "ordem";\nimport { enter } from "./door.mjs";\n'
+        "export default class extends Node {\n    onRequest() { enter(this); }\n}\n",
+        "door.mjs": "let count = 0;\n"
+        "export function enter(node) { console.log(++count); node.output({ type: 'enter' }); }\n",
+    }
+    for files in (python, javascript):
+        assert "enter" in compare("mutual-exclusion", files)["failure"]["story"]
+
+
+def known_solutions(exercise):
+    """Yields the name and the files of each one in Python or JavaScript."""
+    for mistake in mistakes(exercise):
+        if mistake.file.endswith((".py", ".js")):
+            yield mistake.name, {mistake.file: mistake.source}
+    for claim, paths in listed(exercise, "right") + listed(exercise, "wrong") + listed(exercise, "cheat"):
+        if paths[0].endswith((".py", ".js")):
+            yield claim, {os.path.basename(path): read(path) for path in paths}
+
+
+def long_all_known_solutions():
+    if not os.environ.get("SEEDS"):
+        raise Skip("make test-seeds runs it")
+    differences = []
+    for exercise in EXERCISES:
+        for name, files in known_solutions(exercise):
+            try:
+                compare(exercise, files)
+            except AssertionError as error:
+                differences.append(f"{name}: {error}")
+    assert not differences, "\n".join(differences)
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
