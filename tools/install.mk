@@ -2,6 +2,7 @@
 #
 #   make install PREFIX=$HOME/.local     below a folder of one's own; as root: below /usr/local
 #   make install DESTDIR=/tmp/image      into an image of a system, for packages
+#   make page windows install            also what handouts need for browsers and for Windows
 
 PREFIX ?= /usr/local
 place = $(DESTDIR)$(PREFIX)
@@ -44,6 +45,9 @@ try_archives = $(try_libraries) $(cluster_libraries) $(model_library) $(lab_libr
 # The exercises, with the libraries of their languages.
 exercise_files = $(shell test -d exercises && find exercises -type f ! -path '*/__pycache__/*')
 
+# What `make page` and `make windows` have built for handouts, if anything.
+ready_files = $(wildcard build/page/template.html build/windows/lab.exe)
+
 # The sources from which `lab handout` chooses.
 source_folders = common common/* common/*/* lab lab/* lab/*/* lab/engine/system/* parte*-* parte*-*/* paxos paxos/*
 handout_patterns = po/*.po docs/scenes/*.* docs/languages/[Oo]rdem.*
@@ -61,14 +65,14 @@ manual += $(wildcard docs/scenes/order.txt docs/scenes/programs/*.py)
 # Sources and pages keep their folders (cp --parents), so that includes and links between them work.
 # The folder gets its name last, so that make does not take the remains of an interrupted run for complete.
 $(staged): $(programs) $(catalogue) $(try_libraries) $(cluster_libraries)
-$(staged): $(try_files) $(exercise_files) $(handout_files) $(manual)
+$(staged): $(try_files) $(exercise_files) $(handout_files) $(ready_files) $(manual)
 $(staged): tools/install.mk tools/manual tools/completion common/version.h LICENSE
 	$(call say,STAGE,$@)
 	$(Q)rm -rf $@ $@.new
 	$(Q)install -s -D -t $@.new/bin $(programs)
 	$(Q)install -D -m 644 $(catalogue) $@.new/share/locale/pt_BR/LC_MESSAGES/ordem.mo
 	$(Q)mkdir -p $@.new/lib/ordem/build $@.new/lib/ordem/sources
-	$(Q)cp --parents $(try_files) $(exercise_files) $@.new/lib/ordem
+	$(Q)cp --parents $(try_files) $(exercise_files) $(ready_files) $@.new/lib/ordem
 	$(Q)cp $(try_archives) $@.new/lib/ordem/build
 	$(Q)strip --strip-debug $@.new/lib/ordem/build/*.a
 	$(Q)cp --parents $(handout_files) $@.new/lib/ordem/sources
@@ -79,3 +83,4 @@ $(staged): tools/install.mk tools/manual tools/completion common/version.h LICEN
 		tools/manual $(OUT)/$$program $(version) $@.new/share/man || exit 1; \
 	done
 	$(Q)mv $@.new $@
+	@test $(words $(ready_files)) = 2 || echo "Handouts will lack the page or lab.exe: first run make page windows"

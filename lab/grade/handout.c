@@ -4,6 +4,7 @@
 #include "common/words.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/calibration.h"
+#include "lab/grade/handout/handout_ready.h"
 #include "lab/grade/handout/handout_sources.h"
 #include "lab/grade/handout/handout_templates.h"
 #include "lab/grade/task/skeletons.h"
@@ -119,7 +120,7 @@ static void add_rule_task(struct bundle *out, const struct grading *grading)
 
 /* ---- the four results ---- */
 
-static bool write_for_students(const struct grading *grading, struct error *error)
+static bool write_for_students(const struct grading *grading, struct buffer *remarks, struct error *error)
 {
     const char *name = grading->task.name;
     struct bundle files = {0};
@@ -127,12 +128,14 @@ static bool write_for_students(const struct grading *grading, struct error *erro
     add_skeletons(&files, grading, true);
     add_libraries(&files, grading);
     bundle_read(&files, PATH_OF("%s/points.txt", grading->out), "points.txt", 0);
-    handout_add_templates(&files, grading, "README.md README.pt-BR.md Dockerfile lab");
+    handout_add_templates(&files, grading, "Dockerfile lab");
     if (grading->interface == INTERFACE_NODE) {
         add_node_task(&files, grading);
+        handout_add_ready_files(&files, grading, remarks);
     } else {
         add_rule_task(&files, grading);
     }
+    handout_add_templates(&files, grading, "README.md README.pt-BR.md"); /* they describe the other files */
     bool is_written =
         bundle_write_folder(&files, PATH_OF("%s/%s", grading->out, name), error) == 0 &&
         bundle_write_zip(&files, PATH_OF("%s/", name), PATH_OF("%s/%s.zip", grading->out, name), error) == 0;
@@ -204,7 +207,7 @@ static int check_task(const struct grading *grading, struct error *error)
     return 0;
 }
 
-static int write_handout(struct grading *grading, struct error *error)
+static int write_handout(struct grading *grading, struct buffer *remarks, struct error *error)
 {
     const struct task *task = &grading->task;
     const char *out = grading->options.out != NULL ? grading->options.out : PATH_OF("handout-%s", task->name);
@@ -221,7 +224,7 @@ static int write_handout(struct grading *grading, struct error *error)
         return error->code;
     }
     if (rubric_write(&grading->rubric, PATH_OF("%s/points.txt", out), error) != 0 ||
-        !write_for_students(grading, error) || !write_for_servers(grading, error)) {
+        !write_for_students(grading, remarks, error) || !write_for_servers(grading, error)) {
         return error->code;
     }
     printf(_("\n  Written to %s:\n"
@@ -231,6 +234,7 @@ static int write_handout(struct grading *grading, struct error *error)
              "    vpl/                   the files for Moodle's VPL (secret)\n"
              "    points.txt, seed       for lab grade (the seed is secret)\n\n"),
            out, STRING_OF("%s.zip", task->name));
+    fputs(buffer_string(remarks), stdout);
     if (task->cluster != NULL) {
         printf("  %s\n\n", _("This handout contains the solution of the other Paxos exercise."));
     }
@@ -252,7 +256,10 @@ static int run(struct grading *grading, int argc, char **argv, struct error *err
     if (task_choose(grading, argv[optind], error) != 0 || check_task(grading, error) != 0) {
         return error->code;
     }
-    return write_handout(grading, error);
+    struct buffer remarks = {0};
+    int code = write_handout(grading, &remarks, error);
+    buffer_free(&remarks);
+    return code;
 }
 
 int handout_command(int argc, char **argv)

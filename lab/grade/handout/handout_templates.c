@@ -19,6 +19,21 @@ bool handout_has_language(const struct grading *grading, enum language language)
            skeleton_in(&grading->skeletons, language) != NULL;
 }
 
+bool handout_has_default_points(const struct grading *grading)
+{
+    return grading->rubric.default_points == grading->rubric.total_points;
+}
+
+static bool has_path(const struct bundle *files, const char *path)
+{
+    for (size_t i = 0; i < files->count; i++) {
+        if (strcmp(files->files[i].path, path) == 0 || path_is_below(files->files[i].path, path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Appends the text, with each `from` replaced by its `to`. */
 static void add_replaced(struct buffer *out, struct text text, const struct replacement *replacements,
                          size_t count)
@@ -61,22 +76,29 @@ static bool take_condition(const struct grading *grading, struct text *line, enu
     return true;
 }
 
-/* True if `lab try --all` shows the share of the points that the grader gives. */
-static bool has_only_default_points(const struct rubric *rubric)
-{
-    return rubric->default_points == rubric->total_points;
-}
-
 /* The same for the marks @default@, @table@ and @up-to@, which depend on the points. */
-static bool take_points_condition(const struct rubric *rubric, struct text *line)
+static bool take_points_condition(const struct grading *grading, struct text *line)
 {
     if (text_skip(line, "@default@")) {
-        return has_only_default_points(rubric);
+        return handout_has_default_points(grading);
     }
     if (text_skip(line, "@table@")) {
-        return !has_only_default_points(rubric);
+        return !handout_has_default_points(grading);
     }
-    return !text_skip(line, "@up-to@") || rubric->last_level != NULL;
+    return !text_skip(line, "@up-to@") || grading->rubric.last_level != NULL;
+}
+
+/* The same for the marks @page@, @exe@ and @no-exe@, which depend on the files that the handout has so far.
+ */
+static bool take_file_condition(const struct bundle *files, const struct task *task, struct text *line)
+{
+    if (text_skip(line, "@page@")) {
+        return has_path(files, PATH_OF("%s.html", task->name));
+    }
+    if (text_skip(line, "@exe@")) {
+        return has_path(files, HANDOUT_WINDOWS_LAB);
+    }
+    return !text_skip(line, "@no-exe@") || !has_path(files, HANDOUT_WINDOWS_LAB);
 }
 
 static void add_template_line(struct buffer *out, const struct grading *grading, struct text line)
@@ -88,7 +110,7 @@ static void add_template_line(struct buffer *out, const struct grading *grading,
     const char *last_level = grading->rubric.last_level;
     struct buffer languages = {0};
 
-    if (!take_condition(grading, &line, &language) || !take_points_condition(&grading->rubric, &line)) {
+    if (!take_condition(grading, &line, &language) || !take_points_condition(grading, &line)) {
         return;
     }
     if (grading->interface == INTERFACE_NODE) {
@@ -128,7 +150,10 @@ static void add_template(struct bundle *out, const struct grading *grading, cons
         text = utf8_from_file(skeleton_source_path(task, PATH_OF(TEMPLATES "/%s.in", basename(path))));
     }
     for (struct text rest = text_of(text); rest.length > 0;) {
-        add_template_line(&filled, grading, text_take(&rest, '\n'));
+        struct text line = text_take(&rest, '\n');
+        if (take_file_condition(out, task, &line)) {
+            add_template_line(&filled, grading, line);
+        }
     }
     bool is_script = strncmp(buffer_string(&filled), "#!", 2) == 0;
     bundle_add(out, path, buffer_text(&filled))->executable = is_script;
@@ -145,16 +170,6 @@ void handout_add_templates(struct bundle *out, const struct grading *grading, co
 }
 
 /* ---- pages ---- */
-
-static bool has_path(const struct bundle *files, const char *path)
-{
-    for (size_t i = 0; i < files->count; i++) {
-        if (strcmp(files->files[i].path, path) == 0 || path_is_below(files->files[i].path, path)) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* Writes where a link leads in the handout. Returns false if the handout lacks that file. */
 static bool find_target(const struct bundle *files, const char *target, char found[PATH_MAX])
