@@ -1,4 +1,5 @@
 #include "lab/engine/command/saved_scene.h"
+#include "lab/engine/base/relative_path.h"
 
 #include "common/directory.h"
 #include "common/file.h"
@@ -221,24 +222,6 @@ static void add_steps(struct buffer *out, struct testbed *testbed, const struct 
 
 /* ---- the file ---- */
 
-/* The path from one absolute folder to another. It has a slash, so a scene does not take it for a name. */
-static void add_relative_path(struct buffer *out, const char *from, const char *to)
-{
-    struct text up = text_of(PATH_OF("%s/", from));
-    struct text down = text_of(PATH_OF("%s/", to));
-    size_t common = 0;
-
-    for (size_t i = 0; i < up.length && i < down.length && up.bytes[i] == down.bytes[i]; i++) {
-        if (up.bytes[i] == '/') {
-            common = i + 1;
-        }
-    }
-    for (size_t i = common; i < up.length; i++) {
-        buffer_add_string(out, up.bytes[i] == '/' ? "../" : "");
-    }
-    buffer_add_string(out, down.bytes + common);
-}
-
 /* A teacher's exercise is named from the scene's folder, so that the two can be moved together. */
 static void add_exercise(struct buffer *out, const struct exercise *exercise, int size, const char *folder)
 {
@@ -249,7 +232,8 @@ static void add_exercise(struct buffer *out, const struct exercise *exercise, in
     if (is_ours) {
         buffer_add_string(out, exercise->name);
     } else if (system_resolve(folder, resolved)) {
-        add_relative_path(out, resolved, exercise->folder);
+        /* With a slash, a scene does not take the path for a name. */
+        buffer_add_string(out, relative_path(resolved, PATH_OF("%s/", exercise->folder)));
     } else {
         buffer_add_string(out, exercise->folder);
     }

@@ -3,6 +3,7 @@
 
 #include "common/memory.h"
 #include "common/program.h"
+#include "lab/engine/base/relative_path.h"
 #include "lab/engine/base/symbol.h"
 #include "lab/engine/base/table.h"
 #include "lab/engine/exercise/installation.h"
@@ -202,6 +203,13 @@ static bool compile(struct builder *builder, struct arguments *words, const char
     return status == 0;
 }
 
+/* Java on Windows reads its arguments in the system's code page, which lacks many letters. A relative path
+ * leaves out the user's name and the other folders above the handout. */
+static const char *path_for_java(const char *folder, const char *path)
+{
+    return PLATFORM_IS_WINDOWS ? relative_path(folder, path) : path;
+}
+
 /* By default, the first "+" between strings costs each start of Java 30 ms. */
 static void add_javac(struct arguments *words, const char *classes)
 {
@@ -225,8 +233,10 @@ static bool compile_java_library(struct builder *builder)
     }
     bool is_complete = cache_enter(&entry, builder->library_classes, builder->library_version);
     if (!is_complete) {
-        add_javac(&words, builder->library_classes);
-        arguments_add(&words, builder->library_files.items);
+        add_javac(&words, path_for_java(builder->library, builder->library_classes));
+        for (size_t i = 0; i < builder->library_files.count; i++) {
+            add_file(&words, path_for_java(builder->library, builder->library_files.items[i]));
+        }
         is_complete = compile(builder, &words, builder->library, builder->library, BLAME_MACHINE);
     }
     cache_leave(&entry, is_complete);
@@ -246,7 +256,7 @@ static bool compile_with(struct builder *builder, const char *option)
     if (solution->language == LANGUAGE_JAVA) {
         directory_make(PATH_OF("%s/classes", solution->folder), "HOME", NULL);
         add_javac(&words, "classes");
-        arguments_add(&words, LIST_OF("-cp", builder->library_classes));
+        arguments_add(&words, LIST_OF("-cp", path_for_java(solution->folder, builder->library_classes)));
     } else {
         arguments_add(&words, LIST_OF("cc", "-std=gnu11", "-O1", "-g", "-fno-optimize-sibling-calls",
                                       "-Werror=implicit-function-declaration", "-I", builder->library, "-o",
@@ -296,10 +306,10 @@ static void set_command(struct builder *builder)
     } else if (solution->language == LANGUAGE_JAVASCRIPT) {
         arguments_add(&words, LIST_OF("node", PATH_OF("%s/ordem.js", builder->library)));
     } else if (solution->language == LANGUAGE_JAVA) {
-        arguments_add(&words,
-                      LIST_OF("java", JAVA_FLAGS(""), JAVA_REPEATABLE_HASHES, JAVA_OPEN_PACKAGES, "-cp",
-                              PATH_OF("%s" PLATFORM_PATH_LIST_SEPARATOR "classes", builder->library_classes),
-                              "ordem.Host", "classes"));
+        const char *library = path_for_java(solution->folder, builder->library_classes);
+        arguments_add(&words, LIST_OF("java", JAVA_FLAGS(""), JAVA_REPEATABLE_HASHES, JAVA_OPEN_PACKAGES,
+                                      "-cp", PATH_OF("%s" PLATFORM_PATH_LIST_SEPARATOR "classes", library),
+                                      "ordem.Host", "classes"));
     }
     arguments_add(&words, LIST_OF(solution->language == LANGUAGE_C ? C_PROGRAM : solution->main));
     solution->command = words;
@@ -375,8 +385,11 @@ static bool build(struct builder *builder)
     if (solution->language == LANGUAGE_JAVA && !compile_java_library(builder)) {
         return false;
     }
+    if (!(solution->folder != NULL ? fill_folder(builder) : fill_cache(builder))) {
+        return false;
+    }
     set_command(builder);
-    return solution->folder != NULL ? fill_folder(builder) : fill_cache(builder);
+    return true;
 }
 
 /* An executable file in another language runs where it is. A sandbox gets only sources. */

@@ -6,6 +6,9 @@
 
 #include <signal.h>
 
+#define LOOK_EVERY_MS 20
+#define PIPE_BYTES    (64 * 1024)
+
 static HANDLE choose_stream(enum subprocess_stream stream, DWORD own, HANDLE pipe_input)
 {
     switch (stream) {
@@ -20,13 +23,27 @@ static HANDLE choose_stream(enum subprocess_stream stream, DWORD own, HANDLE pip
     }
 }
 
-/* Reads the pipe to its end, even beyond the limit: a full pipe would block the program. */
-static void capture(const struct subprocess *subprocess, HANDLE pipe_output)
+/* Waits until the pipe has bytes. Returns false at the end of the pipe or of the program: a service that the
+ * program has started may keep the pipe open. */
+static bool await_bytes(HANDLE pipe_output, const struct process *process)
+{
+    DWORD available = 0;
+    bool has_ended = false;
+
+    while (PeekNamedPipe(pipe_output, NULL, 0, NULL, &available, NULL) && available == 0 && !has_ended) {
+        has_ended = WaitForSingleObject(process->handle, LOOK_EVERY_MS) != WAIT_TIMEOUT;
+    }
+    return available > 0;
+}
+
+/* Reads even beyond the limit: a full pipe would block the program. */
+static void capture(const struct subprocess *subprocess, HANDLE pipe_output, const struct process *process)
 {
     size_t room = subprocess->captured_max > 0 ? subprocess->captured_max : SIZE_MAX;
     char bytes[4096];
+    DWORD length;
 
-    for (DWORD length; ReadFile(pipe_output, bytes, sizeof bytes, &length, NULL);) {
+    while (await_bytes(pipe_output, process) && ReadFile(pipe_output, bytes, sizeof bytes, &length, NULL)) {
         size_t taken = length < room ? length : room;
         buffer_add(subprocess->captured, bytes, taken);
         room -= taken;
@@ -38,7 +55,7 @@ int subprocess_run(const struct subprocess *subprocess)
     HANDLE pipe_output, pipe_input;
     struct process process;
 
-    if (!CreatePipe(&pipe_output, &pipe_input, NULL, 0)) {
+    if (!CreatePipe(&pipe_output, &pipe_input, NULL, PIPE_BYTES)) {
         return -last_error_as_errno();
     }
     struct process_options options = {
@@ -51,7 +68,9 @@ int subprocess_run(const struct subprocess *subprocess)
     };
     int reason = process_start(&process, &options);
     CloseHandle(pipe_input);
-    capture(subprocess, pipe_output); /* it returns at once if no program has the pipe */
+    if (reason == 0) {
+        capture(subprocess, pipe_output, &process);
+    }
     CloseHandle(pipe_output);
     if (reason != 0) {
         return -reason;
