@@ -56,7 +56,11 @@ services:
     extends: {file: ../common/rabbitmq.yml, service: rabbitmq}
     container_name: kv3_rabbitmq
     ports: ["127.0.0.1:5683:5672", "127.0.0.1:15683:15672"]
-  relay: # adds ports 5672 and 15672, and the nodes' RPC_PORTs, if they are free
+  relay: # adds ports 5672 and 15672, if they are free
+    extends: {file: ../common/relay.yml, service: rabbitmq}
+    command: ["5672=127.0.0.1:5683", "15672=127.0.0.1:15683"]
+    depends_on: [node-relay]
+  node-relay: # adds the nodes' RPC_PORTs, if they are free
     extends: {file: ../common/relay.yml, service: parte3}
     depends_on:
       guide:

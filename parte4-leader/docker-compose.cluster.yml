@@ -67,6 +67,10 @@ services:
     extends:
       file: docker-compose.yml
       service: relay
+  node-relay:
+    extends:
+      file: docker-compose.yml
+      service: node-relay
   guide:
     extends:
       file: docker-compose.yml

@@ -107,7 +107,7 @@ def nodes_are_alike(found):
                 nodes[f"{folder}: {name}"] = without_own(service)
                 port = service["environment"]["RPC_PORT"]
                 own = service["ports"][0]
-                routes = found[f"{folder}/docker-compose.yml"]["relay"]["command"]
+                routes = found[f"{folder}/docker-compose.yml"]["node-relay"]["command"]
                 check(
                     f"{folder}: {name} is called at {port}, inside and outside",
                     str(own["target"]) == port and f"{port}=127.0.0.1:{own['published']}" in routes,
@@ -136,7 +136,7 @@ def clusters_are_alike(found):
         brokers[folder] = {
             name: without_own(cluster[name]) for name in cluster if name.startswith("rabbitmq")
         }
-        for name in sorted(set(one) - {"rabbitmq", "relay"} - TOOLS):
+        for name in sorted(set(one) - {"rabbitmq", "relay", "node-relay"} - TOOLS):
             changed = {
                 setting: value
                 for setting, value in cluster[name]["environment"].items()

@@ -7,7 +7,7 @@ import contextlib
 import socket
 import sys
 
-from containers import ROOT, Composition, check, eventually, main
+from containers import PROJECT, ROOT, Composition, check, eventually, main, run
 from host_shell import Shell
 
 COMPOSITION = Composition("parte2-multipub", ["kv2_rabbitmq"])
@@ -28,6 +28,10 @@ def answers(port, greeting):
     return eventually(ask)
 
 
+def taken(port):
+    return socket.create_server(("", port))
+
+
 def demo_works(case):
     with Shell(FOLDER, "docker compose run --rm demo") as demo:
         screen = demo.race_screen()
@@ -44,7 +48,7 @@ def started(variables=""):
 
 
 def on_linux():
-    with socket.create_server(("", 5672)), socket.create_server(("", 50051)), started() as up:
+    with taken(5672), taken(50051), started("XDG_RUNTIME_DIR=") as up:
         advice = ["Port 5672 is in use. Use 127.0.0.1:5682", "Port 50051 is in use. Use 127.0.0.1:20051"]
         says_so = eventually(lambda: all(words in up.text() for words in advice))
         check("taken ports: `up` goes on, and names them", says_so and up.status() is None, up.text())
@@ -53,11 +57,21 @@ def on_linux():
         demo_works("taken ports")
 
 
+def in_a_login_session():
+    """The engine may be rootless there, and then only published ports reach the host."""
+    with taken(5672), started("XDG_RUNTIME_DIR=/run/user/1000") as up:
+        says_so = eventually(lambda: "Port 5672 is in use" in up.text())
+        check("login session: `up` goes on beside another RabbitMQ", says_so, up.text())
+        published = run("docker", "port", f"{PROJECT}-node-relay-1")[1]
+        check("login session: Docker publishes the nodes' ports", "0.0.0.0:50051" in published, published)
+        check("login session: they answer", answers(50051, HTTP2))
+
+
 def as_on_windows():
     with started("OS=Windows_NT"):
         check("as on Windows: the usual ports answer", answers(5672, AMQP) and answers(50051, HTTP2))
 
-    with socket.create_server(("", 15672)), started("OS=Windows_NT") as up:
+    with taken(15672), started("OS=Windows_NT") as up:
         up.ends()
         words = " ".join(up.text().split())
         check(
@@ -65,6 +79,7 @@ def as_on_windows():
             "15672" in words and "docker compose stop" in words,
             up.text(),
         )
+        check("as on Windows, with a taken port: the nodes keep theirs", answers(50051, HTTP2))
         demo_works("as on Windows, with a taken port")
 
 
@@ -73,6 +88,7 @@ def story():
         return
     try:
         on_linux()
+        in_a_login_session()
         as_on_windows()
     finally:
         COMPOSITION.remove()
