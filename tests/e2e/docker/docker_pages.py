@@ -271,6 +271,12 @@ def story():
             "--service-ports lab live",
         ]
         check("each kind of suggestion came up", all(kind in suggested for kind in kinds), suggested)
+        handed_out = {path.name for path in clone.glob("handout-mutual-exclusion/**/*") if path.is_file()}
+        check(
+            "the handout has the page and lab.exe",
+            {"mutual-exclusion.html", "lab.exe"} <= handed_out,
+            handed_out,
+        )
         check("the shell has restored the rule", (clone / RULE).read_text() == (ROOT / RULE).read_text())
 
 
