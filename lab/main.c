@@ -4,6 +4,7 @@
 #include "lab/compose/guide.h"
 #include "lab/compose/node_prompt.h"
 #include "lab/compose/race.h"
+#include "lab/engine/real/real_command.h"
 #include "lab/grade/grade.h"
 #include "lab/options/options.h"
 #include "lab/run/child.h"
@@ -46,7 +47,7 @@ static const struct lab_command commands[] = {
      N_("Starts the members of a part in the background, and shows their logs above a prompt. "
         "Type help there. Ctrl-C stops everything."),
      PLAIN_STATUSES},
-    {"run", "PART", N_("start a part, send it commands, and judge its logs"), NULL, run_command,
+    {"run", "PART", N_("start a part or an exercise, and judge the run"), NULL, run_command,
      N_("Starts the members of a part, sends them commands, and judges their logs. Parts 2 to 4 "
         "use the RabbitMQ in AMQP_URL, or else a private one."),
      JUDGE_STATUSES},
@@ -131,11 +132,18 @@ static int run_command_line(const struct lab_command *command, int argc, char **
     if (command->main != NULL) {
         return command->main(argc, argv);
     }
+    if (command->run == run_command && real_command_applies(argc, argv)) {
+        return real_command(argc, argv);
+    }
     if (lab_options_read(&options, argc, argv, &error) != 0) {
         return lab_refuse(&error);
     }
     if (options.help) {
         print_help(command);
+        if (command->run == run_command) {
+            putchar('\n');
+            real_command_print_help();
+        }
         return 0;
     }
     int status = command->run(&options, &error);

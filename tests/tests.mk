@@ -27,9 +27,9 @@ c_tests := $(shell ONLY='$(ONLY)' tests/run --list $(c_tests))
 endif
 
 ##@ Testing
-.PHONY: test-programs test test-long sim test-docker test-seeds fuzz bench
-test-programs test test-long test-seeds: setup_groups = build run test
-test-programs test test-long test-seeds: $(programs) $(tool_programs) $(try_libraries)
+.PHONY: test-programs test test-long sim test-docker test-seeds test-real fuzz bench
+test-programs test test-long test-seeds test-real: setup_groups = build run test
+test-programs test test-long test-seeds test-real: $(programs) $(tool_programs) $(try_libraries)
 test-programs: $(c_tests)
 
 test: $(c_tests) ## unit tests, simulations, real programs; ONLY=text selects by file or name
@@ -51,6 +51,9 @@ test-docker: $(OUT)/lab ## the compositions, in real containers, one at a time (
 test-seeds: ## 100 seeds for each part and exercise, 100 kills for Paxos and the chat (two hours)
 	@BUILD=$(OUT) tests/run tests/e2e/parts/seeds.py tests/e2e/paxos/paxos_kills.py tests/e2e/chat/chat_kills.py
 	@BUILD=$(OUT) ORDEM_LONG=yes SEEDS=100 tests/run $(shell grep -lw SEEDS $(script_tests))
+
+test-real: ## RUNS=20 real runs of each right solution, beside a busy loop on each core (half an hour)
+	@BUILD=$(OUT) PYTHONPATH=tests/e2e/support tests/e2e/real/sweep.py
 
 fuzz: setup_groups = build fuzz
 fuzz: $(fuzzers) ## libFuzzer on everything that parses bytes from outside, FUZZ_SECONDS=60 each

@@ -1,11 +1,14 @@
 /* The lab of a handout: the program behind its ./lab, and its lab.exe. sources.txt lists its files.
  *
  * It completes the student's command from the handout's settings: `try Raft.java` becomes
- * `lab try raft src/Raft.java`. Outside a handout, it takes the arguments of `lab try`. */
+ * `lab try raft src/Raft.java`. `run` works alike. Outside a handout, it takes the arguments of these two
+ * commands. */
 #include "common/encoding.h"
 #include "common/program.h"
 #include "lab/engine/command/try_exercise.h"
 #include "lab/engine/exercise/exercise.h"
+#include "lab/engine/real/real_command.h"
+#include "lab/engine/real/real_options.h"
 #include "lab/engine/system/platform.h"
 #include "lab/engine/system/system.h"
 
@@ -129,14 +132,31 @@ static bool take(char ***arguments, const char *word)
     return matches;
 }
 
-static void complete_command(struct arguments *words, const struct handout *handout, char **given)
+/* `run --nodes 5` means the default solution. */
+static bool lacks_solution(char **given, bool is_run)
+{
+    struct arguments words = {0};
+    bool has_program = false;
+
+    arguments_add(&words, LIST_OF("run"));
+    arguments_add(&words, (const char *const *)given);
+    for (size_t i = 0; i < words.count; i++) {
+        has_program |= strncmp(words.items[i], "--program", strlen("--program")) == 0;
+    }
+    bool has_file = real_options_subject((int)words.count, (char **)words.items) != NULL;
+    arguments_free(&words);
+    return is_run ? !has_file && !has_program : *given == NULL;
+}
+
+static void complete_command(struct arguments *words, const struct handout *handout, char **given,
+                             bool is_run)
 {
     take(&given, handout->task);
     arguments_add(words, LIST_OF(handout->task));
     if (handout->up_to != NULL) {
         arguments_add(words, LIST_OF("--up-to", handout->up_to));
     }
-    if (*given == NULL && handout->file != NULL) {
+    if (lacks_solution(given, is_run) && handout->file != NULL) {
         add_argument(words, handout, handout->file);
     }
     for (; *given != NULL; given++) {
@@ -160,11 +180,11 @@ int main(int argc, char **argv)
     char home[PATH_MAX];
 
     program_start();
-    take(&given, "try");
-    arguments_add(&words, LIST_OF("try"));
+    bool is_run = !take(&given, "try") && take(&given, "run");
+    arguments_add(&words, LIST_OF(is_run ? "run" : "try"));
     if (find_handout(&handout)) {
         set_variables(&handout);
-        complete_command(&words, &handout, given);
+        complete_command(&words, &handout, given, is_run);
     } else if (exercise_find_home(home, NULL) == 0) {
         arguments_add(&words, (const char *const *)given);
     } else {
@@ -172,7 +192,7 @@ int main(int argc, char **argv)
         fputs(alone_in_both_languages, stderr);
         return EXERCISE_NO_VERDICT;
     }
-    int status = exercise_command((int)words.count, (char **)words.items);
+    int status = (is_run ? real_command : exercise_command)((int)words.count, (char **)words.items);
     arguments_free(&words);
     return status;
 }

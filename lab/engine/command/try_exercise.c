@@ -224,8 +224,7 @@ static const char *repeat_command(const struct request *request)
 
 /* ---- the saved run ---- */
 
-/* In Ordem's sources, all results are below build/. */
-static const char *find_runs_folder(void)
+const char *exercise_runs_folder(void)
 {
     bool is_in_sources = system_is_file("lab/engine/command/try_exercise.c") && system_is_writable("build");
 
@@ -414,7 +413,8 @@ static enum exercise_status run_job(struct job *job)
         return exercise_check_solutions(&job->exercise, request->files[0] != NULL ? request->files[0] : own,
                                         (uint64_t)request->seed);
     }
-    job->folder = symbol_of_string(PATH_OF("%s/try-%s-node", find_runs_folder(), job->exercise.name))->string;
+    job->folder =
+        symbol_of_string(PATH_OF("%s/try-%s-node", exercise_runs_folder(), job->exercise.name))->string;
     if (!solution_build(&job->solution, &(struct solution_options){job->exercise.home, request->files},
                         fatal_error)) {
         return EXERCISE_NO_VERDICT;

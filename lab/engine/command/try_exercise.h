@@ -28,4 +28,7 @@ int exercise_command_with(int argc, char **argv, const struct exercise_listener 
 
 void exercise_print_help(void);
 
+/* The folder for results: "runs", or "build/runs" in Ordem's sources. */
+const char *exercise_runs_folder(void);
+
 #endif

@@ -18,6 +18,7 @@
 #define COMPILER_OUTPUT_MAX (16 * 1024)
 #define JAVA_VERSION_MIN    17
 #define C_PROGRAM           "./ordem-node"
+#define C_REAL_SOURCE       "real/ordem_real.c" /* a program of its own, which starts C_PROGRAM */
 
 /* On Windows and macOS, Java takes these from the system's settings, and not from LC_ALL and TZ. */
 #define JAVA_SAME_EVERYWHERE(prefix)                                                                         \
@@ -169,7 +170,7 @@ static void visit_library(void *context, const char *path, const char *name)
     (void)name;
     file_read(path, SOLUTION_FILE_MAX, &content);
     builder->library_version = hash_add(builder->library_version, symbol_hash_of(buffer_text(&content)));
-    if (is_compiled(path)) {
+    if (is_compiled(path) && strcmp(path_name(path), path_name(C_REAL_SOURCE)) != 0) {
         add_file(&builder->library_files, path);
     }
     buffer_free(&content);
@@ -410,6 +411,55 @@ static bool use_executable(struct solution *solution, const struct solution_opti
     return true;
 }
 
+/* ---- a node on real sockets ---- */
+
+static bool add_real_c_program(struct builder *builder, struct arguments *words)
+{
+    const char *folder = cache_folder(hash_add(builder->library_version, 0));
+    const char *program = PATH_OF("%s/ordem-real", folder);
+    struct arguments compiler = {0};
+    struct cache_entry entry;
+    bool is_complete = cache_enter(&entry, folder, builder->library_version);
+
+    if (!is_complete) {
+        arguments_add(&compiler, LIST_OF("cc", "-o", program, C_REAL_SOURCE, "ordem_json.c"));
+        is_complete = compile(builder, &compiler, builder->library, C_REAL_SOURCE, BLAME_MACHINE);
+    }
+    cache_leave(&entry, is_complete);
+    arguments_add(words, LIST_OF(program));
+    return is_complete;
+}
+
+/* The command stays that of the simulation's host, but with the library's other main file. */
+static bool make_real(struct builder *builder)
+{
+    static const char *const main_files[LANGUAGE_UNKNOWN][2] = {
+        [LANGUAGE_PYTHON] = {"ordem.py", "ordem_real.py"},
+        [LANGUAGE_JAVA] = {"ordem.Host", "ordem.Real"},
+        [LANGUAGE_JAVASCRIPT] = {"ordem.js", "ordem_real.js"},
+        [LANGUAGE_C] = {"", ""},
+    };
+    struct solution *solution = builder->solution;
+    struct arguments words = {0};
+
+    if (solution->language == LANGUAGE_UNKNOWN) {
+        error_set(fatal_error_blame(builder->fatal_error, BLAME_STUDENT), ERROR_CONFIG,
+                  "%.100s is not in Python, Java, JavaScript or C. If it has its own sockets, use --program",
+                  solution->main);
+        return false;
+    }
+    bool is_built = solution->language != LANGUAGE_C || add_real_c_program(builder, &words);
+    for (const char *const *word = solution->command.items; *word != NULL; word++) {
+        const char *name = path_name(*word);
+        const char *const *names = main_files[solution->language];
+        const char *real_name = strcmp(name, names[0]) == 0 ? names[1] : name;
+        arguments_add(&words, LIST_OF(PATH_OF("%.*s%s", (int)(name - *word), *word, real_name)));
+    }
+    arguments_free(&solution->command);
+    solution->command = words;
+    return is_built;
+}
+
 bool solution_build(struct solution *solution, const struct solution_options *options,
                     struct fatal_error *fatal_error)
 {
@@ -419,6 +469,7 @@ bool solution_build(struct solution *solution, const struct solution_options *op
     *solution = (struct solution){.language = LANGUAGE_UNKNOWN};
     bool is_built = use_executable(solution, options) ||
                     (source_files_collect(sources, options, fatal_error) && build(&builder));
+    is_built = is_built && (!options->is_real || make_real(&builder));
     arguments_free(&builder.library_files);
     source_files_free(sources);
     free(sources);

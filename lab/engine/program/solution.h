@@ -35,6 +35,8 @@ struct solution_options {
     /* An absolute path where the Java library is compiled, without `prefix`, and kept for other solutions.
      * The commands name it, too. With NULL it is below the build folder, or in the user's cache. */
     const char *library_folder;
+
+    bool is_real; /* the command runs one node on real sockets, and not all nodes for the simulation */
 };
 
 /* The strings belong to symbols. */

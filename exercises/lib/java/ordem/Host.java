@@ -122,14 +122,14 @@ public final class Host {
         }
     }
 
-    private static Throwable cause(Throwable error) {
+    static Throwable cause(Throwable error) {
         boolean isWrapper =
                 error instanceof InvocationTargetException || error instanceof ExceptionInInitializerError;
         return isWrapper && error.getCause() != null ? cause(error.getCause()) : error;
     }
 
     /** The action that reports an exception, with the solution's innermost line. */
-    private static Object[] explain(Throwable error) {
+    static Object[] explain(Throwable error) {
         String where = Solution.place(error.getStackTrace());
         if (error instanceof Misuse misuse) {
             return misuse.portuguese == null

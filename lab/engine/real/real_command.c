@@ -1,0 +1,368 @@
+#include "lab/engine/real/real_command.h"
+
+#include "common/memory.h"
+#include "common/words.h"
+#include "common/wrap.h"
+#include "lab/engine/command/answer.h"
+#include "lab/engine/command/try_exercise.h"
+#include "lab/engine/exercise/level_limit.h"
+#include "lab/engine/real/by_hand.h"
+#include "lab/engine/real/real_clients.h"
+#include "lab/engine/real/real_report.h"
+#include "lab/engine/system/system.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define DEFAULT_SIZE 3
+
+enum { STATUS_HOLDS, STATUS_VIOLATED, STATUS_CANNOT_TELL, STATUS_INTERRUPTED = 130 };
+
+/* The state of one command. */
+struct real_job {
+    struct real_options options;
+    struct exercise exercise;
+    const struct exercise_level *level; /* of --level, or NULL */
+    unsigned expected;                  /* the guarantees of --expect, or 0 */
+    struct solution common, own[NODES_MAX];
+    struct checker checker;
+    struct fatal_error fatal_error;
+    struct real_setup setup;
+    struct real_result result;
+    struct buffer warnings; /* that have been printed */
+};
+
+static volatile sig_atomic_t is_interrupted;
+
+static void interrupt(int number)
+{
+    is_interrupted = true;
+    signal(number, interrupt);
+}
+
+bool real_command_applies(int argc, char **argv)
+{
+    const char *subject = real_options_subject(argc, argv);
+
+    return subject != NULL && exercise_exists(subject);
+}
+
+void real_command_print_help(void)
+{
+    real_options_print_help();
+}
+
+/* ---- what the options name ---- */
+
+static int find_level(struct real_job *job, struct error *error)
+{
+    const struct exercise *exercise = &job->exercise;
+    int level = exercise_find_level(exercise, text_of(job->options.level));
+    struct buffer names = {0};
+
+    if (level >= 0 || job->options.level == NULL) {
+        job->level = level >= 0 ? &exercise->levels[level] : NULL;
+        return 0;
+    }
+    for (int i = 0; i < exercise->level_count; i++) {
+        buffer_add_format(&names, "%s%s", i > 0 ? ", " : "", exercise->levels[i].key);
+    }
+    return error_set(error, ERROR_CONFIG, "%s is \"%.40s\", but the exercise has: %s", "--level",
+                     job->options.level, symbol_take(&names)->string);
+}
+
+static int find_expected(struct real_job *job, struct error *error)
+{
+    const struct exercise *exercise = &job->exercise;
+    struct buffer names = {0};
+
+    for (struct text rest = text_of(job->options.expected); rest.length > 0;) {
+        int guarantee = exercise_find_guarantee(exercise, text_trim(text_take(&rest, ',')));
+        if (guarantee >= 0) {
+            job->expected |= BIT_OF(guarantee);
+            continue;
+        }
+        for (int i = 0; i < exercise->guarantee_count; i++) {
+            buffer_add_format(&names, "%s%s", i > 0 ? ", " : "", exercise->guarantees[i].key);
+        }
+        return error_set(error, ERROR_CONFIG, "%s is \"%.40s\", but the exercise has: %s", "--expect",
+                         job->options.expected, symbol_take(&names)->string);
+    }
+    return 0;
+}
+
+/* Three nodes, or the nearest number that the level has. */
+static void choose_size(struct real_job *job)
+{
+    const struct exercise_level *level = job->level != NULL ? job->level : job->exercise.levels;
+    int most = level->sizes[level->size_count - 1];
+    int size = level->sizes[0] > DEFAULT_SIZE ? level->sizes[0] : DEFAULT_SIZE;
+
+    job->options.sizes[job->options.size_count++] = size < most ? size : most;
+}
+
+/* The schedule must fit the smallest run, and each node of the largest needs a solution. */
+static int check_nodes(struct real_job *job, struct error *error)
+{
+    struct real_options *options = &job->options;
+    struct buffer members = {0};
+
+    if (options->size_count == 0) {
+        choose_size(job);
+    }
+    for (int node = 0; node < options->sizes[options->size_count - 1]; node++) {
+        bool has_file = options->files.count > 0 || options->node_files[node] != NULL;
+        if (!has_file && options->programs[node] == NULL) {
+            return error_set(error, ERROR_CONFIG, "%s has no solution: give one without a node's name",
+                             node_name(node));
+        }
+    }
+    for (int node = 0; node < options->sizes[0]; node++) {
+        buffer_add_format(&members, "%s%s", node > 0 ? ", " : "", node_name(node));
+    }
+    if (exercise_find_output(&job->exercise, symbol_of_string(REAL_LEADER)) != NULL) {
+        buffer_add_string(&members, ", " REAL_LEADER);
+    }
+    return schedule_complete(&options->schedule, symbol_take(&members)->string, error);
+}
+
+static int read_exercise(struct real_job *job, struct error *error)
+{
+    const struct real_options *options = &job->options;
+
+    if (exercise_open(&job->exercise, options->exercise, error) != 0 ||
+        (options->up_to != NULL && exercise_limit_levels(&job->exercise, options->up_to, error) != 0)) {
+        return ERROR_CONFIG;
+    }
+    if (find_level(job, error) != 0 || find_expected(job, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    return check_nodes(job, error);
+}
+
+static bool build(struct real_job *job, struct solution *solution, const char *const *files)
+{
+    struct solution_options options = {job->exercise.home, files, .is_real = true};
+
+    return solution_build(solution, &options, &job->fatal_error);
+}
+
+static bool build_solutions(struct real_job *job)
+{
+    const struct real_options *options = &job->options;
+
+    if (options->files.count > 0 && !build(job, &job->common, options->files.items)) {
+        return false;
+    }
+    for (int node = 0; node < NODES_MAX; node++) {
+        const char *file = options->node_files[node];
+        job->setup.solutions[node] =
+            file != NULL || options->files.count == 0 ? &job->own[node] : &job->common;
+        if (file != NULL && !build(job, &job->own[node], LIST_OF(file))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- files ---- */
+
+/* Returns the absolute path, or NULL after a fatal error. */
+static const char *make_folder(struct real_job *job, const char *folder)
+{
+    char path[PATH_MAX];
+    struct error error;
+
+    if (directory_make(folder, "--out", &error) != 0) {
+        *fatal_error_blame(&job->fatal_error, BLAME_MACHINE) = error;
+        return NULL;
+    }
+    return symbol_of_string(system_resolve(folder, path) ? path : folder)->string;
+}
+
+/* Returns the path, or NULL after a warning. */
+static const char *save(const char *folder, const char *name, struct text content)
+{
+    const char *path = symbol_of_string(PATH_OF("%s/%s", folder, name))->string;
+    int number = file_replace(path, content, 0666);
+    struct error error;
+
+    if (number != 0) {
+        error_set_errno(&error, ERROR_FILE, number, "%s cannot be written", path);
+        fprintf(stderr, "lab: %s\n", error.words);
+    }
+    return number == 0 ? path : NULL;
+}
+
+/* ---- runs ---- */
+
+/* Several runs may have the same reason for a warning. */
+static void warn(struct real_job *job, const char *sentence)
+{
+    struct buffer lines = {0};
+
+    wrap_paragraph(&lines, "lab: ", sentence);
+    if (strstr(buffer_string(&job->warnings), buffer_string(&lines)) == NULL) {
+        buffer_add_text(&job->warnings, buffer_text(&lines));
+        fputs(buffer_string(&lines), stderr);
+        fflush(stderr);
+    }
+    buffer_free(&lines);
+}
+
+/* Says before the run what it will not be able to prove. */
+static void announce(struct real_job *job, const struct real_run *run)
+{
+    const char *objection = conditions_objection(&run->conditions, run->level);
+    const struct exercise_level *other = conditions_find_level(&run->conditions, &job->exercise);
+    const char *remedy = other != NULL ? STRING_KEPT(_(" --level %s allows it."), other->key) : "";
+
+    if (objection != NULL) {
+        warn(job,
+             STRING_OF(_("the level %s assumes that %s. This run goes beyond that, so a broken guarantee "
+                         "will count as ?, not as ✗.%s"),
+                       run->level->key, objection, remedy));
+    } else if (job->options.has_program && run->conditions.has_partition && !run->level->loses) {
+        warn(job,
+             STRING_OF(_("the level %s assumes that no message is lost, but a partition drops UDP datagrams"),
+                       run->level->key));
+    }
+    if (job->options.scripts > 0 && !real_clients_can_repeat(run->level)) {
+        warn(job, STRING_OF(_("--ops has no effect: the level %s fixes its requests"), run->level->key));
+    }
+}
+
+static void play_run(struct real_job *job, int size)
+{
+    struct real_result *result = &job->result;
+    struct real_run *run = &result->runs[result->run_count].run;
+    bool is_alone = job->options.size_count == 1;
+
+    *run = (struct real_run){&job->setup, job->level, conditions_of(&job->options, size)};
+    if (run->level == NULL) {
+        run->level = conditions_choose_level(&run->conditions, &job->exercise);
+    }
+    if (run->level->has_true_time && job->options.has_program) {
+        error_set(
+            fatal_error_blame(&job->fatal_error, BLAME_EXERCISE), ERROR_CONFIG,
+            "the level %s needs clocks that differ, and --program would have the machine's clock at all "
+            "nodes. Give the file of a node instead",
+            run->level->key);
+        return;
+    }
+    run->folder = make_folder(job, is_alone ? result->folder : PATH_OF("%s/%d-nodes", result->folder, size));
+    if (run->folder != NULL) {
+        announce(job, run);
+        real_result_add_run(result);
+        save(run->folder, "events.jsonl", buffer_text(&run->stage.log));
+    }
+}
+
+/* With --expect, a guarantee that the run did not try counts as unknown. */
+static int status_of(const struct real_job *job)
+{
+    int status = STATUS_HOLDS;
+
+    for (int i = 0; i < job->exercise.guarantee_count; i++) {
+        enum real_outcome outcome = real_result_worst(&job->result, i)->verdicts[i].outcome;
+        if (job->expected != 0 && !has_bit(job->expected, i)) {
+            continue;
+        }
+        if (outcome == REAL_VIOLATED) {
+            return STATUS_VIOLATED;
+        }
+        if (outcome == REAL_UNKNOWN || (outcome == REAL_NOT_TRIED && job->expected != 0)) {
+            status = STATUS_CANNOT_TELL;
+        }
+    }
+    return status;
+}
+
+static void report(struct real_job *job)
+{
+    struct buffer out = {0};
+
+    real_report_page(&job->result, &out);
+    job->result.page = save(job->result.folder, "report.html", buffer_text(&out));
+    buffer_clear(&out);
+    if (job->options.is_json) {
+        real_report_json(&job->result, &out);
+    } else {
+        real_report_text(&job->result, &out);
+    }
+    fwrite(out.bytes, 1, out.length, stdout);
+    buffer_free(&out);
+}
+
+static int play_runs(struct real_job *job)
+{
+    signal(SIGINT, interrupt);
+    for (int i = 0; i < job->options.size_count; i++) {
+        play_run(job, job->options.sizes[i]);
+        if (is_interrupted) {
+            return STATUS_INTERRUPTED;
+        }
+        if (job->fatal_error.blame != BLAME_NONE) {
+            return STATUS_CANNOT_TELL;
+        }
+    }
+    report(job);
+    return status_of(job);
+}
+
+static int run_job(struct real_job *job)
+{
+    const struct real_options *options = &job->options;
+
+    job->checker = (struct checker){&job->exercise, &job->fatal_error};
+    job->setup = (struct real_setup){options, &job->exercise, .checker = &job->checker,
+                                     .fatal_error = &job->fatal_error, .is_interrupted = &is_interrupted};
+    if (read_exercise(job, &job->fatal_error.error) != 0) {
+        job->fatal_error.blame = BLAME_EXERCISE;
+        return STATUS_CANNOT_TELL;
+    }
+    job->result = (struct real_result){&job->setup, .folder = options->folder};
+    if (options->folder == NULL) {
+        job->result.folder =
+            symbol_of_string(PATH_OF("%s/run-%s", exercise_runs_folder(), job->exercise.name))->string;
+    }
+    if (!build_solutions(job)) {
+        return STATUS_CANNOT_TELL;
+    }
+    if (options->own_name == NULL) {
+        return play_runs(job);
+    }
+    const char *folder = make_folder(job, job->result.folder);
+    return folder != NULL ? by_hand_run(&job->setup, folder) : STATUS_CANNOT_TELL;
+}
+
+int real_command(int argc, char **argv)
+{
+    struct real_job *job = memory_new_zeroed(1, sizeof *job);
+    int status = STATUS_CANNOT_TELL;
+    struct error error;
+
+    if (real_options_read(&job->options, argc, argv, &error) != 0) {
+        fprintf(stderr, "lab: %s\n", error.words);
+    } else if (job->options.wants_help) {
+        real_options_print_help();
+        status = STATUS_HOLDS;
+    } else {
+        status = run_job(job);
+    }
+    if (job->fatal_error.blame != BLAME_NONE && !is_interrupted) {
+        exercise_print_fatal_error(&job->fatal_error, job->options.is_json);
+        status = STATUS_CANNOT_TELL;
+    }
+    real_result_free(&job->result);
+    checker_close(&job->checker);
+    solution_free(&job->common);
+    for (int node = 0; node < NODES_MAX; node++) {
+        solution_free(&job->own[node]);
+    }
+    fatal_error_free(&job->fatal_error);
+    real_options_free(&job->options);
+    buffer_free(&job->warnings);
+    free(job);
+    return status;
+}

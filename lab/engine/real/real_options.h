@@ -1,0 +1,45 @@
+/* The command line of `lab run EXERCISE`. The options for faults mean what they mean for a part. */
+#ifndef ORDEM_ENGINE_REAL_OPTIONS_H
+#define ORDEM_ENGINE_REAL_OPTIONS_H
+
+#include "common/arguments.h"
+#include "common/faults.h"
+#include "lab/engine/exercise/exercise.h"
+#include "lab/plan/schedule.h"
+
+/* In a schedule, this name stands for the node that the last output of this type names or comes from. */
+#define REAL_LEADER "leader"
+
+/* As STRING_OF, but the string lives until the process ends. */
+#define STRING_KEPT(...) symbol_of_string(STRING_OF(__VA_ARGS__))->string
+
+struct real_options {
+    const char *exercise;
+    struct arguments files;            /* the solution of all nodes that have none of their own */
+    const char *node_files[NODES_MAX]; /* node2=FILE */
+    const char *programs[NODES_MAX];   /* --program: a command of the shell for each node */
+    bool has_program;
+
+    int sizes[NODES_MAX], size_count; /* a run for each */
+    struct fault_settings network;
+    struct schedule schedule;
+    int scripts; /* --ops; 0 for the level's numbers */
+    int rate;    /* scripts that begin in a second */
+    uint32_t timeout_ms;
+
+    const char *level, *up_to, *expected, *folder; /* NULL if not given */
+    const char *own_name, *peers;                  /* of a node that is started by hand */
+    bool is_json, wants_help;
+};
+
+/* argv[0] is "run". ERROR_CONFIG. The caller frees the options in both cases. */
+int real_options_read(struct real_options *options, int argc, char **argv, struct error *error);
+
+/* The first argument that is no option and no option's value; NULL if there is none. */
+const char *real_options_subject(int argc, char **argv);
+
+void real_options_print_help(void);
+
+void real_options_free(struct real_options *options);
+
+#endif

@@ -1,0 +1,309 @@
+#include "lab/engine/real/real_result.h"
+
+#include "common/words.h"
+#include "lab/engine/base/body.h"
+#include "lab/engine/real/real_view.h"
+
+#define QUOTE_COLUMNS 200
+
+/* ---- problems ---- */
+
+static void add_problem(struct real_result *result, const char *sentence)
+{
+    for (size_t i = 0; i < result->problems.count; i++) {
+        if (strcmp(result->problems.items[i], sentence) == 0) {
+            return;
+        }
+    }
+    arguments_add(&result->problems, LIST_OF(sentence));
+}
+
+static const char *word_exit(const struct real_event *event)
+{
+    struct buffer out = {0};
+    const struct symbol *last_line = body_string(symbol_text(event->body));
+
+    buffer_add_format(&out,
+                      _("%s ended by itself, with the status %d. A node must run until the lab ends it."),
+                      node_name(event->node), (int)event->status);
+    if (last_line->length > 0) {
+        buffer_add_format(&out, " %s ", _("Its last line:"));
+        body_show_text(&out, symbol_text(last_line), QUOTE_COLUMNS);
+    }
+    return symbol_take(&out)->string;
+}
+
+static const char *word_conduct(const struct real_run *run, const struct real_event *event)
+{
+    const char *node = event->node >= 0 ? node_name(event->node) : "";
+
+    switch (event->kind) {
+    case REAL_EXIT:
+        return word_exit(event);
+    case REAL_DOES_NOT_LISTEN:
+        return STRING_KEPT(
+            _("%s did not listen on its PORT within %s, so the addresses in PEERS lead nowhere."), node,
+            real_result_time((int64_t)run->setup->options->timeout_ms * 1000));
+    case REAL_DOES_NOT_FLUSH:
+        return STRING_KEPT(
+            _("%s wrote its outputs only when it ended. Flush each line: print(…, flush=True) in Python, "
+              "fflush(stdout) in C."),
+            node);
+    case REAL_LEAVES_CHILDREN:
+        return STRING_KEPT(
+            _("%s left child processes behind, and the lab has ended them. Keep the program in the "
+              "foreground, without & or a daemon."),
+            node);
+    case REAL_USES_RMI:
+        return _("RMI opens connections of its own, which do not lead through the lab. So only crashes and "
+                 "pauses were tried, and no messages were counted.");
+    default:
+        return NULL;
+    }
+}
+
+static bool has_event(const struct real_run *run, enum real_event_kind kind)
+{
+    for (size_t i = 0; i < run->stage.count; i++) {
+        if (run->stage.events[i].kind == kind) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void find_traffic_problems(struct real_result *result, const struct judged_run *judged)
+{
+    const struct real_run *run = &judged->run;
+    const struct conditions *conditions = &run->conditions;
+    bool has_streams = false;
+
+    for (size_t i = 0; i < run->count; i++) {
+        has_streams |= run->stage.events[i].kind == REAL_SEND && !run->stage.events[i].is_datagram;
+    }
+    if (judged->cost.messages == 0 && !has_event(run, REAL_USES_RMI)) {
+        add_problem(result, _("No traffic passed through the addresses in PEERS. So only crashes and pauses "
+                              "were tried."));
+    } else if (has_streams && (conditions->loses || conditions->duplicates || conditions->reorders)) {
+        add_problem(result,
+                    _("TCP repairs losses, duplicates and reordering, so the lab applied them only to "
+                      "UDP."));
+    }
+}
+
+static void find_output_problems(struct real_result *result, const struct judged_run *judged)
+{
+    const struct real_run *run = &judged->run;
+
+    if (!has_event(run, REAL_OUTPUT)) {
+        add_problem(result,
+                    _("The program wrote no output. An output is a JSON object with a \"type\", on one "
+                      "line of standard output, and must be flushed."));
+    }
+    for (const struct real_event *event = run->stage.events; event < run->stage.events + run->count;
+         event++) {
+        if (event->kind == REAL_OUTPUT && exercise_find_output(run->setup->exercise, event->type) == NULL) {
+            struct buffer type = {0};
+            body_show_text(&type, symbol_text(event->type), QUOTE_COLUMNS);
+            add_problem(result,
+                        STRING_KEPT(_("The exercise has no output \"%s\", so such lines count as the log."),
+                                    symbol_take(&type)->string));
+            return;
+        }
+    }
+}
+
+static void find_problems(struct real_result *result, const struct judged_run *judged)
+{
+    const struct real_run *run = &judged->run;
+    unsigned reported = 0; /* one node is enough for each kind */
+
+    for (const struct real_event *event = run->stage.events; event < run->stage.events + run->stage.count;
+         event++) {
+        bool is_explained = event->kind == REAL_EXIT && has_event(run, REAL_ERROR);
+        const char *sentence =
+            has_bit(reported, event->kind) || is_explained ? NULL : word_conduct(run, event);
+        if (sentence != NULL) {
+            add_problem(result, sentence);
+        }
+        reported |= BIT_OF(event->kind);
+    }
+    if (run->has_missed_fault) {
+        add_problem(result, _("No running node was the leader, so the lab left out a fault."));
+    }
+    if (run->setup->options->has_program && !has_event(run, REAL_EXIT)) {
+        find_output_problems(result, judged);
+        find_traffic_problems(result, judged);
+    }
+}
+
+/* ---- verdicts ---- */
+
+void real_result_add_run(struct real_result *result)
+{
+    struct judged_run *judged = &result->runs[result->run_count++];
+
+    real_run_play(&judged->run);
+    if (result->setup->fatal_error->blame == BLAME_NONE && !*result->setup->is_interrupted) {
+        real_verdicts_decide(&judged->run, judged->verdicts);
+        judged->cost = real_cost_of(&judged->run);
+        find_problems(result, judged);
+    }
+}
+
+const struct judged_run *real_result_worst(const struct real_result *result, int guarantee)
+{
+    const struct judged_run *worst = result->runs;
+
+    for (const struct judged_run *judged = worst; judged < result->runs + result->run_count; judged++) {
+        if (judged->verdicts[guarantee].outcome > worst->verdicts[guarantee].outcome) {
+            worst = judged;
+        }
+    }
+    return worst;
+}
+
+enum real_outcome judged_run_outcome(const struct judged_run *judged, unsigned guarantees)
+{
+    enum real_outcome worst = REAL_HOLDS;
+
+    for (int i = 0; i < judged->run.setup->exercise->guarantee_count; i++) {
+        if (has_bit(guarantees, i) && judged->verdicts[i].outcome > worst) {
+            worst = judged->verdicts[i].outcome;
+        }
+    }
+    return worst;
+}
+
+const struct real_verdict *judged_run_failure(const struct judged_run *judged)
+{
+    const struct real_verdict *first = NULL;
+
+    for (int i = 0; i < judged->run.setup->exercise->guarantee_count; i++) {
+        const struct real_verdict *verdict = &judged->verdicts[i];
+        bool is_better = first == NULL || verdict->outcome > first->outcome ||
+                         (verdict->outcome == first->outcome && verdict->shown_count < first->shown_count);
+        if (verdict->shown_count > 0 && is_better) {
+            first = verdict;
+        }
+    }
+    return first;
+}
+
+void real_result_free(struct real_result *result)
+{
+    for (int i = 0; i < result->run_count; i++) {
+        stage_free(&result->runs[i].run.stage);
+    }
+    arguments_free(&result->problems);
+}
+
+/* ---- words ---- */
+
+const char *real_outcome_mark(enum real_outcome outcome)
+{
+    static const char *const marks[] = {
+        [REAL_NOT_TRIED] = "–", [REAL_HOLDS] = "✓", [REAL_UNKNOWN] = "?", [REAL_VIOLATED] = "✗"};
+
+    return marks[outcome];
+}
+
+void real_result_heading(const struct real_result *result, struct buffer *out)
+{
+    buffer_add_format(out, _("%s on real processes and sockets"),
+                      wording_choose(result->setup->exercise->title));
+}
+
+void real_result_verdict(const struct real_result *result, int guarantee, struct buffer *out)
+{
+    const struct judged_run *judged = real_result_worst(result, guarantee);
+    const struct real_verdict *verdict = &judged->verdicts[guarantee];
+
+    buffer_add_string(out, wording_choose(result->setup->exercise->guarantees[guarantee].title));
+    if (verdict->outcome > REAL_HOLDS && result->run_count > 1) {
+        buffer_add_format(out, _(" (with %d nodes)"), judged->run.conditions.size);
+    }
+    if (verdict->finding[0] != '\0') {
+        buffer_add_format(out, ": %s", verdict->finding);
+    }
+}
+
+void real_result_event(const struct real_run *run, const struct real_event *event, struct buffer *out)
+{
+    static const char *const words[REAL_USES_RMI + 1] = {
+        [REAL_START] = N_("starts"),
+        [REAL_REQUEST] = N_("is asked:"),
+        [REAL_FINALLY] = N_("is asked:"),
+        [REAL_CRASH] = N_("is killed"),
+        [REAL_PAUSE] = N_("is frozen"),
+        [REAL_RESUME] = N_("continues"),
+        [REAL_PARTITION] = N_("a partition cuts off"),
+        [REAL_HEAL] = N_("the partition heals"),
+        [REAL_CALM] = N_("From here on, nothing fails"),
+        [REAL_ERROR] = N_("fails"),
+        [REAL_EXIT] = N_("ends"),
+    };
+    bool is_output = event->kind == REAL_OUTPUT && real_view_has_output(run, event);
+    bool has_given = event->kind == REAL_START && event->body->length > strlen("{}");
+
+    if (words[event->kind] != NULL) {
+        buffer_add_string(out, _(words[event->kind]));
+    }
+    if (is_output || has_given || event->kind == REAL_REQUEST || event->kind == REAL_FINALLY ||
+        event->kind == REAL_PARTITION) {
+        buffer_add_string(out, is_output ? "" : " ");
+        body_show(out, symbol_text(event->body));
+    }
+}
+
+const char *real_result_time(int64_t us)
+{
+    char number[WORDS_NUMBER_MAX];
+
+    if (us >= 1000000) {
+        return STRING_KEPT("%s s", words_number(number, (double)us / 1e6, 1));
+    }
+    return us == REAL_NO_WAIT ? "–"
+                              : STRING_KEPT("%s ms", words_number(number, (double)us / 1e3, us < 100000));
+}
+
+const char *real_result_cost_title(int row)
+{
+    static const char *const titles[REAL_COST_ROWS] = {
+        N_("nodes"),          N_("level"),       N_("requests (answered)"), N_("messages for each"),
+        N_("bytes for each"), N_("median wait"), N_("longest wait"),
+    };
+
+    return _(titles[row]);
+}
+
+static const char *per_request(const struct real_cost *cost, int64_t total, int decimals)
+{
+    char number[WORDS_NUMBER_MAX];
+
+    if (cost->requests == 0 || !cost->sees_traffic) {
+        return "–";
+    }
+    return STRING_KEPT("%s", words_number(number, (double)total / (double)cost->requests, decimals));
+}
+
+const char *real_result_cost_cell(const struct judged_run *judged, int row)
+{
+    const struct real_cost *cost = &judged->cost;
+    const char *cells[REAL_COST_ROWS] = {
+        STRING_KEPT("%d", judged->run.conditions.size),
+        judged->run.level->key,
+        STRING_KEPT("%d (%d)", (int)cost->requests, (int)cost->answered),
+        per_request(cost, cost->messages, 1),
+        per_request(cost, cost->bytes, 0),
+        real_result_time(cost->median_us),
+        real_result_time(cost->longest_us),
+    };
+
+    return cells[row];
+}
+
+const char *real_result_caveat(void)
+{
+    return _("A real run tries one order of events. lab try tries thousands, and grades come from it.");
+}
