@@ -51,14 +51,15 @@ ready_files = $(wildcard build/page/template.html build/windows/lab.exe)
 # The sources from which `lab handout` chooses.
 source_folders = common common/* common/*/* lab lab/* lab/*/* lab/engine/system/* parte*-* parte*-*/* paxos paxos/*
 handout_patterns = po/*.po docs/scenes/*.* docs/languages/[Oo]rdem.*
-handout_patterns += docs/exercises/*/* docs/exercises/node*.md
+handout_patterns += docs/exercises/*/* docs/exercises/node*.md docs/exercises/real*.md
+handout_patterns += docs/exercises/laptops*.md docs/real/*.* docs/real/*/*
 handout_patterns += lab/live/compile lab/rules/*/compile lab/engine/sources* lab/grade/handout/templates/*
 handout_files = Makefile LICENSE tools/setup \
 	$(sort $(wildcard $(handout_patterns)) $(call files_in,$(source_folders),c h S mk js css html))
 
 # The pages, with their pictures and scenes.
 manual = $(call files_in,. parte*-* paxos docs docs/* docs/*/*,md svg webp scene)
-manual += $(wildcard docs/scenes/order.txt docs/scenes/programs/*.py)
+manual += $(wildcard docs/real/*.* docs/real/*/* docs/scenes/order.txt docs/scenes/programs/*.py)
 
 # ---- their layout ----
 

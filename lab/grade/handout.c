@@ -106,6 +106,9 @@ static void add_node_task(struct bundle *out, const struct grading *grading)
     add_pictures(out, &grading->exercise);
     handout_add_pages(out, grading, PATH_OF("%s/README", grading->exercise.folder), "TASK");
     handout_add_pages(out, grading, skeleton_source_path(&grading->task, "docs/exercises/node"), "NODE");
+    handout_add_pages(out, grading, skeleton_source_path(&grading->task, "docs/exercises/real"), "REAL");
+    handout_add_pages(out, grading, skeleton_source_path(&grading->task, "docs/exercises/laptops"),
+                      "LAPTOPS");
 }
 
 static void add_rule_task(struct bundle *out, const struct grading *grading)

@@ -18,6 +18,7 @@
 #define SKELETON_FILES TEMPLATES "/order.*.in " TEMPLATES "/solution.*.in " TEMPLATES "/MyNode.java.in"
 #define HELPER_FILES   RULE_HELPERS "/ordem.py " RULE_HELPERS "/Ordem.java"
 #define LAB_FILES      SOURCE_FILES " " SKELETON_FILES " " HELPER_FILES
+#define EXAMPLE_FILES  "*/barrier_*.py *.java"
 #define LIBRARY_FILES  "*.py *.java *.js *.[ch]"
 
 static bool has_file(const struct bundle *files, const char *path)
@@ -224,6 +225,7 @@ void handout_add_exercise(struct bundle *out, const struct grading *grading)
     add_files(out, PATH_OF("%s/lib/lazy", exercise->home), "exercises/lib/lazy", LIBRARY_FILES);
     add_files(out, PATH_OF("%s/lib/checker", exercise->home), "exercises/lib/checker", LIBRARY_FILES);
     add_files(out, PATH_OF("%s/lib/real", exercise->home), "exercises/lib/real", LIBRARY_FILES);
+    add_files(out, skeleton_source_path(&grading->task, "docs/real"), "real", EXAMPLE_FILES);
     for (enum language language = 0; language < LANGUAGE_UNKNOWN; language++) {
         const char *library = PATH_OF("lib/%s", language_folder(language));
         if (handout_has_language(grading, language)) {

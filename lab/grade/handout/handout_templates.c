@@ -181,6 +181,10 @@ static bool find_target(const struct bundle *files, const char *target, char fou
                                                 "README.pt-BR.md"},
                                                {"node.md */node.md", "NODE.md"},
                                                {"node.pt-BR.md */node.pt-BR.md", "NODE.pt-BR.md"},
+                                               {"real.md */real.md", "REAL.md"},
+                                               {"real.pt-BR.md */real.pt-BR.md", "REAL.pt-BR.md"},
+                                               {"laptops.md */laptops.md", "LAPTOPS.md"},
+                                               {"laptops.pt-BR.md */laptops.pt-BR.md", "LAPTOPS.pt-BR.md"},
                                                {"skeleton skeleton/", "./"}};
     const char *path = PATH_OF("%.*s", (int)strcspn(target, "#"), target);
     const char *anchor = target + strlen(path);
@@ -223,20 +227,34 @@ static void add_with_links(struct buffer *out, const struct bundle *files, const
     buffer_add_string(out, page);
 }
 
-/* The handout's script knows its task, so "build/lab try TASK" becomes "./lab try". A file in a language that
- * the handout lacks becomes the handout's skeleton. */
+/* Finds the next "build/lab try TASK" or "build/lab run TASK", except for the examples in docs/. */
+static const char *find_command(const char *page)
+{
+    for (; (page = strstr(page, "build/lab ")) != NULL; page++) {
+        struct text rest = text_of(page + strlen("build/lab "));
+        if (text_skip(&rest, "try ") || (text_skip(&rest, "run ") && !text_skip(&rest, "docs/") &&
+                                         !text_skip(&rest, "parte") && !text_skip(&rest, "paxos "))) {
+            return page;
+        }
+    }
+    return NULL;
+}
+
+/* The handout's script knows its task, so "build/lab try TASK" becomes "./lab try". A file of another
+ * exercise, or in a language that the handout lacks, becomes the handout's skeleton. */
 static void add_with_commands(struct buffer *out, const struct grading *grading, const char *page)
 {
-    static const char command[] = "build/lab try ";
-
-    for (const char *found; (found = strstr(page, command)) != NULL;) {
-        const char *task = found + strlen(command);
-        buffer_add_format(out, "%.*s./lab try", (int)(found - page), page);
+    for (const char *found; (found = find_command(page)) != NULL;) {
+        const char *verb = found + strlen("build/lab ");
+        const char *task = verb + strlen("try ");
+        buffer_add_format(out, "%.*s./lab %.3s", (int)(found - page), page, verb);
         page = task + strcspn(task, " `\n");
+        const char *name = PATH_OF("%.*s", (int)(page - task), task);
+        bool is_other = strcmp(path_name(name), grading->task.name) != 0 && exercise_exists(name);
 
         size_t length = page[0] == ' ' ? 1 + strcspn(page + 1, " `\n") : 0;
         enum language language = language_of(PATH_OF("%.*s", (int)length, page));
-        if (language != LANGUAGE_UNKNOWN && !handout_has_language(grading, language)) {
+        if (language != LANGUAGE_UNKNOWN && (is_other || !handout_has_language(grading, language))) {
             buffer_add_format(out, " %s", skeleton_name(grading, first_language(grading)));
             page += length;
         }

@@ -12,9 +12,10 @@ import os
 import subprocess
 import sys
 
+from real_runs import faults_of, right_solutions, run, with_outcome
+
 from node_solutions import EXERCISES
 from ordem import ROOT
-from real_runs import faults_of, right_solutions, run, with_outcome
 
 RUNS = int(os.environ.get("RUNS", "20"))
 MARKS = {"holds": "✓", "unknown": "?", "violated": "✗"}

@@ -1,6 +1,7 @@
 /* Runs one node of a solution for real: with sockets, timers and a disk.
  *
  *     cc -o ordem-real real/ordem_real.c ordem_json.c
+ *     cc -o solution -I . PATH/raft.c ordem*.c -lm
  *     NODE_ID=node1 PEERS=node1=10.0.0.1:7001,node2=10.0.0.2:7001 ./ordem-real ./solution
  *
  * The node listens on one TCP port, and opens one connection to each peer. A message is one line of JSON:

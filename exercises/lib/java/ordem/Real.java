@@ -36,7 +36,11 @@ import ordem.Node.Body;
 /**
  * Runs one node of a solution for real: with sockets, timers and a disk.
  *
- * <pre>NODE_ID=node1 PEERS=node1=10.0.0.1:7001,node2=10.0.0.2:7001 java ordem.Real CLASSES Raft.java</pre>
+ * <pre>
+ * javac -d library ordem/[A-Z]*.java
+ * javac -d classes -cp library Raft.java
+ * NODE_ID=node1 PEERS=node1=10.0.0.1:7001,node2=10.0.0.2:7001 java -cp library ordem.Real classes Raft.java
+ * </pre>
  *
  * <p>The node listens on one TCP port, and opens one connection to each peer. A message is one line of JSON:
  * {"from":"node1","body":{"type":"hello"}}. Nothing is authenticated or encrypted.
