@@ -42,6 +42,7 @@ type ToWorker =
 
 type FromWorker =
   | { kind: "ready" }
+  | { kind: "alive" }
   | { kind: "crashed"; reason: string }
   | { kind: "ended"; ending: Ending }
   | { kind: "cancelled" }

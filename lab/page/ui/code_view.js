@@ -10,6 +10,8 @@ import { Decoration, EditorView, highlightSpecialChars, keymap, lineNumbers } fr
 import { classHighlighter } from "@lezer/highlight";
 import { editorPhrases, say } from "./words.js";
 
+const HANG_COLUMNS = 6;
+
 /** @type {import("@codemirror/state").StateEffectType<import("@codemirror/view").DecorationSet>} */
 export const setMarks = StateEffect.define();
 
@@ -18,6 +20,17 @@ const marks = StateField.define({
   update: (old, transaction) =>
     transaction.effects.find((effect) => effect.is(setMarks))?.value ?? old.map(transaction.changes),
   provide: (field) => EditorView.decorations.from(field),
+});
+
+/** The rest of a wrapped line stands to the right of its beginning, so that indentation stays readable. */
+const hangingIndents = EditorView.decorations.compute(["doc"], ({ doc }) => {
+  const decorations = [];
+  for (let number = 1; number <= doc.lines; number++) {
+    const { text, from } = doc.line(number);
+    const style = `--hang: min(${text.search(/[^ ]|$/) + HANG_COLUMNS}ch, 40vw)`;
+    decorations.push(Decoration.line({ attributes: { style } }).range(from));
+  }
+  return Decoration.set(decorations);
 });
 
 const wording = new Compartment();
@@ -43,6 +56,7 @@ export function makeState(name, text, onUpdate) {
       name.endsWith(".py") ? python() : javascript(),
       lineNumbers(),
       EditorView.lineWrapping,
+      hangingIndents,
       highlightSpecialChars(),
       history(),
       indentUnit.of("    "),

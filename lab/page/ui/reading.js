@@ -93,7 +93,13 @@ function drawTutorial(commands) {
       begin();
       commands.replace(TUTORIAL.file, examples[index], examples);
     };
-    block.after(make("p", {}, make("button", { class: "uses-code", onclick }, say("useCode"))));
+    const button = make("button", { class: "uses-code", onclick }, say("useCode"));
+    const run = block.nextElementSibling?.querySelector(".runs");
+    if (run) {
+      run.before(button, " ");
+    } else {
+      block.after(make("p", {}, button));
+    }
   }
 }
 

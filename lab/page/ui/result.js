@@ -43,7 +43,7 @@ export function beginRun() {
 
 /** @param {string} text */
 export function showProgress(text) {
-  /** @type {Element} */ (part("progress").lastElementChild).textContent = text;
+  part("progress").textContent = text;
 }
 
 /** @param {Story} story
@@ -120,6 +120,16 @@ export function showVerdict({ file, passes, levels, remarks, story }, ownPoints)
   }
   levelsBox().hidden = false;
   levelsBox().open = story === undefined;
+}
+
+/** An error after the verdict, which stays valid.
+ * @param {string} text */
+export function showLateError(text) {
+  if (part("points").textContent === say("counting")) {
+    part("points").textContent = say("noPoints");
+  }
+  levelsBox().append(make("pre", {}, text.trimEnd()));
+  levelsBox().open = true;
 }
 
 /** @param {Points} points */

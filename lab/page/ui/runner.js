@@ -2,7 +2,11 @@
 import { assets, files } from "./contents.js";
 import { unpack } from "./packing.js";
 
-const CANCEL_PATIENCE_MS = 1000; // a worker in an endless loop reads no message
+export const SILENCE_SECONDS = 20;
+const CANCEL_PATIENCE_MS = 2000; // a worker in an endless loop reads no message
+
+/** A loop inside a built-in function, which the program cannot notice itself. */
+export class Silence extends Error {}
 
 /* Pyodide needs a module worker. On file://, Chromium starts one from a data URL, but not from a blob. */
 const LOADER = `onmessage = ({ data }) =>
@@ -14,8 +18,13 @@ async function startWorker() {
   const worker = new Worker(`data:text/javascript,${encodeURIComponent(LOADER)}`, { type: "module" });
   const send = (/** @type {Uint8Array | ToWorker} */ message) =>
     new Promise((resolve, reject) => {
-      worker.onmessage = ({ data }) =>
-        data.kind === "ready" ? resolve(null) : reject(new Error(data.reason));
+      worker.onmessage = ({ data }) => {
+        if (data.kind === "ready") {
+          resolve(null);
+        } else if (data.kind === "crashed") {
+          reject(new Error(data.reason));
+        }
+      };
       worker.onerror = (event) => reject(new Error(event.message));
       worker.postMessage(message);
     });
@@ -77,20 +86,30 @@ export class Runner {
    * @returns {Promise<Ending | null>} */
   #converse(worker, request, signal, onMessage) {
     let timer = 0;
+    let watch = 0;
+    let silentSeconds = 0;
     let cancel = () => {};
 
     return new Promise((resolve, reject) => {
+      const fail = (/** @type {Error} */ error) => {
+        this.#discard(worker);
+        reject(error);
+      };
+      watch = window.setInterval(() => ++silentSeconds > SILENCE_SECONDS && fail(new Silence()), 1000);
       cancel = () => {
         worker.postMessage({ kind: "cancel" });
-        timer = window.setTimeout(() => resolve(this.#discard(worker) ?? null), CANCEL_PATIENCE_MS);
+        timer = window.setTimeout(() => {
+          this.#discard(worker);
+          resolve(null);
+        }, CANCEL_PATIENCE_MS);
       };
       worker.onmessage = (/** @type {MessageEvent<FromWorker>} */ { data }) => {
+        silentSeconds = 0;
         if (data.kind === "crashed") {
-          this.#discard(worker);
-          reject(new Error(data.reason));
+          fail(new Error(data.reason));
         } else if (data.kind === "ended" || data.kind === "cancelled") {
           resolve(data.kind === "ended" && !signal.aborted ? data.ending : null);
-        } else if (!signal.aborted) {
+        } else if (data.kind !== "alive" && !signal.aborted) {
           onMessage(data);
         }
       };
@@ -98,6 +117,7 @@ export class Runner {
       worker.postMessage(request, request.kind === "fork" ? [request.fork.memory] : []);
     }).finally(() => {
       clearTimeout(timer);
+      clearInterval(watch);
       signal.removeEventListener("abort", cancel);
     });
   }

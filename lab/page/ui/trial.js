@@ -1,12 +1,13 @@
 /* What "Run" does: it repeats the last failing run, searches, and counts the points. */
-import { Silence, SILENCE_SECONDS, prepare, tryJob } from "./lab.js";
+import { prepare, tryJob } from "./lab.js";
 import { field, part } from "./parts.js";
 import * as result from "./result.js";
+import { SILENCE_SECONDS, Silence } from "./runner.js";
 import { language, say } from "./words.js";
 
 const NO_VERDICT = 2; // the exit status of `lab try`
 
-/** Tests and the style sheet read the phase from the page.
+/** While the points are counted, the verdict is there, and the button starts a new run.
  * @param {"idle" | "running" | "counting"} phase */
 export function showPhase(phase) {
   document.body.dataset.phase = phase;
@@ -18,11 +19,13 @@ export class Trial {
   #controller = new AbortController();
   #events = 0;
   #began = 0;
+  #shownSeconds = -1;
   /** @type {Story | undefined} The short story of the verdict. */
   #story;
   /** @type {Story | undefined} The last failing run, with the new code. */
   #repetition;
   #caption = "";
+  #hasVerdict = false;
 
   /** @param {import("./editor.js").Editor} editor
    * @param {import("./stepper.js").Stepper} stepper */
@@ -135,15 +138,21 @@ export class Trial {
     });
   }
 
-  /** @param {number} events */
+  /** The text changes once a second. Without a graphics card, an animation would slow the search down.
+   * @param {number} events */
   #showProgress(events) {
+    const seconds = Math.floor((performance.now() - this.#began) / 1000);
     this.#events += events;
-    result.showProgress(say("searching", this.#events, Math.round((performance.now() - this.#began) / 1000)));
+    if (seconds !== this.#shownSeconds) {
+      this.#shownSeconds = seconds;
+      result.showProgress(seconds === 0 ? say("searching") : say("hasSearched", this.#events, seconds));
+    }
   }
 
   /** @param {Verdict} verdict */
   #showVerdict(verdict) {
     const level = verdict.levels[verdict.storyLevel];
+    this.#hasVerdict = true;
     this.#story = verdict.story;
     if (verdict.story) {
       this.#caption = say(level.isChallenge ? "atChallenge" : "atLevel", level.key, verdict.story.nodes);
@@ -175,6 +184,10 @@ export class Trial {
 
   /** @param {string} text */
   #showError(text) {
+    if (this.#hasVerdict) {
+      result.showLateError(text);
+      return;
+    }
     result.showError(text);
     this.stepper.show(undefined, "", false);
     this.stepper.markError(text);

@@ -73,7 +73,8 @@ const WORDS = {
   ],
   starting: ["Starting the lab…", "Iniciando o laboratório…"],
   repeating: ["Trying the last failing run again…", "Repetindo a última execução que falhou…"],
-  searching: [
+  searching: ["Searching for a failing run…", "Procurando uma execução que falhe…"],
+  hasSearched: [
     "Searching for a failing run: {0} calls of your code in {1} s",
     "Procurando uma execução que falhe: {0} chamadas do seu código em {1} s",
   ],
@@ -107,6 +108,7 @@ const WORDS = {
   untried: ["{0} (not tried yet)", "{0} (ainda não testado)"],
   passesSoFar: ["{0} (so far)", "{0} (até agora)"],
   points: ["{0} of {1} points", "{0} de {1} pontos"],
+  noPoints: ["no points counted", "pontos não contados"],
   counting: ["counting points…", "contando os pontos…"],
 
   // The story
@@ -115,7 +117,10 @@ const WORDS = {
     "The next step is the challenge {0}. A run with {1} nodes",
     "O próximo passo é o desafio {0}. Uma execução com {1} nós",
   ],
-  repeated: ["The last failing run, with your new code", "A última execução que falhou, com o código novo"],
+  repeated: [
+    "The last failing run, with the current code",
+    "A última execução que falhou, com o código atual",
+  ],
   everyStep: ["Every step", "Cada passo"],
   story: ["The steps of the run", "Os passos da execução"],
   diagram: ["The diagram of the run", "O diagrama da execução"],

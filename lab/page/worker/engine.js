@@ -3,7 +3,7 @@ import { decoder, encoder, listFolder, normalise, removeFolder } from "./files.j
 import { nextTask } from "./tasks.js";
 import { Wasi } from "./wasi.js";
 
-const PAUSE_EVERY_MS = 100; // to report progress, and to let a message cancel the run
+const PAUSE_EVERY_MS = 200; // to report progress, and to let a message cancel the run
 const ERROR_CHARACTERS = 2000;
 const PAGE_BYTES = 65536; // of WebAssembly's memory
 const ASYNCIFY = { running: 0, unwinding: 1, rewinding: 2 };

@@ -7,6 +7,7 @@ import { VISIT, addVisits } from "./visits.js";
 
 const LIBRARY = "/exercises/lib/javascript";
 const PATIENCE_MS = 3000; // for one event
+const VISITS_PER_LOOK = 1000; // reading the clock costs more than counting
 
 /** @type {JavaScriptHost | null} The one that is answering. */
 let asked = null;
@@ -32,6 +33,7 @@ export class JavaScriptHost {
   #written = ""; // by the library to its standard output
   #lastLine = "";
   #stopwatch = new Stopwatch();
+  #visitCount = 0;
   #isStuck = false;
   /** @type {(stack?: string) => void} */
   #reportStuck = () => {};
@@ -88,7 +90,8 @@ export class JavaScriptHost {
    * @param {number} place */
   visit(place) {
     this.#visited?.add(place);
-    if (!this.#isStuck && this.#stopwatch.hasPassed(PATIENCE_MS)) {
+    const isTimeToLook = ++this.#visitCount % VISITS_PER_LOOK === 0 && !this.#isStuck;
+    if (isTimeToLook && this.#stopwatch.look() > PATIENCE_MS) {
       this.#isStuck = true;
       this.#reportStuck(new Error().stack);
     }

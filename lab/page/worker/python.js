@@ -9,18 +9,19 @@ import variablesSource from "./page_variables.py";
 
 const SIGTERM = 15;
 const SIGNAL_EVERY_MS = 1000;
+const CHECKS_PER_POLL = 1000; // Python's own 50 would cost a tenth of its time
 const SOURCES = {
   page_processes: processesSource,
   page_variables: variablesSource,
   page_programs: programsSource,
 };
 
-/** @param {Promise<Uint8Array<ArrayBuffer>>} interpreter
+/** @param {Promise<Uint8Array<ArrayBuffer>>} binary
  * @param {Promise<Uint8Array<ArrayBuffer>>} library */
-async function load(interpreter, library) {
+async function load(binary, library) {
   const headers = { "Content-Type": "application/wasm" };
   globalThis.fetch = async (url) =>
-    new Response(await (String(url).endsWith(".wasm") ? interpreter : library), { headers });
+    new Response(await (String(url).endsWith(".wasm") ? binary : library), { headers });
   return loadPyodide({
     indexURL: "file:///pyodide/",
     createPyodideModule,
@@ -59,11 +60,11 @@ function mirror(disk, files) {
   };
 }
 
-/** @param {Promise<Uint8Array<ArrayBuffer>>} interpreter
+/** @param {Promise<Uint8Array<ArrayBuffer>>} binary
  * @param {Promise<Uint8Array<ArrayBuffer>>} library
  * @param {FileMap} files */
-export async function startPython(interpreter, library, files) {
-  const pyodide = await load(interpreter, library);
+export async function startPython(binary, library, files) {
+  const pyodide = await load(binary, library);
   const updateFiles = mirror(pyodide.FS, files);
   const stopwatch = new Stopwatch();
 
@@ -73,9 +74,12 @@ export async function startPython(interpreter, library, files) {
   const programs = pyodide.pyimport("page_programs");
 
   // Python polls element 0 of this "buffer" for a signal. It expects shared memory, but a getter works.
+  const interpreter = /** @type {any} */ (pyodide)._module;
+  const countdown = interpreter.__Py_emscripten_signal_clock / Int32Array.BYTES_PER_ELEMENT;
   const signals = {
     get 0() {
-      if (!stopwatch.hasPassed(SIGNAL_EVERY_MS)) {
+      interpreter.HEAP32[countdown] = CHECKS_PER_POLL;
+      if (stopwatch.look() < SIGNAL_EVERY_MS) {
         return 0;
       }
       stopwatch.restart();
