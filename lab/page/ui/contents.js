@@ -7,7 +7,7 @@ import { language } from "./words.js";
 /** @type {Record<Language, {title: string, ending: string, files: RegExp}>} */
 export const LANGUAGES = {
   python: { title: "Python", ending: ".py", files: /\.py$/ },
-  javascript: { title: "JavaScript", ending: ".js", files: /\.([mc]?js|json)$/ },
+  javascript: { title: "JavaScript", ending: ".js", files: /\.[mc]?js$/ },
 };
 
 /** @param {string} attribute */

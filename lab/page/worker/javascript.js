@@ -133,9 +133,7 @@ export class JavaScriptHost {
   /** Finds a file of the solution, as require.resolve does.
    * @param {string} path */
   #resolve(path) {
-    const found = ["", ".js", ".json", "/index.js"]
-      .map((end) => path + end)
-      .find((each) => this.files.has(each));
+    const found = ["", ".js", "/index.js"].map((end) => path + end).find((each) => this.files.has(each));
     if (found === undefined) {
       throw new Error(`Cannot find module './${this.#nameOf(path)}'`);
     }

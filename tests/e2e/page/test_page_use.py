@@ -14,7 +14,7 @@ from pathlib import Path
 
 from node_solutions import read
 from ordem import scratch_folder, wait_until
-from student_page import CONTROL, DOWN, END, ENTER, ESCAPE, F8, SHIFT, TAB, Page, built_page
+from student_page import CHOOSE_FILES, CONTROL, DOWN, END, ENTER, ESCAPE, F8, SHIFT, TAB, Page, built_page
 from tap import main
 
 MUTEX = "mutual-exclusion"
@@ -125,7 +125,8 @@ def long_the_tutorial_leads_to_the_mistake_and_to_a_pass():
     follow_attempt(2)
     assert page.text("#verdict").startswith("✓ mutex.py passes")
     assert page.text("#points") == "100 of 100 points"
-    assert page.browser.errors() == [] and page.browser.requests() == []
+    complaints = page.browser.errors() + page.browser.requests()
+    assert complaints == [], complaints
 
 
 def long_a_step_shows_variables_disks_and_timers():
@@ -340,6 +341,11 @@ def long_a_static_host_and_a_browser_without_storage():
             page.press("#tutorial .uses-code")
             page.run()
             assert page.text("#headline").endswith("node2 enters while node1 is inside")
+            call = f"const call = new XMLHttpRequest(); call.open('GET', '{page.url}x', false); call.send();"
+            page.browser.run(CHOOSE_FILES, list(with_request(call, ".js").items()))
+            wait_until(lambda: page.texts("#message.news"), "the page opens the file")
+            page.run()
+            assert "NetworkError" in page.text("#headline"), page.text("#headline")
         finally:
             page.browser.devtools("Page.removeScriptToEvaluateOnNewDocument", **script)
             server.shutdown()
