@@ -85,6 +85,7 @@ static void a_mistake_is_reported_with_its_line(void **state)
         {HEAD "level a\ndistinct id 1 2", ":4: the level a has 3 nodes, but only 2 distinct"},
         {HEAD "partition lasts", ":4: this line must look like: partition"},
         {HEAD "level a\npartition heals\nminority down", ":4: the level a may have a minority or"},
+        {HEAD "search deep", ":4: this line must look like: search"},
         {HEAD "clocks drift=5", ":4: this line must look like: clocks"},
         {HEAD "clocks offset=1 drift=1%", ":4: \"1%\" is not a number"},
         {HEAD "level a\nclocks offset=1 drift=1", ":4: the level a has a clocks line, so it needs"},

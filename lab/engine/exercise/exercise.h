@@ -97,6 +97,7 @@ struct exercise_level {
     int client_count;
     struct request_form finally;
     int steps, calm_ms;
+    bool has_turns;       /* most runs give the nodes one request or time-out after the other */
     int own_work_percent; /* 0 if the level has a share of the exercise's work */
 };
 

@@ -529,6 +529,12 @@ static int read_calm(struct reader *reader, struct text rest)
     return read_number(reader, rest, 10, 600000, &reader->level->calm_ms);
 }
 
+static int read_search(struct reader *reader, struct text rest)
+{
+    reader->level->has_turns = text_is(rest, "turns");
+    return text_is_one_of(rest, "turns usual") ? 0 : refuse_form(reader, "search turns|usual");
+}
+
 static int read_skip(struct reader *reader, struct text rest)
 {
     while (rest.length > 0) {
@@ -559,6 +565,7 @@ static const struct setting {
     {"calm", read_calm},           {"skip", read_skip},
     {"minority", read_minority},   {"partition", read_partition},
     {"clocks", read_clocks},       {"distinct", read_distinct},
+    {"search", read_search},
 };
 
 static int refuse_setting(struct reader *reader, struct text name)

@@ -147,6 +147,16 @@ static bool may_pass(const struct phase *phase, const struct world *world, const
     return has_bit(phase->group, delivery->node) && has_bit(phase->group, delivery->peer);
 }
 
+bool phase_has_fresh_message(const struct phase *phase, const struct world *world)
+{
+    for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
+        if (class_of(phase, offer) == CLASS_FRESH && may_pass(phase, world, offer)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The weight of an offer within its class. `before` is the sum of the class's earlier offers. */
 static double weigh(const struct phase *phase, const struct world *world, const struct move *offer,
                     double before)

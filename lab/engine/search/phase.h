@@ -36,6 +36,9 @@ void phase_regroup(struct phase *phase, const struct world *world, int node);
 
 int phase_draw_member(struct phase *phase, const struct world *world);
 
+/* True if one of the world's offers is a message of this phase within its group. */
+bool phase_has_fresh_message(const struct phase *phase, const struct world *world);
+
 /* Chooses one of the world's offers by the weights of the swarm configuration. If the group has nothing to
  * do, other phases follow. Returns NULL if no node has. */
 const struct move *phase_choose(struct phase *phase, const struct world *world);

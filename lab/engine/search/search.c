@@ -14,6 +14,7 @@
 /* Of so many units of work, the steps of calm endings get one. */
 #define WORK_PER_CALM          7
 #define WORK_PER_MINORITY_CALM 2
+#define WORK_PER_SERVICE_CALM  3 /* its last requests show what the nodes have stored */
 
 #define CHANCE_OF_MINORITY 0.85 /* for each node that it has room for */
 
@@ -182,19 +183,26 @@ static struct run_plan plan_run(struct search *search, bool ends_calmly)
     return plan;
 }
 
+static uint64_t find_work_per_calm(const struct search *search)
+{
+    if (level_adds_only_minority(search->testbed->exercise, search->options->level)) {
+        return WORK_PER_MINORITY_CALM;
+    }
+    bool is_service = search->level->has_turns && search->level->finally.type != NULL;
+    return is_service ? WORK_PER_SERVICE_CALM : WORK_PER_CALM;
+}
+
 /* Only a calm ending can break a guarantee of progress. If the level has no other kind, each run gets one. */
 static uint64_t count_calm_endings(const struct search *search, int batch)
 {
     const struct exercise *exercise = search->testbed->exercise;
     unsigned safety = search->level->demanded & ~exercise_progress(exercise) & ~BIT_OF(NO_ERROR);
-    uint64_t work_per_calm =
-        level_adds_only_minority(exercise, search->options->level) ? WORK_PER_MINORITY_CALM : WORK_PER_CALM;
 
     if (safety == 0 || search->calm_count == 0) {
         return (uint64_t)batch;
     }
     uint64_t work_after = work_done(search) + work_done(search) * (uint64_t)batch / search->run_count;
-    uint64_t share = work_after / work_per_calm;
+    uint64_t share = work_after / find_work_per_calm(search);
     uint64_t work_of_one = search->calm_work / search->calm_count + 1;
     return share > search->calm_work ? (share - search->calm_work + work_of_one - 1) / work_of_one : 0;
 }

@@ -5,6 +5,8 @@
 #define ONE_OF(...)                                                                                          \
     ((const double[]){__VA_ARGS__}[random_below(random, COUNT_OF(((const double[]){__VA_ARGS__})))])
 
+#define CHANCE_OF_TURNS 0.7
+
 static void draw_free(struct swarm *swarm, struct random *random, const struct exercise_level *level)
 {
     swarm->weights[CLASS_OLD] = level->loses ? ONE_OF(0, 0.02, 0.2, 1) : ONE_OF(0.02, 0.1, 1);
@@ -63,11 +65,27 @@ static void draw_timed(struct swarm *swarm, struct random *random, int size)
     swarm->narrow = swarm->regroup = 0;
 }
 
+static void draw_turns(struct swarm *swarm, struct random *random)
+{
+    *swarm = (struct swarm){.has_turns = true, .weights[CLASS_FRESH] = 1};
+    swarm->weights[CLASS_OLD] = ONE_OF(0, 0, 0.05, 0.3);
+    swarm->weights[CLASS_AGAIN] = ONE_OF(0, 0, 0.1);
+    swarm->weights[CLASS_CRASH] = ONE_OF(0, 0.03, 0.1);
+    swarm->weights[CLASS_RESTART] = 100;
+    swarm->narrow = ONE_OF(0, 0.3, 0.6);
+    swarm->whole = ONE_OF(0, 0, 0.3);
+    swarm->late_save = ONE_OF(0, 0.5);
+}
+
 void swarm_draw(struct swarm *swarm, struct random *random, const struct exercise_level *level, int size,
                 bool is_busy)
 {
     bool may_duel = size > 2 && level->within_ms == 0 && !is_busy;
 
+    if (!is_busy && level->has_turns && random_chance(random, CHANCE_OF_TURNS)) {
+        draw_turns(swarm, random);
+        return;
+    }
     *swarm = (struct swarm){.weights[CLASS_FRESH] = 1};
     swarm->is_duel = may_duel && random_chance(random, 0.5);
     swarm->prefers_newest = random_chance(random, 0.5);

@@ -29,6 +29,9 @@ struct swarm {
     unsigned slow_links[NODES_MAX];
     bool has_slow_links;
 
+    /* In each phase the driver gets one request or time-out, and only its consequences follow. */
+    bool has_turns;
+
     bool is_duel; /* two drivers take turns, with majorities that share one node: the witness */
 
     double straggle;  /* a message counts as old from the beginning */

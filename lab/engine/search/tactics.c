@@ -9,6 +9,9 @@
 #define CHANCE_OF_LAST_REQUEST 0.6 /* in an ambush */
 #define CHANCE_OF_COMEBACK     0.5 /* a node that has restarted drives the next phase */
 
+#define CHANCE_OF_TIMER_TURN 0.3
+#define TURN_STEPS_PER_NODE  3 /* at most, in a turn that is broken off */
+
 static bool chance(struct tactics *tactics, double probability)
 {
     return random_chance(tactics->phase.random, probability);
@@ -242,6 +245,33 @@ static void steer(struct tactics *tactics, const struct world *world)
     }
 }
 
+/* A turn ends when its group has nothing left to do, or is broken off after a few steps. Returns the first
+ * step of the next turn, or NULL. */
+static const struct move *begin_turn(struct tactics *tactics, const struct world *world)
+{
+    struct phase *phase = &tactics->phase;
+    bool is_broken_off = tactics->steps_left > 0 && --tactics->steps_left == 0;
+    const struct move *offer = NULL;
+
+    if (!is_broken_off && phase_has_fresh_message(phase, world)) {
+        return NULL;
+    }
+    phase_next(phase, world);
+    tactics->steps_left =
+        chance(tactics, phase->swarm.narrow) ? 1 + draw(tactics, TURN_STEPS_PER_NODE * world->trace.size) : 0;
+    if (chance(tactics, CHANCE_OF_TIMER_TURN)) {
+        offer = find_offer(tactics, world, MOVE_TIMER, phase->driver);
+    }
+    return offer != NULL ? offer : find_offer(tactics, world, MOVE_REQUEST, phase->driver);
+}
+
+static const struct move *choose_in_turns(struct tactics *tactics, const struct world *world)
+{
+    const struct move *offer = begin_turn(tactics, world);
+
+    return offer != NULL ? offer : phase_choose(&tactics->phase, world);
+}
+
 static const struct move *choose_offer(struct tactics *tactics, const struct world *world)
 {
     static const struct {
@@ -301,7 +331,8 @@ bool tactics_choose(struct tactics *tactics, struct world *world, struct move *m
     if (waiting_continue(&tactics->waiting, world, phase->random, &phase->swarm, move)) {
         return true;
     }
-    const struct move *offer = choose_offer(tactics, world);
+    const struct move *offer =
+        phase->swarm.has_turns ? choose_in_turns(tactics, world) : choose_offer(tactics, world);
     if (offer == NULL) {
         return false;
     }
