@@ -90,7 +90,7 @@ static struct trace draw_settings(struct search *search, int smallest)
 {
     const struct exercise_level *level = search->level;
     struct trace settings = {.level = search->options->level};
-    bool has_skew = random_chance(&search->random, CHANCE_OF_SKEW);
+    bool has_skew = level->has_turns || random_chance(&search->random, CHANCE_OF_SKEW);
 
     settings.size =
         level->sizes[smallest + (draw(search, 2) == 0 ? 0 : draw(search, level->size_count - smallest))];
@@ -147,7 +147,7 @@ static void plan_phases(struct search *search, struct run_plan *plan)
     const struct trace *start = NULL;
     struct situation situation = {0};
     int steps = search->level->steps;
-    bool goes_deep = experience->has_disks && !plan->ends_calmly;
+    bool goes_deep = experience->has_disks && !plan->ends_calmly && !search->level->has_turns;
 
     if (random_chance(&search->random, goes_deep ? CHANCE_OF_DEPTH : CHANCE_OF_CONTINUATION)) {
         start = corpus_choose(&experience->corpus, &search->random, &situation);

@@ -74,6 +74,8 @@ static void draw_turns(struct swarm *swarm, struct random *random)
     swarm->weights[CLASS_RESTART] = 100;
     swarm->narrow = ONE_OF(0, 0.3, 0.6);
     swarm->whole = ONE_OF(0, 0, 0.3);
+    swarm->echo = ONE_OF(0, 0.7);
+    swarm->eager = ONE_OF(0, 0.5);
     swarm->late_save = ONE_OF(0, 0.5);
 }
 

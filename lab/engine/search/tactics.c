@@ -256,6 +256,13 @@ static const struct move *begin_turn(struct tactics *tactics, const struct world
     if (!is_broken_off && phase_has_fresh_message(phase, world)) {
         return NULL;
     }
+    bool has_spoken = find_speaker(tactics, world) == phase->driver && !is_broken_off;
+    if (has_spoken && chance(tactics, phase->swarm.eager)) { /* the same group gets another request */
+        offer = find_offer(tactics, world, MOVE_REQUEST, phase->driver);
+    }
+    if (offer != NULL) {
+        return offer;
+    }
     phase_next(phase, world);
     tactics->steps_left =
         chance(tactics, phase->swarm.narrow) ? 1 + draw(tactics, TURN_STEPS_PER_NODE * world->trace.size) : 0;
@@ -267,8 +274,16 @@ static const struct move *begin_turn(struct tactics *tactics, const struct world
 
 static const struct move *choose_in_turns(struct tactics *tactics, const struct world *world)
 {
-    const struct move *offer = begin_turn(tactics, world);
+    uint32_t round = count_round(tactics, world);
 
+    if (round > 0) {
+        uint64_t question = symbol_hash(world->packets[world->packet_count - 1].type);
+        begin_echo(tactics, tactics->previous.node, question, world->packets_sent - round);
+    }
+    const struct move *offer = continue_echo(tactics, world);
+    if (offer == NULL) {
+        offer = begin_turn(tactics, world);
+    }
     return offer != NULL ? offer : phase_choose(&tactics->phase, world);
 }
 
