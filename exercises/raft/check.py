@@ -1,4 +1,4 @@
-"""Raft: one leader in each term, and the same value at each index.
+"""Raft: one leader in each term, the same value at each index, and reads that return no old value.
 
 The optional outputs `vote` and `log` show the steps of Raft. A wrong step counts against the guarantee that
 it endangers, although the run may end before two nodes disagree.
@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from checker import Body, Findings, Run, bad_field, integer, serve
+from checker import Body, Findings, Run, bad_field, integer, serve, text
 
 
 class Elections:
@@ -174,6 +174,51 @@ class Logs:
             )
 
 
+class Reads:
+    """A read must return the last value of the log at some moment between its request and its answer."""
+
+    def __init__(self) -> None:
+        self.open: dict[tuple[str, str], int] = {}  # by node and id: the length of the committed log by then
+        self.answered: set[str] = set()
+
+    def ask(self, node: str, body: Body, committed: list[Commit]) -> None:
+        self.open[node, body["id"]] = len(committed)
+
+    def answer(self, node: str, body: Body, committed: list[Commit]) -> Findings:
+        name, value = text(node, body, "id"), body["value"]
+        if (node, name) not in self.open:
+            raise bad_field(node, body, "id", "that of a read at this node", "o de uma leitura neste nó")
+        self.answered.add(name)
+        length = self.open[node, name]
+        before = [commit for commit in committed[:length] if commit.value is not None]
+        since = [commit.value for commit in committed[length:] if commit.value is not None]
+        if value in since or value == (before[-1].value if before else None):
+            return
+        shown = "null" if value is None else value
+        if value is None or any(commit.value == value for commit in before):
+            applier, newer, _ = before[-1]
+            yield (
+                "fresh-reads",
+                f"{node} answers {shown}, although {applier} had applied {newer} before the read {name} began",
+                f"{node} responde “{shown}”, embora {applier} tenha aplicado “{newer}” antes da leitura “{name}”",
+            )
+        else:
+            yield (
+                "fresh-reads",
+                f"{node} answers {shown}, which no node has applied",
+                f"{node} responde “{shown}”, que nenhum nó aplicou",
+            )
+
+    def check_progress(self, run: Run) -> Findings:
+        last_reads = [body["id"] for _, body in run.of("finally", "read")]
+        if last_reads and self.answered.isdisjoint(last_reads):
+            yield (
+                "serves-reads",
+                "no node answers a new read, although nothing fails any more",
+                "nenhum nó responde a uma leitura nova, embora nada mais falhe",
+            )
+
+
 def end_of(log: list[Any]) -> tuple[int, int]:
     """The term and the index of the last entry. Voters compare logs by this pair."""
     if not log:
@@ -196,7 +241,7 @@ def check_progress(run: Run, elections: Elections, logs: Logs) -> Findings:
             f"the majority has lost its leader {min(leaders)}, and elects no other",
             f"a maioria perdeu seu líder {min(leaders)} e não elege outro",
         )
-    last_requests = [body["value"] for _, body in run.of("finally")]
+    last_requests = [body["value"] for _, body in run.of("finally", "append")]
     for node in run.connected:
         if last_requests and not any(value in last_requests for value in logs.applied[node]):
             yield (
@@ -208,7 +253,7 @@ def check_progress(run: Run, elections: Elections, logs: Logs) -> Findings:
 
 def check(run: Run) -> Findings:
     nodes = run.nodes
-    elections, logs = Elections(nodes), Logs(nodes)
+    elections, logs, reads = Elections(nodes), Logs(nodes), Reads()
     for node, kind, body in run.events:
         what = body["type"] if kind == "output" else kind
         if what == "apply":
@@ -221,6 +266,10 @@ def check(run: Run) -> Findings:
             term = integer(node, body, "term")
             yield from elections.leader(node, term)
             yield from logs.leader(node, term)
+        elif what == "answer":
+            yield from reads.answer(node, body, logs.committed)
+        elif what in ("request", "finally") and body["type"] == "read":
+            reads.ask(node, body, logs.committed)
         elif what in ("request", "finally"):
             logs.requested.append(body["value"])
         elif what == "start":
@@ -230,6 +279,7 @@ def check(run: Run) -> Findings:
             logs.logs.pop(node, None)
         elif what == "end":
             yield from check_progress(run, elections, logs)
+            yield from reads.check_progress(run)
 
 
 serve(check)

@@ -15,6 +15,8 @@ class Raft(Node):
     def on_request(self, body: Body) -> None:
         if body["type"] == "append":
             pass  # Your code. The request has body["value"].
+        elif body["type"] == "read":
+            pass  # Only for the challenge. The request has body["id"].
 
     def on_message(self, sender: str, body: Body) -> None:
         """Gets what another node sent with self.send(to, {"type": "hello"})."""

@@ -69,6 +69,7 @@ static void draw_turns(struct swarm *swarm, struct random *random)
 {
     *swarm = (struct swarm){.has_turns = true, .weights[CLASS_FRESH] = 1};
     swarm->weights[CLASS_OLD] = ONE_OF(0, 0, 0.05, 0.3);
+    swarm->weights[CLASS_REQUEST] = ONE_OF(0, 0, 0.15); /* it overlaps with the driver's */
     swarm->weights[CLASS_AGAIN] = ONE_OF(0, 0, 0.1);
     swarm->weights[CLASS_CRASH] = ONE_OF(0, 0.03, 0.1);
     swarm->weights[CLASS_RESTART] = 100;

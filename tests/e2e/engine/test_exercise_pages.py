@@ -59,6 +59,8 @@ def long_a_checker_reads_only_fields_that_the_settings_declare():
         source = read("exercises", exercise, "check.py")
         if "from broadcasts import" in source:
             source += read("exercises/lib/checker/broadcasts.py")
+        if "from calls import" in source:
+            source += read("exercises/lib/checker/calls.py")
         used = set(re.findall(r'\w\["(\w+)"\]|\(node, body, "(\w+)"', source))
         declared = {"type"}.union(*bodies(exercise).values())
         declared |= {line.split()[0] for line in settings(exercise, "given")}

@@ -137,6 +137,59 @@ def words(text):
     return " ".join(text.split())
 
 
+# ---- what a level may add: distinct givens, drifting clocks and partitions ----
+
+EXERCISES = Path(ROOT, "tests/exercises")
+
+TELLER = """\
+from ordem import Node
+
+class Teller(Node):
+    def on_start(self):
+        self.output({"type": "got", "value": self.given["id"]})
+"""
+
+
+def test_each_node_gets_another_of_the_distinct_values():
+    with new_desk() as desk:
+        desk.write("relay/exercise.txt", SETTINGS + "nodes 3\ndistinct id 1 2 3\nskip all\nwork 1\n")
+        desk.write("teller.py", TELLER + "\n    def on_request(self, body):\n        pass\n")
+        desk.write("relay/forbidden.txt", "112")
+        assert desk.result("./relay", "teller.py")["outcome"] == "holds"
+        desk.write("relay/forbidden.txt", "312")
+        assert desk.failure("./relay", "teller.py")["why"] == "312"
+        desk.assert_repeats("./relay", "teller.py")
+
+
+def test_a_run_with_a_drifting_clock_is_told_and_repeated():
+    cheat = EXERCISES / "clock-sync/cheats/knows_the_start.py"
+    with new_desk() as desk:
+        failure = desk.failure("clock-sync", cheat, "--level", "drift")
+        assert re.search(r"The clock of node2 (gains|loses) \d+ ms in 1000 s", str(failure["story"])), failure
+        desk.assert_repeats("clock-sync", cheat)
+
+
+def long_a_partition_heals_only_after_both_sides_have_answered():
+    """The program gives up on a silent peer. Each side converges, so only the healing refutes it."""
+    source = (EXERCISES / "eventual-store/gossip.py").read_text(encoding="utf-8")
+    forgetful = source.replace(
+        "        for other in self.others:\n",
+        "        self.missed = {n: getattr(self, 'missed', {}).get(n, 0) + 1 for n in self.others}\n"
+        "        for other in [n for n in self.others if self.missed[n] < 4]:\n",
+    ).replace("sender, body):\n", "sender, body):\n        getattr(self, 'missed', {})[sender] = 0\n")
+    with new_desk() as desk:
+        shutil.copytree(Path(ROOT, "exercises/eventual-store"), desk.folder / "store")
+        settings = (desk.folder / "store/exercise.txt").read_text(encoding="utf-8").partition("level ")[0]
+        settings = re.sub(r"(?m)^client.*\n", "", settings) + "work 2\nsteps 4\npartition heals\n"
+        desk.write("store/exercise.txt", settings + "client exactly 1 at node1: write id=w key=x value=w\n")
+        failure = desk.failure("./store", desk.write("forgetful.py", forgetful))
+        assert failure["guarantee"] == "converges" and "RECONNECTED" in str(failure["story"]), failure
+        desk.assert_repeats("./store", "forgetful.py")
+
+        failure = desk.failure("./store", EXERCISES / "quorum-store/abd.py")
+        assert failure["guarantee"] == "available" and "RECONNECTED" not in str(failure["story"]), failure
+
+
 # ---- complete sizes ----
 
 

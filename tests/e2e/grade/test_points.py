@@ -17,11 +17,15 @@ from tap import main
 # For each exercise: a mistake that needs a crash or a rare order, and one that shows in most runs.
 RARE_AND_COMMON = {
     "causal-order": ("allows-gaps", "demands-equal-clocks"),
+    "clock-sync": ("runs-backwards", "answers-before-the-first-round"),
     "consensus": ("promise-is-not-saved", "proposes-its-own-value"),
     "election": ("no-election-after-a-restart", "never-answers"),
+    "eventual-store": ("answers-before-it-saves", "does-not-break-ties"),
     "mutual-exclusion": ("no-tie-break", "both-defer-at-a-tie"),
+    "quorum-store": ("does-not-write-back", "waits-for-all"),
     "raft": ("figure-8", "needs-more-votes-than-nodes"),
     "reliable-broadcast": ("delivers-before-relaying", "remembers-only-the-last-value"),
+    "remote-call": ("saves-twice", "retries-without-an-id"),
     "snapshot": ("records-again", "reports-the-current-balance"),
     "total-order": ("looks-at-the-queue-once", "waits-for-any-node"),
     "two-phase-commit": ("ready-is-not-saved", "commits-at-the-first-yes"),

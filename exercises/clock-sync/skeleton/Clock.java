@@ -1,0 +1,34 @@
+import ordem.Node;
+
+/**
+ * Clock synchronisation. The lab runs one copy of this node for each process.
+ *
+ * <p>To report a result:
+ * <pre>
+ * output(body("time", "ms", ms));
+ * </pre>
+ */
+public class Clock extends Node
+{
+    @Override public void onStart()
+    {
+        // The node starts. It has the fields id, nodes and others.
+    }
+
+    @Override public void onRequest(Body body)
+    {
+        if (body.type().equals("read")) {
+            // Your code.
+        }
+    }
+
+    @Override public void onMessage(String sender, Body body)
+    {
+        // Gets what another node sent with send(to, body("hello")).
+    }
+
+    @Override public void onTimer(String name)
+    {
+        // Runs after setTimer(name, ms).
+    }
+}

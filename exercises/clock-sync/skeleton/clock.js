@@ -1,0 +1,31 @@
+/* Clock synchronisation. The lab runs one copy of this node for each process.
+ *
+ * To report a result:
+ *     this.output({ type: "time", ms: ms });
+ */
+const {Node} = require("ordem");
+
+module.exports = class Clock extends Node
+{
+    onStart()
+    {
+        // Create the node's variables here. It has this.id, this.nodes and this.others.
+    }
+
+    onRequest(body)
+    {
+        if (body.type === "read") {
+            // Your code.
+        }
+    }
+
+    onMessage(sender, body)
+    {
+        // Gets what another node sent with this.send(to, { type: "hello" }).
+    }
+
+    onTimer(name)
+    {
+        // Runs after this.setTimer(name, ms).
+    }
+};

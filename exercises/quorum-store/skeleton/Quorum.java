@@ -1,0 +1,38 @@
+import ordem.Node;
+
+/**
+ * A store with quorums. The lab runs one copy of this node for each process.
+ *
+ * <p>To report a result:
+ * <pre>
+ * output(body("answer", "id", requestId, "value", value));
+ * </pre>
+ */
+public class Quorum extends Node
+{
+    @Override public void onStart()
+    {
+        // The node starts. It has the fields id, nodes and others.
+    }
+
+    @Override public void onRequest(Body body)
+    {
+        if (body.type().equals("write")) {
+            // Your code. It has body.text("id"), body.text("key") and body.text("value").
+        } else if (body.type().equals("delete")) {
+            // Your code. It has body.text("id") and body.text("key").
+        } else if (body.type().equals("read")) {
+            // Your code. It has body.text("id") and body.text("key").
+        }
+    }
+
+    @Override public void onMessage(String sender, Body body)
+    {
+        // Gets what another node sent with send(to, body("hello")).
+    }
+
+    @Override public void onTimer(String name)
+    {
+        // Runs after setTimer(name, ms).
+    }
+}
