@@ -20,7 +20,7 @@ RARE_AND_COMMON = {
     "clock-sync": ("runs-backwards", "answers-before-the-first-round"),
     "consensus": ("promise-is-not-saved", "proposes-its-own-value"),
     "election": ("no-election-after-a-restart", "never-answers"),
-    "eventual-store": ("answers-before-it-saves", "does-not-break-ties"),
+    "eventual-store": ("counts-only-its-own-writes", "takes-what-arrives"),
     "mutual-exclusion": ("no-tie-break", "both-defer-at-a-tie"),
     "quorum-store": ("does-not-write-back", "waits-for-all"),
     "raft": ("figure-8", "needs-more-votes-than-nodes"),
