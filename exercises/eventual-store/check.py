@@ -100,11 +100,12 @@ def check_side(calls: list[Call], side: list[str]) -> Findings:
     least = sum(c.request["type"] == "increment" and c.node in side and bool(c.answer) for c in calls)
     for call in answered:
         first, value = answered[0], call.answer["value"]
-        if value != first.answer["value"]:
+        other = first.answer["value"]
+        if value != other:
             yield (
                 "converges",
-                f"{first.node} still answers {show(first.answer['value'])}, and {call.node} {show(value)}",
-                f"{first.node} ainda responde “{show(first.answer['value'])}”, e {call.node}, “{show(value)}”",
+                f"{first.node} still answers {show(other)}, and {call.node} {show(value)}",
+                f"{first.node} ainda responde “{show(other)}”, e {call.node}, “{show(value)}”",
             )
         if call.request["type"] == "count" and value < least:
             yield (

@@ -1,4 +1,4 @@
-"""Reads and writes with majorities, without retries, for the scene quorum-partition. Keep it out of handouts."""
+"""Majorities without retries, for the scene quorum-partition. Keep it out of handouts."""
 
 from __future__ import annotations
 

@@ -3,29 +3,24 @@
  * To report a result:
  *     this.output({ type: "time", ms: ms });
  */
-const {Node} = require("ordem");
+const { Node } = require("ordem");
 
-module.exports = class Clock extends Node
-{
-    onStart()
-    {
+module.exports = class Clock extends Node {
+    onStart() {
         // Create the node's variables here. It has this.id, this.nodes and this.others.
     }
 
-    onRequest(body)
-    {
+    onRequest(body) {
         if (body.type === "read") {
             // Your code.
         }
     }
 
-    onMessage(sender, body)
-    {
+    onMessage(sender, body) {
         // Gets what another node sent with this.send(to, { type: "hello" }).
     }
 
-    onTimer(name)
-    {
+    onTimer(name) {
         // Runs after this.setTimer(name, ms).
     }
 };

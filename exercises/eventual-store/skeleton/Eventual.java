@@ -8,15 +8,14 @@ import ordem.Node;
  * output(body("answer", "id", requestId, "value", value));
  * </pre>
  */
-public class Eventual extends Node
-{
-    @Override public void onStart()
-    {
+public class Eventual extends Node {
+    @Override
+    public void onStart() {
         // The node starts. It has the fields id, nodes and others.
     }
 
-    @Override public void onRequest(Body body)
-    {
+    @Override
+    public void onRequest(Body body) {
         if (body.type().equals("write")) {
             // Your code. It has body.text("id"), body.text("key") and body.text("value").
         } else if (body.type().equals("delete")) {
@@ -30,13 +29,13 @@ public class Eventual extends Node
         }
     }
 
-    @Override public void onMessage(String sender, Body body)
-    {
+    @Override
+    public void onMessage(String sender, Body body) {
         // Gets what another node sent with send(to, body("hello")).
     }
 
-    @Override public void onTimer(String name)
-    {
+    @Override
+    public void onTimer(String name) {
         // Runs after setTimer(name, ms).
     }
 }

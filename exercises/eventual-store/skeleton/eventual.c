@@ -15,13 +15,17 @@ void on_request(const char *body)
 {
     if (is_type(body, "write")) {
         /* Your code. It has string(body, "id"), string(body, "key") and string(body, "value"). */
-    } else if (is_type(body, "delete")) {
+    }
+    if (is_type(body, "delete")) {
         /* Your code. It has string(body, "id") and string(body, "key"). */
-    } else if (is_type(body, "read")) {
+    }
+    if (is_type(body, "read")) {
         /* Your code. It has string(body, "id") and string(body, "key"). */
-    } else if (is_type(body, "increment")) {
+    }
+    if (is_type(body, "increment")) {
         /* Your code. It has string(body, "id"). */
-    } else if (is_type(body, "count")) {
+    }
+    if (is_type(body, "count")) {
         /* Your code. It has string(body, "id"). */
     }
 }

@@ -3,17 +3,14 @@
  * To report a result:
  *     this.output({ type: "answer", id: requestId, value: value });
  */
-const {Node} = require("ordem");
+const { Node } = require("ordem");
 
-module.exports = class Quorum extends Node
-{
-    onStart()
-    {
+module.exports = class Quorum extends Node {
+    onStart() {
         // Create the node's variables here. It has this.id, this.nodes and this.others.
     }
 
-    onRequest(body)
-    {
+    onRequest(body) {
         if (body.type === "write") {
             // Your code. It has body.id, body.key and body.value.
         } else if (body.type === "delete") {
@@ -23,13 +20,11 @@ module.exports = class Quorum extends Node
         }
     }
 
-    onMessage(sender, body)
-    {
+    onMessage(sender, body) {
         // Gets what another node sent with this.send(to, { type: "hello" }).
     }
 
-    onTimer(name)
-    {
+    onTimer(name) {
         // Runs after this.setTimer(name, ms).
     }
 };

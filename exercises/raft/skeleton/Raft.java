@@ -9,15 +9,14 @@ import ordem.Node;
  * output(body("apply", "index", index, "value", value));
  * </pre>
  */
-public class Raft extends Node
-{
-    @Override public void onStart()
-    {
+public class Raft extends Node {
+    @Override
+    public void onStart() {
         // The node starts. It has the fields id, nodes and others.
     }
 
-    @Override public void onRequest(Body body)
-    {
+    @Override
+    public void onRequest(Body body) {
         if (body.type().equals("append")) {
             // Your code. The request has body.text("value").
         } else if (body.type().equals("read")) {
@@ -25,13 +24,13 @@ public class Raft extends Node
         }
     }
 
-    @Override public void onMessage(String sender, Body body)
-    {
+    @Override
+    public void onMessage(String sender, Body body) {
         // Gets what another node sent with send(to, body("hello")).
     }
 
-    @Override public void onTimer(String name)
-    {
+    @Override
+    public void onTimer(String name) {
         // Runs after setTimer(name, ms).
     }
 }

@@ -16,7 +16,8 @@ void on_request(const char *body)
 {
     if (is_type(body, "append")) {
         /* Your code. The request has string(body, "value"). */
-    } else if (is_type(body, "read")) {
+    }
+    if (is_type(body, "read")) {
         /* Only for the challenge. The request has string(body, "id"). */
     }
 }

@@ -4,17 +4,14 @@
  *     this.output({ type: "leader", term: term });
  *     this.output({ type: "apply", index: index, value: value });
  */
-const {Node} = require("ordem");
+const { Node } = require("ordem");
 
-module.exports = class Raft extends Node
-{
-    onStart()
-    {
+module.exports = class Raft extends Node {
+    onStart() {
         // Create the node's variables here. It has this.id, this.nodes and this.others.
     }
 
-    onRequest(body)
-    {
+    onRequest(body) {
         if (body.type === "append") {
             // Your code. The request has body.value.
         } else if (body.type === "read") {
@@ -22,13 +19,11 @@ module.exports = class Raft extends Node
         }
     }
 
-    onMessage(sender, body)
-    {
+    onMessage(sender, body) {
         // Gets what another node sent with this.send(to, { type: "hello" }).
     }
 
-    onTimer(name)
-    {
+    onTimer(name) {
         // Runs after this.setTimer(name, ms).
     }
 };

@@ -8,27 +8,26 @@ import ordem.Node;
  * output(body("answer", "balance", balance));
  * </pre>
  */
-public class Account extends Node
-{
-    @Override public void onStart()
-    {
+public class Account extends Node {
+    @Override
+    public void onStart() {
         // The node starts. It has the fields id, nodes and others.
     }
 
-    @Override public void onRequest(Body body)
-    {
+    @Override
+    public void onRequest(Body body) {
         if (body.type().equals("deposit")) {
             // Your code. It has body.number("amount").
         }
     }
 
-    @Override public void onMessage(String sender, Body body)
-    {
+    @Override
+    public void onMessage(String sender, Body body) {
         // Gets what another node sent with send(to, body("hello")).
     }
 
-    @Override public void onTimer(String name)
-    {
+    @Override
+    public void onTimer(String name) {
         // Runs after setTimer(name, ms).
     }
 }

@@ -1,4 +1,4 @@
-"""Last writer wins by Lamport's clock, and a count for each node. A node sends its whole state to all others."""
+"""Last writer wins by Lamport's clock, and a count for each node. A node sends its state to all others."""
 
 from ordem import Node
 

@@ -1,13 +1,13 @@
 /* Cristian's algorithm. It begins with the first read, and the next round waits for the previous one. */
-const {Node} = require("ordem");
+const { Node } = require("ordem");
 
-module.exports = class Clock extends Node
-{
-    offset = undefined;
-    latest = 0;
+module.exports = class Clock extends Node {
+    onStart() {
+        this.offset = undefined;
+        this.latest = 0;
+    }
 
-    onRequest()
-    {
+    onRequest() {
         if (this.offset === undefined) {
             this.onTimer();
         } else {
@@ -15,16 +15,14 @@ module.exports = class Clock extends Node
         }
     }
 
-    onTimer()
-    {
+    onTimer() {
         this.sent = Date.now();
-        this.send("node1", {type : "what-time"});
+        this.send("node1", { type: "what-time" });
     }
 
-    onMessage(sender, body)
-    {
+    onMessage(sender, body) {
         if (body.type === "what-time") {
-            this.send(sender, {type : "it-is", time : Date.now()});
+            this.send(sender, { type: "it-is", time: Date.now() });
             return;
         }
         const isFirst = this.offset === undefined;
@@ -35,9 +33,8 @@ module.exports = class Clock extends Node
         }
     }
 
-    tell()
-    {
+    tell() {
         this.latest = Math.max(this.latest, Math.round(Date.now() + this.offset));
-        this.output({type : "time", ms : this.latest});
+        this.output({ type: "time", ms: this.latest });
     }
 };

@@ -3,19 +3,15 @@ import java.util.Map;
 import ordem.Node;
 
 /** A hybrid clock: the time of day, but later than the version that it replaces. Peers take turns. */
-public class Store extends Node
-{
-    record Copy(long time, String writer, String value)
-    {
-        Copy newer(Copy other)
-        {
+public class Eventual extends Node {
+    record Copy(long time, String writer, String value) {
+        Copy newer(Copy other) {
             boolean wins = time != other.time ? time > other.time : writer.compareTo(other.writer) > 0;
             return wins ? this : other;
         }
     }
 
-    static class State
-    {
+    static class State {
         Map<String, Copy> copies = new HashMap<>();
         Map<String, Integer> counts = new HashMap<>();
     }
@@ -25,13 +21,13 @@ public class Store extends Node
     final State state = load("state", State.class, new State());
     int turn;
 
-    @Override public void onStart()
-    {
+    @Override
+    public void onStart() {
         setTimer("gossip", 200);
     }
 
-    @Override public void onRequest(Body body)
-    {
+    @Override
+    public void onRequest(Body body) {
         Object result = null;
         switch (body.type()) {
         case "read" -> result = state.copies.getOrDefault(body.text("key"), EMPTY).value();

@@ -5,20 +5,16 @@ import java.util.Set;
 import ordem.Node;
 
 /** Attiya, Bar-Noy and Dolev, with a timer for each request. */
-public class Store extends Node
-{
-    record Copy(int number, String writer, String value)
-    {
-        boolean isNewerThan(Copy other)
-        {
+public class Quorum extends Node {
+    record Copy(int number, String writer, String value) {
+        boolean isNewerThan(Copy other) {
             return number != other.number ? number > other.number : writer.compareTo(other.writer) > 0;
         }
     }
 
     static final Copy EMPTY = new Copy(0, "", null);
 
-    static class Operation
-    {
+    static class Operation {
         String key;
         boolean isRead;
         String value;
@@ -29,8 +25,8 @@ public class Store extends Node
 
     final Map<String, Operation> open = new HashMap<>();
 
-    @Override public void onRequest(Body body)
-    {
+    @Override
+    public void onRequest(Body body) {
         Operation operation = new Operation();
         operation.key = body.text("key");
         operation.isRead = body.type().equals("read");
@@ -39,8 +35,8 @@ public class Store extends Node
         onTimer(body.text("id"));
     }
 
-    @Override public void onTimer(String name)
-    {
+    @Override
+    public void onTimer(String name) {
         Operation operation = open.get(name);
         for (String node : nodes) {
             send(node, body(operation.phase, "id", name, "key", operation.key, "copy", operation.newest));
@@ -48,8 +44,8 @@ public class Store extends Node
         setTimer(name, 300);
     }
 
-    @Override public void onMessage(String sender, Body body)
-    {
+    @Override
+    public void onMessage(String sender, Body body) {
         String name = body.text("id");
         Copy copy = body.get("copy", Copy.class);
         if (!body.type().equals("ok")) {
@@ -63,8 +59,7 @@ public class Store extends Node
         }
     }
 
-    void onReply(String name, Operation operation, String sender, Copy copy)
-    {
+    void onReply(String name, Operation operation, String sender, Copy copy) {
         if (operation.phase.equals("get") && copy.isNewerThan(operation.newest)) {
             operation.newest = copy;
         }
