@@ -376,7 +376,7 @@ def test_wrong_arguments_name_what_is_allowed():
         desk.write("greeter.py", NAIVE)
         for arguments, words in {
             "raft": "lab try raft solution.py",
-            "rafting greeter.py": "mutual-exclusion, raft",
+            "rafting greeter.py": "quorum-store, raft",
             "./nothing greeter.py": "no folder with an exercise.txt",
             "raft missing.py": "missing.py cannot be read",
             "raft greetings/exercise.txt": "use .py, .java, .js or .c",
