@@ -35,7 +35,8 @@ test-programs: $(c_tests)
 test: $(c_tests) ## unit tests, simulations, real programs; ONLY=text selects by file or name
 	@BUILD=$(OUT) tests/run $(tests)
 
-test-long: $(OUT)/tests/sim/test_judge_differential
+test-long: setup_groups += windows
+test-long: $(OUT)/tests/sim/test_judge_differential build/windows/lab.exe
 test-long: ## the slower tests: whole searches, classes, clusters of brokers
 	@BUILD=$(OUT) ORDEM_LONG=yes tests/run $(script_tests)
 
@@ -47,6 +48,18 @@ sim: ## Paxos under N=100000 random schedules; PART=parte5: the chat
 test-docker: setup_groups = build test
 test-docker: $(OUT)/lab ## the compositions, in real containers, one at a time (needs Docker and Compose)
 	@JOBS=1 tests/run $(wildcard tests/e2e/docker/docker_*.py)
+
+.PHONY: test-ports
+test-ports: setup_groups = build test windows wine
+test-ports: build/lab build/windows/lab.exe build/ports/windows/python.exe build/ports/zig/bin/zig
+test-ports: ## lab.exe under Wine, and a handout's lab compiled for macOS (needs micromamba)
+	@JOBS=1 tests/run tests/e2e/ports/wine_lab.py tests/e2e/ports/macos_lab.py
+
+# Debian has neither these programs for Windows, nor a compiler for macOS.
+build/ports/windows/python.exe:
+	micromamba create -qy -p $(CURDIR)/$(@D) --platform win-64 -c conda-forge python=3.12 openjdk=17 nodejs=20
+build/ports/zig/bin/zig:
+	micromamba create -qy -p $(CURDIR)/build/ports/zig -c conda-forge zig
 
 test-seeds: ## 100 seeds for each part and exercise, 100 kills for Paxos and the chat (two hours)
 	@BUILD=$(OUT) tests/run tests/e2e/parts/seeds.py tests/e2e/paxos/paxos_kills.py tests/e2e/chat/chat_kills.py

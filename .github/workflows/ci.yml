@@ -37,3 +37,50 @@ jobs:
       - name: Let ThreadSanitizer start, which needs at most 28 random bits in addresses
         run: echo 28 >/proc/sys/vm/mmap_rnd_bits
       - run: .ci/run ${{ matrix.step }}
+
+  # A handout with a few solutions, and what the lab prints for them on Linux.
+  handout:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    container: debian:12
+    steps:
+      - name: Install git and make
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make
+      - uses: actions/checkout@v4
+      - run: tools/setup build test windows
+      - run: make lab
+      - run: make windows
+      - run: tests/e2e/ports/comparison.py prepare build/handout.zip
+      - uses: actions/upload-artifact@v4
+        with:
+          name: handout
+          path: build/handout.zip
+
+  # The same handout must print the same on a student's system. On macOS, ./lab compiles with Apple's clang.
+  ports:
+    name: ${{ matrix.name }}
+    needs: handout
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { name: windows, runner: windows-latest, lab: lab.exe }
+          - { name: macos, runner: macos-latest, lab: sh lab }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: handout
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: "17"
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "20"
+      - run: python tests/e2e/ports/comparison.py check handout.zip ${{ matrix.lab }}

@@ -86,6 +86,27 @@ def check_use(programs):
         assert re.fullmatch(r"lab \(Ordem\) \d+\.\d+\.\d+\n", output), output
 
 
+def check_handout(prefix):
+    """An installed lab has what was built for handouts, and says what is missing."""
+    command = f"{prefix}/bin/lab", "handout", "mutual-exclusion", "--solution", "none", "--out"
+    with user_folder() as folder:
+        status, output = as_user(folder, *command, "with")
+        written = files(f"{folder}/with/mutual-exclusion")
+        assert status == 0 and {"lab.exe", ".ordem/lab/engine/system/macos/activity.c"} <= set(
+            written
+        ), output
+        assert "make windows" not in output and ("make page" in output) != (
+            "mutual-exclusion.html" in written
+        )
+
+        for built in "windows", "page":
+            shutil.rmtree(f"{prefix}/lib/ordem/build/{built}", ignore_errors=True)
+        status, output = as_user(folder, *command, "without")
+        assert status == 0 and "make windows" in output and "make page" in output, output
+        with open(f"{folder}/without/mutual-exclusion/README.md", encoding="utf-8") as readme:
+            assert not re.search(r"lab\.exe|\.html", readme.read())
+
+
 def check_demo(programs):
     """Runs the demo of all parts as an ordinary user, in an empty folder and with its own broker.
 
@@ -107,6 +128,7 @@ def long_make_install_gives_a_working_lab_and_make_uninstall_removes_it():
         installed = files(image)
         assert all(name.startswith("opt/ordem/") for name in installed), installed
         check_use(f"{image}/opt/ordem/bin")
+        check_handout(f"{image}/opt/ordem")
 
         for page, heading in (("man1/lab.1", "usage: lab run PART"), ("pt_BR/man1/lab.1", "uso: lab run")):
             with open(f"{image}/opt/ordem/share/man/{page}", encoding="utf-8") as manual:

@@ -67,15 +67,34 @@ static bool find_python(char path[PATH_MAX])
 
 /* ---- Java ---- */
 
-/* The first java.exe in PATH is often an old runtime for another program. So both come from one JDK. */
+/* A program that the lab starts may look for Java, too. */
+static void put_first_in_path(const char *folder)
+{
+    const char *others = getenv("PATH");
+    struct buffer path = {0};
+
+    buffer_add_format(&path, "%s;%s", folder, others != NULL ? others : "");
+    system_set_variable("PATH", buffer_string(&path));
+    buffer_free(&path);
+}
+
+/* The first java.exe in PATH is often an old runtime for another program. So both come from one JDK. Only the
+ * first call can change PATH, and it comes before any worker starts. */
 static bool find_in_jdk(const char *name, char path[PATH_MAX])
 {
     const char *home = getenv("JAVA_HOME");
     char javac[PATH_MAX];
+    char first[PATH_MAX];
 
     bool has_jdk = find_in_path("javac", NULL, javac) ||
                    (home != NULL && find_file(PATH_OF("%s/bin/javac", home), javac));
-    return has_jdk && find_file(PATH_OF("%s/%s", FOLDER_OF(javac), name), path);
+    if (!has_jdk || !find_file(PATH_OF("%s/%s", FOLDER_OF(javac), name), path)) {
+        return false;
+    }
+    if (!find_in_path(name, NULL, first) || strcmp(first, path) != 0) {
+        put_first_in_path(FOLDER_OF(path));
+    }
+    return true;
 }
 
 /* ---- any command ---- */

@@ -1,0 +1,117 @@
+#!/usr/bin/python3
+"""The parts of the ports to Windows and macOS that run on Linux, too. `make test-ports` tests the rest."""
+
+import gettext
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import comparison
+
+from ordem import BUILD, LIMIT, ROOT, environment_without
+from tap import main
+
+# Translates texts that each end with a NUL; a second text after a tab is the plural.
+TRANSLATOR = r"""
+#include "common/words.h"
+#include <stdio.h>
+#include <string.h>
+int main(void)
+{
+    char *text = NULL;
+    size_t size = 0;
+    words_open();
+    while (getdelim(&text, &size, 0, stdin) > 0) {
+        char *plural = strchr(text, '\t');
+        for (int count = 0; plural != NULL && count <= 2; count++) {
+            *plural = 0;
+            printf("%s|", ngettext(text, plural + 1, count));
+        }
+        printf("%s%c", plural == NULL ? gettext(text) : "", 0);
+    }
+}
+"""
+
+
+def test_the_reader_of_the_catalogue_agrees_with_gettext():
+    portuguese = gettext.translation("ordem", f"{BUILD}/locale", ["pt_BR"])
+    texts = [key for key in portuguese._catalog if isinstance(key, str) and key and "\t" not in key]
+    plurals = [key[0] for key in portuguese._catalog if isinstance(key, tuple)]
+    assert len(texts) > 1000 and plurals
+    texts.append("a text without a translation")
+    question = "".join(f"{text}\0" for text in texts) + "".join(f"{one}\tmany\0" for one in plurals)
+
+    with tempfile.TemporaryDirectory() as folder:
+        sources = ["lab/engine/system/catalogue/words.c", "lab/engine/system/posix.c"]
+        sources += [
+            f"common/{name}.c" for name in "arguments buffer file memory path text words_locale".split()
+        ]
+        command = ["cc", "-I.", "-D_GNU_SOURCE", "-o", f"{folder}/translate", *sources, "-x", "c", "-"]
+        subprocess.run(command, cwd=ROOT, input=TRANSLATOR.encode(), check=True)
+        shutil.copytree(f"{BUILD}/locale", f"{folder}/.ordem/locale")
+
+        for locale, language in ("pt_BR.UTF-8", portuguese), ("en_US.UTF-8", gettext.NullTranslations()):
+            variables = environment_without("LC_", "LANG") | {"LANG": locale}
+            answer = subprocess.check_output([f"{folder}/translate"], input=question.encode(), env=variables)
+            expected = [language.gettext(text) for text in texts]
+            expected += [
+                "".join(f"{language.ngettext(one, 'many', n)}|" for n in range(3)) for one in plurals
+            ]
+            assert answer.decode().split("\0")[:-1] == expected, locale
+
+
+def line_after_interrupt(folder, command):
+    """Starts a host whose solution writes into the pipe `loop` and then loops. Interrupts it as lab.exe does."""
+    os.mkfifo(folder / "interrupt")
+    os.mkfifo(folder / "loop")
+    start = {
+        "node": "node1",
+        "event": "start",
+        "nodes": ["node1"],
+        "given": {},
+        "restarted": False,
+        "disk": {},
+    }
+    variables = os.environ | {"ORDEM_INTERRUPT": "interrupt"}
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen(command, cwd=folder, env=variables, **pipes) as host:
+        try:
+            host.stdin.write(json.dumps(start).encode() + b"\n")
+            host.stdin.flush()
+            subprocess.run(["sh", "-c", "cat loop; : >interrupt"], cwd=folder, timeout=LIMIT, check=True)
+            host.wait(LIMIT)
+            return json.loads(host.stdout.read())
+        finally:
+            host.kill()
+
+
+def test_python_names_the_line_of_a_loop_without_a_signal():
+    with tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+        (folder / "loop.py").write_text(
+            "import io\nwhile io.FileIO('loop', 'w').close() or all(iter(lambda: 1, 0)): pass\n"
+        )
+        command = [sys.executable, "-B", f"{ROOT}/exercises/lib/python/ordem.py", "loop.py"]
+        assert line_after_interrupt(folder, command) == [["stuck", "loop.py:2"]]
+
+
+def long_a_handout_has_lab_exe_and_its_script_passes_the_comparison():
+    """The hosted workflow runs the same comparison on Windows and macOS."""
+    with tempfile.TemporaryDirectory() as folder:
+        comparison.prepare(f"{folder}/handout.zip")
+        shutil.unpack_archive(f"{folder}/handout.zip", f"{folder}/student")
+        student = pathlib.Path(folder, "student")
+        assert (student / "lab.exe").read_bytes() == pathlib.Path(ROOT, "build/windows/lab.exe").read_bytes()
+        for page in "README.md", "README.pt-BR.md":
+            assert r"`.\lab.exe try Mutex.java`" in (student / page).read_text()
+        differences = comparison.check(f"{folder}/handout.zip", ["sh", "lab"])
+        assert not differences, differences
+
+
+# No sanitizer: these tests build their own programs.
+if __name__ == "__main__":
+    main(sys.modules[__name__])
