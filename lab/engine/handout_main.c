@@ -88,12 +88,13 @@ static bool exists(const char *path)
 /* Windows and macOS open Mutex.java also as mutex.java, but the lab would take these for two files. */
 static void add_with_true_case(struct arguments *words, const char *path)
 {
-    const char *name = path_name(path);
+    const char *backslash = PLATFORM_IS_WINDOWS ? strrchr(path_name(path), '\\') : NULL;
+    const char *name = backslash != NULL ? backslash + 1 : path_name(path);
     const char *true_name = name;
     struct arguments names = {0};
 
     if (!PLATFORM_IS_LINUX && system_is_file(path)) {
-        system_list(FOLDER_OF(path), &names);
+        system_list(PATH_OF("%.*s.", (int)(name - path), path), &names);
     }
     for (size_t i = 0; i < names.count; i++) {
         if (text_is_caseless(text_of(names.items[i]), name)) {

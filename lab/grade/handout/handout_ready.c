@@ -1,5 +1,6 @@
 #include "lab/grade/handout/handout_ready.h"
 
+#include "common/config.h"
 #include "common/words.h"
 #include "common/wrap.h"
 #include "lab/grade/handout/handout_templates.h"
@@ -17,13 +18,17 @@ static void add_remark(struct buffer *remarks, const char *sentences)
 static void advise_building(struct buffer *remarks, const struct task *task, const char *loss,
                             const char *target)
 {
-    const char *advice = task->is_installed
-                             ? _("To add it, run this in Ordem's sources, install Ordem again, and write "
-                                 "the handout again:")
-                             : _("To add it, run this, and write the handout again:");
+    const char *advice = _("To add it, run this, and write the handout again:");
+    const char *command = STRING_OF("make %s", target);
 
+    if (config_text("ORDEM_IMAGE", NULL) != NULL) { /* the image was built without a network */
+        command = "docker compose build --no-cache lab";
+    } else if (task->is_installed) {
+        advice =
+            _("To add it, run this in Ordem's sources, install Ordem again, and write the handout again:");
+    }
     wrap_paragraph(remarks, "  ", STRING_OF("%s %s", loss, advice));
-    buffer_add_format(remarks, "    make %s\n\n", target);
+    buffer_add_format(remarks, "    %s\n\n", command);
 }
 
 /* Reads a file below build/, which an installed Ordem has, too. Returns false if it is not built. */

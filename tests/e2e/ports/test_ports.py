@@ -99,6 +99,32 @@ def test_python_names_the_line_of_a_loop_without_a_signal():
         assert line_after_interrupt(folder, command) == [["stuck", "loop.py:2"]]
 
 
+def test_an_old_jdk_and_a_missing_python_get_the_command_that_installs_them():
+    with tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+        for tool in "java", "javac":
+            (folder / tool).write_text(
+                '#!/bin/sh\ncase "$*" in *-version) echo javac 11.0.2 ;; *) exit 1 ;; esac\n'
+            )
+            (folder / tool).chmod(0o755)
+        (folder / "node").symlink_to(os.path.realpath(shutil.which("node")))
+        (folder / "Mutex.java").write_text(comparison.JAVA_MISTAKE)
+        (folder / "mutex.js").write_text(comparison.JAVASCRIPT_MISTAKE)
+        for file, words in (
+            (
+                "Mutex.java",
+                "version 17 or newer; on Debian and Ubuntu: sudo apt install default-jdk-headless",
+            ),
+            (
+                "mutex.js",
+                "needs Python, which is not installed; on Debian and Ubuntu: sudo apt install python3",
+            ),
+        ):
+            command = [f"{BUILD}/lab", "try", "mutual-exclusion", file]
+            text = comparison.run(command, folder, "C", PATH=name, XDG_CACHE_HOME=name)
+            assert text.startswith("status 2") and words in " ".join(text.split()), text
+
+
 def long_a_handout_has_lab_exe_and_its_script_passes_the_comparison():
     """The hosted workflow runs the same comparison on Windows and macOS."""
     with tempfile.TemporaryDirectory() as folder:
