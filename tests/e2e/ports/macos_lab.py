@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A handout's ./lab compiles for macOS. zig has clang and the headers of macOS; nothing here runs the result."""
+"""A handout's ./lab compiles for macOS. zig has clang and the headers of macOS. The result is not run."""
 
 import os
 import pathlib

@@ -65,7 +65,7 @@ def test_the_reader_of_the_catalogue_agrees_with_gettext():
 
 
 def line_after_interrupt(folder, command):
-    """Starts a host whose solution writes into the pipe `loop` and then loops. Interrupts it as lab.exe does."""
+    """Starts a host whose solution opens the pipe `loop` and then loops. Interrupts it as lab.exe does."""
     os.mkfifo(folder / "interrupt")
     os.mkfifo(folder / "loop")
     start = {
