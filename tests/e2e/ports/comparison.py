@@ -79,7 +79,8 @@ def cases():
 
 def run(command, folder, locale, **variables):
     """Returns the exit status and the output, as one text."""
-    variables |= {"LC_ALL": f"{locale}.UTF-8", "LANGUAGE": "", "ORDEM_TRY_COMMAND": "lab try"}
+    variables |= {"LC_ALL": "", "LC_MESSAGES": "", "LANGUAGE": "", "LANG": f"{locale}.UTF-8"}
+    variables |= {"LC_CTYPE": "C.UTF-8", "ORDEM_TRY_COMMAND": "lab try"}  # Wine needs an installed locale
     with tempfile.TemporaryFile() as output:  # Wine's services would keep a pipe open
         done = subprocess.run(
             command,

@@ -15,7 +15,7 @@ import tempfile
 import comparison
 from comparison import JAVA_MISTAKE, PYTHON_MISTAKE, STUDENTS_FOLDER, TASK
 
-from ordem import ROOT, Skip, alive, wait_until
+from ordem import ROOT, Skip, wait_until
 from tap import main
 
 sys.path.append(os.path.join(ROOT, "tests/e2e/grade"))
@@ -73,7 +73,7 @@ def type_in(folder, line, **variables):
 
 def fake_program(path, output, status):
     path.parent.mkdir(exist_ok=True)
-    code = f'#include <stdio.h>\nint main(void) {{ puts("{output}"); return {status}; }}'
+    code = f'#include <stdio.h>\nint main(int count, char **words) {{ puts("{output}"); return {status}; }}'
     subprocess.run(["x86_64-w64-mingw32-gcc", "-x", "c", "-", "-o", path], input=code.encode(), check=True)
     return f"Z:{path.parent}"
 
@@ -116,7 +116,9 @@ def test_a_student_solves_an_exercise_in_java_and_gets_all_points():
 def test_a_missing_tool_gets_the_command_that_installs_it():
     with new_handout() as (exercise, student):
         store = fake_program(exercise.parent / "WindowsApps/python.exe", "Python was not found", 9009)
-        old_jdk = fake_program(exercise.parent / "jdk8/javac.exe", "javac 1.8.0_402", "__argc < 30 ? 0 : 1")
+        old_jdk = fake_program(
+            exercise.parent / "jdk8/javac.exe", "javac 1.8.0_402", "words[count - 1][0] != '-'"
+        )
         old_runtime = fake_program(exercise.parent / "jre8/java.exe", "an old Java", 1)
         shutil.copy(exercise.parent / "jre8/java.exe", exercise.parent / "jdk8")
         shutil.copy(exercise.parent / "WindowsApps/python.exe", exercise.parent / "WindowsApps/python3.exe")
@@ -167,6 +169,19 @@ def test_the_console_shows_accents_whatever_its_code_page():
     assert "seção" in screen and "✗" in screen and "850" in screen.rpartition("run.scene")[2], screen
 
 
+def test_a_node_runs_on_real_sockets():
+    with new_handout() as (_, student):
+        (student / "src/Mutex.java").write_text(JAVA.replace("RicartAgrawala", "Mutex"))
+        (student / "mutex.py").write_text(PYTHON)
+        for options in r".\src\Mutex.java --delay 0-10ms", "--pause node2@200ms-400ms":
+            text = type_in(student, rf".\lab.exe run {options}")
+            assert "✓ at most one client" in text and "✗" not in text, text
+
+        (student / "mutex.py").write_text(PYTHON_MISTAKE)
+        text = type_in(student, r".\lab.exe run mutex.py")
+        assert "✗ at most one client" in text and text.endswith("status 1\n"), text
+
+
 def programs_in(folder):
     """The processes of Python that work below a folder."""
     found = []
@@ -189,10 +204,10 @@ def test_an_endless_loop_ends_with_the_lab():
         ) as lab:
             try:
                 wait_until(lambda: list(student.rglob("looping")), "the loop")
-                (loop,) = programs_in(student)
+                assert programs_in(student)
             finally:
                 lab.kill()
-        wait_until(lambda: not alive(loop), "the end of the loop")
+        wait_until(lambda: not programs_in(student), "the end of the loop")
 
 
 if __name__ == "__main__":

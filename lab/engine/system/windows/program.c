@@ -4,6 +4,8 @@
 #include "common/words.h"
 #include "lab/engine/system/system.h"
 
+#include <fcntl.h>
+#include <io.h>
 #include <stdlib.h>
 #include <windows.h>
 
@@ -46,15 +48,21 @@ static void leave_console(void)
     restore_code_page(CTRL_CLOSE_EVENT);
 }
 
-/* Without buffers, printf would write the bytes of one character separately, and a console may garble them.
- */
+/* In text mode, the C library may convert the bytes for the console as if they were Latin-1. Without a
+ * buffer, printf would write the bytes of one character separately. */
+static void pass_utf8(FILE *stream)
+{
+    _setmode(_fileno(stream), _O_BINARY);
+    setvbuf(stream, NULL, _IOFBF, STREAM_BUFFER);
+}
+
 void program_start(void)
 {
     shells_code_page = GetConsoleOutputCP();
     SetConsoleCtrlHandler(restore_code_page, TRUE);
     SetConsoleOutputCP(CP_UTF8);
-    setvbuf(stdout, NULL, _IOFBF, STREAM_BUFFER);
-    setvbuf(stderr, NULL, _IOFBF, STREAM_BUFFER);
+    pass_utf8(stdout);
+    pass_utf8(stderr);
     atexit(leave_console);
     words_open();
 }
