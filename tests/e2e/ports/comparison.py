@@ -80,7 +80,7 @@ def cases():
 def run(command, folder, locale, **variables):
     """Returns the exit status and the output, as one text."""
     variables |= {"LC_ALL": "", "LC_MESSAGES": "", "LANGUAGE": "", "LANG": f"{locale}.UTF-8"}
-    variables |= {"LC_CTYPE": "C.UTF-8", "ORDEM_TRY_COMMAND": "lab try"}  # Wine needs an installed locale
+    variables |= {"LC_CTYPE": "C.UTF-8", "ORDEM_TRY_COMMAND": "./lab try"}  # Wine needs an installed locale
     with tempfile.TemporaryFile() as output:  # Wine's services would keep a pipe open
         done = subprocess.run(
             command,
@@ -114,7 +114,7 @@ def prepare(archive):
             (handout / name).parent.mkdir(exist_ok=True)
             (handout / name).write_bytes(code)
             output = run([ROOT / "build/lab", "try", TASK, name, *options], handout, locale, **variables)
-            assert words in output, output
+            assert words in output and ("execução" in output) == (locale == "pt_BR"), output
             expected.append({"arguments": [name, *options], "locale": locale, "output": output})
         (handout / "expected.json").write_text(json.dumps(expected))
         shutil.make_archive(str(archive).removesuffix(".zip"), "zip", handout)
