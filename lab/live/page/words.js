@@ -4,7 +4,7 @@
 const WORDS = {
   /* cards */
   starting: ["starting", "iniciando"],
-  killed: ["✕ killed", "✕ derrubado"],
+  killed: ["✕ killed", "✕ morto"],
   crashed: ["✕ crashed", "✕ caiu"],
   leads: ["★ leader", "★ líder"],
   primary: ["★ primary", "★ primário"],
