@@ -63,7 +63,7 @@ class Relay:
         self.relays: dict[str, Relay] = {}  # of all nodes
         self.is_open = False
         self.may_deliver = asyncio.Event()  # traffic waits while the program starts
-        self.servers: list[asyncio.AbstractServer] = []
+        self.listeners: list[asyncio.Task[None]] = []
         self.datagram_ports: dict[str, asyncio.DatagramTransport] = {}  # by sender
         self.stand_ins: dict[Address, asyncio.DatagramTransport] = {}  # for senders' other sockets
 
@@ -71,24 +71,30 @@ class Relay:
         self.relays, self.is_open = relays, True
         self.may_deliver.clear()
         for sender in relays:
-            port = self.ports.of_channel(sender, self.name)
-            self.servers.append(await asyncio.start_server(partial(self.accept, sender), HOST, port))
+            server = socket.create_server((HOST, self.ports.of_channel(sender, self.name)))
+            self.listeners.append(in_background(self.accept_connections(sender, server)))
 
     def close(self) -> None:
         """The program is down, so connections to it are refused."""
         self.is_open = False
         self.may_deliver.set()
-        while self.servers:
-            self.servers.pop().close()
+        while self.listeners:
+            self.listeners.pop().cancel()
 
     # ---- TCP ----
 
-    def accept(self, sender: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        in_background(self.carry_connection(sender, reader, writer))
+    async def accept_connections(self, sender: str, server: socket.socket) -> None:
+        """A server of asyncio would leave a connection open that arrives just as the server closes."""
+        with server:
+            server.setblocking(False)
+            while True:
+                with contextlib.suppress(ConnectionError):
+                    connection, _ = await asyncio.get_running_loop().sock_accept(server)
+                    in_background(self.carry_connection(sender, connection))
 
-    async def carry_connection(
-        self, sender: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
-    ) -> None:
+    async def carry_connection(self, sender: str, connection: socket.socket) -> None:
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        reader, writer = await asyncio.open_connection(sock=connection)
         forth, back = self.network.channels[sender, self.name], self.network.channels[self.name, sender]
         inner, outer = End(), End(writer)
 
