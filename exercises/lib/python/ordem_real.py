@@ -247,7 +247,8 @@ class RealNode:
         if event["event"] == "message":
             self.show_message(f"<- {event['sender']}", event["body"])
         received = encode(event)
-        self.host.perform(parse(received)[0], None, WRAPPER in received)
+        ordem_step.event = parse(received)[0]
+        self.host.perform(ordem_step.event, None, WRAPPER in received)
         actions = f"[{','.join(ordem_step.actions)}]"
         if IN_LAB:
             show(f"step [{received},{actions}]")
