@@ -170,7 +170,8 @@ static void start_nodes(struct conductor *conductor, unsigned nodes)
     conductor->starting |= nodes;
     stage_command_all(conductor->stage, "start", nodes);
     while (conductor->starting != 0 && advance(conductor)) {
-        if (has_waited(conductor, since_us, START_MS + conductor->options->timeout_ms)) {
+        if (conductor->starting != 0 &&
+            has_waited(conductor, since_us, START_MS + conductor->options->timeout_ms)) {
             error_set(fatal_error_blame(conductor->run->setup->fatal_error, BLAME_WAITING), ERROR_PROCESS,
                       "%s does not finish its start: an endless loop, or an overloaded machine?",
                       node_name(__builtin_ctz(conductor->starting)));

@@ -1,12 +1,14 @@
 #!/usr/bin/python3
 """`lab run EXERCISE FILE`: nodes with Ordem's libraries on real processes, and what their runs prove."""
 
+import ast
 import glob
 import os
 import signal
 import subprocess
 import sys
 import tempfile
+import time
 import uuid
 
 from real_runs import PATIENT, faults_of, right_solutions, run, with_outcome
@@ -57,6 +59,18 @@ def test_faults_beyond_the_level_are_announced_and_refute_nothing():
     assert result["status"] == 2 and "no message is lost" in with_outcome(result, "unknown")["entry"], result
 
 
+def test_a_node_has_the_real_time_and_its_own_random_numbers():
+    source = """
+class Fails(Node):
+    def on_request(self, body):
+        raise ValueError(self.now(), self.random())
+"""
+    before_ms = time.time() * 1000
+    findings = [run_source("mutual-exclusion", source)["verdicts"]["no-error"]["finding"] for _ in range(2)]
+    first, second = (ast.literal_eval(finding.partition("ValueError: ")[2]) for finding in findings)
+    assert before_ms <= first[0] <= second[0] and first[1] != second[1], findings
+
+
 def test_wrong_options_are_named():
     for arguments, words in (
         ([], "either your file or --program"),
@@ -102,7 +116,9 @@ def long_an_error_of_a_node_is_shown_with_its_line():
         result = run_source(
             "mutual-exclusion", f"class A(Node):\n  def on_request(self, _):\n    {statement}"
         )
-        assert words in with_outcome(result, "violated")["no-error"] and "<script>" not in result["page"], result
+        assert (
+            words in with_outcome(result, "violated")["no-error"] and "<script>" not in result["page"]
+        ), result
 
 
 def long_a_killed_leader_is_replaced_and_restarts_with_its_disk():
