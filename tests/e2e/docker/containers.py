@@ -24,7 +24,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PROJECT = f"ordem-test-{os.getpid()}"
-PATIENCE = 60  # seconds to wait for a condition; no test asserts speed
+PATIENCE = 180  # seconds to wait for a condition; no test asserts speed
 UP, LEFT, ENTER, CTRL_D, CTRL_P_CTRL_Q = "\x1b[A", "\x1b[D", "\r", "\x04", "\x10\x11"
 FIELD = re.compile(r'(\w+)=("(?:[^"\\]|\\.)*"|\{.*?\}(?= |$)|\S+)')
 
