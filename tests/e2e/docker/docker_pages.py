@@ -27,6 +27,7 @@ from containers import (
 from host_shell import Shell
 
 LAB = "docker compose run --rm lab"
+REBUILD = "docker compose build --no-cache lab"  # suggested if the image's build could not reach npm
 RULE = "parte3-sequencer/order.c"
 BLOCK_OR_SPAN = re.compile(r"^```(\w*)\n(.*?)^```$|`([^`\n]+)`", re.S | re.M)
 COMMAND = re.compile(r"(\w+=\S+ )?docker [^…]*")  # a command with … is a pattern
@@ -158,7 +159,8 @@ class Student:
             if (self.folder, command) not in self.suggested:
                 self.suggested.add((self.folder, command))
                 comment(f"suggested: {command}")
-                yield command
+                if command != REBUILD:  # it would fail in the same way, after many minutes
+                    yield command
 
     # ---- the service `shell` ----
 
@@ -272,10 +274,10 @@ def story():
         ]
         check("each kind of suggestion came up", all(kind in suggested for kind in kinds), suggested)
         handed_out = {path.name for path in clone.glob("handout-mutual-exclusion/**/*") if path.is_file()}
+        check("the handout has lab.exe", "lab.exe" in handed_out, handed_out)
+        has_page = "mutual-exclusion.html" in handed_out
         check(
-            "the handout has the page and lab.exe",
-            {"mutual-exclusion.html", "lab.exe"} <= handed_out,
-            handed_out,
+            "it has the page, or the lab says how to get it", has_page != (REBUILD in suggested), handed_out
         )
         check("the shell has restored the rule", (clone / RULE).read_text() == (ROOT / RULE).read_text())
 
