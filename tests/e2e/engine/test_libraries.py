@@ -43,7 +43,8 @@ def java_library():
 @functools.cache
 def c_library():
     folder = tempfile.mkdtemp(dir=scratch)
-    subprocess.run([*CC, "-c", *sources(f"{LIBRARIES}/c", "*.c")], cwd=folder, check=True)
+    files = glob.glob(f"{LIBRARIES}/c/*.c")  # real/ is another program
+    subprocess.run([*CC, "-c", *files], cwd=folder, check=True)
     return sources(folder, "*.o")
 
 
