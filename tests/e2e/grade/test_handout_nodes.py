@@ -54,9 +54,11 @@ def long_a_teachers_exercise_is_handed_out_solved_and_graded():
         unpack(f"{folder}/handout/vpl/server.zip", folder)
         unpack(f"{folder}/handout/gradescope.zip", f"{folder}/autograder/source")
         classroom, server = f"{folder}/handout/classroom", f"{folder}/ordem-printer"
+        solution = b"(self.asked_at, self.id)"
+        assert solution in PYTHON.encode()
         for public in student, classroom, server:
             for text in contents_of(public):
-                assert b"asked_at" not in text and b"987654321" not in text, public
+                assert solution not in text and b"987654321" not in text, public
 
         json.loads(read(student, ".devcontainer/devcontainer.json"))
         shell(student, f"javac -Werror -Xlint:all -d {folder}/classes -sourcepath src src/Mutex.java")
