@@ -99,9 +99,10 @@ class BadOutput(Exception):
 
 def bad_field(node: str, body: Body, name: str, english: str, portuguese: str) -> BadOutput:
     """The error for a field that is not what the exercise asks for, such as "a number"."""
+    value = json.dumps(body.get(name), ensure_ascii=False)
     return BadOutput(
-        f'{node} outputs {body["type"]} with {name}={json.dumps(body.get(name))}, but it must be {english}',
-        f'{node} emite {body["type"]} com {name}={json.dumps(body.get(name))}, mas deve ser {portuguese}',
+        f'{node} outputs {body["type"]} with {name}={value}, but it must be {english}',
+        f'{node} emite {body["type"]} com {name}={value}, mas deve ser {portuguese}',
     )
 
 
@@ -133,7 +134,7 @@ def one_of(node: str, body: Body, name: str, allowed: list[str]) -> str:
     """A field of an output that must be one of some strings, such as run.nodes."""
     value = body.get(name)
     if not isinstance(value, str) or value not in allowed:
-        choices = ", ".join(json.dumps(each) for each in allowed)
+        choices = ", ".join(json.dumps(each, ensure_ascii=False) for each in allowed)
         raise bad_field(node, body, name, f"one of {choices}", f"um destes: {choices}")
     return value
 

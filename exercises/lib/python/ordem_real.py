@@ -62,6 +62,11 @@ def encode(value: object) -> str:
     return json.dumps(value, separators=(",", ":"))
 
 
+def encode_for_people(value: object) -> str:
+    """Shows letters with accents, where `encode` writes their numbers."""
+    return json.dumps(value, separators=(",", ":"), ensure_ascii=False)
+
+
 def in_background(function: Callable[..., None], *arguments: object) -> None:
     Thread(target=function, args=arguments, daemon=True).start()
 
@@ -260,7 +265,7 @@ class RealNode:
             self.links[parts[0]].send(encode({"from": NODE_ID, "body": parts[1]}).encode() + b"\n")
             self.show_message(f"-> {parts[0]}", parts[1])
         elif kind == "output":
-            show(encode(parts[0]))
+            show(encode_for_people(parts[0]))
         elif kind == "save":
             self.disk.values[parts[0]] = parts[1]
             self.disk.write()
@@ -281,7 +286,7 @@ class RealNode:
         """Leaves out a message that equals the one before it, or heartbeats would fill the screen."""
         if not IN_LAB and self.last_shown.get(direction) != body:
             self.last_shown[direction] = body
-            show(f"  {direction} {encode(body)}")
+            show(f"  {direction} {encode_for_people(body)}")
 
 
 def read_peers() -> dict[str, Link]:

@@ -265,6 +265,18 @@ def test_each_fault_of_a_node_is_named():
         assert "limit of 2000 messages" in desk.result(flood, "--guarantee", "no-error")["failure"]["why"]
 
 
+def test_a_wrong_value_of_an_output_is_quoted_as_it_was_written():
+    with new_desk() as desk:
+        checker = CHECKER.replace("import serve", "import one_of, serve")
+        desk.write(
+            "greetings/check.py",
+            checker.replace('[body["value"] for', '[one_of("", body, "value", ["olá"]) for'),
+        )
+        _, out, _ = desk.attempt(NAIVE.replace('body["value"]', '"não"'), "--json")
+        why = json.loads(out)["failure"]["why"]
+        assert 'value="não", but it must be one of "olá"' in why, why
+
+
 def test_a_program_without_a_verdict_gets_one_message():
     troubles = {
         "def": "greeter.py:8",

@@ -24,13 +24,14 @@ EDITS = read_edits(os.path.join(ROOT, "tests/e2e/real/raft_with_lists.txt"))
 
 
 class Laptop:
-    def __init__(self, machine, source, number):
+    def __init__(self, machine, source, number, exercise="raft"):
         self.machine = machine
         name = os.path.basename(source)
         (machine.folder / name).write_text(
-            apply_edits(read(folder_of("raft"), source), EDITS.get(source, []))
+            apply_edits(read(folder_of(exercise), source), EDITS.get(source, []))
         )
-        self.line = re.findall(r"^build/lab run .* --as .*", PAGE, re.M)[number].replace("raft.py", name)
+        line = re.findall(r"^build/lab run .* --as .*", PAGE, re.M)[number]
+        self.line = line.replace("raft raft.py", f"{exercise} {name}")
 
     def start(self):
         self.screen = self.machine.folder / "screen.txt"
@@ -138,6 +139,19 @@ def long_each_language_explains_a_silent_peer_a_busy_port_and_a_wrong_request():
             laptop.type("append a")
             wait_until(lambda: laptop.shows("write a request as in"), source)
             wait_until(lambda: laptop.shows('-> node2 {"type":"request_vote","term":2'), source)
+            laptop.kill()
+            shutil.rmtree(machine.folder / "runs")
+
+
+def long_each_language_shows_accents_as_they_were_typed():
+    with classroom((11,)) as (machine,):
+        for source in ("gossip.py", "java/Eventual.java", "javascript/store.js", "c/store.c"):
+            laptop = Laptop(machine, source, 0, "eventual-store").start()
+            wait_until(lambda: laptop.shows("waiting for all nodes"), source)
+            laptop.type("write id=a key=x value=ação")
+            laptop.type("read id=b key=x")
+            wait_until(lambda: len(laptop.outputs("answer")) == 2, source)
+            assert laptop.shows('"value":"ação"') and not laptop.shows("\\u00"), laptop.screen.read_text()
             laptop.kill()
             shutil.rmtree(machine.folder / "runs")
 
