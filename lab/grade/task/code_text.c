@@ -166,6 +166,18 @@ bool code_has_word(const struct code *code, const char *word)
     return source_has_word(&code->source, text_of(word));
 }
 
+/* The helper for rules and the library for nodes are both named "ordem". So a bare run() is the file's own
+ * function if the file imports Node, or is a part of the Java library, which a handout contains. */
+static bool starts_helper(const struct code *code)
+{
+    bool names_ordem = code_has_word(code, "ordem") || code_has_word(code, "Ordem");
+    bool imports_node = code_matches(code, "ordem\\.(Node|\\*)|from\\s+ordem\\s+import\\s.*\\bNode\\b");
+    bool has_own_run = imports_node || text_is(code->source.package, "ordem");
+
+    return names_ordem &&
+           code_matches(code, has_own_run ? "[Oo]rdem\\.run\\s*\\(" : "(^\\s*|[Oo]rdem\\.)run\\s*\\(");
+}
+
 /* A rule in Python or Java starts the lab's helper, or reads the events itself. */
 static bool implements_rule(const struct code *code)
 {
@@ -173,10 +185,8 @@ static bool implements_rule(const struct code *code)
         return code_has_word(code, "order_receive") && code_matches(code, "#include") &&
                !code_matches(code, "int main\\(");
     }
-    bool has_helper = code_has_word(code, "ordem") || code_has_word(code, "Ordem");
-    bool starts_helper = has_helper && code_matches(code, "(^\\s*|[Oo]rdem\\.)run\\s*\\(");
     bool reads_events = code_matches(code, "sys\\.stdin|System\\.in") && code_has_word(code, "submit");
-    return code->source.language != LANGUAGE_JAVASCRIPT && (starts_helper || reads_events);
+    return code->source.language != LANGUAGE_JAVASCRIPT && (starts_helper(code) || reads_events);
 }
 
 bool code_implements(const struct code *code, enum interface interface)

@@ -243,9 +243,15 @@ def long_a_name_with_two_meanings_is_decided_by_the_code_or_refused():
         assert status == 0 and "the task for order.c" in text, text
         assert rows["ana"]["points"] == rows["ana"]["most"], text
 
-        write(folder, "class/bia/mutex.py", PYTHON)
-        status, text, rows = grade(folder, "mutual-exclusion", f"{folder}/class", "--only", "bia")
-        assert status == 2 and "--interface node" in rows["bia"]["reason"], text
+        # A rule also calls run(). These nodes have such a call, and the library of a Java handout has one.
+        write(folder, "class/bia/mutex.py", PYTHON + "\n\ndef run():\n    pass\n\n\nrun()\n")
+        write(folder, "class/caio/src/Mutex.java", JAVA)
+        shutil.copytree(os.path.join(ROOT, "exercises/lib/java/ordem"), f"{folder}/class/caio/src/ordem")
+        java = JAVA.replace("RicartAgrawala", "Ordem").rstrip().removesuffix("}")
+        write(folder, "class/davi/Ordem.java", java + "void run() {\n    run();\n}\n}\n")
+        for name in "bia", "caio", "davi":
+            status, text, rows = grade(folder, "mutual-exclusion", f"{folder}/class", "--only", name)
+            assert status == 2 and "--interface node" in rows[name]["reason"], text
 
         shutil.rmtree(f"{folder}/out")
         status, text, _ = grade(folder, "mutual-exclusion", f"{folder}/class")
