@@ -272,7 +272,9 @@ static void settle(struct conductor *conductor, int round, int delay_ms)
     }
 }
 
-static enum real_ending play_rounds(struct conductor *conductor)
+/* The last rounds also wait for answers that the checker does not demand, because the costs include them.
+ * The rounds before a partition heals do not: a node that is cut off may be unable to answer. */
+static enum real_ending play_rounds(struct conductor *conductor, bool are_last)
 {
     struct real_run *run = conductor->run;
     bool has_finally = run->level->finally.type != NULL;
@@ -289,7 +291,7 @@ static enum real_ending play_rounds(struct conductor *conductor)
         bool is_at_rest = conductor->stage->is_at_rest;
         bool is_idle = real_clients_are_idle(&conductor->clients, presence_of(conductor));
         struct real_standing standing = real_view_standing(run);
-        bool may_be_answered = real_clients_are_waiting(&conductor->clients) && !is_at_rest;
+        bool may_be_answered = are_last && real_clients_are_waiting(&conductor->clients) && !is_at_rest;
         if (standing.has_progress && is_idle && (!may_be_answered || is_overdue(conductor))) {
             return REAL_ENDS_WELL;
         }
@@ -328,11 +330,12 @@ static enum real_ending play(struct conductor *conductor)
     settle(conductor, 0, run->conditions.delay_ms);
     stage_command_all(conductor->stage, "calm", 0);
     advance(conductor);
-    enum real_ending ending = play_rounds(conductor);
-    if (ending == REAL_ENDS_WELL && early_faults < options->schedule.count) {
+    bool heals_later = early_faults < options->schedule.count;
+    enum real_ending ending = play_rounds(conductor, !heals_later);
+    if (ending == REAL_ENDS_WELL && heals_later) {
         play_fault(conductor, early_faults);
         settle(conductor, 0, 0);
-        ending = play_rounds(conductor);
+        ending = play_rounds(conductor, true);
     }
     return ending;
 }

@@ -71,6 +71,13 @@ class Fails(Node):
     assert before_ms <= first[0] <= second[0] and first[1] != second[1], findings
 
 
+def test_a_partition_heals_although_a_client_of_the_minority_waits():
+    """The run would not end if the lab waited for that answer."""
+    abd = f"{folder_of('quorum-store')}/abd.py"
+    result = run("quorum-store", abd, "--partition", "node1@0s-300ms", "--timeout", "3600s")
+    assert result["outcome"] == "holds" and result["clients"]["ok"] == result["commands"], result
+
+
 def test_wrong_options_are_named():
     for arguments, words in (
         ([], "either your file or --program"),
