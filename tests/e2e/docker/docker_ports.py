@@ -48,10 +48,12 @@ def started(variables=""):
 
 
 def on_linux():
-    with taken(5672), taken(50051), started("XDG_RUNTIME_DIR=") as up:
+    with taken(5672), taken(50051) as passing, started("XDG_RUNTIME_DIR=") as up:
         advice = ["Port 5672 is in use. Use 127.0.0.1:5682", "Port 50051 is in use. Use 127.0.0.1:20051"]
         says_so = eventually(lambda: all(words in up.text() for words in advice))
         check("taken ports: `up` goes on, and names them", says_so and up.status() is None, up.text())
+        passing.close()
+        check("a node's port that becomes free is taken over", answers(50051, HTTP2))
         check("the ports that it suggests answer", answers(5682, AMQP) and answers(20051, HTTP2))
         check("a free port is still the usual one", answers(50052, HTTP2))
         demo_works("taken ports")
