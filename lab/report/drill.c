@@ -266,16 +266,18 @@ static bool has_stood_still(const struct drill *drill, const struct schedule *sc
     return drill->to_us - drill->from_us > planned_ms * 1000 + STANDSTILL_US;
 }
 
+static bool is_survival_promised(const struct drill *drill, const struct run_options *run)
+{
+    enum promise promise = drill->coordinator ? PROMISE_COORDINATOR : PROMISE_NODE;
+    return part_plan_keeps(part_plan_find(run->part), promise);
+}
+
 /* Missing answers break a promise only if the kill caused them. Returns the reason why the machine may be the
  * cause, or NULL. */
 static const char *suspect_machine(const struct drill *drill, const struct run_options *run)
 {
-    enum promise promise = drill->coordinator ? PROMISE_COORDINATOR : PROMISE_NODE;
-    bool is_promised = part_plan_keeps(part_plan_find(run->part), promise);
+    bool is_promised = is_survival_promised(drill, run);
 
-    if (drill->served || drill->losses > 0) {
-        return NULL;
-    }
     if (!drill->coordinator && !drill->was_answering) {
         return _("no command was answered before the kill either: the machine may be overloaded");
     }
@@ -286,6 +288,55 @@ static const char *suspect_machine(const struct drill *drill, const struct run_o
     if (is_promised && 2 * drill->answered > drill->sent) {
         return _("most commands were answered and nothing was lost, but some answers were late: the machine "
                  "may be overloaded");
+    }
+    return NULL;
+}
+
+static bool life_has_key(const struct history *history, const struct life *life, uint32_t key)
+{
+    for (uint32_t position = 1; position <= life->delivery_count; position++) {
+        if (history->commands[life_command(history, life, position)].key == key) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns true if the second life delivered a command for each key of the first. */
+static bool rewrites_all_keys(const struct history *history, const struct life *first,
+                              const struct life *second)
+{
+    for (uint32_t position = 1; position <= first->delivery_count; position++) {
+        if (!life_has_key(history, second, history->commands[life_command(history, first, position)].key)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Equal replicas show a recovery only if the killed replica had something to lose. On a busy machine, the
+ * kill may come before its first delivery. Or the broker may still hold all that it delivered, because its
+ * acknowledgements were late. Returns the reason why the replica may have survived by luck, or NULL. */
+static const char *suspect_luck(const struct drill *drill, const struct run_options *run)
+{
+    const struct history *history = drill->history;
+
+    if (drill->coordinator || drill->process == HISTORY_NONE) {
+        return NULL;
+    }
+    const struct process *killed = &history->processes[drill->process];
+    if (killed->role != ROLE_REPLICA) {
+        return NULL;
+    }
+    if (killed->lives[0].delivery_count == 0) {
+        return _("the killed replica had delivered nothing yet, so it had nothing to lose: the machine may "
+                 "be overloaded");
+    }
+    /* A part that promises to survive may recover by delivering all commands again. */
+    if (!is_survival_promised(drill, run) &&
+        rewrites_all_keys(history, &killed->lives[0], killed->last_life)) {
+        return _("after its restart, the killed replica received a write for each key that it had lost, so "
+                 "it had nothing to recover");
     }
     return NULL;
 }
@@ -312,7 +363,10 @@ static const char *measure_drill(struct drill *drill, const struct run_options *
     if (drill->sent == 0) {
         return _("no command was sent while the member was down");
     }
-    return suspect_machine(drill, run);
+    if (drill->losses > 0) {
+        return NULL;
+    }
+    return drill->served ? suspect_luck(drill, run) : suspect_machine(drill, run);
 }
 
 const char *drill_judge(const struct run_options *run, const struct report *report, struct verdict *verdict)

@@ -1,4 +1,5 @@
-/* lab/report/matrix: a drill blames a kill for missing answers only if the machine cannot be the cause. */
+/* lab/report/matrix: a drill blames a kill for missing answers only if the machine cannot be the cause, and
+ * a part survives a kill only if the killed replica had something to lose. */
 #include "lab/report/matrix.h"
 
 #include "common/directory.h"
@@ -8,19 +9,24 @@
 
 #include <stdlib.h>
 
-#define PARTE3_ROW 2
-
 /* Lines of a log. `second` is one digit. */
 #define TS(second) "\"ts\":\"2026-01-01T00:00:0" #second ".000000Z\""
 #define LINE(second, node, event, rest)                                                                      \
     "{" TS(second) ",\"node\":\"" node "\",\"event\":\"" event "\"," rest "}\n"
-#define START(node) LINE(0, node, "start", "\"part\":\"parte3\",\"role\":\"node\"")
+#define START(second, node) LINE(second, node, "start", "\"role\":\"node\"")
 #define GET(second, id)                                                                                      \
     LINE(second, "client1", "invoke",                                                                        \
          "\"message_uuid\":\"" id "\",\"sender_id\":\"node1\",\"command_type\":\"GET\",\"key\":\"x\"")
 #define END(second, id, status)                                                                              \
     LINE(second, "client1", "complete",                                                                      \
          "\"message_uuid\":\"" id "\",\"status\":\"" status "\",\"value\":null")
+
+/* The fields of a write that a client sends to node1. Its id is also its value. */
+#define WRITE(id, key)                                                                                       \
+    "\"message_uuid\":\"" id "\",\"sender_id\":\"node1\",\"command_type\":\"SET\",\"key\":\"" key            \
+    "\",\"value\":\"" id "\""
+#define SET(second, id, key)           LINE(second, "client1", "invoke", WRITE(id, key)) END(second, id, "ok")
+#define DELIVER(second, node, id, key) LINE(second, node, "deliver", WRITE(id, key))
 
 static void write_log(const struct run_options *run, const char *name, const char *lines)
 {
@@ -31,50 +37,70 @@ static void write_log(const struct run_options *run, const char *name, const cha
     fclose(file);
 }
 
-#define ANSWERED_BEFORE GET(1, "a") END(2, "a", "ok")
-#define UNANSWERED      GET(4, "b") END(5, "b", "unknown")
+/* The logs of a drill in which node2 is down from second 3 to 6. */
+struct drill_logs {
+    const char *part;
+    const char *restart; /* the planned event */
+    const char *clients, *node1, *node2;
+};
 
-/* Judges a drill in which node2 is down from second 3 to 6. `restart` is the planned event. The outcome is
- * unknown exactly if the matrix asks to repeat the drill. */
-static enum cell_outcome judge_drill(const char *requests_before, const char *requests, const char *restart)
+/* The outcome is unknown exactly if the matrix asks to repeat the drill. */
+static enum cell_outcome judge_drill(struct drill_logs logs)
 {
     static struct matrix matrix;
-    struct run_options run = run_options_default("parte3");
+    struct run_options run = run_options_default(logs.part);
     struct error error;
 
     snprintf(run.directory, sizeof run.directory, "/tmp/ordem-test-XXXXXX");
     assert_non_null(mkdtemp(run.directory));
     run.members[MEMBER_NODE] = 2;
     assert_int_equal(schedule_add_event(&run.schedule, "kill node2@3s", &error), 0);
-    assert_int_equal(schedule_add_event(&run.schedule, restart, &error), 0);
+    assert_int_equal(schedule_add_event(&run.schedule, logs.restart, &error), 0);
     assert_int_equal(run_write_description(&run, &error), 0);
 
-    write_log(&run, "node1", START("node1"));
-    write_log(&run, "node2", START("node2"));
+    write_log(&run, "node1", logs.node1);
+    write_log(&run, "node2", logs.node2);
     write_log(&run, "sequencer", LINE(0, "sequencer", "start", "\"role\":\"sequencer\""));
-    write_log(&run, "clients", requests_before);
+    write_log(&run, "clients", logs.clients);
     write_log(&run, "lab", LINE(3, "lab", "kill", "\"target\":\"node2\""));
-    write_log(&run, "clients", requests);
     write_log(&run, "lab", LINE(6, "lab", "restart", "\"target\":\"node2\""));
 
     matrix_init(&matrix, true);
+    const struct matrix_row *row = matrix.rows;
+    while (strcmp(row->part, logs.part) != 0) {
+        row++;
+    }
     bool is_repeated = matrix_add_run(&matrix, run.directory, true, &error) == MATRIX_REPEAT;
     if (is_repeated) {
-        assert_int_equal(matrix.rows[PARTE3_ROW].runs, 0);
+        assert_int_equal(row->runs, 0);
         assert_int_equal(matrix_add_run(&matrix, run.directory, false, &error), 0);
     }
-    enum cell_outcome outcome = matrix.rows[PARTE3_ROW].cells[PROMISE_NODE].outcome;
+    enum cell_outcome outcome = row->cells[PROMISE_NODE].outcome;
     assert_int_equal(is_repeated, outcome == CELL_UNKNOWN);
     matrix_free(&matrix);
     directory_remove(run.directory, &error);
     return outcome;
 }
 
+/* ---- missing answers ---- */
+
+#define ANSWERED_BEFORE GET(1, "a") END(2, "a", "ok")
+#define UNANSWERED      GET(4, "b") END(5, "b", "unknown")
+
+static enum cell_outcome judge_answers(const char *clients, const char *restart)
+{
+    return judge_drill((struct drill_logs){.part = "parte3",
+                                           .restart = restart,
+                                           .clients = clients,
+                                           .node1 = START(0, "node1"),
+                                           .node2 = START(0, "node2")});
+}
+
 static void a_silence_that_began_before_the_kill_proves_nothing(void **state)
 {
     (void)state;
-    assert_int_equal(judge_drill(ANSWERED_BEFORE, UNANSWERED, "restart node2@6s"), CELL_VIOLATED);
-    assert_int_equal(judge_drill(GET(1, "a") END(2, "a", "unknown"), UNANSWERED, "restart node2@6s"),
+    assert_int_equal(judge_answers(ANSWERED_BEFORE UNANSWERED, "restart node2@6s"), CELL_VIOLATED);
+    assert_int_equal(judge_answers(GET(1, "a") END(2, "a", "unknown") UNANSWERED, "restart node2@6s"),
                      CELL_UNKNOWN);
 }
 
@@ -82,19 +108,59 @@ static void a_silence_that_began_before_the_kill_proves_nothing(void **state)
 static void a_silence_while_the_lab_was_suspended_proves_nothing(void **state)
 {
     (void)state;
-    assert_int_equal(judge_drill(ANSWERED_BEFORE, UNANSWERED, "restart node2@5s"), CELL_UNKNOWN);
+    assert_int_equal(judge_answers(ANSWERED_BEFORE UNANSWERED, "restart node2@5s"), CELL_UNKNOWN);
 }
 
 static void a_few_late_answers_prove_nothing(void **state)
 {
     (void)state;
-    const char *two_of_three = GET(4, "c") END(4, "c", "ok") GET(4, "d") END(4, "d", "ok") UNANSWERED;
-    const char *one_of_two = GET(4, "c") END(4, "c", "ok") UNANSWERED;
+    const char *two_of_three =
+        ANSWERED_BEFORE GET(4, "c") END(4, "c", "ok") GET(4, "d") END(4, "d", "ok") UNANSWERED;
+    const char *one_of_two = ANSWERED_BEFORE GET(4, "c") END(4, "c", "ok") UNANSWERED;
 
-    assert_int_equal(judge_drill(ANSWERED_BEFORE, two_of_three, "restart node2@6s"), CELL_UNKNOWN);
-    assert_int_equal(judge_drill(ANSWERED_BEFORE, one_of_two, "restart node2@6s"), CELL_VIOLATED);
+    assert_int_equal(judge_answers(two_of_three, "restart node2@6s"), CELL_UNKNOWN);
+    assert_int_equal(judge_answers(one_of_two, "restart node2@6s"), CELL_VIOLATED);
+}
+
+/* ---- the state of the killed replica ---- */
+
+/* A client writes x before the kill, y while node2 is down, and x or z after the restart. */
+#define CLIENT(last_key) SET(1, "a", "x") SET(4, "b", "y") SET(8, "c", last_key)
+#define NODE1(last_key)                                                                                      \
+    START(0, "node1")                                                                                        \
+    DELIVER(1, "node1", "a", "x") DELIVER(4, "node1", "b", "y") DELIVER(8, "node1", "c", last_key)
+
+#define EMPTY_AT_KILL       START(0, "node2") START(6, "node2")
+#define HAS_X_AT_KILL       START(0, "node2") DELIVER(2, "node2", "a", "x") START(6, "node2")
+#define GETS_X              DELIVER(7, "node2", "a", "x")
+#define GETS_REST(last_key) DELIVER(7, "node2", "b", "y") DELIVER(8, "node2", "c", last_key)
+
+#define JUDGE_STATE(name, last_key, lines)                                                                   \
+    judge_drill((struct drill_logs){.part = (name),                                                          \
+                                    .restart = "restart node2@6s",                                           \
+                                    .clients = CLIENT(last_key),                                             \
+                                    .node1 = NODE1(last_key),                                                \
+                                    .node2 = lines GETS_REST(last_key)})
+
+static void a_replica_that_was_empty_at_the_kill_proves_nothing(void **state)
+{
+    (void)state;
+    assert_int_equal(JUDGE_STATE("parte2", "z", EMPTY_AT_KILL GETS_X), CELL_UNKNOWN);
+    assert_int_equal(JUDGE_STATE("parte3", "z", EMPTY_AT_KILL GETS_X), CELL_UNKNOWN);
+    assert_int_equal(JUDGE_STATE("parte3", "z", HAS_X_AT_KILL GETS_X), CELL_HOLDS);
+}
+
+/* The broker repeats a delivery that the node had not acknowledged, or a client overwrites the key. */
+static void a_replica_without_recovery_does_not_survive_by_luck(void **state)
+{
+    (void)state;
+    assert_int_equal(JUDGE_STATE("parte2", "z", HAS_X_AT_KILL), CELL_VIOLATED);
+    assert_int_equal(JUDGE_STATE("parte2", "z", HAS_X_AT_KILL GETS_X), CELL_UNKNOWN);
+    assert_int_equal(JUDGE_STATE("parte2", "x", HAS_X_AT_KILL), CELL_UNKNOWN);
 }
 
 UNIT_MAIN(cmocka_unit_test(a_silence_that_began_before_the_kill_proves_nothing),
           cmocka_unit_test(a_silence_while_the_lab_was_suspended_proves_nothing),
-          cmocka_unit_test(a_few_late_answers_prove_nothing))
+          cmocka_unit_test(a_few_late_answers_prove_nothing),
+          cmocka_unit_test(a_replica_that_was_empty_at_the_kill_proves_nothing),
+          cmocka_unit_test(a_replica_without_recovery_does_not_survive_by_luck))
