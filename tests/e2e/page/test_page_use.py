@@ -224,6 +224,25 @@ def long_stop_ends_even_a_loop_inside_python():
     assert page.text("#verdict") == "✗ mutex.py does not pass yet"
 
 
+def long_a_silent_or_missing_worker_is_explained_and_replaced():
+    page = shared_page()
+    page.browser.run("window.real = { setInterval: setInterval.bind(window), Worker }")
+    try:
+        page.browser.run("window.setInterval = (tick, ms) => real.setInterval(tick, ms / 10)")
+        page.try_files(MUTEX, with_request("sum(range(10**14))", ".py"))
+        assert "Your code has not returned for 20 s" in page.text("#result"), page.text("#result")
+        page.browser.picture("page-silent")
+
+        page.browser.run("window.Worker = function () { throw new Error('no workers here'); }")
+        page.try_files(MUTEX, {"mutex.py": ATTEMPTS[0]})
+        assert "The browser reports: no workers here" in page.text("#result"), page.text("#result")
+        page.browser.picture("page-crashed")
+    finally:
+        page.browser.run("Object.assign(window, real)")
+    page.try_files(MUTEX, {"mutex.py": ATTEMPTS[0]})
+    assert page.text("#verdict") == "✗ mutex.py does not pass yet"
+
+
 def long_what_a_solution_prints_or_sends_stays_text():
     page = shared_page()
     markup = "<i id=x></script>&amp;"
