@@ -167,12 +167,13 @@ bool code_has_word(const struct code *code, const char *word)
 }
 
 /* The helper for rules and the library for nodes are both named "ordem". So a bare run() is the file's own
- * function if the file imports Node, or is a part of the Java library, which a handout contains. */
+ * function if the file defines it, imports Node, or is a part of a handout's Java library. */
 static bool starts_helper(const struct code *code)
 {
     bool names_ordem = code_has_word(code, "ordem") || code_has_word(code, "Ordem");
     bool imports_node = code_matches(code, "ordem\\.(Node|\\*)|from\\s+ordem\\s+import\\s.*\\bNode\\b");
-    bool has_own_run = imports_node || text_is(code->source.package, "ordem");
+    bool defines_run = code_matches(code, "^def\\s+run\\s*\\(");
+    bool has_own_run = defines_run || imports_node || text_is(code->source.package, "ordem");
 
     return names_ordem &&
            code_matches(code, has_own_run ? "[Oo]rdem\\.run\\s*\\(" : "(^\\s*|[Oo]rdem\\.)run\\s*\\(");

@@ -235,6 +235,18 @@ def long_a_language_that_does_not_run_here_is_not_graded():
         assert "Java is not installed" in rows["ana"]["reason"] and "no JDK" in rows["ana"]["reason"], rows
 
 
+def long_levels_that_need_no_algorithm_get_a_warning():
+    need_sandbox()
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/ana/raft.py", read(ROOT, "tests/exercises/raft/cheats/fixed_leader.py"))
+        options = "--solution", "none", "--up-to"
+        _, text, rows = grade(folder, "raft", f"{folder}/class", *options, "elections")
+        assert rows["ana"]["points"] == ALL_POINTS and "may not need the algorithm" in text, text
+
+        _, text, rows = grade(folder, "raft", f"{folder}/class", *options, "minority")
+        assert rows["ana"]["points"] == "0" and "may not need the algorithm" not in text, text
+
+
 def long_a_name_with_two_meanings_is_decided_by_the_code_or_refused():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
@@ -249,7 +261,9 @@ def long_a_name_with_two_meanings_is_decided_by_the_code_or_refused():
         shutil.copytree(os.path.join(ROOT, "exercises/lib/java/ordem"), f"{folder}/class/caio/src/ordem")
         java = JAVA.replace("RicartAgrawala", "Ordem").rstrip().removesuffix("}")
         write(folder, "class/davi/Ordem.java", java + "void run() {\n    run();\n}\n}\n")
-        for name in "bia", "caio", "davi":
+        star = re.sub(r"from ordem import .*", "from ordem import *", read(folder, "class/bia/mutex.py"))
+        write(folder, "class/eva/mutex.py", star)
+        for name in "bia", "caio", "davi", "eva":
             status, text, rows = grade(folder, "mutual-exclusion", f"{folder}/class", "--only", name)
             assert status == 2 and "--interface node" in rows[name]["reason"], text
 
