@@ -2,10 +2,12 @@
 
 #include "common/container_of.h"
 #include "common/memory.h"
+#include "common/min_max.h"
 #include "common/program.h"
 
 #include <inttypes.h>
 #include <netinet/tcp.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <utlist.h>
@@ -92,7 +94,7 @@ static void finish(struct tcp_connection *connection)
         return;
     }
     connection->lingering = true;
-    connection->progress_ms = uv_now(connection->hub->loop);
+    connection->progress_ms = tcp_time_ms(connection->hub);
     tcp_pause(connection, false);
     if (uv_shutdown(&connection->request.shutdown, (uv_stream_t *)&connection->handle, on_shut_down) != 0) {
         tcp_lose(connection, NULL);
@@ -188,7 +190,7 @@ static int start(struct tcp_connection *connection)
     int status = uv_read_start((uv_stream_t *)&connection->handle, on_alloc, on_read);
     if (status == 0) {
         connection->connecting = false;
-        connection->progress_ms = uv_now(connection->hub->loop);
+        connection->progress_ms = tcp_time_ms(connection->hub);
         connection->hub->protocol->on_open(connection);
     }
     return status;
@@ -280,7 +282,7 @@ static void on_written(uv_write_t *request, int status)
         tcp_lose(connection, uv_strerror(status));
         return;
     }
-    connection->progress_ms = uv_now(connection->hub->loop);
+    connection->progress_ms = tcp_time_ms(connection->hub);
     tcp_touch(connection);
 }
 
@@ -297,7 +299,7 @@ static void write_out(struct tcp_connection *connection, const struct buffer *ou
     size_t done = written > 0 ? (size_t)written : 0;
     connection->writes++;
     if (done > 0) {
-        connection->progress_ms = uv_now(connection->hub->loop);
+        connection->progress_ms = tcp_time_ms(connection->hub);
     }
     if (done < output->length) {
         buffer_add(&connection->unsent, output->bytes + done, output->length - done);
@@ -394,13 +396,21 @@ static void log_suppressed(struct tcp_hub *hub, bool at_once)
     }
 }
 
+/* However late a check comes, only one interval counts. */
+uint64_t tcp_time_ms(const struct tcp_hub *hub)
+{
+    return hub->checked_ms + MIN(uv_now(hub->loop) - hub->checked_loop_ms, HOUSEKEEPING_MS);
+}
+
 static void on_housekeeping(uv_timer_t *timer)
 {
     struct tcp_hub *hub = container_of(timer, struct tcp_hub, timer);
 
+    hub->checked_ms = tcp_time_ms(hub);
+    hub->checked_loop_ms = uv_now(hub->loop);
     for (struct tcp_connection *connection = hub->connections; connection != NULL;
          connection = connection->next) {
-        uint64_t now_ms = uv_now(hub->loop); /* a callback may have updated the time and added a connection */
+        uint64_t now_ms = tcp_time_ms(hub); /* a callback may have updated the time and added a connection */
         if (connection->lingering && now_ms - connection->progress_ms >= LINGER_MS) {
             tcp_close(connection);
         } else if (!connection->lingering && !connection->closing) {
@@ -415,6 +425,8 @@ void tcp_hub_open(struct tcp_hub *hub, uv_loop_t *loop, const struct tcp_protoco
     hub->protocol = protocol;
     hub->loop = loop;
     hub->input = memory_new(INPUT_SIZE);
+    hub->checked_loop_ms = uv_now(loop);
+    signal(SIGPIPE, SIG_IGN); /* a write to a peer that has left must fail, not kill the process */
     uv_idle_init(loop, &hub->turn);
     uv_timer_init(loop, &hub->timer);
     uv_timer_init(loop, &hub->grace);

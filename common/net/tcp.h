@@ -40,7 +40,7 @@ struct tcp_protocol {
     bool (*is_done)(struct tcp_connection *);
     /* The peer has closed its sending side. Returns true if replies are still due. */
     bool (*on_end)(struct tcp_connection *);
-    /* Called every second, to close a connection that has timed out. */
+    /* Called every second with tcp_time_ms, to close a connection that has timed out. */
     void (*check_timeouts)(struct tcp_connection *, uint64_t now_ms);
     /* A deadline of the hub's alarm has expired. */
     void (*on_due)(struct deadline *);
@@ -73,7 +73,9 @@ struct tcp_hub {
     uv_tcp_t listener;
     struct log *log; /* NULL for a client */
     struct log_limit refused, broken;
-    uv_timer_t grace; /* ends the drain */
+    uint64_t checked_ms;      /* tcp_time_ms at the last check of the time-outs */
+    uint64_t checked_loop_ms; /* uv_now at that check */
+    uv_timer_t grace;         /* ends the drain */
     struct closing handles;
 };
 
@@ -84,7 +86,7 @@ struct tcp_connection {
     bool accepted, connecting, closing;
     bool writing;         /* libuv is sending `unsent` */
     uint64_t writes;      /* the number of times that output was passed to the kernel or to libuv */
-    uint64_t progress_ms; /* uv_now of the last successful write */
+    uint64_t progress_ms; /* tcp_time_ms of the last successful write */
 
     /* Private. */
 
@@ -102,7 +104,7 @@ struct tcp_connection {
     } request;
 };
 
-/* Opens a client's hub. */
+/* Opens a client's hub. Like tcp_hub_listen, it makes the process ignore SIGPIPE. */
 void tcp_hub_open(struct tcp_hub *hub, uv_loop_t *loop, const struct tcp_protocol *protocol);
 
 /* Opens a server's hub, and raises the limit of open files. It listens on `port` (0: any free one) of the
@@ -117,6 +119,11 @@ void tcp_hub_close(struct tcp_hub *hub, uint64_t grace_ms);
 /* Allocates a zeroed connection and starts connecting. The protocol's on_open or on_lost follows, never
  * during this call: otherwise an owner that retries in its callback would recurse without end. */
 struct tcp_connection *tcp_connect(struct tcp_hub *hub, const struct sockaddr *address);
+
+/* The clock for the time-outs of connections. It stops while the loop does not run, for example because the
+ * process is paused or the machine is overloaded. A peer's bytes may be waiting in the socket all that time,
+ * so it must not count as the peer's silence. The clock needs a protocol with check_timeouts. */
+uint64_t tcp_time_ms(const struct tcp_hub *hub);
 
 /* Schedules a flush before the loop next blocks. */
 void tcp_touch(struct tcp_connection *connection);

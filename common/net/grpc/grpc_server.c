@@ -28,8 +28,8 @@ struct grpc_connection {
     struct grpc_call *calls;    /* a list of the calls with an open stream */
     struct grpc_call *deferred; /* a list of complete requests that wait until the client reads its replies */
     size_t reply_bytes;         /* bytes of replies that nghttp2 has not read yet */
-    uint64_t read_ms;           /* uv_now when flow control last let reply bytes pass */
-    uint64_t opened_ms;
+    uint64_t read_ms;           /* tcp_time_ms when flow control last let reply bytes pass */
+    uint64_t opened_ms;         /* tcp_time_ms when the connection was accepted */
     bool has_preface;
     bool notice_sent; /* the first GOAWAY of a drain was sent */
 };
@@ -164,7 +164,7 @@ static ssize_t on_reply_wanted(nghttp2_session *session, int32_t stream_id, uint
     size_t taken = http2_take(&call->unsent, room, length);
 
     connection->reply_bytes -= taken;
-    connection->read_ms = loop_time(connection);
+    connection->read_ms = tcp_time_ms(connection->http2.tcp.hub);
     if (call->unsent.length == 0) {
         *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
         if (nghttp2_submit_trailer(session, stream_id, &trailer, 1) != 0) {
@@ -191,7 +191,8 @@ void grpc_call_reply(struct grpc_call *call, struct text message)
     call->reply = grpc_frame_new(message, 0);
     call->unsent = (struct text){call->reply, GRPC_PREFIX_LENGTH + message.length};
     if (connection->reply_bytes == 0) {
-        connection->read_ms = loop_time(connection); /* the time-out for reading starts now */
+        connection->read_ms =
+            tcp_time_ms(connection->http2.tcp.hub); /* the time-out for reading starts now */
     }
     connection->reply_bytes += call->unsent.length;
     respond(call, headers, COUNT_OF(headers), &provider);
@@ -450,7 +451,7 @@ static void on_open(struct tcp_connection *tcp)
     struct grpc_connection *connection = connection_of(tcp);
 
     connection->server = container_of(tcp->hub, struct grpc_server, tcp);
-    connection->opened_ms = loop_time(connection);
+    connection->opened_ms = tcp_time_ms(tcp->hub);
     http2_open(&connection->http2, &role);
 }
 

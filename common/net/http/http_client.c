@@ -22,7 +22,7 @@ struct http_client_connection {
     bool used;              /* the connection has carried an earlier call */
     bool reply_began;       /* a part of the reply has arrived */
     bool done;              /* the connection carries no more calls */
-    uint64_t since_ms;      /* uv_now when the connection began to connect, or became idle */
+    uint64_t since_ms;      /* tcp_time_ms when the connection began to connect, or became idle */
     struct buffer headers;  /* the headers of the current reply */
     size_t header_bytes;
 };
@@ -126,7 +126,7 @@ static int on_message_complete(llhttp_t *parser)
     connection->done = llhttp_should_keep_alive(parser) == 0 || call->taken < call->request.length;
     connection->call = NULL;
     connection->used = true;
-    connection->since_ms = uv_now(connection->client->loop);
+    connection->since_ms = tcp_time_ms(connection->tcp.hub);
     finish(call, &response);
     return connection->tcp.closing || connection->done ? HPE_USER : 0;
 }
@@ -276,7 +276,7 @@ static void on_open(struct tcp_connection *tcp)
 {
     struct http_client_connection *connection = connection_of(tcp);
 
-    connection->since_ms = uv_now(tcp->hub->loop);
+    connection->since_ms = tcp_time_ms(tcp->hub);
     connection->client->connecting_count--;
     assign_calls(connection->client);
 }
@@ -287,7 +287,7 @@ static void open_connection(struct http_client *client)
         connection_of(tcp_connect(&client->hub, client->address->ai_addr));
 
     connection->client = client;
-    connection->since_ms = uv_now(client->loop);
+    connection->since_ms = tcp_time_ms(&client->hub);
     llhttp_init(&connection->parser, HTTP_RESPONSE, &parser_callbacks);
     connection->parser.data = &connection->headers;
     client->connection_count++;

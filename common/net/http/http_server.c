@@ -29,7 +29,7 @@ struct http_connection {
     struct http_exchange *exchanges; /* a list, in the order of their requests */
     size_t exchange_count;
     struct http_exchange *parsing; /* the incomplete request, or NULL; it is not in the list yet */
-    uint64_t since_ms;             /* uv_now when `parsing` began, or the last request ended */
+    uint64_t since_ms;             /* tcp_time_ms when `parsing` began, or the last request ended */
     bool used;                     /* at least one request has begun */
     bool last;                     /* no more requests are read; the connection closes after its replies */
 };
@@ -230,7 +230,7 @@ static void enqueue_request(struct http_connection *connection)
     DL_APPEND(connection->exchanges, connection->parsing);
     connection->exchange_count++;
     connection->parsing = NULL;
-    connection->since_ms = uv_now(connection->tcp.hub->loop);
+    connection->since_ms = tcp_time_ms(connection->tcp.hub);
 }
 
 /* Answers the incomplete request with an error, and reads no further requests. */
@@ -253,7 +253,7 @@ static int on_message_begin(llhttp_t *parser)
     struct http_connection *connection = parser_connection(parser);
 
     begin_exchange(connection);
-    connection->since_ms = uv_now(connection->tcp.hub->loop);
+    connection->since_ms = tcp_time_ms(connection->tcp.hub);
     connection->used = true;
     parser->data = &connection->parsing->headers;
     buffer_reserve(parser->data, HEAD_SIZE); /* usually the only allocation */
@@ -449,7 +449,7 @@ static void on_open(struct tcp_connection *tcp)
     struct http_connection *connection = connection_of(tcp);
 
     connection->server = container_of(tcp->hub, struct http_server, tcp);
-    connection->since_ms = uv_now(tcp->hub->loop);
+    connection->since_ms = tcp_time_ms(tcp->hub);
     llhttp_init(&connection->parser, HTTP_REQUEST, &parser_callbacks);
 }
 

@@ -45,7 +45,7 @@ from kv import (
     request_headers,
     setting,
 )
-from ordem import BUILD, LIMIT, Skip, program, wait_until
+from ordem import BUILD, LIMIT, Skip, paused, program, wait_until
 from ports import reserved_port
 from pseudo_terminal import PseudoTerminal
 from tap import main
@@ -762,6 +762,16 @@ def test_a_signal_ends_a_waiting_client():
             process.send_signal(signal.SIGINT)
             assert process.communicate(timeout=LIMIT) == (b"", b"") and process.returncode == 1
         server.process.kill()
+
+
+def test_a_server_that_was_paused_answers_a_client_that_greeted_meanwhile():
+    with KvServer() as server, Http2(server.target, greet=False) as peer:
+        assert server.call()["status"] == "ok"  # the server has now accepted the silent connection
+
+        with paused(server.process):
+            peer.send(PREFACE, frame(SETTINGS), peer.request(1))
+            time.sleep(11)  # longer than the time-out for the preface
+        assert parse_reply(peer.read_reply(1))["status"] == "ok"
 
 
 def test_the_client_has_a_prompt_on_a_terminal():

@@ -13,7 +13,7 @@ import subprocess
 import sys
 import time
 
-from ordem import LIMIT, Skip, program, wait_until
+from ordem import LIMIT, Skip, paused, program, wait_until
 from tap import main
 
 
@@ -330,6 +330,26 @@ def test_an_answer_that_is_due_at_the_end_of_the_grace_period_is_sent():
         time.sleep(3.5)
         server.process.send_signal(signal.SIGCONT)
         assert b"later\n" in received + read_all(connection)
+
+
+def test_a_server_that_was_paused_answers_the_requests_that_came_meanwhile():
+    with Server() as server, server.connect() as silent, server.connect() as begun:
+        begun.sendall(LAST[:10])
+        assert server.ask("GET", "/")[0] == 200  # the server has now accepted both connections
+
+        with paused(server.process):
+            silent.sendall(LAST)
+            begun.sendall(LAST[10:])
+            time.sleep(11)  # longer than the time-out for a request
+        assert statuses(read_all(silent)) == ["200"]
+        assert statuses(read_all(begun)) == ["200"]
+
+
+def test_a_client_that_leaves_during_a_large_answer_does_not_end_the_server():
+    with Server() as server:
+        with paused(server.process), server.connect() as connection:
+            connection.sendall(get("/big"))
+        assert server.ask("GET", "/later")[2] == b"later\n"
 
 
 def test_curl_can_post_a_large_body():

@@ -3,6 +3,7 @@
 No test asserts how long something takes. A wait has a generous limit only so that a hung test ends.
 """
 
+import contextlib
 import os
 import shutil
 import signal
@@ -69,6 +70,18 @@ def wait_until(condition, what):
         if waited > LIMIT:
             raise TimeOut(f"waited in vain: {what() if callable(what) else what}")
         time.sleep(min(0.01 + waited / 20, 0.1))  # frequent checks would slow the programs down
+
+
+@contextlib.contextmanager
+def paused(process):
+    """Stops a process for a `with` block. It first gets a moment to become idle."""
+    time.sleep(0.5)
+    process.send_signal(signal.SIGSTOP)
+    try:
+        os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+        yield
+    finally:
+        process.send_signal(signal.SIGCONT)
 
 
 def early_exit(name, process, screen):
