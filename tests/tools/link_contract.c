@@ -28,12 +28,12 @@ static void open_link(struct amqp_link *link, const char *name)
 {
     const struct amqp_step steps[] = {{.type = AMQP_LOCK, .name = lock},
                                       {.type = AMQP_EXCHANGE, .name = exchange},
-                                      {.type = AMQP_QUEUE, .name = passing, .passing = true},
                                       {.type = AMQP_QUEUE, .name = queue},
                                       {.type = AMQP_BIND, .name = queue, .exchange = exchange},
                                       {.type = AMQP_QUEUE, .name = history, .max_length = 2},
                                       {.type = AMQP_BIND, .name = history, .exchange = exchange},
                                       {.type = AMQP_LOOK, .name = history},
+                                      {.type = AMQP_QUEUE, .name = passing, .passing = true},
                                       {.type = AMQP_CONSUME, .name = passing},
                                       {.type = AMQP_CONSUME, .name = queue}};
 

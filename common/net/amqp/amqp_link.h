@@ -34,7 +34,8 @@ struct amqp_step {
     enum amqp_step_type type;
     const char *name, *exchange; /* not owned; they live as long as the link */
     unsigned max_length;         /* AMQP_QUEUE: drop the oldest messages beyond this; 0: no limit */
-    /* AMQP_QUEUE: temporary, and empty at each connect. Protect it with an AMQP_LOCK. */
+    /* AMQP_QUEUE: temporary, and empty at each connect. Protect it with an AMQP_LOCK. As a quorum queue it
+     * expires after a few seconds without a consumer, so declare it after any AMQP_LOOK. */
     bool passing;
     const char *conflict; /* AMQP_LOCK: the message to log while another connection holds it; may be NULL */
 };

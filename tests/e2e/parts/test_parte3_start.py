@@ -142,5 +142,18 @@ def test_a_reconnect_to_the_same_queue_is_not_taken_for_a_new_queue():
             assert len(node.wait_for("connect", where=message_has("the queue is new"))) == 1
 
 
+def long_a_sequencer_starts_even_if_reading_the_history_takes_longer_than_a_temporary_queue_lasts():
+    """RabbitMQ deletes an unused temporary quorum queue within 7 s. Here the history takes about 15 s."""
+    with Store("parte3", shared_broker(), AMQP_QUEUE_TYPE="quorum") as store:
+        sequencer, node = store.start("sequencer", "sequencer"), store.start("node1")
+        for i in range(100):
+            node.set("x", f"{i:01000}", wait=True)
+        sequencer.stop()
+
+        with Relay(store.broker, bytes_per_second=10000) as relay:
+            store.start("sequencer", "sequencer", AMQP_URL=relay.url)
+            assert node.set("x", "last", wait=True)["seq"] == 101
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__], shares=2)

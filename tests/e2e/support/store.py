@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import math
 import os
 import shutil
 import signal
@@ -89,6 +90,14 @@ class Store:
 
         wait_until(are_equal, lambda: what + screens())
         return stores[0]
+
+    def connections(self):
+        """The last events of each member's links to the broker, for the message of a time-out."""
+        lines = []
+        for member in self.members:
+            events = [event for event in member.events() if event["event"] in ("connect", "disconnect")]
+            lines += [f"\n{json.dumps(event)}" for event in events[-6:]]
+        return "".join(lines)
 
 
 class Member:
@@ -212,10 +221,11 @@ class Member:
 
 
 class Relay:
-    """A TCP relay to the broker, at .url, which a test can cut and restore."""
+    """A TCP relay to the broker, at .url, which a test can cut and restore. It can also be slow."""
 
-    def __init__(self, broker):
+    def __init__(self, broker, bytes_per_second=math.inf):
         self.broker = broker
+        self.bytes_per_second = bytes_per_second
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.url = f"amqp://guest:guest@127.0.0.1:{self.listener.getsockname()[1]}"
         self.sockets = []
@@ -243,8 +253,9 @@ class Relay:
 
     def _carry(self, source, sink):
         with contextlib.suppress(OSError):
-            while piece := source.recv(65536):
+            while piece := source.recv(4096):
                 sink.sendall(piece)
+                time.sleep(len(piece) / self.bytes_per_second)
         with contextlib.suppress(OSError):
             sink.shutdown(socket.SHUT_RDWR)
 
@@ -360,7 +371,7 @@ def wait_until_nothing_is_missing(store, replicas, writers):
         ]
         return not missing
 
-    wait_until(nothing_missing, lambda: f"the acknowledged writes {missing}")
+    wait_until(nothing_missing, lambda: f"the acknowledged writes {missing}{store.connections()}")
 
 
 def delivered_seqs(member):
