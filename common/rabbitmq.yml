@@ -8,7 +8,19 @@ services:
     image: docker.io/library/rabbitmq:4.3-management
     # Its banner and its log go to a file; only a failed start is printed. With `attach: false` instead, Compose 2.26
     # would nearly always crash at Ctrl-C. The image's entry point, if it has one, selects RabbitMQ's user.
-    command: [sh, -c, "exec $$(command -v docker-entrypoint.sh) rabbitmq-server >>/tmp/rabbitmq.log"]
+    # Where `late-relay` provides the usual ports, `up rabbitmq` lacks them, so the broker prints the command that has them.
+    command:
+      - sh
+      - -c
+      - |
+        if [ -n "${OS:+yes}${WSL_DISTRO_NAME:+yes}${__CF_USER_TEXT_ENCODING:+yes}${PUBLISH_RABBITMQ:+yes}" ]; then
+          case "${LANG:-}" in
+          pt*) echo "Para ter só o RabbitMQ, nas portas 5672 e 15672:" ;;
+          *) echo "To run only RabbitMQ, at ports 5672 and 15672:" ;;
+          esac
+          echo "  docker compose up --no-deps rabbitmq late-relay"
+        fi
+        exec $$(command -v docker-entrypoint.sh) rabbitmq-server >>/tmp/rabbitmq.log
     hostname: rabbitmq # RabbitMQ stores its data under this name
     init: true # as process 1, a server that is still starting would ignore SIGTERM
     stop_grace_period: 8s

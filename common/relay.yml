@@ -1,14 +1,19 @@
 # The usual ports of parts 2 to 4 on the host: RabbitMQ's 5672 and 15672, and the nodes' ports from 50051 on.
 #
 # A container does not start if a port that it publishes is taken, and these ports often are: by another RabbitMQ, or
-# by an outgoing connection, to which Linux gives any port above 32767. So the members publish rarer ports. After the
-# guide has printed its commands, `node-relay` adds the nodes' usual ports, and `relay` adds RabbitMQ's.
+# by an outgoing connection, to which Linux gives any port above 32767. So the members publish rarer ports, and relays
+# add the usual ones.
 #
 # A relay has two forms:
 # - It listens in the host's network, and reports each port that is taken. Docker Desktop and rootless Docker do not
 #   give access to that network.
 # - It publishes its ports (the services that end in -yes). If one is taken, `up` ends with Docker's error, and the
-#   group keeps running.
+#   services that have not started yet stay down. So this form starts after the guide has printed its commands.
+#
+# `node-relay` adds the nodes' ports, in either form. RabbitMQ's ports have a service for each form:
+# - `relay` has the first. The broker depends on it, so that `docker compose up rabbitmq` also provides the usual ports.
+# - `late-relay` has the second. Where `relay` runs instead, `late-relay` prints that relay's notices below the guide's
+#   commands, because the nodes' logs would push them off the screen.
 #
 # Compose cannot ask which engine it uses, so variables select the second form. Windows, WSL and macOS each set one.
 # Every login session of Linux sets XDG_RUNTIME_DIR, which rootless Docker and Docker Desktop need there: the nodes'
@@ -38,17 +43,34 @@ services:
       timeout: 2s
       start_period: 5m
 
-  # A part's command has the routes to its own ports. The second form ignores the command.
+  # A part's command has the routes to its own ports.
   rabbitmq:
     extends:
       service: rabbitmq-relay${OS:+-yes}${WSL_DISTRO_NAME:+-yes}${__CF_USER_TEXT_ENCODING:+-yes}${PUBLISH_RABBITMQ:+-yes}
-  rabbitmq-relay: *on-host
-  rabbitmq-relay-yes: &rabbitmq
+  rabbitmq-relay:
+    <<: *on-host
+    entrypoint: [sh, -c, 'exec sh /usr/local/bin/relay "$$@" >/tmp/notices', relay]
+    volumes: ["notices:/tmp"]
+  rabbitmq-relay-yes: &unused
     <<: *relay
-    entrypoint: [sh, -c, "exec sh /usr/local/bin/relay 5672=rabbitmq:5672 15672=rabbitmq:15672"]
+    deploy: {replicas: 0}
+  rabbitmq-relay-yes-yes: *unused
+  rabbitmq-relay-yes-yes-yes: *unused
+
+  rabbitmq-late:
+    extends:
+      service: late-relay${OS:+-yes}${WSL_DISTRO_NAME:+-yes}${__CF_USER_TEXT_ENCODING:+-yes}${PUBLISH_RABBITMQ:+-yes}
+  late-relay:
+    <<: *relay
+    entrypoint: [sh, -c, "trap 'exit 0' TERM; tail -F /tmp/notices 2>/dev/null & wait"]
+    network_mode: none
+    volumes: ["notices:/tmp"]
+  late-relay-yes: &rabbitmq
+    <<: *relay
+    command: [5672=rabbitmq:5672, 15672=rabbitmq:15672]
     ports: ["5672:5672", "15672:15672"]
-  rabbitmq-relay-yes-yes: *rabbitmq
-  rabbitmq-relay-yes-yes-yes: *rabbitmq
+  late-relay-yes-yes: *rabbitmq
+  late-relay-yes-yes-yes: *rabbitmq
 
   parte2:
     extends:

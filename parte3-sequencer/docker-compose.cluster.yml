@@ -73,6 +73,10 @@ services:
     extends:
       file: docker-compose.yml
       service: relay
+  late-relay:
+    extends:
+      file: docker-compose.yml
+      service: late-relay
   node-relay:
     extends:
       file: docker-compose.yml
@@ -126,3 +130,4 @@ configs:
 volumes:
   group:
   cache:
+  notices:

@@ -56,9 +56,12 @@ services:
     extends: {file: ../common/rabbitmq.yml, service: rabbitmq}
     container_name: kv3_rabbitmq
     ports: ["127.0.0.1:5683:5672", "127.0.0.1:15683:15672"]
+    depends_on: [relay]
   relay: # adds ports 5672 and 15672, if they are free
     extends: {file: ../common/relay.yml, service: rabbitmq}
     command: ["5672=127.0.0.1:5683", "15672=127.0.0.1:15683"]
+  late-relay: # names those that are taken; on Windows and macOS it replaces `relay`
+    extends: {file: ../common/relay.yml, service: rabbitmq-late}
     depends_on: [node-relay]
   node-relay: # adds the nodes' RPC_PORTs, if they are free
     extends: {file: ../common/relay.yml, service: parte3}
@@ -137,3 +140,4 @@ services:
 volumes:
   group:
   cache:
+  notices:

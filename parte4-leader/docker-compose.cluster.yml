@@ -67,6 +67,10 @@ services:
     extends:
       file: docker-compose.yml
       service: relay
+  late-relay:
+    extends:
+      file: docker-compose.yml
+      service: late-relay
   node-relay:
     extends:
       file: docker-compose.yml
@@ -120,4 +124,5 @@ configs:
 volumes:
   group:
   cache:
+  notices:
   leader:

@@ -58,9 +58,12 @@ services:
     extends: {file: ../common/rabbitmq.yml, service: rabbitmq}
     container_name: kv4_rabbitmq
     ports: ["127.0.0.1:5684:5672", "127.0.0.1:15684:15672"]
+    depends_on: [relay]
   relay: # adds ports 5672 and 15672, if they are free
     extends: {file: ../common/relay.yml, service: rabbitmq}
     command: ["5672=127.0.0.1:5684", "15672=127.0.0.1:15684"]
+  late-relay: # names those that are taken; on Windows and macOS it replaces `relay`
+    extends: {file: ../common/relay.yml, service: rabbitmq-late}
     depends_on: [node-relay]
   node-relay: # adds the nodes' RPC_PORTs, if they are free
     extends: {file: ../common/relay.yml, service: parte4}
@@ -131,4 +134,5 @@ services:
 volumes:
   group:
   cache:
+  notices:
   leader:

@@ -136,7 +136,7 @@ def clusters_are_alike(found):
         brokers[folder] = {
             name: without_own(cluster[name]) for name in cluster if name.startswith("rabbitmq")
         }
-        for name in sorted(set(one) - {"rabbitmq", "relay", "node-relay"} - TOOLS):
+        for name in sorted(set(one) - {"rabbitmq", "relay", "late-relay", "node-relay"} - TOOLS):
             changed = {
                 setting: value
                 for setting, value in cluster[name]["environment"].items()

@@ -7,19 +7,20 @@ import contextlib
 import socket
 import sys
 
-from containers import PROJECT, ROOT, Composition, check, eventually, main, run
+from containers import PROJECT, ROOT, Composition, check, eventually, main, run, state
 from host_shell import Shell
 
 COMPOSITION = Composition("parte2-multipub", ["kv2_rabbitmq"])
 FOLDER = ROOT / COMPOSITION.folder
+OUTSIDE = "127.0.0.2"  # like the computer's other addresses, it reaches no port bound to 127.0.0.1
 AMQP = b"AMQP\0\0\x09\x01"
 HTTP2 = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0"  # with an empty frame of settings
 
 
-def answers(port, greeting):
+def answers(port, greeting, host="127.0.0.1"):
     def ask():
         try:
-            with socket.create_connection(("127.0.0.1", port), 10) as connection:
+            with socket.create_connection((host, port), 10) as connection:
                 connection.sendall(greeting)
                 return connection.recv(4096) != b""
         except OSError:
@@ -75,7 +76,7 @@ def as_on_windows():
 
     with taken(15672), started("OS=Windows_NT") as up:
         up.ends()
-        words = " ".join(up.text().split())
+        words = up.text().replace("\n", "")  # the terminal may wrap Docker's error inside the port's number
         check(
             "as on Windows, with a taken port: the screen names it, and how to stop the group",
             "15672" in words and "docker compose stop" in words,
@@ -85,10 +86,31 @@ def as_on_windows():
         demo_works("as on Windows, with a taken port")
 
 
+def broker_alone():
+    """In a classroom, one computer runs only the broker, and the nodes connect from other computers."""
+    with Shell(FOLDER, "docker compose up rabbitmq") as up:
+        check("`up rabbitmq`: the usual port answers, not only at 127.0.0.1", answers(5672, AMQP, OUTSIDE))
+        check("`up rabbitmq` starts no node", not state("kv2_node1").get("Running"))
+        up.interrupt()
+    COMPOSITION.down()
+
+    with Shell(FOLDER, "OS=Windows_NT docker compose up rabbitmq") as up:
+        advice = up.shows(r"\| +(docker compose up .*)$")
+        check("as on Windows, `up rabbitmq` suggests a command for the usual ports", advice, up.text())
+        up.interrupt()
+    if advice:
+        with Shell(FOLDER, f"OS=Windows_NT {advice[1]}") as up:
+            check("as on Windows, that command publishes the usual port", answers(5672, AMQP, OUTSIDE))
+            check("as on Windows, that command starts no node", not state("kv2_node1").get("Running"))
+            up.interrupt()
+    COMPOSITION.down()
+
+
 def story():
     if not COMPOSITION.names_are_free():
         return
     try:
+        broker_alone()
         on_linux()
         in_a_login_session()
         as_on_windows()
