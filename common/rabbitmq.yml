@@ -14,7 +14,7 @@ services:
       - -c
       - |
         if [ -n "${OS:+yes}${WSL_DISTRO_NAME:+yes}${__CF_USER_TEXT_ENCODING:+yes}${PUBLISH_RABBITMQ:+yes}" ]; then
-          case "${LANG:-}" in
+          case "${LANG:-C.UTF-8}" in
           pt*) echo "Para ter só o RabbitMQ, nas portas 5672 e 15672:" ;;
           *) echo "To run only RabbitMQ, at ports 5672 and 15672:" ;;
           esac
