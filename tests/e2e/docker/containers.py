@@ -14,6 +14,7 @@ import re
 import shlex
 import shutil
 import signal
+import socket
 import struct
 import subprocess
 import sys
@@ -25,6 +26,8 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PROJECT = f"ordem-test-{os.getpid()}"
 PATIENCE = 180  # seconds to wait for a condition; no test asserts speed
+OUTSIDE = "127.0.0.2"  # like the computer's other addresses, it reaches no port bound to 127.0.0.1
+AMQP = b"AMQP\0\0\x09\x01"
 UP, LEFT, ENTER, CTRL_D, CTRL_P_CTRL_Q = "\x1b[A", "\x1b[D", "\r", "\x04", "\x10\x11"
 FIELD = re.compile(r'(\w+)=("(?:[^"\\]|\\.)*"|\{.*?\}(?= |$)|\S+)')
 
@@ -61,6 +64,20 @@ def eventually(condition, pause=0.1):
         if answer or time.monotonic() > end:
             return answer
         time.sleep(pause)
+
+
+def answers(port, greeting, host="127.0.0.1"):
+    """Waits until a server at the port answers the greeting. Returns False after a time-out."""
+
+    def ask():
+        try:
+            with socket.create_connection((host, port), 10) as connection:
+                connection.sendall(greeting)
+                return connection.recv(4096) != b""
+        except OSError:
+            return False
+
+    return eventually(ask)
 
 
 # ---- docker ----

@@ -13,9 +13,12 @@ import sys
 import urllib.request
 
 from containers import (
+    AMQP,
+    OUTSIDE,
     PROJECT,
     ROOT,
     Composition,
+    answers,
     break_parte3,
     check,
     comment,
@@ -90,6 +93,14 @@ class Student:
         self.check(line, len(commands) == 3, self.up.output()[-3000:])
         return "\n".join(f"  {command}" for command in commands)
 
+    def run_only_the_broker(self, line):
+        self.stop_group()
+        if "late-relay" in line:  # the page gives this command for Windows, macOS and this variable
+            line = f"PUBLISH_RABBITMQ=yes {line}"
+        self.up = self.terminal(line)
+        self.check(line, answers(5672, AMQP, OUTSIDE), self.up.output()[-3000:])
+        self.stop_group()
+
     def change_folder(self, folder):
         self.stop_group()
         self.folder = folder.resolve()
@@ -138,6 +149,9 @@ class Student:
             return
         if line.endswith("run --rm shell"):
             self.open_shell(line)
+            return
+        if re.search(r" up .*\brabbitmq\b", line):
+            self.run_only_the_broker(line)
             return
         if line.endswith(" up"):
             output = self.start_group(line)

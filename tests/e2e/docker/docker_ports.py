@@ -7,26 +7,12 @@ import contextlib
 import socket
 import sys
 
-from containers import PROJECT, ROOT, Composition, check, eventually, main, run, state
+from containers import AMQP, OUTSIDE, PROJECT, ROOT, Composition, answers, check, eventually, main, run, state
 from host_shell import Shell
 
 COMPOSITION = Composition("parte2-multipub", ["kv2_rabbitmq"])
 FOLDER = ROOT / COMPOSITION.folder
-OUTSIDE = "127.0.0.2"  # like the computer's other addresses, it reaches no port bound to 127.0.0.1
-AMQP = b"AMQP\0\0\x09\x01"
 HTTP2 = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0"  # with an empty frame of settings
-
-
-def answers(port, greeting, host="127.0.0.1"):
-    def ask():
-        try:
-            with socket.create_connection((host, port), 10) as connection:
-                connection.sendall(greeting)
-                return connection.recv(4096) != b""
-        except OSError:
-            return False
-
-    return eventually(ask)
 
 
 def taken(port):
