@@ -18,7 +18,7 @@ services:
           pt*) echo "Para ter só o RabbitMQ, nas portas 5672 e 15672:" ;;
           *) echo "To run only RabbitMQ, at ports 5672 and 15672:" ;;
           esac
-          echo "  docker compose up --no-deps rabbitmq late-relay"
+          echo "  docker compose up --no-deps rabbitmq relay late-relay"
         fi
         exec $$(command -v docker-entrypoint.sh) rabbitmq-server >>/tmp/rabbitmq.log
     hostname: rabbitmq # RabbitMQ stores its data under this name

@@ -49,7 +49,7 @@ services:
       service: rabbitmq-relay${OS:+-yes}${WSL_DISTRO_NAME:+-yes}${__CF_USER_TEXT_ENCODING:+-yes}${PUBLISH_RABBITMQ:+-yes}
   rabbitmq-relay:
     <<: *on-host
-    entrypoint: [sh, -c, 'exec sh /usr/local/bin/relay "$$@" >/tmp/notices', relay]
+    entrypoint: [sh, -c, 'exec sh /usr/local/bin/relay --broker "$$@" >/tmp/notices', relay]
     volumes: ["notices:/tmp"]
   rabbitmq-relay-yes: &unused
     <<: *relay

@@ -80,6 +80,17 @@ def answers(port, greeting, host="127.0.0.1"):
     return eventually(ask)
 
 
+def becomes_free(port):
+    """Waits until no program listens at the port. Returns False after a time-out."""
+
+    def is_free():
+        with contextlib.suppress(OSError), socket.create_server(("", port)):
+            return True
+        return False
+
+    return eventually(is_free)
+
+
 # ---- docker ----
 
 

@@ -19,6 +19,7 @@ from containers import (
     ROOT,
     Composition,
     answers,
+    becomes_free,
     break_parte3,
     check,
     comment,
@@ -100,6 +101,7 @@ class Student:
         self.up = self.terminal(line)
         self.check(line, answers(5672, AMQP, OUTSIDE), self.up.output()[-3000:])
         self.stop_group()
+        self.check("Ctrl-C frees the port", becomes_free(5672), "")
 
     def change_folder(self, folder):
         self.stop_group()

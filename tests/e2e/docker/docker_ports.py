@@ -7,7 +7,20 @@ import contextlib
 import socket
 import sys
 
-from containers import AMQP, OUTSIDE, PROJECT, ROOT, Composition, answers, check, eventually, main, run, state
+from containers import (
+    AMQP,
+    OUTSIDE,
+    PROJECT,
+    ROOT,
+    Composition,
+    answers,
+    becomes_free,
+    check,
+    eventually,
+    main,
+    run,
+    state,
+)
 from host_shell import Shell
 
 COMPOSITION = Composition("parte2-multipub", ["kv2_rabbitmq"])
@@ -78,6 +91,9 @@ def broker_alone():
         check("`up rabbitmq`: the usual port answers, not only at 127.0.0.1", answers(5672, AMQP, OUTSIDE))
         check("`up rabbitmq` starts no node", not state("kv2_node1").get("Running"))
         up.interrupt()
+    check("`up rabbitmq`: Ctrl-C frees the usual ports", becomes_free(5672) and becomes_free(15672))
+    run("docker", "start", "kv2_rabbitmq")
+    check("the broker gets them back when it starts again", answers(5672, AMQP, OUTSIDE))
     COMPOSITION.down()
 
     with Shell(FOLDER, "OS=Windows_NT docker compose up rabbitmq") as up:
