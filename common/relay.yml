@@ -37,10 +37,11 @@ services:
       LAB_GUIDE_MARK: /tmp/spoken
       LAB_PUBLISHES_LAST: ${OS:+yes}${WSL_DISTRO_NAME:+yes}${__CF_USER_TEXT_ENCODING:+yes}${XDG_RUNTIME_DIR:+yes}${DOCKER_HOST:+yes}${PUBLISH_RABBITMQ:+yes}
     tmpfs: [/tmp] # a restart removes the mark
+    # The check waits for the mark, so that the relays start at once. Until they have, Ctrl-C can leave containers running.
     healthcheck:
-      test: ["CMD-SHELL", "test -e /tmp/spoken"]
+      test: ["CMD-SHELL", "until test -e /tmp/spoken; do sleep 0.1; done"]
       interval: 2s
-      timeout: 2s
+      timeout: 5m
       start_period: 5m
 
   # A part's command has the routes to its own ports.

@@ -27,6 +27,7 @@ from containers import (
     fresh_clone,
     main,
     other_user,
+    run,
 )
 from host_shell import Shell
 
@@ -81,17 +82,30 @@ class Student:
 
     # ---- the group ----
 
+    def containers(self, status):
+        """The names of this folder's containers that have the status, without those of `compose run`."""
+        filters = [
+            f"label=com.docker.compose.project={self.project(self.folder)}",
+            "label=com.docker.compose.oneoff=False",
+            f"status={status}",
+        ]
+        options = [f"--filter={condition}" for condition in filters]
+        return run("docker", "ps", "--all", "--format={{.Names}}", *options)[1].split()
+
     def stop_group(self):
         if self.up is not None:
             with self.up:
-                self.check("Ctrl-C", self.up.interrupt() is not None, self.up.text())
+                has_ended = self.up.interrupt() is not None
+                left = [name for name in self.containers("running") if name.startswith("kv")]
+                self.check("Ctrl-C", has_ended and not left, f"{self.up.text()}\nstill running: {left}")
         self.up = None
 
     def start_group(self, line):
         self.stop_group()
         self.up = self.terminal(line)
         commands = self.up.guides_commands()
-        self.check(line, len(commands) == 3, self.up.output()[-3000:])
+        has_started = eventually(lambda: not self.containers("created") + self.containers("exited"))
+        self.check(line, len(commands) == 3 and has_started, self.up.output()[-3000:])
         return "\n".join(f"  {command}" for command in commands)
 
     def run_only_the_broker(self, line):
