@@ -3,8 +3,8 @@
  *     {"command_type":"SET","key":"x","value":"1","sender_id":"ana","message_uuid":"5f1d7a70-…",
  *      "timestamp":1763689000.25,"seq":7}
  *
- * Only parts 3 and 4 have "seq", the sequence number. The full programs use the same format, so short and
- * full nodes can form one group. Full nodes also send commands of the types GET and PRINT. */
+ * Parts 1 and 2 have no "seq", the sequence number. The full programs of parts 1 to 4 use the same format, so
+ * short and full nodes can form one group. Full nodes also send commands of the types GET and PRINT. */
 #include "short.h"
 
 #include <stdio.h>
@@ -16,21 +16,25 @@
 
 /* ---- creating a command ---- */
 
-/* Adds a random UUID. It identifies the command in the logs of all nodes. */
-static void add_uuid(cJSON *command)
+int random_below(int limit)
 {
-    char uuid[] = "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx";
-    unsigned char random[sizeof uuid];
+    unsigned number;
 
-    if (uv_random(NULL, NULL, random, sizeof random, 0, NULL) != 0) {
+    if (uv_random(NULL, NULL, &number, sizeof number, 0, NULL) != 0) {
         abort();
     }
-    for (size_t i = 0; i < sizeof uuid; i++) {
+    return (int)(number % (unsigned)limit);
+}
+
+const char *random_uuid(char uuid[UUID_SIZE])
+{
+    memcpy(uuid, "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx", UUID_SIZE);
+    for (size_t i = 0; i < UUID_SIZE; i++) {
         if (uuid[i] == 'x') {
-            uuid[i] = "0123456789abcdef"[random[i] % 16];
+            uuid[i] = "0123456789abcdef"[random_below(16)];
         }
     }
-    cJSON_AddStringToObject(command, "message_uuid", uuid);
+    return uuid;
 }
 
 /* The time of this machine's clock, in seconds since 1970. It is for people: no rule orders by it. */
@@ -45,14 +49,23 @@ static double now(void)
 cJSON *command_new(const char *sender, const char *key, const char *value)
 {
     cJSON *command = cJSON_CreateObject();
+    char uuid[UUID_SIZE];
 
     cJSON_AddStringToObject(command, "command_type", "SET");
     cJSON_AddStringToObject(command, "key", key);
     cJSON_AddStringToObject(command, "value", value);
     cJSON_AddStringToObject(command, "sender_id", sender);
-    add_uuid(command);
+    cJSON_AddStringToObject(command, "message_uuid", random_uuid(uuid));
     cJSON_AddNumberToObject(command, "timestamp", now());
     return command;
+}
+
+void command_replace(cJSON **place, const cJSON *command)
+{
+    cJSON *copy = cJSON_Duplicate(command, true);
+
+    cJSON_Delete(*place);
+    *place = copy;
 }
 
 /* ---- its fields ---- */
@@ -70,6 +83,11 @@ int command_seq(const cJSON *command)
     bool is_valid = cJSON_IsNumber(seq) && seq->valueint >= 1 && seq->valueint <= SEQ_MAX;
 
     return is_valid ? seq->valueint : 0;
+}
+
+bool command_is_same(const cJSON *one, const cJSON *other)
+{
+    return strcmp(command_string(one, "message_uuid"), command_string(other, "message_uuid")) == 0;
 }
 
 void command_set_number(cJSON *command, const char *field, int number)
@@ -93,12 +111,19 @@ static bool is_name(const char *text)
     return text[0] != '\0' && strlen(text) <= NAME_BYTES_MAX;
 }
 
-/* JSON must be UTF-8, and cJSON does not check that. node_start has selected UTF-8 for mbstowcs. */
-static bool is_utf8(const cJSON *command)
+/* node_start has selected UTF-8 for mbtowc, which also accepts some numbers beyond Unicode. */
+bool json_is_utf8(const cJSON *item)
 {
-    char *json = cJSON_PrintUnformatted(command);
-    bool is_valid = json != NULL && mbstowcs(NULL, json, 0) != (size_t)-1;
+    char *json = cJSON_PrintUnformatted(item);
+    bool is_valid = json != NULL;
 
+    for (const char *rest = json; is_valid && *rest != '\0';) {
+        wchar_t character;
+        int length = mbtowc(&character, rest, MB_CUR_MAX);
+
+        is_valid = length > 0 && character <= 0x10FFFF;
+        rest += is_valid ? length : 0;
+    }
     free(json);
     return is_valid;
 }
@@ -113,7 +138,7 @@ const char *command_check(const cJSON *command)
     if (!is_set && !is_get && !is_print) {
         return _("it is no JSON object with the command_type SET, GET or PRINT");
     }
-    if (!is_utf8(command)) {
+    if (!json_is_utf8(command)) {
         return _("it is not valid UTF-8");
     }
     if (!is_name(command_string(command, "sender_id")) || !is_name(command_string(command, "message_uuid"))) {
@@ -172,15 +197,10 @@ void log_process(const char *event_name, const char *role)
     event_write(event);
 }
 
-/* Prints a line such as:  deliver  #7 SET x "1" (ana) */
-static void show(const char *event_name, const cJSON *command)
+void command_print(const cJSON *command)
 {
     const char *type = command_string(command, "command_type");
 
-    printf("%-8s ", event_name);
-    if (command_seq(command) != 0) {
-        printf("#%d ", command_seq(command));
-    }
     printf("%s ", type);
     if (strcmp(type, "PRINT") != 0) {
         printf("%s ", command_string(command, "key"));
@@ -206,5 +226,10 @@ void log_command(const char *event_name, const cJSON *command)
         }
     }
     event_write(event);
-    show(event_name, command);
+
+    printf("%-8s ", event_name);
+    if (command_seq(command) != 0) {
+        printf("#%d ", command_seq(command));
+    }
+    command_print(command);
 }

@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <locale.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +16,7 @@
 
 #define LINE_BYTES_MAX 4000 /* a terminal cuts a line at 4095 bytes */
 #define TRAVEL_MS      1000 /* ample time for a message, not counting LAG_MS */
+#define PATIENCE       10   /* how many travel times a node waits for its last commands */
 
 static const char *node_id;
 static const char *role;
@@ -36,7 +38,7 @@ void check_uv(int status, const char *what)
 }
 
 /* cJSON allocates with this function, too. So its callers need not check for NULL. */
-static void *allocate(size_t size)
+void *allocate(size_t size)
 {
     void *memory = malloc(size);
 
@@ -69,38 +71,10 @@ int setting_number(const char *name, int fallback, int highest)
     return (int)number;
 }
 
-/* ---- the store ---- */
-
-/* This node's copy of the data, its replica: a JSON object such as {"x":"1","y":"2"}.
- * Simplified: it is only in memory, so a node that restarts is empty. */
-static cJSON *store;
-static int delivered_count;
+/* ---- commands that cannot be delivered ---- */
 
 static uv_timer_t gap_timer; /* runs while a command waits for an earlier number */
-
-void node_deliver(cJSON *command)
-{
-    if (strcmp(command_string(command, "command_type"), "SET") == 0) {
-        const char *key = command_string(command, "key");
-        const cJSON *value = cJSON_GetObjectItemCaseSensitive(command, "value");
-
-        cJSON_DeleteItemFromObjectCaseSensitive(store, key);
-        cJSON_AddItemToObject(store, key, cJSON_Duplicate(value, true));
-    }
-    command_set_number(command, "ordem_local", ++delivered_count); /* its position in this node's order */
-    log_command("deliver", command);
-    uv_timer_stop(&gap_timer);
-}
-
-static void print_json(const cJSON *item)
-{
-    char *json = cJSON_PrintUnformatted(item);
-
-    puts(json != NULL ? json : "null");
-    free(json);
-}
-
-/* ---- commands that cannot be delivered ---- */
+static int highest_held_seq;
 
 static void on_long_gap(uv_timer_t *timer)
 {
@@ -109,10 +83,22 @@ static void on_long_gap(uv_timer_t *timer)
            "it will never arrive: a short node has no recovery. Restart the whole group."));
 }
 
+/* After a delivery, a later number may still be missing. It gets its own time to arrive. */
+static void restart_gap_timer(int delivered_seq)
+{
+    uv_timer_stop(&gap_timer);
+    if (delivered_seq < highest_held_seq) {
+        uv_timer_start(&gap_timer, on_long_gap, lag_ms + TRAVEL_MS, 0);
+    }
+}
+
 void node_report_hold(const cJSON *command, int missing_seq)
 {
     log_command("hold", command);
     printf(_("         it waits for #%d\n"), missing_seq);
+    if (command_seq(command) > highest_held_seq) {
+        highest_held_seq = command_seq(command);
+    }
     if (!uv_is_active((uv_handle_t *)&gap_timer)) {
         uv_timer_start(&gap_timer, on_long_gap, lag_ms + TRAVEL_MS, 0);
     }
@@ -129,13 +115,59 @@ void node_report_discard(const cJSON *command)
     }
 }
 
+/* ---- the store ---- */
+
+/* This node's copy of the data, its replica: a JSON object such as {"x":"1","y":"2"}.
+ * Simplified: it is only in memory, so a node that restarts is empty. */
+static cJSON *store;
+static int delivered_count;
+static int own_undelivered; /* the commands that this node has sent, and not delivered yet */
+
+static bool is_own(const cJSON *command)
+{
+    return strcmp(command_string(command, "sender_id"), node_id) == 0;
+}
+
+void node_report_send(const cJSON *command)
+{
+    log_command("send", command);
+    if (is_own(command)) {
+        own_undelivered++;
+    }
+}
+
+void node_deliver(cJSON *command)
+{
+    if (strcmp(command_string(command, "command_type"), "SET") == 0) {
+        const char *key = command_string(command, "key");
+        const cJSON *value = cJSON_GetObjectItemCaseSensitive(command, "value");
+
+        cJSON_DeleteItemFromObjectCaseSensitive(store, key);
+        cJSON_AddItemToObject(store, key, cJSON_Duplicate(value, true));
+    }
+    command_set_number(command, "ordem_local", ++delivered_count); /* its position in this node's order */
+    log_command("deliver", command);
+    if (is_own(command)) {
+        own_undelivered--;
+    }
+    restart_gap_timer(command_seq(command));
+}
+
+static void print_json(const cJSON *item)
+{
+    char *json = cJSON_PrintUnformatted(item);
+
+    puts(json != NULL ? json : "null");
+    free(json);
+}
+
 /* ---- a slow network ---- */
 
 /* On one machine, a message arrives before you can type the next command, so two commands never race. LAG_MS
  * makes the race slow enough for people: each command from another node arrives that much later. */
 struct delayed {
     uv_timer_t timer;
-    cJSON *command;
+    cJSON *message;
     command_handler *handler;
 };
 
@@ -148,9 +180,24 @@ static void on_delay_over(uv_timer_t *timer)
 {
     struct delayed *delayed = timer->data;
 
-    delayed->handler(delayed->command);
-    cJSON_Delete(delayed->command);
+    delayed->handler(delayed->message);
+    cJSON_Delete(delayed->message);
     uv_close((uv_handle_t *)timer, on_timer_closed);
+}
+
+int network_lag_ms(void)
+{
+    return lag_ms;
+}
+
+void network_delay(cJSON *message, int ms, command_handler *handler)
+{
+    struct delayed *delayed = allocate(sizeof *delayed);
+
+    *delayed = (struct delayed){.message = message, .handler = handler};
+    uv_timer_init(uv_default_loop(), &delayed->timer);
+    delayed->timer.data = delayed;
+    uv_timer_start(&delayed->timer, on_delay_over, ms, 0);
 }
 
 void network_arrive(const char *bytes, size_t length, command_handler *handler)
@@ -163,32 +210,88 @@ void network_arrive(const char *bytes, size_t length, command_handler *handler)
         cJSON_Delete(command);
         return;
     }
-    bool is_own = strcmp(command_string(command, "sender_id"), node_id) == 0;
-    struct delayed *delayed = allocate(sizeof *delayed);
+    network_delay(command, is_own(command) ? 0 : lag_ms, handler);
+}
 
-    *delayed = (struct delayed){.command = command, .handler = handler};
-    uv_timer_init(uv_default_loop(), &delayed->timer);
-    delayed->timer.data = delayed;
-    uv_timer_start(&delayed->timer, on_delay_over, is_own ? 0 : lag_ms, 0);
+/* One buffer is enough, because each callback has used its bytes before the next read. */
+void lend_buffer(uv_handle_t *handle, size_t suggested_size, uv_buf_t *buffer)
+{
+    static char bytes[65536]; /* no UDP datagram is larger */
+
+    (void)handle;
+    (void)suggested_size;
+    *buffer = uv_buf_init(bytes, sizeof bytes);
+}
+
+/* ---- the program's timer ---- */
+
+static uv_timer_t program_timer;
+static void (*on_program_timer)(void);
+
+static void on_timer(uv_timer_t *timer)
+{
+    (void)timer;
+    on_program_timer();
+}
+
+void timer_set(int ms, void (*function)(void))
+{
+    on_program_timer = function;
+    uv_timer_start(&program_timer, on_timer, ms, 0);
 }
 
 /* ---- stopping ---- */
 
-static void on_signal(uv_signal_t *handle, int number)
+static uv_async_t stop_request;
+static const char *blocked_text;
+
+static void on_stop_request(uv_async_t *request)
+{
+    uv_stop(request->loop);
+}
+
+/* Ctrl-C asks the event loop to stop. If a call blocks the loop, the alarm ends this process instead. */
+static void on_signal(int number)
 {
     (void)number;
-    uv_stop(handle->loop);
+    uv_async_send(&stop_request);
+    alarm(3);
 }
 
-static void stop_on_signal(uv_signal_t *handle, int number)
+static void on_alarm(int number)
 {
-    check_uv(uv_signal_init(uv_default_loop(), handle), "signal");
-    check_uv(uv_signal_start(handle, on_signal, number), "signal");
+    ssize_t written = write(STDERR_FILENO, blocked_text, strlen(blocked_text)); /* printf is unsafe here */
+
+    (void)number;
+    (void)written;
+    _exit(1);
 }
 
-static void on_time_to_stop(uv_timer_t *timer)
+static void stop_on_signals(void)
 {
-    uv_stop(timer->loop);
+    blocked_text = _("A call to the broker is blocked. It may be short of memory or disk space.\n");
+    check_uv(uv_async_init(uv_default_loop(), &stop_request, on_stop_request), "signal");
+    sigaction(SIGINT, &(struct sigaction){.sa_handler = on_signal, .sa_flags = SA_RESTART}, NULL);
+    sigaction(SIGTERM, &(struct sigaction){.sa_handler = on_signal, .sa_flags = SA_RESTART}, NULL);
+    sigaction(SIGALRM, &(struct sigaction){.sa_handler = on_alarm}, NULL);
+}
+
+static int exit_status;
+
+/* Stops when this node has delivered its own commands, or when it has long delivered nothing. */
+static void stop_if_done(uv_timer_t *timer)
+{
+    static int earlier_count, idle_turns;
+
+    idle_turns = delivered_count == earlier_count ? idle_turns + 1 : 0;
+    earlier_count = delivered_count;
+    if (own_undelivered <= 0) {
+        uv_stop(timer->loop);
+    } else if (idle_turns == PATIENCE) {
+        fprintf(stderr, _("Commands that were typed here and never delivered: %d\n"), own_undelivered);
+        exit_status = 1;
+        uv_stop(timer->loop);
+    }
 }
 
 /* Stops when the commands that are on their way have had time to arrive. */
@@ -197,20 +300,100 @@ static void stop_soon(void)
     static uv_timer_t timer;
 
     if (!uv_is_active((uv_handle_t *)&timer)) {
+        uv_update_time(uv_default_loop()); /* the last line may have taken long */
         uv_timer_init(uv_default_loop(), &timer);
-        uv_timer_start(&timer, on_time_to_stop, lag_ms + TRAVEL_MS, 0);
+        uv_timer_start(&timer, stop_if_done, lag_ms + TRAVEL_MS, lag_ms + TRAVEL_MS);
     }
 }
 
 /* ---- the keyboard ---- */
 
+static line_handler *on_line;
+static const char *keyboard_help;
+
+static void end_line(char *line, size_t length)
+{
+    static const char byte_order_mark[] = "\xEF\xBB\xBF"; /* some editors begin a file with it */
+
+    while (length > 0 && isspace((unsigned char)line[length - 1])) {
+        length--;
+    }
+    line[length] = '\0';
+    if (strncmp(line, byte_order_mark, strlen(byte_order_mark)) == 0) {
+        line += strlen(byte_order_mark);
+    }
+    if (strchr(line, '\x1b') != NULL) {
+        puts(_("A line must have no control characters. The arrow keys do not work here."));
+    } else if (line[0] != '\0') {
+        on_line(line);
+    }
+}
+
+/* Collects the characters of one line. */
+static void on_character(char character)
+{
+    static char line[LINE_BYTES_MAX + 1];
+    static size_t length;
+    static bool is_refused;
+
+    if (character == '\n') {
+        if (is_refused) {
+            printf(_("A line must be UTF-8 text of at most %d bytes.\n"), LINE_BYTES_MAX);
+        } else {
+            end_line(line, length);
+        }
+        length = 0;
+        is_refused = false;
+    } else if (character == '\0' || length == LINE_BYTES_MAX) {
+        is_refused = true;
+    } else {
+        line[length++] = character;
+    }
+}
+
+/* libuv reads one byte at a time, so that the network gets its turn between the lines of a long pipe. */
+static void lend_byte(uv_handle_t *handle, size_t suggested_size, uv_buf_t *buffer)
+{
+    static char byte;
+
+    (void)handle;
+    (void)suggested_size;
+    *buffer = uv_buf_init(&byte, 1);
+}
+
+static void on_input(uv_stream_t *input, ssize_t length, const uv_buf_t *buffer)
+{
+    if (length > 0) {
+        on_character(buffer->base[0]);
+    } else if (length < 0) { /* the input has ended */
+        on_character('\n');
+        uv_read_stop(input);
+        stop_soon();
+    }
+}
+
+void keyboard_read_lines(line_handler *handler, const char *help)
+{
+    static union uv_any_handle input;
+    uv_handle_type type = uv_guess_handle(STDIN_FILENO);
+
+    if (type == UV_TTY) {
+        check_uv(uv_tty_init(uv_default_loop(), &input.tty, STDIN_FILENO, true), "stdin");
+    } else if (type == UV_NAMED_PIPE) {
+        check_uv(uv_pipe_init(uv_default_loop(), &input.pipe, false), "stdin");
+        check_uv(uv_pipe_open(&input.pipe, STDIN_FILENO), "stdin");
+    } else {
+        die("stdin", _("it must be a terminal or a pipe, as in: cat FILE | PROGRAM"));
+    }
+    check_uv(uv_read_start(&input.stream, lend_byte, on_input), "stdin");
+    on_line = handler;
+    keyboard_help = help;
+}
+
+/* ---- the store's commands, at the keyboard ---- */
+
 /* Simplified: commands come only from the keyboard. No remote client can call this node. */
 static command_handler *on_typed_set;
-
-static void print_help(void)
-{
-    puts(_("Type SET key value, GET key, PRINT or EXIT."));
-}
 
 static void type_set(const char *key, const char *value)
 {
@@ -237,7 +420,7 @@ static char *take_word(char **rest)
 }
 
 /* Simplified: GET and PRINT read this replica at once, even if a newer write is still on its way. */
-static void on_line(char *line)
+static void on_command_line(char *line)
 {
     const char *verb = take_word(&line);
     const char *key = take_word(&line);
@@ -254,83 +437,32 @@ static void on_line(char *line)
         print_json(store);
     } else if (strcasecmp(verb, "EXIT") == 0 && !has_key) {
         stop_soon();
-    } else if (verb[0] != '\0') {
-        print_help();
-    }
-}
-
-/* Collects the characters of one line. */
-static void on_character(char character)
-{
-    static char line[LINE_BYTES_MAX + 1];
-    static size_t length;
-    static bool is_refused;
-
-    if (character == '\n') {
-        while (length > 0 && isspace((unsigned char)line[length - 1])) {
-            length--;
-        }
-        line[length] = '\0';
-        if (is_refused) {
-            printf(_("A line must be UTF-8 text of at most %d bytes.\n"), LINE_BYTES_MAX);
-        } else {
-            on_line(line);
-        }
-        length = 0;
-        is_refused = false;
-    } else if (character == '\0' || length == LINE_BYTES_MAX) {
-        is_refused = true;
     } else {
-        line[length++] = character;
+        puts(keyboard_help);
     }
-}
-
-/* One read may return half a line, or several lines. A negative length means that the input has ended. */
-static void on_input(uv_stream_t *input, ssize_t length, const uv_buf_t *buffer)
-{
-    for (ssize_t i = 0; i < length; i++) {
-        on_character(buffer->base[i]);
-    }
-    if (length < 0) {
-        on_character('\n');
-        uv_read_stop(input);
-        stop_soon();
-    }
-}
-
-/* One buffer is enough, because each callback has used its bytes before the next read. */
-void lend_buffer(uv_handle_t *handle, size_t suggested_size, uv_buf_t *buffer)
-{
-    static char bytes[65536]; /* no UDP datagram is larger */
-
-    (void)handle;
-    (void)suggested_size;
-    *buffer = uv_buf_init(bytes, sizeof bytes);
 }
 
 void keyboard_open(command_handler *handler)
 {
-    static union uv_any_handle input;
-    uv_handle_type type = uv_guess_handle(STDIN_FILENO);
-
-    if (type == UV_TTY) {
-        check_uv(uv_tty_init(uv_default_loop(), &input.tty, STDIN_FILENO, true), "stdin");
-    } else if (type == UV_NAMED_PIPE) {
-        check_uv(uv_pipe_init(uv_default_loop(), &input.pipe, false), "stdin");
-        check_uv(uv_pipe_open(&input.pipe, STDIN_FILENO), "stdin");
-    } else {
-        die("stdin", _("it must be a terminal or a pipe, as in: cat FILE | PROGRAM"));
-    }
-    check_uv(uv_read_start(&input.stream, lend_buffer, on_input), "stdin");
     on_typed_set = handler;
+    keyboard_read_lines(on_command_line, _("Type SET key value, GET key, PRINT or EXIT."));
 }
 
 /* ---- starting ---- */
 
-/* Returns the role that the arguments name. For other arguments, prints the usage and ends the process. */
-static const char *choose_role(int argc, char **argv, const char *const roles[])
+/* Returns 2 for the role node2, and 0 for a role without a number. */
+static int number_of(const char *role_name)
 {
-    const char *wanted = argc > 1 ? argv[1] : roles[0];
+    char last = role_name[strlen(role_name) - 1];
+
+    return isdigit((unsigned char)last) ? last - '0' : 0;
+}
+
+/* Returns the role that the arguments name. For other arguments, prints the usage and ends the process. */
+static const char *choose_role(int argc, char **argv, const char *const roles[], const char *settings)
+{
+    const char *fallback = number_of(roles[0]) == 0 ? roles[0] : "";
+    const char *wanted = argc > 1 ? argv[1] : fallback;
 
     for (size_t i = 0; roles[i] != NULL; i++) {
         if (argc <= 2 && strcmp(wanted, roles[i]) == 0) {
@@ -338,26 +470,26 @@ static const char *choose_role(int argc, char **argv, const char *const roles[])
         }
     }
     for (size_t i = 0; roles[i] != NULL; i++) {
-        printf(_("usage: [NODE_ID=name] [LAG_MS=3000] [LOG_FILE=path] %s %s\n"), argv[0], roles[i]);
+        printf(_("usage: %s %s %s\n"), settings, argv[0], roles[i]);
     }
     exit(strcmp(wanted, "--help") == 0 ? 0 : 2);
 }
 
-/* Returns NODE_ID, or else a name such as node-4711, with the id of this process. */
+/* Returns NODE_ID. Without it, the name is a role such as node2, or else has this process's id: node-4711. */
 static const char *choose_name(void)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
     static char fallback[32];
 
     snprintf(fallback, sizeof fallback, "%s-%d", role, (int)getpid());
-    const char *name = setting("NODE_ID", fallback);
+    const char *name = setting("NODE_ID", number_of(role) != 0 ? role : fallback);
     if (strlen(name) > 64 || strspn(name, allowed) != strlen(name)) {
         die("NODE_ID", _("it may have up to 64 letters without accents, digits, and . - _"));
     }
     return name;
 }
 
-void node_start(int argc, char **argv, const char *const roles[])
+void node_start_with(int argc, char **argv, const char *const roles[], const char *settings)
 {
     const char *log_path = setting("LOG_FILE", "/dev/null");
 
@@ -365,16 +497,32 @@ void node_start(int argc, char **argv, const char *const roles[])
     setvbuf(stdout, NULL, _IOLBF, 0); /* a pipe gets each line at once, as a terminal does */
     cJSON_InitHooks(&(cJSON_Hooks){.malloc_fn = allocate, .free_fn = free});
 
-    role = choose_role(argc, argv, roles);
+    role = choose_role(argc, argv, roles, settings);
     node_id = choose_name();
     lag_ms = setting_number("LAG_MS", 0, 60000);
     store = cJSON_CreateObject();
     uv_timer_init(uv_default_loop(), &gap_timer);
+    uv_timer_init(uv_default_loop(), &program_timer);
 
     if (!log_open(log_path, node_id)) {
         die(log_path, strerror(errno));
     }
     log_process("start", role);
+}
+
+void node_start(int argc, char **argv, const char *const roles[])
+{
+    node_start_with(argc, argv, roles, _("[NODE_ID=name] [LAG_MS=3000] [LOG_FILE=path]"));
+}
+
+const char *node_name(void)
+{
+    return node_id;
+}
+
+int node_number(void)
+{
+    return number_of(role);
 }
 
 bool node_has_role(const char *name)
@@ -384,17 +532,14 @@ bool node_has_role(const char *name)
 
 int node_run(void)
 {
-    static uv_signal_t interrupt, terminate;
-
-    stop_on_signal(&interrupt, SIGINT); /* Ctrl-C */
-    stop_on_signal(&terminate, SIGTERM);
-
+    stop_on_signals();
     log_process("ready", role);
     printf(_("%s is ready.\n"), node_id);
-    if (on_typed_set != NULL) {
-        print_help();
+    if (keyboard_help != NULL) {
+        puts(keyboard_help);
     }
     uv_run(uv_default_loop(), UV_RUN_DEFAULT);
+    alarm(0);
     log_process("stop", role);
-    return 0;
+    return exit_status;
 }

@@ -1,11 +1,17 @@
-/* The shared code of the four short programs. Each part's short.c has its rule and its main. The rest is in:
+/* The shared code of the six short programs. Each part's short.c has its rule and its main. The rest is in:
  *
- *     command.c   a command as JSON, and the log
- *     node.c      the keyboard, the store, a slow network, and the event loop
- *     broker.c    the calls to RabbitMQ, for parts 2 to 4
+ *     command.c      a command as JSON, and the log
+ *     node.c         the keyboard, the store, a slow network, and the event loop
+ *     broker.c       the calls to RabbitMQ, for parts 2 to 4
  *
- * These files use libuv, cJSON and rabbitmq-c, and nothing else of Ordem. A comment that begins with
- * "Simplified:" names something that they omit, and that the full program of each part does. */
+ * Three more files have headers of their own:
+ *
+ *     multicast.c    UDP multicast, for Parte 1 and Paxos
+ *     paxos_wire.c   the messages of Paxos, as JSON
+ *     chat_wire.c    the chat's messages, and the calls to ZeroMQ
+ *
+ * These files use system libraries, and nothing else of Ordem. A comment that begins with "Simplified:" names
+ * something that they omit, and that the full program of each part does. */
 #ifndef ORDEM_SHORT_H
 #define ORDEM_SHORT_H
 
@@ -22,10 +28,29 @@ typedef void command_handler(cJSON *command);
 
 /* ---- command.c ---- */
 
-#define SEQ_MAX 1000000 /* the highest sequence number that a node accepts */
+#define SEQ_MAX   1000000 /* the highest sequence number that a node accepts */
+#define UUID_SIZE 37
+
+/* Returns a random number from 0 to limit - 1. */
+int random_below(int limit);
+
+/* Writes a new unique id, such as 5f1d7a70-9f0d-4a43-8b2b-0f2f7a8b9d10, and returns it. */
+const char *random_uuid(char uuid[UUID_SIZE]);
+
+/* JSON must be UTF-8, and cJSON does not check that. */
+bool json_is_utf8(const cJSON *item);
 
 /* Creates SET KEY VALUE, with a new unique id. The caller frees it with cJSON_Delete. */
 cJSON *command_new(const char *sender, const char *key, const char *value);
+
+/* Frees the command in `place`, and puts a copy of another one there. Either may be NULL. */
+void command_replace(cJSON **place, const cJSON *command);
+
+/* Returns true if both have the same unique id. */
+bool command_is_same(const cJSON *one, const cJSON *other);
+
+/* Prints a command, and ends the line: SET x "1" (ana) */
+void command_print(const cJSON *command);
 
 /* Returns what is wrong with a command, or NULL if it is valid. */
 const char *command_check(const cJSON *command);
@@ -56,17 +81,30 @@ _Noreturn void die(const char *what, const char *why);
 /* Calls die if libuv has returned an error. */
 void check_uv(int status, const char *what);
 
+/* A malloc that calls die if memory has run out. */
+void *allocate(size_t size);
+
 /* Return an environment variable, or the fallback if it is not set. */
 const char *setting(const char *name, const char *fallback);
 int setting_number(const char *name, int fallback, int highest);
 
 /* Reads the settings and opens the log. The program's argument may name one of the roles, whose list ends
- * with NULL. The first role is the default. */
+ * with NULL. The first role is the default, unless it has a number. `settings` is for the usage message. */
 void node_start(int argc, char **argv, const char *const roles[]);
+void node_start_with(int argc, char **argv, const char *const roles[], const char *settings);
+
 bool node_has_role(const char *name);
+int node_number(void); /* 2 for the role node2 */
+const char *node_name(void);
 
 /* Runs the event loop until EXIT or Ctrl-C. Returns the exit status. */
 int node_run(void);
+
+/* Calls a function once, after some time. A program has one such timer, so this cancels an earlier call. */
+void timer_set(int ms, void (*function)(void));
+
+/* Logs that a command is sent. Before it exits, a node waits until it has delivered its own commands. */
+void node_report_send(const cJSON *command);
 
 /* Delivers a command: applies it to this node's store. */
 void node_deliver(cJSON *command);
@@ -78,8 +116,16 @@ void node_report_discard(const cJSON *command);
 /* Decodes a message from the network, and passes it to the handler: at once, or after LAG_MS. */
 void network_arrive(const char *bytes, size_t length, command_handler *handler);
 
+/* The second half of that, for other messages: passes one to the handler after some time, and frees it. */
+void network_delay(cJSON *message, int ms, command_handler *handler);
+int network_lag_ms(void);
+
 /* Passes each typed SET to the handler. */
 void keyboard_open(command_handler *handler);
+
+/* For a program with other commands: passes each typed line to the handler. node_run prints the help. */
+typedef void line_handler(char *line);
+void keyboard_read_lines(line_handler *handler, const char *help);
 
 /* libuv calls this function to ask where it may put the bytes that it is about to read. */
 void lend_buffer(uv_handle_t *handle, size_t suggested_size, uv_buf_t *buffer);
@@ -94,7 +140,8 @@ void broker_connect(const char *exchange);
 void broker_broadcast(const cJSON *command);
 void broker_subscribe(command_handler *handler);
 
-/* One to one: sends a command to a named queue; passes each command from that queue to the handler. */
+/* One to one: sends a command to a named queue; passes each command from that queue to the handler. A process
+ * may subscribe, and also consume several queues. */
 void broker_send(const char *queue, const cJSON *command);
 void broker_consume(const char *queue, command_handler *handler);
 

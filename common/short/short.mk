@@ -1,18 +1,25 @@
-# The short programs: build/parte1-short to build/parte4-short. Each is a part's short.c, with the files of this
-# folder. An image has only one part's folder.
-short_parts := $(foreach source,$(wildcard parte*/short.c),$(firstword $(subst -, ,$(source))))
+# The short programs, such as build/parte1-short. Each is a part's short.c, with some files of this folder. An image
+# has only one part's folder.
+short_parts := $(foreach folder,$(patsubst %/short.c,%,$(wildcard parte*/short.c paxos/short.c)), \
+	$(firstword $(subst -, ,$(folder))))
 short_programs := $(short_parts:%=$(OUT)/%-short)
 short_sources := $(addprefix common/,short/command.c short/node.c short/language.c words.c words_locale.c)
 
-$(foreach part,$(short_parts),$(eval $(OUT)/$(part)-short: $(call objects,$(call folder_of,$(part))/short.c)))
-$(filter-out %/parte1-short,$(short_programs)): $(call objects,common/short/broker.c)
+# The network of each program. Parts 2 to 4, and a part of your own, may use both the broker and multicast.
+parte1_network := multicast
+paxos_network := multicast paxos_wire
+parte5_network := chat_wire
+short_network_of = $(patsubst %,common/short/%.c,$(or $($(1)_network),broker multicast))
+
+$(foreach part,$(short_parts),$(eval \
+	$(OUT)/$(part)-short: $(call objects,$(call folder_of,$(part))/short.c $(call short_network_of,$(part)))))
 $(short_programs): $(call objects,$(short_sources)) | $(catalogue)
 	$(link)
 
 ##@ Learning
 .PHONY: short
 short: setup_groups = $(groups_of_goals)
-short: $(short_programs) ## parts 1 to 4 as short programs (docs/short.md)
+short: $(short_programs) ## all six parts as short programs (docs/short.md)
 
 test-programs test test-long: $(short_programs)
 build/fuzz/fuzz_short_command: build/fuzz/obj/common/short/command.o

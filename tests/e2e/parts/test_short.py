@@ -7,158 +7,18 @@ import glob
 import json
 import os
 import re
-import shutil
+import signal
 import subprocess
 import sys
-import uuid
+import textwrap
 from pathlib import Path
 
-from logs import read_log
-from machines import Machine
-from ordem import LIMIT, ROOT, early_exit, environment_without, lab, program, scratch_folder, wait_until
+from ordem import LIMIT, ROOT, lab, program, scratch_folder, wait_until
 from rabbitmq import file_broker, shared_broker
+from short_group import Group, Process, compile_short, head_of, replacing
 from tap import main
 
-
-class Process:
-    """A short or a full process, with a pipe as its keyboard."""
-
-    def __init__(self, group, name, command, settings):
-        self.log = group.folder / f"{name}.jsonl"
-        self.screen_path = group.folder / f"{name}.screen"
-        self.name = name
-        self.process = self.keyboard = group.run(
-            command, self.screen_path, NODE_ID=name, LOG_FILE=str(self.log), **settings
-        )
-
-    def screen(self):
-        return self.screen_path.read_text(errors="replace")
-
-    def events(self, name):
-        return read_log(self.log, name)
-
-    def wait_for(self, condition, what):
-        def is_done():
-            if self.process.poll() is not None and not condition():
-                raise early_exit(self.name, self.process, self.screen())
-            return condition()
-
-        wait_until(is_done, lambda: f"{what} at {self.name}:\n{self.screen()}")
-
-    def wait_for_events(self, name, count=1):
-        self.wait_for(lambda: len(self.events(name)) >= count, f"{count} events {name}")
-
-    def wait_for_commands(self, count):
-        """A full node that falls behind on a busy machine installs a peer's state, and delivers fewer."""
-
-        def applied():
-            deliveries = self.events("deliver")
-            numbers = [event.get("seq") or 0 for event in deliveries]
-            numbers += [event.get("installed_seq", 0) for event in self.events("recover")]
-            return max([len(deliveries), *numbers])
-
-        self.wait_for(lambda: applied() >= count, f"{count} commands")
-
-    def wait_for_text(self, text):
-        self.wait_for(lambda: text in self.screen(), text)
-
-    def type(self, line):
-        self.keyboard.stdin.write((line if isinstance(line, bytes) else line.encode()) + b"\n")
-        self.keyboard.stdin.flush()
-
-    def get(self, key):
-        """Types GET at a short node, and returns the value that it prints."""
-
-        def answers():
-            return re.findall(rf"^{key} = (.*)\n", self.screen(), re.M)
-
-        earlier = len(answers())
-        self.type(f"GET {key}")
-        self.wait_for(lambda: len(answers()) > earlier, "an answer")
-        return json.loads(answers()[-1])
-
-    def stop(self):
-        self.process.terminate()
-        assert self.process.wait(LIMIT) == 0, self.screen()
-
-
-class Group(Machine):
-    """The processes of one part. Parte 1 gets a network of its own, the others a broker's virtual host."""
-
-    def __init__(self, part):
-        super().__init__()
-        self.part = part
-        self.members = []
-        self.enter = []
-        self.settings = {"RPC_PORT": "0", "DATA_DIR": str(self.folder / "data")}
-        if part == "parte1":
-            self.ip("link set lo multicast on", "route add 224.0.0.0/4 dev lo")
-            self.enter = ["nsenter", "-n", "-t", str(self.pid)]
-        else:
-            host = uuid.uuid4().hex
-            file_broker().evaluate(
-                f'ok = rabbit_vhost:add(<<"{host}">>, <<"test">>), All = <<".*">>, ok = rabbit_auth_backend_'
-                f'internal:set_permissions(<<"guest">>, <<"{host}">>, All, All, All, <<"test">>)'
-            )
-            self.settings["AMQP_URL"] = f"{file_broker().url}/{host}"
-
-    def run(self, command, screen_path, **settings):
-        clean = environment_without("AMQP_", "MULTICAST_", "NET_", "LOG_", "LAG_", "NODE_ID", "ROLE", "RPC_")
-        with open(screen_path, "ab") as screen:
-            process = subprocess.Popen(
-                self.enter + command,
-                env=clean | self.settings | settings,
-                stdin=subprocess.PIPE,
-                stdout=screen,
-                stderr=screen,
-            )
-        self.enter_context(process)
-        self.callback(process.kill)
-        return process
-
-    def add(self, name, command, **settings):
-        member = Process(self, name, command, settings)
-        self.members.append(member)
-        member.wait_for_events("ready")
-        return member
-
-    def short(self, name, *role, **settings):
-        return self.add(name, [program(self.part + "-short"), *role], **settings)
-
-    def full(self, name, role):
-        member = self.add(name, [program(self.part), role], NET_DELAY_MS="0-10")
-        if self.part != "parte1" and role != "sequencer":
-            target = f"127.0.0.1:{member.events('ready')[0]['port']}"
-            member.keyboard = self.run([program(self.part), "client", "--target", target], os.devnull)
-        return member
-
-    def send_datagrams(self, *datagrams):
-        script = (
-            "import socket\n"
-            f"for datagram in {datagrams!r}:\n"
-            "    socket.socket(type=socket.SOCK_DGRAM).sendto(datagram, ('239.0.0.1', 5007))"
-        )
-        subprocess.run([*self.enter, sys.executable, "-c", script], check=True)
-
-    def judge(self):
-        """Stops all processes. Returns the names of the guarantees for each outcome."""
-        for member in self.members:
-            member.stop()
-        _, out, err = lab("compare", "--json", *[str(member.log) for member in self.members])
-        result = json.loads(out)
-        assert result["problems"] == [], (result["problems"], err)
-        outcomes = {"holds": set(), "violated": set(), "not_applicable": set()}
-        for guarantee, verdict in result["verdicts"].items():
-            assert verdict["outcome"] in outcomes, (guarantee, verdict)
-            outcomes[verdict["outcome"]].add(guarantee)
-        return outcomes
-
-
-def head_of(part):
-    """Returns the path of a part's short.c, and its first comment."""
-    (path,) = glob.glob(os.path.join(ROOT, part + "-*", "short.c"))
-    with open(path, encoding="utf-8") as file:
-        return path, file.read().split("*/")[0]
+COMMAND = {"command_type": "SET", "key": "x", "value": [1], "sender_id": "bia", "message_uuid": "u"}
 
 
 # ---- the experiment at the head of each file ----
@@ -197,17 +57,11 @@ def long_two_typed_commands_disagree_in_parte2_and_agree_in_parts_3_and_4():
     assert "Only the leader accepts SET" in follow_the_head("parte4")
 
 
-def long_the_cc_line_needs_only_the_short_files_and_the_three_libraries():
-    for part in ("parte1", "parte2", "parte3", "parte4"):
-        path, head = head_of(part)
-        with Machine() as machine:
-            shutil.copytree(os.path.join(ROOT, "common", "short"), machine.folder / "common" / "short")
-            folder = machine.folder / part
-            folder.mkdir()
-            shutil.copy(path, folder)
-            line = re.search(r"cc .*", head)[0] + " -Wall -Wextra -Werror && ./short --help"
-            done = subprocess.run(["bash", "-c", line], cwd=folder, capture_output=True, text=True)
-            assert done.returncode == 0 and "usage:" in done.stdout, done
+def long_the_cc_line_needs_only_the_short_files_and_their_libraries():
+    for part in ("parte1", "parte2", "parte3", "parte4", "parte5", "paxos"):
+        with scratch_folder() as folder:
+            built = compile_short(part, Path(folder), options="-Wall -Wextra -Werror")
+            assert "usage:" in subprocess.check_output([built, "--help"], text=True)
 
 
 # ---- short and full processes in one group ----
@@ -315,15 +169,116 @@ def long_a_second_sequencer_and_a_wrong_password_get_the_reason_of_the_broker():
             assert words in second.screen() and "secret" not in second.screen(), second.screen()
 
 
-def long_a_node_ends_with_the_cause_when_the_broker_dies():
+def long_a_gap_that_remains_after_a_delivery_is_reported():
+    with Group("parte4") as group, group.channel() as channel:
+        follower = group.short("follower")
+        follower.process.send_signal(signal.SIGSTOP)  # so both commands arrive before the first warning
+        for seq in (3, 1):
+            channel.basic_publish("kv4_updates", "", json.dumps(COMMAND | {"seq": seq}))
+        follower.process.send_signal(signal.SIGCONT)
+        follower.wait_for_text("deliver  #1 SET x [1] (bia)\nThe missing command is overdue")
+
+
+def long_a_follower_and_a_leader_end_with_the_cause_when_the_broker_dies():
+    with Group("parte4") as group:
+        members = [group.short(role, role) for role in ("follower", "leader")]
+        file_broker().kill()
+        try:
+            assert [member.process.wait(LIMIT) for member in members] == [1, 1]
+        finally:
+            file_broker().restart()
+        for member in members:
+            assert "the connection to the broker is lost" in member.screen(), member.screen()
+
+
+def long_a_node_prints_the_reason_of_a_broker_that_stops_cleanly():
     with Group("parte2") as group:
         ana = group.short("ana")
-        file_broker().kill()
+        file_broker().control("stop_app")
         try:
             assert ana.process.wait(LIMIT) == 1
         finally:
-            file_broker().restart()
-        assert "the connection to the broker is lost" in ana.screen(), ana.screen()
+            file_broker().control("start_app")
+        assert "CONNECTION_FORCED" in ana.screen(), ana.screen()
+
+
+def long_ctrl_c_stops_a_node_that_the_broker_blocks():
+    with Group("parte3") as group:
+        ana = group.short("ana")
+        file_broker().evaluate("rabbit_alarm:set_alarm({{resource_limit, memory, node()}, []})")
+        try:
+
+            def is_blocked():
+                ana.type("SET x 1")
+                states = "[rabbit_reader:info(Each, [state]) || Each <- rabbit_networking:connections()]"
+                return "blocked" in file_broker().evaluate(states)
+
+            wait_until(is_blocked, "the broker to block ana")
+            ana.type("SET x 2")  # its call gets no answer
+            ana.process.send_signal(signal.SIGINT)
+            assert ana.process.wait(LIMIT) == 1
+        finally:
+            file_broker().evaluate("rabbit_alarm:clear_alarm({resource_limit, memory, node()})")
+        assert "A call to the broker is blocked" in ana.screen(), ana.screen()
+
+
+# ---- beside other programs, and after a student's edit ----
+
+
+def long_a_node_uses_exchanges_and_queues_that_have_other_properties():
+    """The original Python nodes declare nothing durable, and a cluster has quorum queues."""
+    for part, exchange in (("parte2", "kv_commands"), ("parte3", "kv3_ordered"), ("parte4", "kv4_updates")):
+        with Group(part) as group, group.channel() as channel:
+            channel.exchange_declare(exchange, "fanout")
+            channel.queue_declare("kv3_to_sequencer", durable=True, arguments={"x-queue-type": "quorum"})
+            if part == "parte3":
+                group.short("sequencer", "sequencer")
+            ana = group.short("ana", *(["leader"] if part == "parte4" else []))
+            ana.type("SET x 1")
+            ana.wait_for_events("deliver")
+
+        with Group(part) as group, group.channel() as channel:
+            group.short("ana", AMQP_DURABLE="no")
+            channel.exchange_declare(exchange, "fanout")  # fails if the exchange is durable
+
+
+def long_one_process_can_subscribe_and_consume():
+    also = 'broker_subscribe(receive); broker_consume("recovery", submit);'
+    with Group("parte2") as group, group.channel() as channel:
+        built = compile_short("parte2", group.folder, replacing("broker_subscribe(receive);", also))
+        ana = group.add("ana", [built])
+        channel.basic_publish("", "recovery", json.dumps(COMMAND))
+        ana.wait_for_text("send     SET x [1] (bia)\ndeliver  SET x [1] (bia)")
+
+
+# ---- the end of the input ----
+
+
+def deliver_a_long_pipe(group, count):
+    ana = group.short("ana")
+    ana.type("\n".join(f"SET x {i}" for i in range(count)))
+    ana.keyboard.stdin.close()
+    assert ana.process.wait(4 * LIMIT) == 0, ana.screen()[-300:]
+    assert ana.screen().count("deliver ") == count
+
+
+def test_a_node_delivers_a_whole_pipe_before_it_exits():
+    with Group("parte1") as group:
+        deliver_a_long_pipe(group, 3000)
+
+
+def long_a_node_of_parte3_delivers_a_whole_pipe_before_it_exits():
+    with Group("parte3") as group:
+        group.short("sequencer", "sequencer", LAG_MS="2000")  # longer than a node waits for others' commands
+        deliver_a_long_pipe(group, 1000)
+
+
+def long_a_node_fails_if_it_exits_without_delivering_its_commands():
+    with Group("parte3") as group:
+        ana = group.short("ana")
+        ana.type("SET x 1\nSET x 2\nEXIT")
+        assert ana.process.wait(LIMIT) == 1
+        assert "typed here and never delivered: 2" in ana.screen(), ana.screen()
 
 
 # ---- bad input ----
@@ -340,13 +295,14 @@ def test_a_bad_line_gets_a_message_and_changes_nothing():
             ("SET x 1".encode("utf-16-le"), "must be UTF-8 text"),
             ("SET x " + "v" * 100000, "at most 4000 bytes"),
             ("SET " + "k" * 257 + " 1", "a key has 1 to 256 bytes"),
-            ("SET \x1b[2J 1", "no control characters"),
+            ("SET \x07 1", "a key has 1 to 256 bytes, and no control characters"),
+            ("SET x 1\x1b[D2", "The arrow keys do not work here"),
         ):
             before = ana.screen().count(words)
             ana.type(line)
             ana.wait_for(lambda: ana.screen().count(words) > before, words)
 
-        ana.type('  set\tx  two "words", é \r')
+        ana.type('\ufeff  set\tx  two "words", é \r')
         ana.wait_for_events("deliver")
         assert ana.get("x") == 'two "words", é' and len(ana.events("send")) == 1
 
@@ -355,7 +311,7 @@ def test_a_bad_line_gets_a_message_and_changes_nothing():
 
 
 def test_a_bad_message_is_ignored():
-    good = {"command_type": "SET", "key": "x", "value": [1], "sender_id": "bia", "message_uuid": "u"}
+    good = COMMAND
     bad = [b"", b"{", b"[1]", b"null", b"[" * 60000, json.dumps(good).encode().replace(b"x", b"\xff")]
     bad += [json.dumps({name: good[name] for name in good if name != lacking}).encode() for lacking in good]
     bad += [json.dumps(good | change).encode() for change in ({"key": 1}, {"sender_id": "\x1b[2J"})]
@@ -372,10 +328,15 @@ def test_a_bad_start_names_its_cause():
         ("parte1-short", {"LAG_MS": "3s"}, "LAG_MS must be a whole number"),
         ("parte1-short", {"NODE_ID": "a b"}, "NODE_ID: it may have"),
         ("parte1-short", {"MULTICAST_GROUP": "10.0.0.1"}, "cannot join MULTICAST_GROUP"),
+        ("parte1-short", {"MULTICAST_INTERFACE": ""}, "set MULTICAST_INTERFACE=lo"),
+        ("parte1-short", {"MULTICAST_INTERFACE": "eth9"}, "MULTICAST_INTERFACE: no interface"),
         ("parte1-short", {"LOG_FILE": "/no/folder"}, "/no/folder: No such file"),
         ("parte2-short", {"AMQP_URL": "localhost"}, "AMQP_URL: it must be"),
         ("parte2-short", {}, "No broker answers at 127.0.0.1:5672"),
         ("parte2-short", {"LC_ALL": "pt_BR.UTF-8"}, "Nenhum broker responde em 127.0.0.1:5672"),
+        ("parte2-short", {"AMQP_DURABLE": "0"}, "AMQP_DURABLE: it must be yes or no"),
+        ("paxos-short", {}, "paxos-short node3"),
+        ("parte5-short server4", {}, "parte5-short server3"),
         ("parte3-short leader", {}, "parte3-short sequencer"),
     ):
         with Group("parte1") as group:  # no broker listens in its network
@@ -392,19 +353,23 @@ def read(*path):
     return Path(ROOT, *path).read_text(encoding="utf-8")
 
 
-def rows_of_the_table(language):
+def rows_of_the_tables(language):
     """Returns the short file, the full program's function and file, and the arguments of `lab run`."""
-    row = r"^\| \[.*\]\((.*)\) \| \[`(\w+)`\]\((.*)\) \| (?:`(.*)`|.*) \|$"
-    return re.findall(row, read(f"docs/short{language}.md"), re.M)
+    row = r"^\| \[.*\]\((.*)\) \| \[`(\w+)`\]\((.*?)\) \| (?:`(.*)`|.*) \|$"
+    return [
+        (os.path.normpath(f"{folder}/{short}"), function, f"{folder}/{full}", arguments)
+        for folder in ("docs", "parte5-chat")
+        for short, function, full, arguments in re.findall(row, read(folder, f"short{language}.md"), re.M)
+    ]
 
 
-def test_the_table_has_a_row_for_each_simplification():
-    files = glob.glob("parte*/short.c", root_dir=ROOT) + glob.glob("common/short/*.c", root_dir=ROOT)
-    marks = sorted("../" + name for name in files for _ in range(read(name).count("Simplified:")))
-    rows = rows_of_the_table("")
-    assert sorted(row[0] for row in rows) == marks and rows == rows_of_the_table(".pt-BR")
+def test_the_tables_have_a_row_for_each_simplification():
+    files = glob.glob("p*/short.c", root_dir=ROOT) + glob.glob("common/short/*.c", root_dir=ROOT)
+    marks = sorted(name for name in files for _ in range(read(name).count("Simplified:")))
+    rows = rows_of_the_tables("")
+    assert sorted(row[0] for row in rows) == marks and rows == rows_of_the_tables(".pt-BR")
     for _, function, path, _ in rows:
-        assert re.search(rf"^\w.*\b{function}\(", read("docs", path), re.M), (function, path)
+        assert re.search(rf"^\w.*\b{function}\(", read(path), re.M), (function, path)
 
 
 def test_the_pages_quote_the_real_code():
@@ -413,6 +378,9 @@ def test_the_pages_quote_the_real_code():
         functions = re.findall(r"^static void .*?^}\n", read(f"docs/short{language}.md"), re.M | re.S)
         assert len(functions) == 4
         assert all(each in read("parte1-multicast/short.c") + new for each in functions)
+
+        adoption = re.search(r"^if \(promise.*?^}\n", read(f"docs/short{language}.md"), re.M | re.S)[0]
+        assert textwrap.indent(adoption, "    ") in read("paxos/short.c")
 
         diff = re.search(r"```diff\n(.*?)```", read(f"README{language}.md"), re.S)[1]
         for line in diff.splitlines():
@@ -425,12 +393,21 @@ def test_the_lessons_stand_side_by_side_only_if_no_line_is_cut():
         printed = subprocess.check_output(
             [os.path.join(ROOT, "tools/lessons")], env=os.environ | {"COLUMNS": columns}, text=True
         )
-        assert printed.count("/short.c ====") == printed.count("/order.c ====") == 3
+        assert (printed.count("/short.c ===="), printed.count("/order.c ====")) == (5, 3)
         assert mark + longest in printed, printed
 
 
-def long_each_run_of_the_table_breaks_only_what_the_page_says():
-    runs = sorted({row[3] for row in rows_of_the_table("") if row[3]})
+def test_the_lessons_of_paxos_and_the_chat_quote_each_function_that_they_name():
+    for part, path, count in (("paxos", "paxos/short.c", 3), ("parte5", "parte5-chat/short.c", 4)):
+        printed = subprocess.check_output(
+            [os.path.join(ROOT, "tools/lessons")], env=os.environ | {"PART": part}, text=True
+        )
+        functions = re.findall(r"^static .*?^}\n", printed, re.M | re.S)
+        assert len(functions) == count and all(each in read(path) for each in functions), printed
+
+
+def long_each_run_of_the_tables_breaks_only_what_the_page_says():
+    runs = sorted({row[3] for row in rows_of_the_tables("") if row[3]})
     for arguments in runs:
         broker = {} if "broker@" in arguments else {"AMQP_URL": shared_broker().url}
         with scratch_folder() as folder:
@@ -440,6 +417,8 @@ def long_each_run_of_the_table_breaks_only_what_the_page_says():
         violated = {name for name, verdict in verdicts.items() if verdict["outcome"] == "violated"}
         if arguments.startswith(("parte3", "parte4")):
             assert violated <= {"linearizable_reads"}, (arguments, violated)
+        if arguments.startswith(("paxos", "parte5")):
+            assert bool(violated) == ("--partition" in arguments), (arguments, violated)
         if "--keys 100" in arguments:
             assert "convergence" in violated, arguments
 

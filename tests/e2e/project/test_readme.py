@@ -43,8 +43,8 @@ ELSEWHERE = re.compile(
             r"build/parte\d (client|sequencer)|build/paxos (client|members)|build/parte5 ",
             # test_rule_programs.py, test_lab_compare.py, test_grade.py, test_handout.py
             r"javac |build/lab (try|run) parte3 --program |build/lab (compare --lines|grade|handout)",
-            # test_short.py
-            r"(MULTICAST_TTL=0 )?LAG_MS=|diff parte",
+            # test_short.py, test_short_paxos.py, test_short_chat.py
+            r"(MULTICAST_INTERFACE=lo )?(LAG_MS=|build/\w+-short )|diff parte",
             # test_tutorial.py
             r"build/lab try mutual-exclusion mutex.py",
         )
