@@ -159,7 +159,7 @@ def image_of(name):
 @contextlib.contextmanager
 def short_program(composition, name):
     """A short node, if the part has one. It cannot recover, so it joins before the first write."""
-    if not (composition.folder / "short.c").exists():
+    if composition.folder.name in ("paxos", "parte5-chat"):  # their short programs form groups of their own
         yield
         return
     container = composition.containers[0]
