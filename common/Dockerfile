@@ -1,4 +1,4 @@
-# All images of Ordem. The build context is the repository root:
+# The image of a part. The build context is the repository root:
 #
 #   docker build -f common/Dockerfile --build-arg PART=parte1 .
 #
@@ -7,8 +7,11 @@
 #
 # The steps are ordered by how rarely their sources change, and a part's rules come last. So an edit of a rule
 # compiles only the rules, and needs no network. tools/setup has the only list of build dependencies.
+#
+# Without buildx, Docker builds every stage of a file up to its target. So the other images have files of their own:
+# lab.Dockerfile and relay.Dockerfile.
 
-# ---- what all images share ----
+# ---- what all parts share ----
 
 # Docker repeats a step only if the files that it copies from here have changed.
 FROM docker.io/library/debian:trixie-slim AS sorted
@@ -26,57 +29,6 @@ FROM compiler AS group-lab
 COPY --from=sorted /sorted/shared ./
 # The build keeps these CFLAGS. Without -g it is faster, and the programs are stripped anyway.
 RUN make CFLAGS=-O2 image-lab
-
-# ---- the large image: any lab command (common/docker-compose.yml), and the dev container ----
-
-FROM compiler AS toolchain
-RUN sh tools/setup --verbose build
-
-FROM toolchain AS everything
-COPY common common
-COPY lab lab
-COPY --from=group-lab /src ./
-COPY po po
-COPY parte5-chat parte5-chat
-RUN make build/lab
-COPY paxos paxos
-COPY parte1-multicast parte1-multicast
-COPY parte2-multipub parte2-multipub
-COPY parte3-sequencer parte3-sequencer
-COPY parte4-leader parte4-leader
-RUN find . -type f ! -path './build/*' -exec sha1sum {} + >/checksums && make prebuilt
-
-# RabbitMQ for parts 2 to 4, the languages of the exercises, the grader's sandbox, and the tools of the pages.
-FROM toolchain AS languages
-RUN apt-get update -q \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
-        rabbitmq-server python3 nodejs default-jdk-headless bubblewrap curl git jq less
-ENV LANG=C.UTF-8
-
-FROM languages AS dev
-RUN apt-get update -q \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
-        bash-completion ca-certificates gdb sudo \
-    && useradd --create-home --uid 1000 --shell /bin/bash student \
-    && echo 'student ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/student
-
-FROM languages AS lab
-COPY tools/as-owner /usr/local/bin/
-COPY --from=everything /checksums /usr/local/share/ordem/checksums
-COPY --from=everything /src/build /ordem/build
-RUN install -d -m 777 /cache /group
-ENV ORDEM_IMAGE="docker compose run --rm lab"
-WORKDIR /ordem
-
-# ---- the relay of common/group.yml ----
-
-FROM docker.io/library/debian:trixie-slim AS relay
-RUN apt-get update -q \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends socat \
-    && rm -rf /var/lib/apt/lists/* \
-    && install -d -m 777 /group
-COPY tools/relay /usr/local/bin/
-USER 65534
 
 # ---- one part ----
 

@@ -13,7 +13,7 @@ x-image: &image
   image: ordem-lab
   pull_policy: never # there is no such image in a registry
 
-x-build: &build {context: .., dockerfile: common/Dockerfile, target: lab}
+x-build: &build {context: .., dockerfile: common/lab.Dockerfile, target: lab}
 
 x-lab: &lab
   <<: *image

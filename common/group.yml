@@ -22,7 +22,7 @@ x-tool: &tool
 services:
   # ---- RabbitMQ, for parts 2 to 4 ----
 
-  broker:
+  broker: &broker
     # Its banner and its log go to a file; only a failed start is printed. With `attach: false` instead, Compose 2.26
     # would nearly always crash at Ctrl-C. The image's entry point, if it has one, selects RabbitMQ's user.
     # It ignores LANG, because `run` in another language would replace the broker. tools/relay explains the file /group/relay.
@@ -55,17 +55,17 @@ services:
   # run side by side. From Docker Desktop and rootless Docker, the relay cannot reach the host. There the broker publishes
   # the usual ports itself. Windows, WSL and macOS each set one of these variables.
   rabbitmq:
+    <<: *broker # not through `extends`, which podman-compose follows only one level deep
     extends:
       service: publish${OS:+-yes}${WSL_DISTRO_NAME:+-yes}${__CF_USER_TEXT_ENCODING:+-yes}${PUBLISH_RABBITMQ:+-yes}
-  publish: {extends: {service: broker}}
-  publish-yes: &published
-    extends: {service: broker}
-    ports: ["${BROKER_PORT:-5672}:5672", "1${BROKER_PORT:-5672}:15672"]
+  publish: {ports: []}
+  publish-yes: &published {ports: ["${BROKER_PORT:-5672}:5672", "1${BROKER_PORT:-5672}:15672"]}
   publish-yes-yes: *published
   publish-yes-yes-yes: *published
 
   relay: # its command is the part's own port of the broker
-    build: {context: .., dockerfile: common/Dockerfile, target: relay}
+    build: {context: .., dockerfile: common/relay.Dockerfile}
+    pull_policy: build
     network_mode: host
     volumes: ["group:/group"]
     init: true
@@ -75,12 +75,17 @@ services:
       LANG: ${LANG:-C.UTF-8}
     entrypoint: [sh, /usr/local/bin/relay]
 
-  # ---- services that start no container ----
+  # ---- services that provide images ----
 
   # Builds the one image of a part, for its members and the tools below. `up` always runs the current code.
+  # Its container only sleeps. Without the files, as in `docker compose -p NAME start`, Compose finds the services by
+  # their containers, and the members depend on this one.
   image:
     pull_policy: build
-    deploy: {replicas: 0}
+    user: ordem
+    network_mode: none
+    init: true
+    entrypoint: [sh, -c, "trap 'exit 0' TERM; sleep infinity & wait"]
 
   # A build asks the registry for its base image, unless that image was pulled. This service pulls it.
   base:

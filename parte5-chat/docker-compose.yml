@@ -6,7 +6,7 @@
 #   docker stop chat_server1      the primary, until then; then go on typing
 #
 # `docker attach chat_client` is the prompt of the client that is up already (press Enter to see it); Ctrl-P Ctrl-Q leaves
-# it running. More bots: `docker compose up --scale bot=5`. The servers' data are in volumes: `docker compose
+# it running. More bots: `docker compose up --no-build --scale bot=5`. The servers' data are in volumes: `docker compose
 # down -v` deletes the data. To see what differs where they share one volume: diff docker-compose.yml docker-compose.ha.yml
 #
 # If one of the ports is taken, PORT_PREFIX=1 docker compose up publishes 15555 instead of 5555, and so on.

@@ -1,4 +1,4 @@
-# What the images contain (common/Dockerfile): part of the Makefile.
+# What the images contain (common/Dockerfile, common/lab.Dockerfile): part of the Makefile.
 
 # The image of the service `lab` has everything that a lab command would otherwise build first.
 # tools/lab-in-container keeps it up to date.
@@ -11,7 +11,7 @@ image_parts = $(filter-out lab,$(PART) $(WITH))
 image_programs = $(addprefix $(OUT)/,$(sort $(PART) $(WITH))) $(short_programs)
 
 # Every first start waits for this lab. Without optimisation it compiles in half the time, and judges a third slower.
-# Only the search for a linearization needs its full speed. The large image must not use these objects.
+# Only the search for a linearization needs its full speed. A whole lab (PART=lab) must not use these objects.
 .PHONY: image-lab
 image-lab: $(group_lab)
 	@install -s -D -t /programs $< && rm -r $(OUT)/obj/lab

@@ -81,6 +81,15 @@ def labs_are_alike():
         started = {name: service for name, service in of_file.items() if "profiles" not in service}
         builders = [name for name, service in started.items() if "build" in service and name != "relay"]
         check(f"{file}: `up` builds one image", builders == ["image"], builders)
+        kept = [
+            name
+            for name in started
+            if "build" in started[name] and started[name].get("pull_policy") != "build"
+        ]
+        check(f"{file}: `up` keeps no image of older sources", not kept, kept)
+        needed = {name for service in started.values() for name in service.get("depends_on", [])}
+        absent = [name for name in needed if of_file[name].get("deploy", {}).get("replicas") == 0]
+        check(f"{file}: no service depends on one without a container", not absent, absent)
         members = [name for name in of_file if name not in TOOLS | {"client"} and "rabbitmq" not in name]
         stale = [name for name in members if not is_built_first(of_file, name)]
         check(f"{file}: `up` builds it for each member, also for one alone", members and not stale, stale)
@@ -91,7 +100,7 @@ def labs_are_alike():
         built = [
             service["build"].get("args")
             for name, service in of_file.items()
-            if "build" in service and "target" not in service["build"]
+            if service.get("build", {}).get("dockerfile") == "common/Dockerfile"
         ]
         check(
             f"{file} has one image for its nodes and its lab",

@@ -233,7 +233,7 @@ def dev_container_story():
     settings = json.loads((ROOT / ".devcontainer/devcontainer.json").read_text())
     with fresh_clone(1000 if os.geteuid() == 0 else None) as folder:
         service = {
-            "build": settings["build"] | {"dockerfile": "common/Dockerfile"},
+            "build": settings["build"] | {"dockerfile": "common/lab.Dockerfile"},
             "user": settings["remoteUser"] if os.geteuid() == 0 else str(os.geteuid()),
             "volumes": ["..:/workspaces/ordem"],
             "working_dir": "/workspaces/ordem",

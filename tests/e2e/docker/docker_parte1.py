@@ -185,6 +185,14 @@ def exit_ends_only_one_node(first):
         )
 
 
+def name_is_enough():
+    """Compose then knows the services only by their containers."""
+    for command, runs in (("stop", False), ("start", True)):
+        status, output = run("docker", "compose", "--project-name", COMPOSITION.project, command)
+        is_done = all(state(container).get("Running") is runs for container in CONTAINERS)
+        check(f"docker compose -p NAME {command} works without the files", status == 0 and is_done, output)
+
+
 def down_needs_no_sigkill():
     COMPOSITION.compose("start")  # restarts the nodes that exited, so that down has three to stop
     all_healthy = eventually(lambda: all(COMPOSITION.is_healthy(container) for container in CONTAINERS))
@@ -199,6 +207,7 @@ def down_needs_no_sigkill():
 
 def story(_):
     check_setup()
+    name_is_enough()
     with attached("kv_node1") as first, attached("kv_node2") as second:
         commands_reach_all(first, second)
         print_shows_snapshots(first)

@@ -282,8 +282,10 @@ def replicated(composition):
         run("docker", "kill", "--signal", "KILL", "chat_broker")
         run("docker", "start", "chat_broker")
         send_note(ana, number + 3)
-        status, output = composition.compose("up", "--detach", "--no-recreate", "--scale", "bot=3")
-        check("docker compose up --scale bot=3", status == 0, output)
+        status, output = composition.compose(
+            "up", "--detach", "--no-build", "--no-recreate", "--scale", "bot=3"
+        )
+        check("docker compose up --no-build --scale bot=3", status == 0, output)
 
         bots_go_on(composition, "after all that", 3)
         ana.keys("quit" + ENTER)

@@ -1,0 +1,49 @@
+# The large images, with compilers and RabbitMQ. The build context is the repository root.
+#
+#   --target lab     runs any lab command (common/docker-compose.yml)
+#   --target dev     the dev container
+
+# The first three steps are those of a part's compiler (common/Dockerfile), so Docker reuses its layers.
+FROM docker.io/library/debian:trixie-slim AS toolchain
+WORKDIR /src
+COPY tools/setup tools/
+RUN ldconfig --print-cache >/base-libraries && sh tools/setup --verbose group-lab
+RUN sh tools/setup --verbose build
+
+# RabbitMQ for parts 2 to 4, the languages of the exercises, the grader's sandbox, and the tools of the pages.
+FROM toolchain AS languages
+RUN apt-get update -q \
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
+        rabbitmq-server python3 nodejs default-jdk-headless bubblewrap curl git jq less
+ENV LANG=C.UTF-8
+
+FROM toolchain AS everything
+COPY Makefile ./
+COPY tools/container.mk tools/
+COPY common common
+COPY lab lab
+COPY po po
+COPY parte5-chat parte5-chat
+# The build keeps these CFLAGS. Without -g it is faster.
+RUN make CFLAGS=-O2 build/lab
+COPY paxos paxos
+COPY parte1-multicast parte1-multicast
+COPY parte2-multipub parte2-multipub
+COPY parte3-sequencer parte3-sequencer
+COPY parte4-leader parte4-leader
+RUN find . -type f ! -path './build/*' -exec sha1sum {} + >/checksums && make prebuilt
+
+FROM languages AS lab
+COPY tools/as-owner /usr/local/bin/
+COPY --from=everything /checksums /usr/local/share/ordem/checksums
+COPY --from=everything /src/build /ordem/build
+RUN install -d -m 777 /cache /group
+ENV ORDEM_IMAGE="docker compose run --rm lab"
+WORKDIR /ordem
+
+FROM languages AS dev
+RUN apt-get update -q \
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
+        bash-completion ca-certificates gdb sudo \
+    && useradd --create-home --uid 1000 --shell /bin/bash student \
+    && echo 'student ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/student
