@@ -1,14 +1,17 @@
 # The targets for contributors: part of the Makefile. CONTRIBUTING.md says when to use them.
 
 ##@ Contributing
-.PHONY: format lint compile_commands.json words pictures
+.PHONY: format lint lint-changed compile_commands.json words pictures
 format: ## formats the C and Python files
 	@tools/setup lint
 	@tools/lint --format
 
-lint: setup_groups = build run test lint windows
+lint lint-changed: setup_groups = build run test lint windows
 lint: | ready ## formatters, linters, type checkers, and the order of the folders
 	@MAKE="$(MAKE)" tools/lint
+
+lint-changed: | ready ## the same, but the slow linters read only what differs from the last release
+	@MAKE="$(MAKE)" tools/lint --changed
 
 compile_commands.json: ## the flags of each C file, for editors
 	@tools/setup build
@@ -17,7 +20,7 @@ compile_commands.json: ## the flags of each C file, for editors
 words: ## brings po/pt_BR.po up to date with the sources; new texts get an empty translation
 	@tools/words
 
-pictures: setup_groups = build run test pictures
+pictures: setup_groups = build run test browser pictures
 pictures: $(programs) ## makes docs/pictures anew, from real runs (needs Chromium)
 	@BUILD=$(OUT) tools/pictures
 
