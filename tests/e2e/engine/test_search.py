@@ -365,12 +365,14 @@ def test_a_scene_has_the_lull_of_its_run():
         desk.assert_repeats("remote-call", WAITING / "account_waits_once.py")
 
 
-def assert_keeps_guarantees(exercise, file, saved_run):
+def assert_keeps_guarantees(exercise, file, saved_run, decisive_steps):
+    """`--again` skips impossible steps, so the story must show that the run still happens."""
     with new_desk() as desk:
         (desk.folder / "runs").mkdir()
         desk.write(f"runs/try-{exercise}-node/run", saved_run)
         status, out = desk.lab("try", exercise, file, "--again")
         assert status == 0 and "does not fail" in out, out
+        assert re.search(decisive_steps, words(out)), out
 
 
 def test_a_timer_from_a_lull_fires_at_the_time_that_its_node_reads():
@@ -386,7 +388,8 @@ offset 7 0 0 0;0 0 0 0 0 0
 0 1 0 0 0 0 37 34 7ee1bd06046c5536 bb0472fd8206adca
 2 1 1 0 0 0 43 0 0000000000000000 0000000000000000
 """
-    assert_keeps_guarantees("clock-sync", EXERCISES / "clock-sync/error_bounds.py", saved_run)
+    steps = r"while nothing fails .* 2451 ms node2 timer sync sends ask sent=\d+2451 .* ⇒ time ms=\d+2451"
+    assert_keeps_guarantees("clock-sync", EXERCISES / "clock-sync/error_bounds.py", saved_run, steps)
 
 
 def test_a_timer_that_runs_out_in_a_lull_is_a_reason_to_abort():
@@ -396,7 +399,10 @@ no-needless-abort
 reliable 1 1 0 0 0;0 0 0 0 0
 11 0 0 0 0 0 9 0 c88b891d30d98143 0000000000000000 0 0 0 0
 """
-    assert_keeps_guarantees("two-phase-commit", STYLES / "commit-slow.py", saved_run)
+    steps = (
+        r"nothing fails .* 5000 ms node1 is asked: begin .* node2 timer patience .* ⇒ decide outcome=abort"
+    )
+    assert_keeps_guarantees("two-phase-commit", STYLES / "commit-slow.py", saved_run, steps)
 
 
 def long_a_wait_that_the_search_cannot_follow_is_named():

@@ -116,11 +116,8 @@ def long_the_lab_waits_for_a_program_that_sleeps_and_says_so():
 def long_a_line_that_is_almost_an_output_is_quoted():
     """Such a run lasts until its time-out. A busy machine needs a longer one to start the nodes."""
     for habit, line in (("prompt", 'command> {"type": "enter"}'), ("repr", "{'type': 'enter'}")):
-        results = (
-            run("mutual-exclusion", *python("lock.py", habit), "--timeout", f"{s}s") for s in (1, 8, 60)
-        )
-        started = (each for each in results if "did not listen" not in problems(each))
-        result = next(each for each in started if line in problems(each))
+        results = (run("mutual-exclusion", *python("lock.py", habit), "--timeout", f"{s}s") for s in (8, 60))
+        result = next(each for each in results if line in problems(each))
         assert result["status"] == 2 and len(result["problems"]) == 1, result
 
 
