@@ -78,7 +78,7 @@ old-paths:
 
 .PHONY: setup clean
 setup: ## installs the packages that are missing (with sudo when not root)
-	@tools/setup build run test bench lint fuzz
+	@tools/setup build run test languages browser bench lint fuzz
 
 clean: ## removes build/
 	rm -rf build

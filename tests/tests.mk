@@ -12,33 +12,43 @@ fuzzers := $(patsubst tests/fuzz/%.c,build/fuzz/%,$(wildcard tests/fuzz/fuzz_*.c
 # Scripts mostly wait, and C tests only compute. Scripts start first, so that no core is idle at the end.
 tests := $(script_tests) $(sim_tests) $(unit_tests)
 
-# A test file says in a comment if it needs ThreadSanitizer, or if the other sanitizers should skip it.
-marked = $(patsubst %.c,$(OUT)/%,$(shell grep -l ' $(1): ' $(wildcard $(script_tests) tests/*/test_*.c)))
-ifneq ($(filter thread,$(SANITIZE)),)
-tests := $(call marked,ThreadSanitizer)
-else ifdef SANITIZE
-tests := $(filter-out $(call marked,No sanitizer),$(tests))
+# With ONLY or a sanitizer, make builds only the C tests that tests/run will select.
+selected = $(shell BUILD=$(OUT) ONLY='$(ONLY)' tests/run --list --suite quick $(1))
+c_tests := $(filter $(OUT)/%,$(tests))
+ifneq ($(and $(ONLY)$(SANITIZE),$(filter test%,$(MAKECMDGOALS)),$(wildcard /usr/bin/python3)),)
+c_tests := $(call selected,$(c_tests))
 endif
 
-# With ONLY, make builds only the C tests that tests/run will select.
-c_tests := $(filter $(OUT)/%,$(tests))
-ifdef ONLY
-c_tests := $(shell ONLY='$(ONLY)' tests/run --list $(c_tests))
-endif
+run_suite = BUILD=$(OUT) tests/run --suite $(1) $(tests)
+
+# The first tier needs no browser, JDK or Node.js.
+edit_groups := build run test
+all_groups := $(edit_groups) languages browser
 
 ##@ Testing
-.PHONY: test-programs test test-long sim test-docker test-seeds test-real fuzz bench
-test-programs test test-long test-seeds test-real: setup_groups = build run test
-test-programs test test-long test-seeds test-real: $(programs) $(group_lab) $(tool_programs) $(try_libraries)
-test-programs: $(c_tests)
+.PHONY: tested-programs test-programs test test-quick test-plain test-sample test-long
+.PHONY: sim test-docker test-seeds test-real fuzz bench
+tested-programs: $(programs) $(group_lab) $(tool_programs) $(try_libraries)
+test-programs test test-quick test-plain test-sample test-long test-seeds test-real: tested-programs
+test-programs test test-quick: $(c_tests)
+test-programs: setup_groups = $(edit_groups)
+test-quick test-plain test-sample test-long test-seeds test-real: setup_groups = $(all_groups)
 
-test: $(c_tests) ## unit tests, simulations, real programs; ONLY=text selects by file or name
-	@BUILD=$(OUT) tests/run $(tests)
+test: setup_groups = $(if $(and $(ONLY),$(call selected,$(script_tests))),$(all_groups),$(edit_groups))
+test: ## after an edit: unit tests, simulations, each program once; ONLY=text selects among all quick tests
+	@$(call run_suite,$(if $(ONLY),quick,edit))
+
+test-quick: ## all quick tests, also those with a browser or a JDK
+	@$(call run_suite,quick)
+
+# For .ci/run: the quick tests that its steps `test` and `address` leave out, and a few of the long ones.
+test-plain test-sample: test-%:
+	@$(call run_suite,$*)
 
 test-long: setup_groups += windows
 test-long: $(OUT)/tests/sim/test_judge_differential build/windows/lab.exe
-test-long: ## the slower tests: whole searches, classes, clusters of brokers
-	@BUILD=$(OUT) ORDEM_LONG=yes tests/run $(script_tests)
+test-long: ## the slower tests: whole searches, classes, clusters of brokers, the page
+	@$(call run_suite,long)
 
 sim: setup_groups = build test
 sim: $(if $(filter parte5,$(PART)),$(chat_sims),$(paxos_sims))
@@ -50,7 +60,7 @@ test-docker: $(OUT)/lab ## the compositions, in real containers, one at a time (
 	@JOBS=1 tests/run $(wildcard tests/e2e/docker/docker_*.py)
 
 .PHONY: test-ports
-test-ports: setup_groups = build test windows wine
+test-ports: setup_groups = build test languages windows wine
 test-ports: build/lab build/windows/lab.exe build/ports/windows/python.exe build/ports/zig/bin/zig
 test-ports: ## lab.exe under Wine, and a handout's lab compiled for macOS (needs micromamba)
 	@JOBS=1 tests/run tests/e2e/ports/wine_lab.py tests/e2e/ports/macos_lab.py
@@ -63,17 +73,17 @@ build/ports/zig/bin/zig:
 
 test-seeds: ## 100 seeds for each part and exercise, 100 kills for Paxos and the chat (two hours)
 	@BUILD=$(OUT) tests/run tests/e2e/parts/seeds.py tests/e2e/paxos/paxos_kills.py tests/e2e/chat/chat_kills.py
-	@BUILD=$(OUT) ORDEM_LONG=yes SEEDS=100 tests/run $(shell grep -lw SEEDS $(script_tests))
+	@BUILD=$(OUT) SEEDS=100 tests/run --suite long $(shell grep -lw SEEDS $(script_tests))
 
 .PHONY: test-mutants
-test-mutants: setup_groups = build test
+test-mutants: setup_groups = build test languages
 test-mutants: $(OUT)/lab ## small changes of a right solution that still pass; ONLY=exercise selects (minutes)
 	@status=0; for each in $(or $(ONLY),$(patsubst exercises/%/exercise.txt,%,$(wildcard exercises/*/exercise.txt))); do \
 		echo "$$each"; $(OUT)/lab try $$each --solutions tests/exercises/$$each/solutions.txt --mutants || status=1; \
 	done; exit $$status
 
 .PHONY: test-search test-tactics
-test-search test-tactics: setup_groups = build run test
+test-search test-tactics: setup_groups = build run test languages
 test-search test-tactics: $(OUT)/tests/tools/search_row $(OUT)/tests/tools/search_level
 test-search: ## which wrong programs the search finds, and how soon; ONLY=text selects (half an hour)
 	@BUILD=$(OUT) PYTHONPATH=tests/e2e/support tests/e2e/engine/search_table.py

@@ -4,12 +4,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * 1" # every Monday: the steps of `.ci/run all`
+  workflow_dispatch: # the same, before a release
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.ref }}
+  group: ${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
@@ -18,9 +21,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [lint, test, long, sim, address, thread, fuzz]
+        step: >-
+          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
+          && '["lint-changed", "test", "plain", "sample", "address"]'
+          || '["lint", "quick", "long", "address", "thread", "sim", "fuzz"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 90
     container:
       # The sources are formatted with Debian 12's clang-format and black.
       image: debian:12
@@ -31,7 +37,7 @@ jobs:
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the tests build the oldest release from the history
+          fetch-depth: 0 # the linters compare with the last release, and the tests build the oldest one
       - name: Let git use the checkout, which belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Let ThreadSanitizer start, which needs at most 28 random bits in addresses
@@ -40,6 +46,7 @@ jobs:
 
   # A handout with a few solutions, and what the lab prints for them on Linux.
   handout:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     container: debian:12
@@ -47,7 +54,7 @@ jobs:
       - name: Install git and make
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v5
-      - run: tools/setup build test windows
+      - run: tools/setup build test languages windows
       - run: make lab
       - run: make windows
       - run: tests/e2e/ports/comparison.py prepare build/handout.zip

@@ -21,5 +21,5 @@ $(short_programs): $(call objects,$(short_sources)) | $(catalogue)
 short: setup_groups = $(groups_of_goals)
 short: $(short_programs) ## all six parts as short programs (docs/short.md)
 
-test-programs test test-long: $(short_programs)
+tested-programs: $(short_programs)
 build/fuzz/fuzz_short_command: build/fuzz/obj/common/short/command.o

@@ -11,7 +11,7 @@ $(cluster_libraries): $(call objects,lab/rules/try/cluster_tasks.c \
 	$(call say,AR,$@)
 	$(Q)rm -f $@ && ar rcs $@ $^
 
-test-programs test test-long test-seeds: $(cluster_libraries)
+tested-programs: $(cluster_libraries)
 
 # The rule that an exercise completes declares its functions.
 build/lint/exercises/paxos-%.ok build/lint/tests/exercises/paxos-%.ok: warnings += -Wno-missing-prototypes

@@ -18,6 +18,7 @@ from ordem import LIMIT, program, wait_until
 from tap import main
 
 
+# Tier: edit
 def test_the_broker_asks_the_servers_in_turn_and_routes_each_answer_back():
     with (
         Process("broker") as broker,
@@ -130,6 +131,7 @@ def test_requests_wait_for_a_server_and_the_excess_is_refused_in_its_encoding():
                 assert crowd.socket.recv_multipart() == [b"", b"done"]
 
 
+# Tier: edit
 def test_the_proxy_forwards_publications_to_subscribers():
     with (
         Process("proxy") as proxy,
@@ -178,6 +180,7 @@ def test_the_proxy_survives_a_subscriber_that_never_reads():
         wait_until(lambda: proxy.events("discard"), "a warning")
 
 
+# Tier: edit
 def test_the_reference_server_gives_ranks_and_lists_live_servers():
     with (
         Process("reference", HEARTBEAT_TIMEOUT_MS="500") as reference,

@@ -22,7 +22,7 @@ from chat_client import Socket
 from chat_process import Process
 from chat_prompt import Prompt, typed
 from chat_steps import post, texts, wait_for_posts
-from ordem import BUILD, LIMIT, Skip, program, wait_until
+from ordem import LIMIT, program, wait_until
 from ports import hold_port
 from pseudo_terminal import PseudoTerminal
 from tap import main
@@ -525,9 +525,8 @@ def test_a_client_and_a_bot_log_in_again_when_their_tokens_become_invalid():
         assert '"event":"complete"' in logs and PASSWORD not in logs
 
 
+# No sanitizer: sanitizers need an unlimited address space.
 def test_a_lack_of_memory_is_no_wrong_password():
-    if "sanitize" in BUILD:
-        raise Skip("sanitizers need an unlimited address space")
     with (
         Chat(servers=1, ACCOUNTS="passwords", MALLOC_ARENA_MAX="1", **PATIENT_BROKER) as chat,
         chat.client(patience_ms=LIMIT * 1000) as client,

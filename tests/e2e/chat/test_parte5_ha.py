@@ -20,7 +20,7 @@ from chat_prompt import typed
 from chat_steps import create_ana_and_geral, create_at_once, post, publish_many, texts
 from chat_volume import SharedChat
 from logs import read_log
-from ordem import BUILD, LIMIT, Skip, succeeds, wait_until
+from ordem import LIMIT, Skip, succeeds, wait_until
 from tap import main
 
 ID = "5f1d7a70-9f0d-4a43-bb2b-0f2f7a8b9d10"
@@ -72,6 +72,7 @@ def test_one_of_three_leads_and_serves():
         assert [change["seq"] for change in data] == list(range(1, len(data) + 1))
 
 
+# Tier: edit
 def test_nothing_acknowledged_is_lost_when_the_leader_dies():
     with SharedChat() as chat, chat.client() as client:
         create_ana_and_geral(client)
@@ -221,9 +222,8 @@ DIR *opendir(const char *path)
 """
 
 
+# No sanitizer: a sanitizer must be the first library.
 def test_a_write_is_not_acknowledged_if_only_the_fence_check_before_its_commit_fails():
-    if "sanitize" in BUILD:
-        raise Skip("a sanitizer must be the first library")
     with SharedChat(start=0, LEASE_MS="3600000") as chat, chat.client() as client:
         library = os.path.join(chat.folder, "one_listing_fails.so")
         trigger = os.path.join(chat.folder, "trigger")

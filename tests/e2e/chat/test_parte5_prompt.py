@@ -10,6 +10,7 @@ from ordem import wait_until
 from tap import main
 
 
+# Tier: edit
 def test_our_client_runs_each_command_in_both_encodings():
     with Chat() as chat:
         for encoding in ("messagepack", "json"):

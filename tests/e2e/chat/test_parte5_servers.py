@@ -32,6 +32,7 @@ from tap import main
 ID = "5f1d7a70-9f0d-4a43-bb2b-0f2f7a8b9d10"
 
 
+# Tier: edit
 def test_a_client_uses_every_service():
     with Chat() as chat, chat.client() as client, chat.subscriber("geral", "rui") as subscriber:
         fill(client)
@@ -72,6 +73,7 @@ def test_a_client_uses_every_service():
             server.stop()
 
 
+# Tier: edit
 def test_a_repeated_request_takes_effect_once():
     with Chat() as chat, chat.client() as client:
         fill(client)
@@ -114,6 +116,7 @@ def test_a_server_refuses_messages_for_the_previous_owner_of_its_address():
         )
 
 
+# Tier: edit
 def test_nothing_acknowledged_is_lost_when_the_primary_dies():
     with Chat() as chat, chat.client() as client:
         fill(client)
@@ -129,6 +132,7 @@ def test_nothing_acknowledged_is_lost_when_the_primary_dies():
         wait_until(lambda: chat.data(first) == chat.same_data(), "all data on the killed process's disk")
 
 
+# Tier: edit
 def test_a_restarted_backup_catches_up():
     with Chat() as chat, chat.client() as client:
         fill(client)
@@ -153,6 +157,7 @@ def test_service_goes_on_without_the_reference_server():
         check_all(chat, 20)
 
 
+# Tier: edit
 def test_all_data_survives_a_kill_of_all_servers():
     with Chat() as chat, chat.client() as client:
         fill(client)
@@ -210,6 +215,7 @@ def test_changes_after_a_gap_are_set_aside():
         assert client.ask("users")["users"] == ["ana", "rui"]
 
 
+# Tier: edit
 def test_bots_talk_and_outlive_the_primary():
     with Chat(LOG_LEVEL="debug") as chat:
         environment = chat.addresses() | {"BOT_INTERVAL_MS": "0"}

@@ -44,6 +44,7 @@ def bodies(exercise):
     return found
 
 
+# Tier: submission
 def long_a_page_has_every_request_output_guarantee_and_level_and_no_other():
     assert len(EXERCISES) >= 9
     for exercise in EXERCISES:
@@ -60,6 +61,7 @@ def long_a_page_has_every_request_output_guarantee_and_level_and_no_other():
                 assert f"{bound} ms" in page, (exercise, language)
 
 
+# Tier: submission
 def long_a_checker_reads_only_fields_that_the_settings_declare():
     for exercise in EXERCISES:
         source = read("exercises", exercise, "check.py")
@@ -77,6 +79,7 @@ def blocks(text):
     return re.findall(r"^```(\w*)\n(.*?)^```$", text, re.S | re.M)
 
 
+# Tier: submission
 def long_both_languages_have_the_same_structure_and_examples():
     for page in PAGES:
         english, portuguese = (read(f"{page}{language}.md") for language in LANGUAGES)
@@ -86,6 +89,7 @@ def long_both_languages_have_the_same_structure_and_examples():
             assert counts[0] == counts[1], (page, start)
 
 
+# Tier: submission
 def long_links_lead_somewhere():
     patterns = "docs/exercises/*.md", "exercises/**/README*.md"
     for path in (path for each in patterns for path in glob.glob(each, root_dir=ROOT, recursive=True)):
@@ -139,6 +143,7 @@ def test_each_comment_of_a_skeleton_has_a_translation_that_fits_the_editor():
     assert not table.keys() - used
 
 
+# Tier: submission
 def long_each_exercise_has_a_skeleton_in_each_language_with_its_requests_and_outputs():
     for exercise in EXERCISES:
         files = glob.glob(os.path.join(ROOT, "exercises", exercise, "skeleton/*.*"))

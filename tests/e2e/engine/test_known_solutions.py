@@ -7,7 +7,7 @@ import re
 import sys
 import tempfile
 
-from node_solutions import EXERCISES, cheats, folder_of, mistakes, try_once
+from node_solutions import EXERCISES, cheats, folder_of, listed, mistakes, try_once
 from ordem import Skip, lab
 from tap import main
 
@@ -43,11 +43,38 @@ def test_each_exercise_has_several_mistakes_and_cheats():
         assert sorted(cheats(exercise)) == sorted(files), exercise
 
 
+# Tier: edit
 def test_the_first_mistake_of_each_exercise_is_found():
     with tempfile.TemporaryDirectory() as folder:
         for exercise in EXERCISES:
             mistake = mistakes(exercise)[0]
             expect_refuted(exercise, mistake.claim, mistake.write(os.path.join(folder, exercise)))
+
+
+# Tier: edit
+def test_a_right_solution_of_each_exercise_passes_the_level_of_its_first_mistake():
+    for exercise in EXERCISES:
+        _, files = listed(exercise, "right")[0]
+        level = re.search(r" at (\S+)", mistakes(exercise)[0].claim)[1]
+        with tempfile.TemporaryDirectory() as folder:
+            result = try_once(folder, exercise, *files, "--level", level)
+        assert result["outcome"] == "holds", (exercise, result)
+
+
+# Tier: submission
+def long_the_first_mistake_against_each_guarantee_is_found():
+    """A checker that has lost one of its checks fails here."""
+    for exercise in EXERCISES:
+        tried = set()
+        for mistake in mistakes(exercise):
+            claim = re.search(r" at (\S+) breaks (\S+)", mistake.claim)
+            if claim is None or claim[2] in tried:
+                continue
+            level, guarantee = claim.groups()
+            tried.add(guarantee)
+            with tempfile.TemporaryDirectory() as folder:
+                found = failure(exercise, mistake.write(folder), "--level", level, "--guarantee", guarantee)
+            assert found["guarantee"] == guarantee, (exercise, mistake.name, found)
 
 
 def long_the_listed_solutions_pass_their_levels():

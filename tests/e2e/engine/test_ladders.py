@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """The levels and points of each exercise, against its known solutions (see node_solutions.py).
 
-Each program is tried once, and that result serves all properties. With SHOW=yes a test prints the marks and
-the points of its programs."""
+Each program is tried once, and that result serves all properties, and the check of its diagram. With SHOW=yes
+a test prints the marks and the points of its programs."""
 
 import glob
 import operator
@@ -13,6 +13,7 @@ import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from diagrams import check_diagrams
 from node_solutions import EXERCISES, Level, folder_of, levels, listed, mistakes, read, steps, try_once
 from ordem import ROOT
 from tap import main
@@ -53,6 +54,7 @@ class Ladder:
         self.levels = {level.key: level for level in levels(exercise)}
         self.required = [level for level in self.levels.values() if level.kind != "challenge"]
         self.programs: dict[str, Program] = {}
+        self.diagrams: dict[str, str] = {}  # the HTML of each failing run
 
         (skeleton,) = glob.glob(os.path.join(ROOT, "exercises", exercise, "skeleton/*.py"))
         self.add("skeleton", "cheat", [skeleton])
@@ -65,7 +67,11 @@ class Ladder:
             self.add(step.name, "step", [step.write(folder)])
 
     def run(self, files: list[str], *options: str) -> dict:
-        return try_once(self.folder, self.exercise, *files, *options)
+        result = try_once(self.folder, self.exercise, *files, *options)
+        if "failure" in result:  # the next program with this file name overwrites the diagram
+            name = " ".join([os.path.relpath(files[0], self.folder), *options])
+            self.diagrams[name] = read(self.folder, result["failure"]["diagram"])
+        return result
 
     def add(self, name: str, claim: str, files: list[str]) -> None:
         kind, level, guarantee = re.fullmatch(r"(\w+)(?: at (\S+))?(?: breaks (\S+))?", claim).groups()
@@ -190,15 +196,23 @@ def check_steps(ladder: Ladder) -> Problems:
             earned = now
 
 
+def find_wrong_ranks(ladder: Ladder, ranking: str) -> Problems:
+    parts = re.split(r" (<=?) ", ranking)
+    for lower, relation, higher in zip(parts[::2], parts[1::2], parts[2::2]):
+        for one in (ladder.programs[name] for name in lower.split()):
+            for other in (ladder.programs[name] for name in higher.split()):
+                if not RELATIONS[relation](one.points, other.points):
+                    yield f"not so: {one.name} ({one.points}) {relation} {other.name} ({other.points})"
+
+
 def check_ranks(ladder: Ladder) -> Problems:
     lines = re.sub(r"#.*", "", read(folder_of(ladder.exercise), "ranks.txt")).splitlines()
     for line in lines:
-        parts = re.split(r" (<=?) ", line)
-        for lower, relation, higher in zip(parts[::2], parts[1::2], parts[2::2]):
-            for one in (ladder.programs[name] for name in lower.split()):
-                for other in (ladder.programs[name] for name in higher.split()):
-                    if not RELATIONS[relation](one.points, other.points):
-                        yield f"not so: {one.name} ({one.points}) {relation} {other.name} ({other.points})"
+        wrong = list(find_wrong_ranks(ladder, line.removeprefix("missed: ")))
+        if not line.startswith("missed: "):
+            yield from wrong
+        elif not wrong:
+            yield f"the points now agree with this line of ranks.txt, so it is no miss: {line}"
     named = " ".join(lines).split()
     yield from (
         f"ranks.txt lacks {each.name}" for each in mistakes(ladder.exercise) if each.name not in named
@@ -237,6 +251,7 @@ def check_ladder(exercise: str) -> None:
         ladder = Ladder(exercise, folder)
         problems = [problem for check in CHECKS for problem in check(ladder)]
     assert not problems, "\n" + "\n".join(problems)
+    check_diagrams(ladder.diagrams)  # last, because it skips the test on a machine without a browser
 
 
 def long_ladder_of_causal_order():
@@ -259,10 +274,12 @@ def long_ladder_of_eventual_store():
     check_ladder("eventual-store")
 
 
+# Tier: submission
 def long_ladder_of_lamport_clock():
     check_ladder("lamport-clock")
 
 
+# Tier: submission
 def long_ladder_of_mutual_exclusion():
     check_ladder("mutual-exclusion")
 

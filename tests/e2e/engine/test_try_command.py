@@ -133,6 +133,7 @@ def steps_of(story):
 # ---- answers ----
 
 
+# Tier: edit
 def test_the_first_level_that_fails_gives_the_shortest_story():
     with new_desk() as desk:
         status, out, _ = desk.attempt(NAIVE)

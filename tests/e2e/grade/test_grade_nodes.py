@@ -120,6 +120,7 @@ def moodle_archive(students, first=100):
     }
 
 
+# Tier: submission
 def long_a_class_in_four_languages_gets_points_stories_and_an_overview():
     need_languages()
     with tempfile.TemporaryDirectory() as folder:

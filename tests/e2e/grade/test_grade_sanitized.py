@@ -21,6 +21,7 @@ Participant 5,Eva Sá,D,,10.00,-
 """
 
 
+# Tier: edit
 def test_a_class_in_archives_html_and_csv_is_graded():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:

@@ -13,7 +13,7 @@ import tempfile
 import zipfile
 
 from grading import need_sandbox, read, table, write, zipped
-from ordem import BUILD, ROOT, Skip, lab, program
+from ordem import ROOT, lab, program
 from tap import main
 
 SOLUTIONS = {
@@ -43,8 +43,6 @@ def unpack(archive, folder):
 
 def hand_out(folder, task):
     """Makes and unpacks a handout, checks its links, and returns the student's folder."""
-    if "sanitize" in BUILD:
-        raise Skip("rules are compiled without sanitizers")
     status, text, err = lab("handout", task, "--out", f"{folder}/out", "--seed", "987654321")
     assert status == 0, text + err
     assert ("solution of the other Paxos exercise" in text) == task.startswith("paxos"), text
@@ -178,5 +176,6 @@ def long_handouts_build_from_their_own_sources():
             assert gradescope(folder, name, read(ROOT, path))["score"] == all_points
 
 
+# No sanitizer: rules are compiled without one.
 if __name__ == "__main__":
     main(sys.modules[__name__])

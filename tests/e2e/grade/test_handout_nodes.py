@@ -74,6 +74,7 @@ def contents_of(folder):
     return {path.read_bytes() for path in pathlib.Path(folder).rglob("*") if path.is_file()}
 
 
+# Tier: submission
 def long_a_teachers_exercise_is_handed_out_solved_and_graded():
     need_languages()
     with tempfile.TemporaryDirectory() as folder:
@@ -131,6 +132,15 @@ def long_a_teachers_exercise_is_handed_out_solved_and_graded():
 
         write(classroom, "mutex.py", BOTH_ENTER)
         assert "Violated: at most one client" in shell(classroom, "! bash .ordem/autograde . 1 feedback.txt")
+
+
+# Tier: edit
+def test_a_handout_has_the_skeleton_and_the_task():
+    with tempfile.TemporaryDirectory() as folder:
+        student = hand_out(folder, "lamport-clock", "--language", "python", "--solution", "none")
+        (skeleton,) = glob.glob("*.py", root_dir=student)
+        assert read(student, skeleton) == read(ROOT, f"exercises/lamport-clock/skeleton/{skeleton}")
+        assert f"./lab try {skeleton}" in read(f"{student}/docs", "TASK.md")
 
 
 def long_no_handout_has_a_solution_or_another_language():
@@ -253,7 +263,7 @@ def long_a_teacher_who_reads_portuguese_hands_out_portuguese_comments():
         assert status == 0 and rows["ana"]["points"] == ALL_POINTS, text
 
 
-def long_an_exercise_without_a_page_gets_a_warning():
+def test_an_exercise_without_a_page_gets_a_warning():
     with tempfile.TemporaryDirectory() as folder:
         exercise = quick_exercise(folder)
         for page in glob.glob(f"{exercise}/README*"):

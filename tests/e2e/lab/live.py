@@ -9,7 +9,6 @@ import signal
 import subprocess
 import tempfile
 
-from browser import shared_browser
 from ordem import LIMIT, ROOT, alive, lab, program, wait_until
 
 SCENES = os.path.join(ROOT, "scenes")
@@ -91,15 +90,6 @@ def with_scene(text, *options, files={}, **environment):
 
 
 # ---- the page ----
-
-
-def visit(address, width=1280, height=720):
-    browser = shared_browser()
-    browser.send("url", url="about:blank")
-    browser.errors()
-    browser.resize(width, height)
-    browser.send("url", url=address)
-    return browser
 
 
 TEXT_OF = """

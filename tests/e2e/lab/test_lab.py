@@ -35,6 +35,7 @@ def outcomes(judgement):
     return {name: judgement["verdicts"][name]["outcome"] for name in GUARANTEES}
 
 
+# Tier: edit
 def test_one_writer_without_faults_keeps_every_promise():
     with scratch_folder() as folder:
         status, judgement = run(folder, "--writers", "1", "--ops", "100")
@@ -42,6 +43,7 @@ def test_one_writer_without_faults_keeps_every_promise():
         assert judgement["commands"] == 100 and judgement["deliveries"] == 300 and judgement["problems"] == []
 
 
+# Tier: edit
 def test_a_delaying_network_makes_replicas_diverge_and_the_lines_prove_it():
     with scratch_folder() as folder:
         status, judgement = run(folder, "--delay", "0-30ms")
@@ -258,6 +260,7 @@ def test_bad_options_are_refused_in_one_line():
         assert status == 2 and "in use" in err, err
 
 
+# Tier: edit
 def test_each_command_has_its_own_help():
     commands = [line.split()[1] for line in lab("--help")[1].splitlines() if line.startswith("  lab ")]
     helps = {}

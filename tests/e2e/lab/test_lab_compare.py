@@ -21,6 +21,7 @@ def good_logs(folder):
     return [f"{folder}/node{number}.jsonl" for number in (1, 2, 3)]
 
 
+# Tier: edit
 def test_compare_takes_files_folders_patterns_and_standard_input():
     with scratch_folder() as folder:
         logs = good_logs(folder)

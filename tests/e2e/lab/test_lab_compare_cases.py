@@ -61,6 +61,7 @@ def log(script, part="parte2"):
     return "".join(json.dumps(record) + "\n" for record in records(script, part))
 
 
+# Tier: edit
 def test_the_saved_cases_get_their_verdicts_and_causes():
     for case, status, guarantee, outcome, words in [
         ("slow-network", 0, "delivery", "holds", ""),

@@ -69,6 +69,7 @@ def demonstrate():
     return {row["part"]: row for row in demo["rows"]}
 
 
+# Tier: submission
 def long_each_part_keeps_its_promises_and_the_weak_parts_show_violations():
     for part, row in demonstrate().items():
         for column, wanted in zip(GUARANTEES + SURVIVAL, PROMISED[part]):
@@ -84,6 +85,7 @@ def long_each_part_keeps_its_promises_and_the_weak_parts_show_violations():
                 assert mark != "✗", context
 
 
+# Tier: submission
 def long_every_run_and_every_counterexample_is_where_the_matrix_says():
     rows = demonstrate()
     for row in rows.values():
@@ -341,6 +343,7 @@ def long_a_drill_that_shows_nothing_is_named_and_may_be_allowed():
         assert re.search(r"Not measured: parte1 \(survives a node\)\. .* too slow \(load \d+,", words), words
 
 
+# Tier: edit
 def test_a_crash_is_never_excused_as_slowness():
     status, words = demo_of_mock("paxos", "#!/bin/sh\nexit 7\n", "--allow-slow")
     assert status == 2 and "Not measured: paxos (10 cells). A run failed" in words, words

@@ -72,6 +72,7 @@ def long_the_options_set_the_numbers_of_members():
         assert again == 2 and err == "" and json.loads(out)["clients"]["ok"] == 60
 
 
+# Tier: submission
 def long_another_proposer_takes_over_when_the_leader_is_killed():
     with Run("paxos", *USERS, "--kill", "leader@1s", "--restart-after", "3s") as run:
         expect_all_holds(run)

@@ -57,6 +57,7 @@ def expect(process, line, pattern):
     )
 
 
+# Tier: edit
 def test_a_terminal_has_a_prompt_for_each_node_and_ctrl_c_stops_all():
     with (
         scratch_folder() as folder,
@@ -208,6 +209,7 @@ def assert_disagreement(output):
     assert_in_order(output, listed, "✗ total order", r'x +"2" +"2" +"1"')
 
 
+# Tier: edit
 def test_the_experiment_of_parte1_makes_the_replicas_disagree():
     assert_disagreement(type_experiment("parte1"))
 

@@ -13,7 +13,7 @@ import sys
 import tempfile
 
 from chat import Chat
-from ordem import BUILD, LIMIT, ROOT, Skip, TimeOut, environment_without, lab, program, wait_until
+from ordem import LIMIT, ROOT, TimeOut, environment_without, lab, program, wait_until
 from parte1_group import Group
 from paxos import Cluster
 from rabbitmq import shared_broker
@@ -95,6 +95,7 @@ def check_against_stores(screen, stores):
     assert screen.cells == [[store[f"k{number}"] for store in stores] for number in range(1, 6)], screen
 
 
+# Tier: edit
 def test_the_nodes_of_parte1_disagree_each_time_and_the_network_is_restored():
     with multicast(NET_DELAY_MS="0-1") as group:
         for language in ("C.UTF-8", "C.UTF-8", "pt_BR.UTF-8"):
@@ -153,10 +154,9 @@ def long_a_node_that_gets_no_processor_breaks_no_promise():
         assert screen.fits() and "different" not in screen.text, screen
 
 
+# No sanitizer: the copy is built without sanitizers.
 def test_the_demo_shows_a_broken_rule():
     """The README's experiment: the nodes of Parte 3 deliver early commands at once."""
-    if "sanitize" in BUILD:
-        raise Skip("the copy is built without sanitizers")
     with copied_repository() as clone, Folder() as folder:
         source = pathlib.Path(clone, "parte3-sequencer/order.c")
         rule = source.read_text()

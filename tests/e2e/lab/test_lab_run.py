@@ -51,6 +51,7 @@ def note_suffix(run):
     run.suffix = re.search("QUEUE_SUFFIX=([^\0]*)", environment)[1]
 
 
+# Tier: submission
 def long_every_part_answers_every_client():
     for part in PARTS:
         with Run(part, "--timeout", "60s", meanwhile=note_suffix) as run:
@@ -172,6 +173,7 @@ def long_a_killed_node_is_started_again_with_the_same_log():
                 assert completion["reason"] != "", completion
 
 
+# Tier: submission
 def long_the_sequencer_and_the_leader_can_be_killed():
     with Run("parte3", "--kill", "sequencer@200ms", "--restart-after", "200ms", "--wait") as run:
         assert run.planned() == [("kill", "sequencer"), ("restart", "sequencer")]

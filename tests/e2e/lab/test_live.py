@@ -29,6 +29,7 @@ def read(path):
 # ---- scenes ----
 
 
+# Tier: edit
 def test_a_failed_expectation_of_a_scene_is_reported_with_its_line():
     status, _, errors = with_scene(
         "title t\npart parte1\nstep s\n expect x = 2 at node2\n", "--play", "--patience", "1"
@@ -361,6 +362,7 @@ def test_mistakes_in_a_scene_of_an_exercise_are_named():
 # ---- the server ----
 
 
+# Tier: edit
 def test_only_the_teacher_controls_and_sixty_students_vote():
     with Live(FIRST) as live:
         for key in ("", "?key=", "?key=" + live.key[:-1], "?key=" + "0" * len(live.key)):

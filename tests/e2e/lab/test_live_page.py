@@ -7,13 +7,15 @@ import re
 import sys
 import tempfile
 
-from live import ENTER, FIRST, PAGE_DOWN, PAGE_UP, Live, see, text_of, visit, with_scene
+from browser import visit
+from live import ENTER, FIRST, PAGE_DOWN, PAGE_UP, Live, see, text_of, with_scene
 from ordem import ROOT, lab, wait_until
 from tap import main
 
 # ---- during a lesson ----
 
 
+# Tier: submission
 def long_a_teacher_needs_only_the_keyboard():
     with Live() as live:
         browser = visit(live.address)

@@ -49,6 +49,7 @@ def long_every_scene_plays_to_its_end():
                 assert english.strip() in out and portuguese.strip(), (path, step)
 
 
+# Tier: submission
 def long_the_list_of_scenes_has_each_once_in_the_order_of_the_semester():
     with open(f"{SCENES}/order.txt", encoding="utf-8") as file:
         order = [line.strip() for line in file if not line.startswith("#")]

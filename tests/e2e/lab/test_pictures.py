@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Diagrams and cards stay readable. collisions.js measures their texts on a projector and on a phone."""
+"""Diagrams and cards stay readable. test_ladders.py also checks the diagram of each known mistake."""
 
 import glob
 import json
@@ -10,15 +10,15 @@ import sys
 import tempfile
 from pathlib import Path
 
-from live import SCENES, text_of, visit
-from node_solutions import EXERCISES, lab_in, mistakes
+from browser import visit
+from diagrams import PHONE, PROJECTOR, check_diagrams, measure
+from live import SCENES, text_of
+from node_solutions import lab_in
 from ordem import lab
 from rabbitmq import shared_broker
 from tap import main
 
 HERE = Path(__file__).resolve().parent
-PROJECTOR, PHONE = (1280, 720), (360, 740)
-MEASURE = (HERE / "collisions.js").read_text(encoding="utf-8")
 RAFT = (HERE / "paper_raft.py").read_text(encoding="utf-8")
 COMPARES_LOGS = r'\s+and \[m\["lastLogTerm"\], m\["lastLogIndex"\]\] >= self\.last\(\)'
 
@@ -54,22 +54,6 @@ def save_pages(folder, *scenes, **environment):
     status, out, err = lab("live", *options, *scenes, **environment)
     assert status == 0, out + err
     return [f"file://{folder}/pages/{Path(scene).stem}.html" for scene in scenes]
-
-
-def measure(browser, script, *arguments):
-    return browser.run(MEASURE + script, *arguments)
-
-
-def check_diagrams(pages):
-    """`pages` has the HTML of each page, by name. Replacing the document is cheaper than a visit."""
-    script = """
-        return Object.entries(arguments[0]).flatMap(([name, html]) => {
-          document.documentElement.innerHTML = html;
-          return faultsOfDiagram(document.querySelector(".sequence")).map((fault) => `${name}: ${fault}`);
-        })"""
-    for size in (PROJECTOR, PHONE):
-        faults = measure(visit("data:text/html,<!doctype html>", *size), script, pages)
-        assert faults == [], (size, faults[:20])
 
 
 def check_scenes(addresses):
@@ -205,21 +189,6 @@ def test_each_printed_sheet_shows_only_its_own_step():
     browser.devtools("Emulation.setEmulatedMedia", media="")
     assert steps == "1/6|2/6|3/6|4/6|5/6|6/6"
     assert has_heads and not has_stray_message
-
-
-def long_no_label_collides_in_the_failing_run_of_any_known_mistake():
-    pages = {}
-    for exercise in EXERCISES:
-        for mistake in mistakes(exercise):
-            level = re.search(r" at (\S+)", mistake.claim)
-            with tempfile.TemporaryDirectory() as folder:
-                found = failure(
-                    folder, exercise, mistake.write(folder), *(["--level", level[1]] if level else [])
-                )
-                pages[f"{exercise} {mistake.name}"] = Path(folder, found["diagram"]).read_text(
-                    encoding="utf-8"
-                )
-    check_diagrams(pages)
 
 
 def long_no_label_collides_in_any_step_of_any_scene():

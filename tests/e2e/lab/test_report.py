@@ -14,10 +14,11 @@ import re
 import shutil
 import sys
 import tempfile
+import zlib
 
 from browser import shared_browser
 from logs import read_log
-from ordem import lab, wait_until
+from ordem import ROOT, lab, wait_until
 from rabbitmq import shared_broker
 from tap import main
 
@@ -125,6 +126,7 @@ def pixels(browser, colour):
     )
 
 
+# Tier: submission
 def long_first_view_is_the_counterexample():
     path = diverging_run()
     browser = open_report(os.path.join(path, "report.html"))
@@ -618,6 +620,7 @@ def hostile_run():
     return path
 
 
+# Tier: submission
 def long_hostile_logs_neither_break_nor_script_the_page():
     path = report("hostile", hostile_run())
     browser = open_report(path)
@@ -697,7 +700,15 @@ def long_a_large_run_is_loaded_window_by_window():
     assert browser.errors() == []
 
 
-def long_unusable_logs_and_output_files_are_refused():
+# Tier: edit
+def test_a_report_contains_the_verdicts_of_its_logs():
+    with open(report("direct", f"{ROOT}/tests/logs/causal-direct"), encoding="utf-8") as file:
+        packed = re.search(r'id="run0">(.*?)</script>', file.read(), re.S)[1]
+    summary = zlib.decompress(base64.b64decode(packed)).decode()
+    assert '"violated"' in summary and '"holds"' in summary, summary
+
+
+def test_unusable_logs_and_output_files_are_refused():
     empty = os.path.join(folder(), "empty")
     os.makedirs(empty, exist_ok=True)
     nothing = os.path.join(folder(), "nothing.jsonl")

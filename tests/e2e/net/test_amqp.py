@@ -16,6 +16,7 @@ from tap import main
 # ---- a healthy broker ----
 
 
+# Tier: edit
 def test_messages_arrive_once_and_in_order_and_are_confirmed():
     exchange = unique("ex")
     queues = [unique("q") for _ in range(2)]
@@ -54,6 +55,7 @@ def test_a_link_publishes_to_itself_and_a_reply_finds_its_queue():
         probe.leave()
 
 
+# Tier: edit
 def test_messages_may_be_acknowledged_in_any_order():
     queue = unique("q")
     url = shared_broker().url
@@ -72,6 +74,7 @@ def test_messages_may_be_acknowledged_in_any_order():
     assert messages_in(queue) == [0]
 
 
+# Tier: edit
 def test_an_unacknowledged_message_is_delivered_again():
     queue = unique("q")
     url = shared_broker().url
@@ -176,6 +179,7 @@ def test_an_exchange_of_another_type_is_an_error():
         probe.leave()
 
 
+# Tier: edit
 def test_a_refused_message_does_not_affect_the_others():
     queue = unique("q")
     with Probe(shared_broker().url, f"queue:{queue}", f"consume:{queue}") as probe:

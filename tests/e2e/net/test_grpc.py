@@ -58,6 +58,7 @@ NOWHERE = "-nosuch.invalid"  # the resolver rejects this name without asking a s
 # ---- calls ----
 
 
+# Tier: edit
 def test_the_server_answers_set_get_and_print():
     with KvServer() as server:
         expected = {"status": "ok", "message": "applied", "node": "node1", "seq": 1}

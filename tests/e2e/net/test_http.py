@@ -97,6 +97,7 @@ def statuses(reply):
     return [status.decode() for status in re.findall(rb"HTTP/1\.1 (\d+) ", reply)]
 
 
+# Tier: edit
 def test_the_answer_echoes_the_request():
     with Server() as server:
         status, headers, body = server.ask("POST", "/a%20b/%C3%A7?x=1&y", b"12345")

@@ -147,6 +147,7 @@ def test_localhost_is_found_where_only_ipv6_listens_later():
             assert server.receive() == ["hello"]
 
 
+# Tier: edit
 def test_router_and_rep_answer_requests():
     for kind in ("router", "rep"):
         with Probe(kind, echo=1) as probe, Peer(zmq.REQ, probe.endpoint) as client:
@@ -181,6 +182,7 @@ def test_a_request_that_was_not_answered_may_be_repeated():
             pass
 
 
+# Tier: edit
 def test_publications_reach_their_subscribers():
     for kind in ("pub", "xpub"):
         with Probe(kind) as probe, Peer(zmq.SUB, probe.endpoint) as ana, Peer(zmq.SUB, probe.endpoint) as rui:

@@ -83,6 +83,7 @@ def in_transit(page):
     return [int(text.removeprefix("all ") or 0) for text in page.texts("#play .all")]
 
 
+# Tier: submission
 def long_one_click_moves_a_door_a_lane_or_a_round():
     page = shared_page()
     begin_raft(page)

@@ -93,6 +93,7 @@ def with_request(line, ending):
 # ---- stepping ----
 
 
+# Tier: submission
 def long_the_tutorial_leads_to_the_mistake_and_to_a_pass():
     page = shared_page()
 

@@ -300,6 +300,7 @@ def test_nothing_is_left_over_when_the_lab_is_killed_while_rabbitmq_starts():
     wait_until(lambda: not alive(marker), "the end of the lab's processes")
 
 
+# Tier: edit
 def test_a_signal_or_the_end_of_input_stops_the_broker_and_removes_its_folder():
     """This must also work while RabbitMQ is starting."""
     for end in (signal.SIGINT, signal.SIGHUP, None):

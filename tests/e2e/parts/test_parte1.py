@@ -17,6 +17,7 @@ from pseudo_terminal import PseudoTerminal
 from tap import main
 
 
+# Tier: edit
 def test_three_nodes_apply_the_commands_of_each():
     with Group() as group:
         nodes = group.start_many(3)
@@ -35,6 +36,7 @@ def test_three_nodes_apply_the_commands_of_each():
             assert node.events("deliver")[0]["sender_id"] == "node1"
 
 
+# Tier: edit
 def test_log_lines_have_their_keys_in_the_fixed_order():
     with Group() as group:
         node = group.start("node1")
@@ -67,6 +69,7 @@ def test_get_shows_the_local_value_at_once_and_is_multicast():
         assert first.delivered()[2] == ("GET", "x", None)
 
 
+# Tier: edit
 def test_a_node_applies_only_commands_that_the_network_delivers():
     with Group(NET_LOSS="1") as group:
         node = group.start("node1")

@@ -28,6 +28,7 @@ def uuids(node, sender=None):
     return [event["message_uuid"] for event in node.events("deliver") if sender in (None, event["sender_id"])]
 
 
+# Tier: edit
 def test_all_nodes_apply_a_command_of_one_node():
     with group() as store:
         nodes = start_all(store)
@@ -42,6 +43,7 @@ def test_all_nodes_apply_a_command_of_one_node():
         assert nodes[0].call("Get", key="nothing")["local_value"] == "null"
 
 
+# Tier: edit
 def test_nothing_is_lost_or_doubled_and_each_senders_order_holds():
     with group(NET_DELAY_MS="0-20") as store:
         nodes = start_all(store)
@@ -94,6 +96,7 @@ def test_a_restarted_node_gets_the_queued_commands_and_loses_the_applied_ones():
         wait_until(lambda: nodes[0].store() == {"before": 1, "after": 2}, "both keys at node1")
 
 
+# Tier: edit
 def test_a_killed_node_gets_its_unapplied_commands_again():
     """A node acknowledges to the broker what it has applied, not what it has received."""
     with group() as store:

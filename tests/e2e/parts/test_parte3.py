@@ -48,6 +48,7 @@ def check_order(nodes, acknowledged=frozenset(), witnesses=()):
     check_numbers(nodes)
 
 
+# Tier: edit
 def test_three_writers_end_in_one_order():
     with group() as store:
         _, nodes = start_all(store)
@@ -71,6 +72,7 @@ def test_a_command_with_wait_returns_its_number():
         assert read["seq"] == 4 and json.loads(read["local_value"]) == {"a": [1, 2]}, read
 
 
+# Tier: edit
 def test_a_command_that_is_sent_again_is_applied_once():
     with group() as store:
         _, nodes = start_all(store, 2)
@@ -133,6 +135,7 @@ def test_total_order_survives_many_kills_of_a_node():
         check_order([nodes[0], nodes[2]], acknowledged, witnesses=nodes)
 
 
+# Tier: edit
 def test_a_node_that_starts_late_catches_up():
     with group() as store:
         _, nodes = start_all(store, 2)

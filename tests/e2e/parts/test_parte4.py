@@ -59,6 +59,7 @@ def refusal(node, key, value):
     return wait_until(names_the_leader, "a leader's name")
 
 
+# Tier: edit
 def test_the_leader_accepts_set_and_the_followers_apply_it():
     with group() as store:
         leader, followers = start_all(store)
@@ -68,6 +69,7 @@ def test_the_leader_accepts_set_and_the_followers_apply_it():
         assert followers[0].get("x") == 1
 
 
+# Tier: edit
 def test_a_follower_refuses_set_and_names_the_leader():
     with group() as store:
         leader, followers = start_all(store, 1)
@@ -97,6 +99,7 @@ def test_reads_cost_no_message():
         stranger.close()
 
 
+# Tier: edit
 def test_a_leader_that_was_killed_goes_on_from_its_log():
     with group() as store:
         leader, followers = start_all(store)
@@ -391,6 +394,7 @@ def test_a_second_leader_cannot_open_the_same_log():
         assert leader.set("x", 1)["status"] == "ok"
 
 
+# Tier: edit
 def test_an_update_that_is_sent_again_is_applied_once():
     with group() as store:
         leader, _ = start_all(store, 1)

@@ -47,6 +47,7 @@ def follow_the_head(part):
         return ana.screen() + bia.screen()
 
 
+# Tier: edit
 def test_two_typed_commands_disagree_in_parte1():
     follow_the_head("parte1")
 

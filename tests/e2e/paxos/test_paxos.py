@@ -28,6 +28,7 @@ def follower(cluster):
 # ---- requests ----
 
 
+# Tier: edit
 def test_a_write_is_decided_and_read():
     with Cluster(learners=2) as cluster:
         cluster.start()
@@ -181,6 +182,7 @@ def test_concurrent_writes_are_all_decided():
 # ---- failures ----
 
 
+# Tier: edit
 def test_killing_the_leader_loses_no_acknowledged_write():
     with Cluster(learners=2) as cluster:
         cluster.start()

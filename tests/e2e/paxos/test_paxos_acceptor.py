@@ -52,6 +52,7 @@ class Learner(FakeMember):
         return [proposal["instanceId"] for body in self.bodies("/learn") for proposal in body["accepted"]]
 
 
+# Tier: edit
 def test_an_acceptor_promises_accepts_and_refuses_lower_ballots():
     with acceptor() as cluster:
         cluster.start()
@@ -115,6 +116,7 @@ def all_instances(member):
     return held
 
 
+# Tier: edit
 def test_answered_promises_and_values_survive_kill_9():
     with acceptor() as cluster:
         cluster.start()

@@ -137,6 +137,7 @@ def dead_address():
 # ---- the prompt ----
 
 
+# Tier: edit
 def test_the_prompt_runs_commands_from_a_pipe():
     with Cluster(proposers=3, acceptors=3, learners=1) as cluster:
         cluster.start().leader()

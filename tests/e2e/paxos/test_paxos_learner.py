@@ -73,6 +73,7 @@ def is_saved(learner):
 # ---- deciding and applying ----
 
 
+# Tier: edit
 def test_a_majority_of_one_ballot_decides():
     with alone() as cluster:
         learner = cluster.learners[0].start().wait_healthy()
@@ -90,6 +91,7 @@ def test_a_majority_of_one_ballot_decides():
         assert learner.get("/instance/1")[1] == {"instanceId": 1, "state": "applied", "value": [command(2)]}
 
 
+# Tier: edit
 def test_instances_are_applied_in_order():
     with alone() as cluster:
         learner = cluster.learners[0].start().wait_healthy()

@@ -120,6 +120,7 @@ def long_the_page_shows_all_members_and_the_leaders_ballot():
     assert browser.errors() == [] and foreign_requests(browser, cluster.clients[0]) == []
 
 
+# Tier: submission
 def long_a_value_written_on_one_page_is_read_on_another():
     cluster = shared_cluster()
     browser = open_page(cluster.clients[0])

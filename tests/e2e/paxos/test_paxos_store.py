@@ -189,6 +189,7 @@ def test_a_store_answers_as_the_page_shows():
 # ---- driven by learners ----
 
 
+# Tier: edit
 def test_every_store_gets_all_writes():
     with full_cluster() as cluster:
         cluster.start()

@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 from logs import read_log
-from ordem import BUILD, LIMIT, ROOT, Skip, program, wait_until
+from ordem import LIMIT, ROOT, program, wait_until
 from parte1_group import Group, command
 from paxos import Cluster
 from ports import reserved_port
@@ -211,9 +211,8 @@ int fcntl64(int file, int command, long more)
 """
 
 
+# No sanitizer: a sanitizer must be the first library.
 def test_a_file_system_without_locks_is_named():
-    if "sanitize" in BUILD:
-        raise Skip("a sanitizer must be the first library")
     with Cluster(proposers=1, acceptors=1, learners=1) as cluster:
         library = f"{cluster.folder}/no_locks.so"
         subprocess.run(

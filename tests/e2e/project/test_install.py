@@ -9,15 +9,13 @@ import subprocess
 import sys
 import tempfile
 
-from ordem import BUILD, LIMIT, ROOT, Skip, environment_without
+from ordem import LIMIT, ROOT, Skip, environment_without
 from tap import main
 
 NOBODY = 65534
 
 
 def make(*arguments):
-    if "sanitize" in BUILD:
-        raise Skip("the installed programs are built without a sanitizer")
     done = subprocess.run(
         ["make", *arguments],
         cwd=ROOT,
@@ -193,5 +191,6 @@ def long_the_demo_of_the_debian_package_runs_all_parts():
         check_demo(f"{image}/usr/bin")
 
 
+# No sanitizer: the installed programs are built without one.
 if __name__ == "__main__":
     main(sys.modules[__name__])

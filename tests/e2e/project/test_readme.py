@@ -139,6 +139,7 @@ def anchors(path):
         ]
 
 
+# Tier: edit
 def test_every_link_has_a_target():
     broken = []
     for page in PAGES:

@@ -200,18 +200,13 @@ def test_a_saved_scene_still_plays():
         assert done.returncode == 0, done
 
 
-def skip_under_a_sanitizer():
-    if "sanitize" in BUILD:
-        raise Skip("rules are linked with the libraries of the plain build")
-
-
 def grades_in(folder, *columns):
     with open(f"{folder}/grades.csv", encoding="utf-8-sig", newline="") as file:
         return [tuple(row[column] for column in columns) for row in csv.DictReader(file)]
 
 
+# No sanitizer: rules are linked with the libraries of the plain build.
 def long_grading_continues_in_an_old_folder_of_grades():
-    skip_under_a_sanitizer()
     with saved("grading") as folder:
         done = lab_in(folder, "grade", "parte3", "submissions/carla", TZ="UTC", TRY_MAKE="true")
         assert done.returncode == 0, done
@@ -224,8 +219,8 @@ def long_grading_continues_in_an_old_folder_of_grades():
         ], rows
 
 
+# No sanitizer: rules are linked with the libraries of the plain build.
 def long_a_run_that_lab_try_saved_is_repeated():
-    skip_under_a_sanitizer()
     with saved("try") as folder:
         scene = "try-parte3-own.found/total_order/run.scene"
         assert lab_in(folder, "live", "--play", scene, "--out", "run").returncode == 0
@@ -385,6 +380,7 @@ def long_a_real_run_writes_the_files_and_keys_that_it_wrote():
         assert {"send", "output", "crash"} <= kinds and {each for each in old if each[0] in kinds} <= new
 
 
+# Tier: submission
 def long_saved_runs_with_lulls_and_algorithms_are_repeated():
     with saved("try", "09e4f49c") as folder:
         check_the_saved_run(folder, "remote-call", "account.py", "answered", "node3 never")

@@ -8,7 +8,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from ordem import BUILD, LIMIT, ROOT, SUPPORT, Skip, alive, wait_until
+from ordem import LIMIT, ROOT, SUPPORT, alive, wait_until
 from tap import main
 
 HEAD = f"""#!{sys.executable}
@@ -33,7 +33,7 @@ def fail():
 TAIL = "\nmain(sys.modules[__name__])\n"
 
 
-def start(folder, programs, **settings):
+def start(folder, programs, *options, **settings):
     """Starts tests/run. `programs` maps file names to the text of test functions, or to a whole script."""
     paths = []
     for name, text in programs.items():
@@ -43,7 +43,7 @@ def start(folder, programs, **settings):
         os.chmod(paths[-1], 0o755)
 
     return subprocess.Popen(
-        [f"{ROOT}/tests/run", *paths],
+        [f"{ROOT}/tests/run", *options, *paths],
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,
@@ -51,10 +51,10 @@ def start(folder, programs, **settings):
     )
 
 
-def run(programs, **settings):
+def run(programs, *options, **settings):
     """Returns the exit status of tests/run, its lines, and the logs that it kept."""
     with tempfile.TemporaryDirectory(prefix="ordem-run-test-") as folder:
-        process = start(folder, programs, **settings)
+        process = start(folder, programs, *options, **settings)
         out, _ = process.communicate(timeout=LIMIT)
         logs = [Path(ROOT, path) for path in re.findall(r"\(see (.*?)\)", out)]
         return process.returncode, out.splitlines(), {log.name: log.read_text() for log in logs}
@@ -145,9 +145,6 @@ def test_a_selection_matches_files_and_names():
 
 
 def test_make_runs_one_test_in_c():
-    if "sanitize" in BUILD:
-        raise Skip("this would build the programs once more, without a sanitizer")
-
     def make(text):
         command = ["make", "--silent", "test", f"ONLY={text}"]
         environment = os.environ | {"ORDEM_TESTS": ""}  # a second try of this test sets it
@@ -170,6 +167,53 @@ def test_long_tests_run_when_they_are_asked_for():
     both = "def test_short(): pass\ndef long_one(): pass\ndef long_two(): pass"
     assert run({"both.py": both})[1][-1] == "1 passed, 0 failed"
     assert run({"both.py": both}, ORDEM_LONG="yes")[1][-1] == "2 passed, 0 failed"
+
+
+def test_the_marks_decide_in_which_suites_a_test_runs():
+    tests = {
+        "test_usual": [],
+        "test_first": ["Tier: edit"],
+        "test_unsanitized": ["No sanitizer: it cannot."],
+        "test_first_unsanitized": ["Tier: edit", "No sanitizer: it cannot."],
+        "test_threaded": ["ThreadSanitizer: it has threads."],
+        "long_usual": [],
+        "long_sampled": ["Tier: submission"],
+    }
+    text = "".join(
+        "".join(f"# {mark}\n" for mark in tests[name]) + f"def {name}(): fail()\n" for name in tests
+    )
+
+    def names(suite, build="build", end=""):
+        lines = run({"marked.py": text + end}, "--suite", suite, BUILD=f"{ROOT}/{build}")[1]
+        return [line.split()[-1] for line in lines if line.startswith("failed: ")]
+
+    assert names("edit") == ["first", "first_unsanitized"]
+    assert names("quick") == ["usual", "first", "unsanitized", "first_unsanitized", "threaded"]
+    assert names("plain") == ["unsanitized"]
+    assert names("quick", "build/sanitize-address-undefined") == ["usual", "first", "threaded"]
+    assert names("quick", "build/sanitize-thread") == ["threaded"]
+    assert names("sample") == ["sampled"]
+    assert names("long") == ["usual", "sampled"]
+    assert names("plain", end="# No sanitizer: a whole file.\n") == ["usual", "unsanitized", "threaded"]
+
+
+def test_a_mark_without_an_effect_is_refused():
+    for mark, rest in (
+        ("edit", "\ndef test_it(): pass"),
+        ("edit", "def long_it(): pass"),
+        ("eddit", "def test_it(): pass"),
+    ):
+        status, lines, _ = run({"marked.py": f"# Tier: {mark}\n{rest}"})
+        assert status == 2 and "marked.py" in lines[-1] and "`Tier:" in lines[-1], lines
+
+
+def test_the_last_lines_name_the_five_most_expensive_tests():
+    """The work of a test's child process counts."""
+    cheap = "".join(f"def test_cheap_{number}(): pass\n" for number in range(6))
+    work = "import time\\nwhile time.process_time() < 0.3: pass"
+    dear = f"def test_dear(): subprocess.run([sys.executable, '-c', '{work}'])\n"
+    lines = run({"costs.py": cheap + dear})[1]
+    assert "most expensive" in lines[-7] and lines[-6].endswith(" costs.py: dear"), lines
 
 
 def test_a_file_may_be_divided_among_processes():

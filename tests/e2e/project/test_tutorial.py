@@ -3,7 +3,7 @@
 
 After a change to the lab's output, this command writes the new output into the pages:
 
-    REWRITE=yes make test ONLY=test_tutorial
+    REWRITE=yes make test-long ONLY=test_tutorial
 
 Then read the text below each block that changed, because it refers to the lines of the output."""
 
@@ -12,7 +12,7 @@ import re
 import sys
 from pathlib import Path
 
-from ordem import BUILD, ROOT, Skip, wait_until
+from ordem import ROOT, wait_until
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from tap import main
@@ -91,8 +91,6 @@ def follow(page, folder):
 
 
 def check_page(name, language, output_count):
-    if "sanitize" in BUILD:
-        raise Skip("the pages show the ordinary build")
     path = Path(ROOT, f"{name}{language}.md")
     page = path.read_text(encoding="utf-8")
     assert sum(step["output"] is not None for step in STEP.finditer(page)) == output_count
@@ -114,11 +112,13 @@ def long_the_tutorial_shows_the_real_output():
         check_page("docs/tutorial", language, 6)
 
 
+# Tier: submission
 def long_the_readme_shows_the_real_output():
     for language in LANGUAGES:
         check_page("README", language, 1)
 
 
+# Tier: submission
 def long_the_tutorial_quotes_the_real_rules():
     for language in LANGUAGES:
         page = Path(ROOT, f"docs/tutorial{language}.md").read_text(encoding="utf-8")
@@ -127,5 +127,6 @@ def long_the_tutorial_quotes_the_real_rules():
             assert quote in Path(ROOT, folder, "order.c").read_text(encoding="utf-8"), folder
 
 
+# No sanitizer: the pages show the ordinary build.
 if __name__ == "__main__":
     main(sys.modules[__name__])

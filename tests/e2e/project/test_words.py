@@ -67,6 +67,7 @@ def entries():
             yield unquoted(block, "msgid_plural"), unquoted(block, "msgstr[1]")
 
 
+# Tier: edit
 def test_every_text_is_translated_and_no_translation_is_left_over():
     with scratch_folder() as folder:
         template = os.path.join(folder, "ordem.pot")

@@ -31,6 +31,7 @@ def run_source(exercise, source, *options):
         return run(exercise, file.name, *options, XDG_CACHE_HOME=folder)
 
 
+# Tier: edit
 def test_a_right_node_holds_and_its_messages_are_counted():
     marker = str(uuid.uuid4())
     result = run("mutual-exclusion", RICART, "--nodes", "2,3", "--delay", "0-5ms", *PATIENT, MARKER=marker)

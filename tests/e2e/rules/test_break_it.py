@@ -11,7 +11,7 @@ import os
 import re
 import sys
 
-from ordem import BUILD, ROOT, Skip
+from ordem import ROOT
 from proposed_bugs import CHAT_RULES, EDITS, PAXOS_RULES, broken_source, source_of
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
@@ -39,8 +39,6 @@ def advice_in(path):
 @contextlib.contextmanager
 def broken_copy(path):
     """Yields a copy of the repository as it is built here, with the proposed change in this rule."""
-    if "sanitize" in BUILD:
-        raise Skip("a sanitizer finds nothing in a rule that is wrong on purpose")
     with copied_repository() as folder:
         # The copy consists of links. A write through one of them would change the original.
         stem = path.removesuffix(".c")
@@ -100,5 +98,6 @@ def long_the_simulation_of_the_chat_finds_each_proposed_bug():
         assert status != 0 and "seeds failed; seed" in output, (path, output[-2000:])
 
 
+# No sanitizer: it finds nothing in a rule that is wrong on purpose.
 if __name__ == "__main__":
     main(sys.modules[__name__])

@@ -10,7 +10,7 @@ import sys
 import tempfile
 
 from grading import column, need_sandbox, read, table, write
-from ordem import BUILD, ROOT, Skip, program
+from ordem import ROOT, program
 from proposed_bugs import CHAT_RULES, PAXOS_RULES, broken_source
 from tap import main
 
@@ -83,14 +83,8 @@ def broken(folder, path):
     return write(folder, os.path.basename(path), broken_source(path))
 
 
-def need_plain_build():
-    if "sanitize" in BUILD:
-        raise Skip("rules are compiled without sanitizers")
-
-
 def run(folder, *arguments, runs=200):
     """Runs lab in the folder. Returns its exit status, and its JSON or else its whole output."""
-    need_plain_build()
     done = subprocess.run(
         [os.path.abspath(program("lab")), *arguments],
         cwd=folder,
@@ -124,6 +118,7 @@ def known_bug(folder, path, **options):
     return violations(folder, task_of(path), broken(folder, path), **options)
 
 
+# Tier: submission
 def long_correct_rules_pass():
     with tempfile.TemporaryDirectory() as folder:
         for arguments in CORRECT:
@@ -308,5 +303,6 @@ def long_every_seed_accepts_correct_rules():
     assert not any(rejected.values()), rejected
 
 
+# No sanitizer: rules are compiled without one.
 if __name__ == "__main__":
     main(sys.modules[__name__])

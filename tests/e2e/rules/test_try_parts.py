@@ -57,6 +57,7 @@ def broken(guarantees):
     }
 
 
+# Tier: edit
 def test_each_part_keeps_its_promises():
     for part in FOLDERS:
         status, out, _ = lab("try", part, "--json")
@@ -131,6 +132,7 @@ def test_a_rule_that_sends_nothing_gets_no_verdict():
     assert {found["outcome"] for found in guarantees.values()} == {"unknown"}, (status, guarantees)
 
 
+# Tier: edit
 def test_a_small_run_shows_a_rule_that_delivers_early():
     status, guarantees, _ = try_rule("parte3", DELIVER_EARLY)
     assert status == 1 and "total_order" in broken(guarantees), guarantees

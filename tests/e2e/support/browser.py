@@ -233,3 +233,12 @@ def shared_browser():
     browser = Browser()
     atexit.register(browser.close)
     return browser
+
+
+def visit(address, width=1280, height=720):
+    browser = shared_browser()
+    browser.send("url", url="about:blank")
+    browser.errors()
+    browser.resize(width, height)
+    browser.send("url", url=address)
+    return browser

@@ -16,7 +16,8 @@ ranks.txt says how a teacher would rank these programs. It names each mistake at
 
     step-3 <= one-mistake another < cheats/file.py
 
-each program must earn less than (<), or at most as much as (<=), each program of the next group.
+each program must earn less than (<), or at most as much as (<=), each program of the next group. A line
+that begins with "missed:" is a known miss: the teacher ranks so, but the points do not.
 """
 
 import dataclasses

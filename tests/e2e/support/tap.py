@@ -1,11 +1,13 @@
 """The main() of a test file: runs its tests, and prints the results as TAP for tests/run."""
 
+import contextlib
 import errno
 import os
 import signal
 import subprocess
 import sys
 import threading
+import time
 import traceback
 
 from logs import GrowingFile
@@ -64,6 +66,16 @@ def run_test(test):
     return errors + [AssertionError(crash) for crash in Process.crashes]
 
 
+@contextlib.contextmanager
+def cost_printed(name):
+    """Prints a test's cost for tests/run. The processor time includes the processes that the test reaped."""
+    started, used = time.monotonic(), sum(os.times()[:4])
+    try:
+        yield
+    finally:
+        print(f"# cost of {name}: {sum(os.times()[:4]) - used:.2f} s in {time.monotonic() - started:.2f} s")
+
+
 def main(module, shares=1):
     """Runs the module's functions test_…, or long_… if ORDEM_LONG is set, and prints TAP.
 
@@ -86,7 +98,8 @@ def main(module, shares=1):
     failed = False
     for number, (name, test) in enumerate(tests.items(), 1):
         try:
-            errors = run_test(test)
+            with cost_printed(name):
+                errors = run_test(test)
         except Skip as reason:
             print(f"ok {number} - {name} # SKIP {reason}", flush=True)
             continue
