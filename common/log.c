@@ -61,7 +61,8 @@ int log_options_read(struct log_options *options, const char *node, struct error
     options->screen_short = format == FORMAT_SHORT;
     options->file_max = (uint64_t)file_mb * 1024 * 1024;
     options->group = config_text(GROUP_FOLDER_VARIABLE, NULL);
-    options->colour = isatty(STDERR_FILENO) && config_text("NO_COLOR", NULL) == NULL;
+    options->at_terminal = isatty(STDERR_FILENO);
+    options->colour = options->at_terminal && config_text("NO_COLOR", NULL) == NULL;
     return 0;
 }
 
@@ -116,10 +117,10 @@ static bool sinks_want(const struct log *log, enum log_level level)
     return level >= log->options.level && (log->screen.descriptor >= 0 || log->file.descriptor >= 0);
 }
 
-/* True for a debug event that only the screen gets. */
+/* True for a debug event that only a terminal gets. */
 static bool is_shown_step(const struct log *log, const char *event)
 {
-    return log->options.screen_short && log->options.level == LOG_INFO &&
+    return log->options.screen_short && log->options.at_terminal && log->options.level == LOG_INFO &&
            text_is_one_of(text_of(event), LOG_STEPS);
 }
 
@@ -275,9 +276,12 @@ static void write_event(struct log *log)
         buffer_clear(&log->line_end);
         log_sink_add(&log->screen, buffer_text(&log->line), line_break);
     } else if (log->options.screen_short) {
+        const struct log_short_style style = {.columns = screen_columns(log),
+                                              .at_terminal = log->options.at_terminal,
+                                              .digests_ids = log->options.digests_ids};
         buffer_clear(&log->line);
         buffer_add_string(&log->line, log->options.colour ? level_styles[log->level].colour : "");
-        log_shorten(&log->line, buffer_text(&log->json), screen_columns(log));
+        log_shorten(&log->line, buffer_text(&log->json), &style);
         log_sink_add(&log->screen, buffer_text(&log->line), line_break);
     } else {
         log_sink_add(&log->screen, buffer_text(&log->json), "\n");

@@ -39,6 +39,8 @@ struct log_options {
     enum log_level level; /* events of lower levels are not written */
     bool screen_json;     /* LOG_FORMAT=json */
     bool screen_short;    /* LOG_FORMAT=short */
+    bool at_terminal;     /* the screen is a terminal */
+    bool digests_ids;     /* see log_short.h */
     bool colour;          /* the screen is a terminal that shows colours */
     int screen;           /* a file descriptor, not owned; -1 for none */
     const char *file;     /* a path to append to, or NULL; not owned */

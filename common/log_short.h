@@ -9,10 +9,19 @@
 
 #include <stdbool.h>
 
+struct log_short_style {
+    size_t columns;
+    bool
+        at_terminal; /* otherwise a program may read the line: it gets all fields, under their logged names */
+    bool digests_ids; /* `id` is a digest of the UUID, because all UUIDs of one Paxos client begin alike */
+};
+
 /* Appends the short form of a JSON log line, without a newline; false if it is not a log line.
- * Fields that exceed `columns` are left out, except in warnings and errors. `message` and `snapshot` are
- * never cut. */
-bool log_shorten(struct buffer *out, struct text json, size_t columns);
+ *
+ * A long key or value is cut. At a terminal, it makes room for the fields that give the command's place in
+ * the order, and for its sender. Other fields that do not fit are left out, except in warnings and errors.
+ * `message` and `snapshot` are never cut. */
+bool log_shorten(struct buffer *out, struct text json, const struct log_short_style *style);
 
 /* The screen shows a string without quotes if that is unambiguous. */
 static inline bool log_needs_no_quotes(struct text text)

@@ -41,7 +41,10 @@ void log_view_add(struct log_view *view, struct text json)
     if (columns == 0) {
         columns = DEFAULT_COLUMNS;
     }
-    if (!log_shorten(&line.text, json, columns - 1)) {
+    const struct log_short_style style = {.columns = columns - 1,
+                                          .at_terminal = true, /* programs read the log files */
+                                          .digests_ids = view->digests_ids};
+    if (!log_shorten(&line.text, json, &style)) {
         return;
     }
     text_copy(line.time, sizeof line.time, json);

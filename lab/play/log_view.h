@@ -12,6 +12,7 @@ struct log_view_line {
 
 /* Initialise with zeros. */
 struct log_view {
+    bool digests_ids;            /* see log_short.h */
     struct log_view_line *lines; /* not shown yet, in the order of time */
     size_t count, capacity;
     struct json_object event; /* reused for each line */

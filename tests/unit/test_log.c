@@ -228,8 +228,8 @@ static void options_are_read_from_the_environment(void **state)
     assert_non_null(strstr(error.text, "LOG_FORMAT is \"xml\": one of text json short is allowed"));
 }
 
-/* Returns the short form of an event with these fields, without its time. */
-static const char *short_form(const char *event, const char *fields)
+/* Returns the short form of an event with these fields, without its time and node. */
+static const char *styled_form(struct log_short_style style, const char *event, const char *fields)
 {
     static char shown[SHORT_STRING_MAX];
     struct buffer line = {0};
@@ -237,10 +237,67 @@ static const char *short_form(const char *event, const char *fields)
         STRING_OF("{\"ts\":\"2026-11-21T09:30:00.123456Z\",\"node\":\"n\",\"event\":\"%s\",%s}", event,
                   fields);
 
-    assert_true(log_shorten(&line, text_of(json), 80));
+    assert_true(log_shorten(&line, text_of(json), &style));
+    assert_true(!style.at_terminal || text_width(buffer_text(&line)) <= style.columns);
     string_format(shown, "%s", buffer_string(&line) + strlen("09:30:00.123 n       "));
     buffer_free(&line);
     return shown;
+}
+
+static const char *short_form(const char *event, const char *fields)
+{
+    return styled_form((struct log_short_style){80, .at_terminal = true}, event, fields);
+}
+
+static const char *piped_form(const char *event, const char *fields)
+{
+    return styled_form((struct log_short_style){80}, event, fields);
+}
+
+/* The fields of a command, and more. */
+#define COMMAND(type, key, value, more)                                                                      \
+    "\"message_uuid\":\"5f1d7a70\",\"sender_id\":\"node1\",\"command_type\":\"" type "\",\"key\":\"" key     \
+    "\",\"value\":\"" value "\"," more
+
+static void a_pipe_gets_every_key_under_its_logged_name(void **state)
+{
+    (void)state;
+
+    assert_string_equal(piped_form("deliver", COMMAND("SET", "nome", "Maria da Silva", "\"ordem_local\":7")),
+                        "deliver SET nome = \"Maria da Silva\" sender_id=node1 ordem_local=7 id=5f1d");
+    assert_string_equal(piped_form("promise", "\"proposal_number\":3,\"proposer_id\":2"),
+                        "promise proposal_number=3 proposer_id=2");
+    assert_string_equal(piped_form("elect", "\"epoch\":3,\"proposer_id\":2"),
+                        "elect   epoch=3 proposer_id=2");
+    assert_string_equal(piped_form("recover", "\"promised\":130,\"epoch\":130,\"term\":\"2/server2\""),
+                        "recover promised=130 epoch=130 term=2/server2");
+}
+
+static void a_terminal_shortens_the_value_and_keeps_the_place_in_the_order(void **state)
+{
+    (void)state;
+
+    assert_string_equal(short_form("deliver", COMMAND("SET", "nome", "Maria da Silva", "\"ordem_local\":7")),
+                        "deliver SET nome = \"Maria… from=node1 ordem_local=7 id=5f1d");
+    assert_string_equal(short_form("deliver", COMMAND("SET", "endereço_de_entrega", "Avenida São João, 1500",
+                                                      "\"ordem_local\":1234")),
+                        "deliver SET endereço… = \"Avenida… ordem_local=1234 id=5f1d");
+    assert_string_equal(short_form("deliver", COMMAND("SET", "x", "Avenida São João, 1500",
+                                                      "\"seq\":7,\"ordem_local\":7")),
+                        "deliver SET x = \"Avenida Sã… from=node1 seq=7 ordem_local=7");
+    assert_string_equal(short_form("deliver", COMMAND("publish", "sala", "não é só isso, é muito mais",
+                                                      "\"ordem_local\":3,\"seq\":4,\"term\":\"1/server1\"")),
+                        "deliver publish sala = \"não é só isso, é … from=node1 seq=4");
+}
+
+static void a_digest_tells_uuids_apart_that_begin_or_end_alike(void **state)
+{
+    (void)state;
+    const struct log_short_style style = {80, .at_terminal = true, .digests_ids = true};
+    const char *first = STRING_OF("%s", styled_form(style, "send", "\"message_uuid\":\"0b1a7a70-11-9d10\""));
+
+    assert_string_not_equal(first, styled_form(style, "send", "\"message_uuid\":\"0b1a7a70-12-9d10\""));
+    assert_string_equal(first, styled_form(style, "send", "\"message_uuid\":\"0b1a7a70-11-9d10\""));
 }
 
 static void the_short_form_has_one_name_for_a_command_a_ballot_and_a_term(void **state)
@@ -264,7 +321,8 @@ static void only_a_terminal_shows_the_steps_of_a_write_by_default(void **state)
     (void)state;
     struct unit_log unit;
 
-    unit_log_open(&unit, (struct log_options){NODE, .level = LOG_INFO, .screen_short = true});
+    unit_log_open(&unit,
+                  (struct log_options){NODE, .level = LOG_INFO, .screen_short = true, .at_terminal = true});
     assert_false(log_begin(&unit.log, LOG_DEBUG, "receive"));
     log_say(&unit.log, LOG_DEBUG, "accepted", "a step");
     assert_non_null(strstr(unit_log_flushed(&unit), "accepted a step"));
@@ -272,12 +330,15 @@ static void only_a_terminal_shows_the_steps_of_a_write_by_default(void **state)
     assert_false(log_begin(&unit.log, LOG_DEBUG, "accepted"));
     unit_log_close(&unit);
 
-    unit_log_open(&unit, (struct log_options){NODE, .level = LOG_INFO});
+    unit_log_open(&unit, (struct log_options){NODE, .level = LOG_INFO, .screen_short = true});
     assert_false(log_begin(&unit.log, LOG_DEBUG, "accepted"));
     unit_log_close(&unit);
 }
 
 UNIT_MAIN(cmocka_unit_test(the_short_form_has_one_name_for_a_command_a_ballot_and_a_term),
+          cmocka_unit_test(a_pipe_gets_every_key_under_its_logged_name),
+          cmocka_unit_test(a_terminal_shortens_the_value_and_keeps_the_place_in_the_order),
+          cmocka_unit_test(a_digest_tells_uuids_apart_that_begin_or_end_alike),
           cmocka_unit_test(only_a_terminal_shows_the_steps_of_a_write_by_default),
           cmocka_unit_test(a_line_of_json_has_its_fields_in_the_order_of_the_calls),
           cmocka_unit_test(a_line_of_text_has_the_same_fields_with_ids_last),
