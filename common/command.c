@@ -1,21 +1,10 @@
 #include "common/command.h"
 
 #include "common/message.h"
+#include "common/typed.h"
 #include "common/words.h"
 
 #include <string.h>
-
-/* Removes the first word and the white space after it from `rest`. Returns the word. */
-static struct text take_word(struct text *rest)
-{
-    struct text word = {rest->bytes, 0};
-    while (word.length < rest->length && rest->bytes[word.length] != ' ' &&
-           rest->bytes[word.length] != '\t') {
-        word.length++;
-    }
-    *rest = text_trim((struct text){rest->bytes + word.length, rest->length - word.length});
-    return word;
-}
 
 static enum command_verb find_verb(struct text word)
 {
@@ -52,18 +41,18 @@ int command_parse(struct text line, struct command *command, struct error *error
     if (rest.length == 0) {
         return 0;
     }
-    struct text verb = take_word(&rest);
+    struct text verb = typed_take_word(&rest);
     command->verb = find_verb(verb);
     switch (command->verb) {
     case VERB_SET:
-        command->key = take_word(&rest);
+        command->key = typed_take_word(&rest);
         command->value = rest;
         if (rest.length == 0) {
             return error_set(error, ERROR_COMMAND, "SET needs a key and a value: type SET <key> <value>");
         }
         return message_check_key(command->key, error);
     case VERB_GET:
-        command->key = take_word(&rest);
+        command->key = typed_take_word(&rest);
         if (command->key.length == 0) {
             return error_set(error, ERROR_COMMAND, "GET needs a key: type GET <key>");
         }

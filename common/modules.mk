@@ -19,9 +19,10 @@ parte2_modules := $(replica_modules)
 parte3_modules := $(replica_modules)
 parte4_modules := $(replica_modules) database directory loop/journal
 parte5_modules := $(member_modules) clock_parse directory directory_flush invariant recent loop/closing net/target \
-	net/zmq/* stray_input term/line_queue
+	net/zmq/* sentence stray_input term/line_queue
 paxos_modules := $(member_modules) clock_parse command database directory directory_flush document invariant \
-	loop/alarm loop/closing loop/journal net/http/* net/target net/tcp stray_input term/command_prompt term/line_queue
+	loop/alarm loop/closing loop/journal net/http/* net/target net/tcp sentence stray_input term/command_prompt \
+	term/line_queue
 
 # The lab of a part's image (lab/lab.mk).
 group_modules := $(member_modules) arguments clock_parse command directory document pipe program_image \

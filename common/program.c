@@ -1,5 +1,6 @@
 #include "common/program.h"
 
+#include "common/text.h"
 #include "common/version.h"
 #include "common/words.h"
 
@@ -56,6 +57,37 @@ int program_print_version(const char *name)
 {
     printf("%s (Ordem) %s\n", name, ORDEM_VERSION);
     return EXIT_SUCCESS;
+}
+
+int program_refuse_argument(const char *name, const char *argument, const char *valued)
+{
+    struct error error;
+
+    if (text_is_one_of(text_of(argument), valued)) {
+        error_set(&error, ERROR_CONFIG, "%s needs a value", argument);
+    } else if (argument[0] == '-') {
+        error_set(&error, ERROR_CONFIG, "unknown option \"%s\"", argument);
+    } else {
+        error_set(&error, ERROR_CONFIG, "unexpected argument \"%s\"", argument);
+    }
+    fprintf(stderr, "%s: %s\n", name, error.words);
+    return EXIT_ARGUMENTS;
+}
+
+int program_refuse_role(const char *name, const char *role)
+{
+    struct error error;
+
+    if (role[0] == '-') {
+        return program_refuse_argument(name, role, "");
+    }
+    if (role[0] == '\0') {
+        error_set(&error, ERROR_CONFIG, "name a role, as an argument or in ROLE");
+    } else {
+        error_set(&error, ERROR_CONFIG, "unknown role \"%s\"", role);
+    }
+    fprintf(stderr, "%s: %s\n", name, error.words);
+    return EXIT_ARGUMENTS;
 }
 
 bool program_may_handle(int signal)

@@ -15,6 +15,13 @@ bool program_wants_version(int argc, char **argv);
 /* Prints the program's name and Ordem's version. Returns the exit status. */
 int program_print_version(const char *name);
 
+#define EXIT_ARGUMENTS 2
+
+/* Both print what is wrong with the command line, and return EXIT_ARGUMENTS. Call them after the usage, so
+ * that a small screen shows the cause. `valued` lists the options that take a value, separated by spaces. */
+int program_refuse_argument(const char *name, const char *argument, const char *valued);
+int program_refuse_role(const char *name, const char *role);
+
 /* In one of Ordem's images, advice to install a package would not help. There this function sets an
  * ERROR_PROCESS that names the missing program and the remedy (ORDEM_IMAGE), and returns true. */
 bool program_is_missing_in_image(const char *name, struct error *error);

@@ -173,7 +173,7 @@ static int add_log(struct log_sources *sources, const char *path, struct error *
     if (code != 0 && host_path_is_hidden(path)) {
         return error_set(error, ERROR_FILE,
                          "%.200s is outside the clone, and the container sees only the clone. Send it "
-                         "through a pipe:\n  cat FILE | docker compose run --rm -T compare -",
+                         "through a pipe: cat FILE | docker compose run --rm -T compare -",
                          path);
     }
     return code;

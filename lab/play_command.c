@@ -6,6 +6,7 @@
 #include "common/arguments.h"
 #include "common/config.h"
 #include "common/container_of.h"
+#include "common/typed.h"
 #include "common/words.h"
 #include "lab/options/options.h"
 #include "lab/play/experiment.h"
@@ -20,12 +21,16 @@
 #include <strings.h>
 #include <unistd.h>
 
-/* A script's next line waits until the client has answered and the screen has been silent for SETTLE_MS, but
- * not longer than ANSWER_MS. */
+/* The next line of a script or a paste waits until the client has answered and the screen has been silent for
+ * SETTLE_MS, but not longer than ANSWER_MS. */
 #define SETTLE_MS      300
 #define ANSWER_MS      15000
 #define HELD_ANSWER_MS 2000  /* replaces ANSWER_MS during a hold, which may keep the answer away */
 #define ORDER_MS       60000 /* the time limit of a line such as "let all" */
+
+/* A line that follows the previous one sooner counts as pasted. A later line does not wait, because the user
+ * may want to restart the member that keeps the answer away. */
+#define TYPING_MS 1000
 
 struct play {
     struct run_host host;
@@ -221,10 +226,9 @@ static int ask_password(struct play *play, struct seat *seat, struct text line, 
 
 static int pass_to_seat(struct play *play, struct seat *seat, struct text line, struct error *error)
 {
-    struct text rest = text_trim(line);
-    struct text verb = text_take(&rest, ' ');
+    struct text rest = line;
+    struct text verb = typed_take_word(&rest);
 
-    rest = text_trim(rest);
     if (needs_password(play, verb) && rest.length > 0) {
         return ask_password(play, seat, line, rest, text_is_caseless(verb, "register"), error);
     }
@@ -245,20 +249,19 @@ static int pass_to_seat(struct play *play, struct seat *seat, struct text line, 
 /* The chat's client has a command "time", too. It has no argument. */
 static bool is_about_transit(struct text line)
 {
-    struct text rest = text_trim(line);
-    struct text word = text_take(&rest, ' ');
+    struct text rest = line;
+    struct text word = typed_take_word(&rest);
 
     return transit_has_verb(word) && !(text_is_caseless(word, "time") && rest.length == 0);
 }
 
 static int run_line(struct play *play, struct text line, struct error *error)
 {
-    struct text rest = text_trim(line);
-    struct text word = text_take(&rest, ' ');
+    struct text rest = line;
+    struct text word = typed_take_word(&rest);
     struct seat *named_seat = seats_find(&play->seats, word);
     enum schedule_action action;
 
-    rest = text_trim(rest);
     if (failures_read_verb(word, &action)) {
         play->transit.steering.notice = error;
         if (action == SCHEDULE_RESTART && !steering_withdraw_order(&play->transit.steering)) {
@@ -282,7 +285,7 @@ static int run_line(struct play *play, struct text line, struct error *error)
         return show_verdicts(play, error);
     } else if (text_is_caseless(word, "exit") || text_is_caseless(word, "quit")) {
         play->done = true;
-    } else if (word.length > 0) {
+    } else {
         if (text_is_caseless(word, "help")) {
             show_help(play); /* the client then shows its own help */
         }
@@ -310,20 +313,25 @@ static void take_line(struct play *play, struct text line)
 
 /* An order to the members runs the loop, which this callback must not do. And a pasted experiment needs each
  * line to wait for the effects of the one before. So such lines are left to run_prompt. */
-static void on_line(struct prompt *prompt, struct text line)
+static void on_line(struct prompt *prompt, struct text typed)
 {
     struct play *play = container_of(prompt, struct play, prompt);
-    struct text rest = text_trim(line);
-    struct text word = text_take(&rest, ' ');
-    bool waits =
-        is_about_transit(line) || text_is_caseless(word, "compare") || (is_holding(play) && word.length > 0);
+    struct text line = experiment_without_remark(typed);
+    struct text rest = line;
+    struct text word = typed_take_word(&rest);
+    bool at_terminal = prompt->source == PROMPT_TERMINAL;
+    bool is_pasted = at_terminal && play->host.time_ms - play->typed_ms < TYPING_MS;
+    bool waits = is_about_transit(line) || text_is_caseless(word, "compare") || is_holding(play) || is_pasted;
 
+    if (word.length == 0) {
+        return;
+    }
     if (waits) {
         buffer_add_text(&play->waiting_line, line);
     } else {
         take_line(play, line);
     }
-    if (waits || prompt->source != PROMPT_TERMINAL) {
+    if (waits || !at_terminal || prompt_has_typed_ahead(prompt)) {
         prompt_hold(prompt, true);
     }
 }
@@ -339,6 +347,7 @@ static void on_password(struct prompt *prompt, struct text password)
         on_refused(prompt, &error);
     }
     buffer_clear(&play->login);
+    play->typed_ms = play->shown_ms = play->host.time_ms;
 }
 
 static void on_end(struct prompt *prompt)
@@ -357,7 +366,7 @@ static void greet(struct play *play)
 {
     struct buffer experiment = {0};
 
-    printf(_("%s is running with %zu members. Type help for the commands; Ctrl-C stops it.\n"),
+    printf(_("%s is running with %zu members. help lists the commands; Ctrl-C stops it.\n"),
            play->group.plan->name, play->group.count);
     if (!has_accounts(play)) { /* the chat's experiment has no passwords */
         experiment_write(&play->group, &experiment);
@@ -418,6 +427,7 @@ static bool start_members(struct play *play, const struct run_options *options)
         return false;
     }
     play->seat = &play->seats.items[0];
+    play->log_view.digests_ids = group->plan->users == USERS_HTTP;
     if (!isatty(STDOUT_FILENO)) {
         setenv("NO_COLOR", "1", 1);
     }

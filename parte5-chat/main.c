@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static int usage(FILE *out, int status)
+static void print_usage(FILE *out)
 {
     fputs(_("usage: parte5 broker           forwards requests to servers, and answers back\n"
             "       parte5 proxy            forwards publications to subscribers\n"
@@ -16,9 +16,13 @@ static int usage(FILE *out, int status)
             "       parte5 client           a prompt; also reads commands from a pipe\n"
             "       parte5 bot              a client that generates traffic\n"
             "       parte5 give-up NAME...  lets SERVERS continue without these lost servers\n"
-            "A chat on ZeroMQ whose servers replicate their data or share a volume.\n"
-            "Settings are environment variables, shown here with their defaults.\n"),
+            "A chat on ZeroMQ whose servers replicate their data or share a volume.\n"),
           out);
+}
+
+static void print_settings(FILE *out)
+{
+    fputs(_("Settings are environment variables, shown here with their defaults.\n"), out);
     fputs(_("\n"
             "All roles:\n"
             "  ROLE                         the role, if no argument names it\n"
@@ -81,7 +85,6 @@ static int usage(FILE *out, int status)
             "  BOT_SEED                     fixes name, messages and password; else random\n"
             "  BOT_PASSWORD                 replaces the password derived from the seed\n"),
           out);
-    return status;
 }
 
 struct role {
@@ -90,13 +93,25 @@ struct role {
     bool encodes; /* accepts --encoding */
 };
 
-/* Returns false if the role does not accept these arguments. */
-static bool read_options(const struct role *role, int argc, char **argv)
+static void print_brief_usage(void)
 {
-    if (argc == 4 && role->encodes && strcmp(argv[2], "--encoding") == 0) {
-        return setenv("ENCODING", argv[3], 1) == 0;
+    print_usage(stderr);
+    fputs(_("--help lists the settings.\n"), stderr);
+}
+
+static int run_role(const struct role *role, int argc, char **argv)
+{
+    int next = 2;
+
+    if (argc >= 4 && role->encodes && strcmp(argv[2], "--encoding") == 0) {
+        setenv("ENCODING", argv[3], 1);
+        next = 4;
     }
-    return argc <= 2;
+    if (next < argc) {
+        print_brief_usage();
+        return program_refuse_argument("parte5", argv[next], role->encodes ? "--encoding" : "");
+    }
+    return role->run();
 }
 
 int main(int argc, char **argv)
@@ -111,15 +126,21 @@ int main(int argc, char **argv)
         return program_print_version("parte5");
     }
     if (strcmp(argv[argc - 1], "--help") == 0 || strcmp(role, "--help") == 0) {
-        return usage(stdout, 0);
+        print_usage(stdout);
+        print_settings(stdout);
+        return 0;
     }
     if (strcmp(role, "give-up") == 0 && argc > 2) {
         return give_up_main(argv + 2, (size_t)argc - 2);
     }
     for (size_t i = 0; i < COUNT_OF(roles); i++) {
-        if (strcmp(roles[i].name, role) == 0 && read_options(&roles[i], argc, argv)) {
-            return roles[i].run();
+        if (strcmp(roles[i].name, role) == 0) {
+            return run_role(&roles[i], argc, argv);
         }
     }
-    return usage(stderr, 2);
+    print_brief_usage();
+    if (strcmp(role, "give-up") == 0) {
+        return program_refuse_argument("parte5", role, "give-up");
+    }
+    return program_refuse_role("parte5", role);
 }

@@ -211,7 +211,8 @@ static int answer_request(struct reference_process *reference, const struct chat
         }
         return 0;
     default:
-        return error_set(error, ERROR_FIELD_VALUE, "service: not one of the reference server's");
+        return error_set(error, ERROR_FIELD_VALUE, "service: \"%s\" is not one of the reference server's",
+                         chat_service_name(request->service));
     }
 }
 

@@ -19,7 +19,7 @@ static const struct {
     {"store", store_main},
 };
 
-static int usage(FILE *out, int status)
+static void print_usage(FILE *out)
 {
     fputs(_("usage: paxos proposer     takes commands from clients; one proposer leads\n"
             "       paxos acceptor     stores promises and accepted values\n"
@@ -27,8 +27,14 @@ static int usage(FILE *out, int status)
             "       paxos store        keeps a copy of the data, written by two-phase commit\n"
             "       paxos client       a prompt, a load generator and a status page (--help)\n"
             "       paxos members      replaces the acceptors of a stopped cluster (--help)\n"
-            "A key-value store, replicated by Multi-Paxos over HTTP and JSON.\n"
-            "\n"
+            "A key-value store, replicated by Multi-Paxos over HTTP and JSON.\n"),
+          out);
+}
+
+static void print_help(void)
+{
+    print_usage(stdout);
+    fputs(_("\n"
             "Settings are environment variables. Defaults are in brackets.\n"
             "  ROLE               the role, if the command line names none [proposer, if\n"
             "                     NODE_ID and ACCEPTORS are set]\n"
@@ -54,8 +60,7 @@ static int usage(FILE *out, int status)
             "  NET_HOLD, NET_NEXT hold messages, and release them one by one [none]\n"
             "  NET_SEED           makes the faults repeatable [0]\n"
             "  NET_FAULTS_FILE    a JSON file of NET_ settings, reread on change [none]\n"),
-          out);
-    return status;
+          stdout);
 }
 
 /* The original proposer is a program of its own, so its documented settings include no ROLE. */
@@ -75,7 +80,8 @@ int main(int argc, char **argv)
         return program_print_version("paxos");
     }
     if (strcmp(role, "--help") == 0) {
-        return usage(stdout, 0);
+        print_help();
+        return 0;
     }
     if (strcmp(role, "client") == 0) {
         return client_main(argc, argv);
@@ -84,12 +90,20 @@ int main(int argc, char **argv)
         return members_main(argc, argv);
     }
     if (argc == 3 && strcmp(argv[2], "--help") == 0) {
-        return usage(stdout, 0);
+        print_help();
+        return 0;
     }
-    for (size_t i = 0; argc <= 2 && i < COUNT_OF(roles); i++) {
-        if (strcmp(role, roles[i].name) == 0) {
-            return roles[i].run();
-        }
+    size_t found = 0;
+    while (found < COUNT_OF(roles) && strcmp(role, roles[found].name) != 0) {
+        found++;
     }
-    return usage(stderr, EXIT_ARGUMENTS);
+    if (found < COUNT_OF(roles) && argc <= 2) {
+        return roles[found].run();
+    }
+    print_usage(stderr);
+    fputs(_("--help lists the settings.\n"), stderr);
+    if (found == COUNT_OF(roles)) {
+        return program_refuse_role("paxos", role);
+    }
+    return program_refuse_argument("paxos", argv[2], "");
 }

@@ -13,6 +13,7 @@
 #define DATAGRAM_MAX   65536 /* no UDP datagram is longer */
 #define BATCH_SIZE     32    /* datagrams received in one system call */
 #define BATCHES_A_TURN 8     /* reading then yields to timers and the prompt */
+#define SILENT_TICKS   5     /* about a second; the kernel returns a node's own datagram at once */
 
 /* The memory for recvmmsg. Pages that no datagram reaches are never mapped. */
 static struct {
@@ -71,23 +72,30 @@ static int receive_batch(struct multicast *multicast)
     }
     int count = recvmmsg(multicast->receiver, batch.headers, BATCH_SIZE, MSG_DONTWAIT, NULL);
     for (int i = 0; i < count; i++) {
+        if (batch.from[i].sin_port == multicast->own_port) {
+            multicast->awaits_own = false;
+            multicast->silent_ticks = 0;
+        }
         multicast->on_datagram(multicast, (struct text){batch.bytes[i], batch.headers[i].msg_len},
                                &batch.from[i]);
     }
     return count;
 }
 
-static void on_readable(uv_poll_t *handle, int status, int events)
+void multicast_receive(struct multicast *multicast)
 {
-    struct multicast *multicast = container_of(handle, struct multicast, readable);
-
-    (void)status; /* recvmmsg consumes an error of the socket */
-    (void)events;
-    for (int turn = 0; turn < BATCHES_A_TURN && !uv_is_closing((uv_handle_t *)handle); turn++) {
+    for (int turn = 0; turn < BATCHES_A_TURN && !uv_is_closing((uv_handle_t *)&multicast->readable); turn++) {
         if (receive_batch(multicast) < BATCH_SIZE) {
             return;
         }
     }
+}
+
+static void on_readable(uv_poll_t *handle, int status, int events)
+{
+    (void)status; /* recvmmsg consumes an error of the socket */
+    (void)events;
+    multicast_receive(container_of(handle, struct multicast, readable));
 }
 
 int multicast_send(struct multicast *multicast, struct text bytes, struct error *error)
@@ -96,6 +104,7 @@ int multicast_send(struct multicast *multicast, struct text bytes, struct error 
                sizeof multicast->group) < 0) {
         return error_set_errno(error, ERROR_NETWORK, errno, "the datagram was not sent");
     }
+    multicast->awaits_own = true;
     return 0;
 }
 
@@ -110,6 +119,48 @@ uint32_t multicast_take_drops(struct multicast *multicast)
     uint32_t drops = memory_info[SK_MEMINFO_DROPS] - multicast->known_drops;
     multicast->known_drops = memory_info[SK_MEMINFO_DROPS];
     return drops;
+}
+
+/* ---- staying in the group ---- */
+
+/* `interface` 0 lets the kernel choose by route. */
+static bool change_membership(struct multicast *multicast, int change, unsigned interface)
+{
+    struct ip_mreqn request = {.imr_multiaddr = multicast->group.sin_addr, .imr_ifindex = (int)interface};
+
+    return setsockopt(multicast->receiver, IPPROTO_IP, change, &request, sizeof request) == 0;
+}
+
+/* A datagram leaves by the route of the moment, but a membership stays on the interface of its time. Joining
+ * again fails unless the route has moved. Returns true if it has. */
+static bool follow_route(struct multicast *multicast)
+{
+    if (!change_membership(multicast, IP_ADD_MEMBERSHIP, 0)) {
+        return false;
+    }
+    /* Keep only the new membership. If Wi-Fi and cable reach one network, each datagram would arrive twice.
+     */
+    struct if_nameindex *interfaces = if_nameindex();
+    for (size_t i = 0; interfaces != NULL && interfaces[i].if_index != 0; i++) {
+        (void)change_membership(multicast, IP_DROP_MEMBERSHIP, interfaces[i].if_index);
+    }
+    if (interfaces != NULL) {
+        if_freenameindex(interfaces);
+    }
+    (void)change_membership(multicast, IP_ADD_MEMBERSHIP, 0);
+    return true;
+}
+
+void multicast_tick(struct multicast *multicast, struct log *log)
+{
+    if (multicast->follows_route && follow_route(multicast)) {
+        log_say(log, LOG_INFO, "connect", "the route has changed: joined the group on the new interface");
+    }
+    if (multicast->awaits_own && ++multicast->silent_ticks == SILENT_TICKS) {
+        log_say(log, LOG_WARNING, "disconnect",
+                "this node's own command did not come back: check the firewall, or set MULTICAST_INTERFACE "
+                "(lo stays on this machine)");
+    }
 }
 
 /* ---- opening and closing ---- */
@@ -182,7 +233,14 @@ static int set_up_sender(struct multicast *multicast, const struct multicast_opt
                          const struct ip_mreqn *membership, struct error *error)
 {
     int sender = multicast->sender;
+    struct sockaddr_in own = {.sin_family = AF_INET};
+    socklen_t length = sizeof own;
 
+    if (bind(sender, (const struct sockaddr *)&own, sizeof own) != 0 ||
+        getsockname(sender, (struct sockaddr *)&own, &length) != 0) {
+        return refuse_option("bind", error);
+    }
+    multicast->own_port = own.sin_port;
     if (set_option(sender, IPPROTO_IP, IP_MULTICAST_TTL, options->ttl) != 0) {
         return refuse_option("IP_MULTICAST_TTL", error);
     }
@@ -230,6 +288,7 @@ int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct mu
     multicast->group = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(options->port)};
     inet_pton(AF_INET, options->group, &multicast->group.sin_addr);
     membership.imr_multiaddr = multicast->group.sin_addr;
+    multicast->follows_route = options->interface == NULL;
 
     if (find_interface(options->interface, &membership, error) != 0 ||
         open_socket(&multicast->receiver, error) != 0 ||

@@ -5,6 +5,7 @@
 #define ORDEM_MULTICAST_H
 
 #include "common/error.h"
+#include "common/log.h"
 #include "common/text.h"
 
 #include <netinet/in.h>
@@ -23,8 +24,12 @@ struct multicast {
     /* Two sockets. The sender has a port of its own, which distinguishes the nodes of one machine. */
     int receiver, sender;
     struct sockaddr_in group;
-    int granted_buffer;   /* bytes of receive buffer that the kernel granted */
-    uint32_t known_drops; /* the kernel's count at the last multicast_take_drops */
+    int granted_buffer;    /* bytes of receive buffer that the kernel granted */
+    uint32_t known_drops;  /* the kernel's count at the last multicast_take_drops */
+    bool follows_route;    /* no interface was named */
+    in_port_t own_port;    /* the sender's */
+    bool awaits_own;       /* none of this node's datagrams has come back since it last sent one */
+    unsigned silent_ticks; /* for which that has been so */
 
     /* Receives each datagram of the group. `bytes` and `from` are valid during the callback. */
     void (*on_datagram)(struct multicast *, struct text bytes, const struct sockaddr_in *from);
@@ -40,6 +45,13 @@ int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct mu
 
 /* Sends one datagram to the group. ERROR_NETWORK (no route, no buffer space) means that it was not sent. */
 int multicast_send(struct multicast *multicast, struct text bytes, struct error *error);
+
+/* Calls on_datagram now for the datagrams that have arrived. */
+void multicast_receive(struct multicast *multicast);
+
+/* Call it every RUNTIME_TICK_MS. Joins the group again if the route has moved to another interface, and warns
+ * if this node's own datagrams do not come back. */
+void multicast_tick(struct multicast *multicast, struct log *log);
 
 /* The number of datagrams that the kernel has dropped since the last call, because the receive buffer was
  * full. */

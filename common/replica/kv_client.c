@@ -6,6 +6,7 @@
 #include "common/memory.h"
 #include "common/message.h"
 #include "common/net/grpc/grpc_client.h"
+#include "common/program.h"
 #include "common/term/command_prompt.h"
 #include "common/words.h"
 
@@ -81,10 +82,9 @@ bool kv_client_reply(struct buffer *out, struct text reply, struct json_object *
 
 /* ---- the client ---- */
 
-#define RETRY_MIN_MS   100 /* doubles with each retry */
-#define RETRY_MAX_MS   1000
-#define EXIT_ARGUMENTS 2
-#define KEEP_RUNNING   (-1) /* not an exit status */
+#define RETRY_MIN_MS 100 /* doubles with each retry */
+#define RETRY_MAX_MS 1000
+#define KEEP_RUNNING (-1) /* not an exit status */
 
 struct kv_client {
     const char *program; /* the program's name in messages */
@@ -394,7 +394,7 @@ static void on_leave(struct command_prompt *prompt)
 
 /* ---- starting ---- */
 
-static int usage(const char *program, FILE *out, int status)
+static void print_usage(const char *program, FILE *out)
 {
     fprintf(out,
             _("usage: %s client --target HOST:PORT [--timeout SECONDS] [--wait] [--json]\n"
@@ -405,7 +405,6 @@ static int usage(const char *program, FILE *out, int status)
               "  --json               one line of JSON per reply [on, except at a terminal]\n"),
             program);
     fputs(_("PROMPT_LOG_FILE names a log of the commands and their results, for lab compare.\n"), out);
-    return status;
 }
 
 static int refuse(const char *program, const char *what)
@@ -425,7 +424,8 @@ static int read_arguments(struct kv_client *client, int argc, char **argv)
     for (int i = first; i < argc; i++) {
         bool has_value = i + 1 < argc;
         if (strcmp(argv[i], "--help") == 0) {
-            return usage(client->program, stdout, 0);
+            print_usage(client->program, stdout);
+            return 0;
         }
         if (strcmp(argv[i], "--wait") == 0) {
             client->wait = true;
@@ -438,7 +438,8 @@ static int read_arguments(struct kv_client *client, int argc, char **argv)
         } else if (strcmp(argv[i], "--json") == 0) {
             client->json = true;
         } else {
-            return usage(client->program, stderr, EXIT_ARGUMENTS);
+            print_usage(client->program, stderr);
+            return program_refuse_argument(client->program, argv[i], "--target --timeout");
         }
     }
     if (client->target == NULL) {

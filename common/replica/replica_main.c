@@ -185,14 +185,14 @@ static bool wants_usage(int argc)
     return argc == 1 && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
-/* Prints the usage, and with status 0 (--help) also the settings. Returns `status`. */
-static int print_usage(const struct replica *replica, int status)
+static void print_usage(const struct replica *replica)
 {
-    if (status != 0) {
-        fprintf(stderr, "%s%s", _(replica->help->usage),
-                _("`lab broker` starts a RabbitMQ for it. --help lists the settings.\n"));
-        return status;
-    }
+    fprintf(stderr, "%s%s", _(replica->help->usage),
+            _("`lab broker` starts a RabbitMQ for it. --help lists the settings.\n"));
+}
+
+static void print_help(const struct replica *replica)
+{
     printf("%s%s%s%s%s", _(replica->help->usage),
            _("\n"
              "Settings are environment variables [default]:\n"),
@@ -209,7 +209,6 @@ static int print_usage(const struct replica *replica, int status)
              "  AMQP_CA_FILE      PEM file of authorities that amqps:// trusts [the system's]\n"
              "  QUEUE_SUFFIX      added to all queues and exchanges, to share a broker [none]\n"),
            command_help_settings());
-    return 0;
 }
 
 static int run(struct replica *replica)
@@ -257,8 +256,21 @@ int replica_main(struct replica *replica, int argc, char **argv)
     if (strcmp(role, "client") == 0) {
         return kv_client_main(replica->part, argc, argv);
     }
-    if (argc > 2 || !has_role(replica, role) || wants_usage(argc)) {
-        return print_usage(replica, strcmp(role, "--help") == 0 ? 0 : 2);
+    if (strcmp(role, "--help") == 0 || strcmp(argv[argc - 1], "--help") == 0) {
+        print_help(replica);
+        return 0;
+    }
+    if (!has_role(replica, role)) {
+        print_usage(replica);
+        return program_refuse_role(replica->part, role);
+    }
+    if (argc > 2) {
+        print_usage(replica);
+        return program_refuse_argument(replica->part, argv[2], "");
+    }
+    if (wants_usage(argc)) {
+        print_usage(replica);
+        return EXIT_ARGUMENTS;
     }
     replica->role = role;
     return run(replica);

@@ -116,10 +116,11 @@ static void on_line(struct prompt *prompt, struct text line)
 }
 
 /* The refusal needs no place in the queue: a script is not read while a command is running. */
-static void on_too_long(struct prompt *prompt, const struct error *error)
+static void on_skipped(struct prompt *prompt, const struct error *error)
 {
-    (void)error;
-    refuse(container_of(prompt, struct command_prompt, prompt), _("the line is too long"));
+    const char *sentence = error->code == ERROR_TOO_LONG ? _("the line is too long") : error->words;
+
+    refuse(container_of(prompt, struct command_prompt, prompt), sentence);
 }
 
 static void on_end(struct prompt *prompt)
@@ -136,7 +137,7 @@ int command_prompt_open(struct command_prompt *commands, uv_loop_t *loop, struct
                         struct error *error)
 {
     commands->prompt.on_line = on_line;
-    commands->prompt.on_refused = on_too_long;
+    commands->prompt.on_refused = on_skipped;
     commands->prompt.on_end = on_end;
     uv_timer_init(loop, &commands->slow);
     return prompt_open(&commands->prompt, loop, log, name, error);

@@ -4,6 +4,7 @@
 #include "common/memory.h"
 #include "common/path.h"
 #include "common/term/line_fifo.h"
+#include "common/typed.h"
 #include "common/words.h"
 
 #include <errno.h>
@@ -28,6 +29,11 @@
 #define CTRL_U         '\x15'
 #define BACKSPACE      '\x08'
 #define DELETE         '\x7f'
+#define TAB_COLUMNS    8
+
+/* The editor shows bytes that are not UTF-8 as this character. */
+#define REPLACEMENT      L'\xFFFD'
+#define REPLACEMENT_UTF8 "\xEF\xBF\xBD"
 
 /* A process has only one standard input, so the state of reading it is static. */
 
@@ -45,6 +51,9 @@ static struct {
     EditLine *editor;
     History *history;
     char prompt[80];
+    bool has_invalid_bytes; /* a REPLACEMENT in the current line may stand for them */
+    bool has_next_byte;     /* `next_byte` was read, but belongs to the next character */
+    char next_byte;
     bool hung_up;      /* nothing more can be read */
     bool reads_secret; /* a secret bypasses libedit's echo and history */
     char question[80], secret[SECRET_MAX + 1];
@@ -56,6 +65,7 @@ static struct {
 /* A pipe or a file. */
 static struct {
     uv_idle_t turn;     /* active while input is left */
+    bool has_begun;     /* a block was read */
     bool drained;       /* the end was read */
     bool ended;         /* all lines were handled */
     bool skipping;      /* the current line is too long */
@@ -71,6 +81,12 @@ static void end_input(void)
     }
 }
 
+/* Every source passes its lines through this function. */
+static void pass_line(struct text line)
+{
+    owner->on_line(owner, typed_without_mark(line));
+}
+
 static void refuse_long_line(void)
 {
     struct error error;
@@ -80,57 +96,105 @@ static void refuse_long_line(void)
 
 /* ---- reading keys ---- */
 
-/* libedit's read function. The time-out keeps a lone Escape from blocking the loop. Returns the number of
- * characters, 0 or 1. */
+static bool is_readable(int wait_ms)
+{
+    struct pollfd wait = {.fd = STDIN_FILENO, .events = POLLIN};
+    int count;
+
+    do {
+        count = poll(&wait, 1, wait_ms);
+    } while (count < 0 && errno == EINTR);
+    return count > 0;
+}
+
+/* The time-out keeps a lone Escape from blocking the loop. */
+static bool read_byte(char *byte)
+{
+    if (terminal.has_next_byte) {
+        terminal.has_next_byte = false;
+        *byte = terminal.next_byte;
+        return true;
+    }
+    while (!terminal.hung_up && is_readable(KEY_PAUSE_MS)) {
+        ssize_t length = read(STDIN_FILENO, byte, 1);
+        if (length > 0) {
+            return true;
+        }
+        terminal.hung_up = length == 0 || (errno != EINTR && errno != EAGAIN);
+    }
+    return false;
+}
+
+/* libedit's read function. Returns the number of characters, 0 or 1. */
 static int read_character(EditLine *editor, wchar_t *character)
 {
     mbstate_t state = {0};
+    size_t count = 0;
+    char byte;
 
     (void)editor;
-    for (;;) {
-        struct pollfd wait = {.fd = STDIN_FILENO, .events = POLLIN};
-        char byte;
-        if (poll(&wait, 1, KEY_PAUSE_MS) <= 0) {
-            return 0;
-        }
-        ssize_t length = read(STDIN_FILENO, &byte, 1);
-        if (length < 0 && (errno == EINTR || errno == EAGAIN)) {
-            continue;
-        }
-        if (length <= 0) {
-            terminal.hung_up = true;
-            return 0;
-        }
+    while (read_byte(&byte)) {
         size_t used = mbrtowc(character, &byte, 1, &state);
-        if (used == (size_t)-1) { /* skip invalid bytes */
-            state = (mbstate_t){0};
-        } else if (used != (size_t)-2) {
+        count++;
+        if (used == (size_t)-1) { /* in Latin-1, the byte after an accent may be a letter, or Enter */
+            terminal.has_next_byte = count > 1;
+            terminal.next_byte = byte;
+            break;
+        }
+        if (used != (size_t)-2) {
             return 1;
         }
     }
+    if (count == 0) {
+        return 0;
+    }
+    terminal.has_invalid_bytes = true;
+    *character = REPLACEMENT;
+    return 1;
 }
 
 /* ---- hiding and redrawing the line ---- */
 
-/* The rows between the start of the prompt and the cursor, on a screen that wraps lines. */
-static size_t rows_above_cursor(void)
+/* The columns from the start of the prompt to the cursor. */
+static size_t cursor_column(void)
 {
     const LineInfo *line = el_line(terminal.editor);
-    struct text typed = {line->buffer, (size_t)(line->cursor - line->buffer)};
-    struct winsize size;
-    bool has_size = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
-    size_t columns = has_size ? size.ws_col : 80;
+    size_t column = text_width(text_of(terminal.prompt));
 
-    return (strlen(terminal.prompt) + text_width(typed)) / columns;
+    for (const char *at = line->buffer; at < line->cursor; at++) {
+        column += *at == '\t' ? TAB_COLUMNS - column % TAB_COLUMNS : text_width((struct text){at, 1});
+    }
+    return column;
+}
+
+static size_t screen_columns(void)
+{
+    struct winsize size;
+
+    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
+}
+
+/* The terminal of a container's main process is also its log. `docker compose up` prints the container's name
+ * at the start of each row, where a carriage return would erase it. */
+static bool has_margin(void)
+{
+    return getpid() == 1 || owner->log->options.group != NULL;
 }
 
 static void hide_prompt(void)
 {
-    size_t rows = terminal.reads_secret ? 0 : rows_above_cursor();
+    const LineInfo *line = el_line(terminal.editor);
+    size_t column = terminal.reads_secret ? 0 : cursor_column();
+    size_t rows = column / screen_columns();
+
     if (rows > 0) {
-        printf("\x1b[%zuA", rows);
+        printf("\x1b[%zuA\r", rows);
+    } else if (has_margin() && column > 0 && line->cursor == line->buffer) {
+        printf("\x1b[%zuD", column);
+    } else {
+        putchar('\r');
     }
-    fputs("\r\x1b[J", stdout);
+    fputs("\x1b[J", stdout);
     fflush(stdout);
 }
 
@@ -159,6 +223,14 @@ static void on_redraw(uv_signal_t *handle, int number)
 
 /* ---- lines ---- */
 
+/* Makes the line invalid again, so that its owner refuses it like the same bytes in a pipe. */
+static void restore_invalid_bytes(char *line)
+{
+    for (char *at = line; (at = strstr(at, REPLACEMENT_UTF8)) != NULL;) {
+        memset(at, 0xFF, strlen(REPLACEMENT_UTF8));
+    }
+}
+
 /* Starts the next line before this one is handled. Otherwise the terminal would leave raw mode while the user
  * types ahead. */
 static void finish_line(const char *typed, int length)
@@ -167,7 +239,11 @@ static void finish_line(const char *typed, int length)
     char *line = memory_copy_text(typed, (size_t)length);
 
     line[strcspn(line, "\r\n")] = '\0';
-    if (*line != '\0') {
+    if (terminal.has_invalid_bytes) {
+        restore_invalid_bytes(line);
+        terminal.has_invalid_bytes = false;
+    }
+    if (*line != '\0' && text_is_utf8(text_of(line))) {
         history(terminal.history, &event, H_ENTER, line);
     }
     el_set(terminal.editor, EL_UNBUFFERED, 0);
@@ -175,12 +251,14 @@ static void finish_line(const char *typed, int length)
     if (strlen(line) > LINE_BYTES_MAX) {
         refuse_long_line();
     } else {
-        owner->on_line(owner, text_of(line));
+        pass_line(text_of(line));
     }
     free(line);
 }
 
 /* ---- secrets ---- */
+
+static void hold_terminal(bool held);
 
 static void forget_secret(void)
 {
@@ -211,6 +289,7 @@ static void finish_secret(void)
         return;
     }
     terminal.reads_secret = false;
+    hold_terminal(owner->held);
     show_prompt();
     owner->on_secret(owner, text_of(terminal.secret));
     forget_secret();
@@ -248,7 +327,7 @@ static bool read_secret(void)
         erase_character();
     } else if (byte == CTRL_U) {
         forget_secret();
-    } else if ((unsigned char)byte >= ' ' && terminal.secret_length < SECRET_MAX) {
+    } else if (((unsigned char)byte >= ' ' || byte == '\t') && terminal.secret_length < SECRET_MAX) {
         terminal.secret[terminal.secret_length++] = byte;
     }
     return true;
@@ -279,6 +358,9 @@ static void on_readable(uv_poll_t *handle, int status, int events)
     bool has_more = false;
     if (status >= 0) {
         has_more = terminal.reads_secret ? read_secret() : read_key();
+    }
+    while (has_more && terminal.has_next_byte) { /* no event will announce that byte */
+        has_more = read_key();
     }
     if (!has_more) {
         uv_poll_stop(handle);
@@ -329,6 +411,7 @@ static int open_terminal(uv_loop_t *loop, const char *name, struct error *error)
     history(terminal.history, &event, H_SETUNIQUE, 1);
     el_set(terminal.editor, EL_PROMPT, get_prompt);
     el_set(terminal.editor, EL_EDITOR, "emacs");
+    el_set(terminal.editor, EL_BIND, "^I", "ed-insert", NULL); /* a tab is text, as in a pipe */
     el_set(terminal.editor, EL_HIST, history, terminal.history);
     el_set(terminal.editor, EL_GETCFN, read_character);
     el_set(terminal.editor, EL_UNBUFFERED, 1);
@@ -375,7 +458,7 @@ static void take_piece(void)
         return; /* the line continues in the next block */
     }
     if (!script.skipping) {
-        owner->on_line(owner, buffer_text(&script.line));
+        pass_line(buffer_text(&script.line));
     }
     buffer_clear(&script.line);
     script.skipping = false;
@@ -386,9 +469,22 @@ static void take_end(void)
 {
     script.ended = true;
     if (script.line.length > 0 && !script.skipping && !owner->closed) {
-        owner->on_line(owner, buffer_text(&script.line));
+        pass_line(buffer_text(&script.line));
     }
     end_input();
+}
+
+/* Windows PowerShell writes UTF-16. Each line of it would be refused, with a reason that does not help. */
+static void refuse_utf16(void)
+{
+    struct error error;
+
+    if (text_skip(&script.rest, "\xFF\xFE") || text_skip(&script.rest, "\xFE\xFF")) {
+        script.rest.length = 0;
+        script.drained = true;
+        error_set(&error, ERROR_NOT_UTF8, "the input is in UTF-16: save it as UTF-8");
+        owner->on_refused(owner, &error);
+    }
 }
 
 static void read_block(void)
@@ -397,6 +493,10 @@ static void read_block(void)
 
     script.drained = length == 0 || (length < 0 && errno != EINTR && errno != EAGAIN);
     script.rest = (struct text){script.block, length > 0 ? (size_t)length : 0};
+    if (length > 0 && !script.has_begun) {
+        script.has_begun = true;
+        refuse_utf16();
+    }
 }
 
 static void read_on(void);
@@ -466,7 +566,7 @@ static enum prompt_source find_source(void)
 static void on_fifo_line(struct line_fifo *source, struct text line)
 {
     (void)source;
-    owner->on_line(owner, line);
+    pass_line(line);
 }
 
 static int open_fifo(uv_loop_t *loop, const char *path, struct error *error)
@@ -589,10 +689,15 @@ void prompt_hold(struct prompt *prompt, bool held)
 {
     prompt->held = held;
     if (is_on_terminal(prompt)) {
-        hold_terminal(held);
+        hold_terminal(held && !terminal.reads_secret);
     } else if (prompt->source == PROMPT_PIPE || prompt->source == PROMPT_FILE) {
         read_on(); /* a block that arrives while held waits in `rest` */
     }
+}
+
+bool prompt_has_typed_ahead(const struct prompt *prompt)
+{
+    return is_on_terminal(prompt) && is_readable(0);
 }
 
 void prompt_close(struct prompt *prompt)

@@ -19,11 +19,12 @@ struct prompt {
     enum prompt_source source;
     bool held; /* prompt_hold has paused the input */
 
-    /* Receives a line without its line break. The text is valid during the callback. */
+    /* Receives a line without its line break or a byte order mark. It may be invalid UTF-8, also at a
+     * terminal. The text is valid during the callback. */
     void (*on_line)(struct prompt *, struct text line);
     /* Receives a secret, which is wiped after the callback. Only prompt_ask_secret needs it. */
     void (*on_secret)(struct prompt *, struct text secret);
-    /* A line was longer than 1 MiB, and is skipped. */
+    /* Input is skipped: a line that is longer than 1 MiB, or a script in UTF-16. */
     void (*on_refused)(struct prompt *, const struct error *);
     /* The input has ended. Called at most once, and never for PROMPT_NONE. */
     void (*on_end)(struct prompt *);
@@ -56,8 +57,11 @@ void prompt_ask_secret(struct prompt *prompt, const char *question);
  * again. */
 void prompt_ask_new_secret(struct prompt *prompt, const char *question);
 
-/* Pauses or resumes the input. prompt_ask_secret also resumes it. */
+/* Pauses or resumes the input. A secret is read in any case. */
 void prompt_hold(struct prompt *prompt, bool held);
+
+/* True if unread keys wait at the terminal, as during a paste. */
+bool prompt_has_typed_ahead(const struct prompt *prompt);
 
 /* Restores the terminal and stops all callbacks. */
 void prompt_close(struct prompt *prompt);

@@ -30,6 +30,7 @@ struct guide {
     const char *folder;
     struct group_log log;
     struct readiness readiness;
+    struct buffer exited; /* the names of the members that have exited before the group was ready */
     struct run_host host;
 };
 
@@ -78,23 +79,50 @@ static void print_sentence(const char *sentence)
     fflush(stdout);
 }
 
-static void print_unready_members(const struct guide *guide)
-{
-    struct buffer names = {0};
-
-    readiness_list(&guide->readiness, MEMBER_IS_DOWN, &names);
-    readiness_list(&guide->readiness, MEMBER_IS_STARTING, &names);
-    if (names.length > 0) {
-        print_sentence(STRING_OF(_("Still waiting for %s."), buffer_string(&names)));
-    } else {
-        print_sentence(_("Still waiting for the election of a leader."));
-    }
-    buffer_free(&names);
-}
-
 static void suggest(const char *purpose, const char *command)
 {
     printf("\n%s\n  %s\n", purpose, command);
+    fflush(stdout);
+}
+
+/* Prints nothing if the same members were named last time. */
+static void print_exited_members(struct guide *guide)
+{
+    struct buffer names = {0};
+
+    for (size_t i = 0; i < guide->members.count; i++) {
+        if (readiness_has_exited(&guide->readiness, i)) {
+            buffer_add_format(&names, "%s%s", names.length > 0 ? ", " : "", guide->members.items[i]);
+        }
+    }
+    if (names.length > 0 && !text_equal(buffer_text(&names), buffer_text(&guide->exited))) {
+        print_sentence(
+            STRING_OF(_("Exited: %s. The last lines of a member's log say why."), buffer_string(&names)));
+        suggest(_("Remove the cause, press Ctrl-C, and start again:"), STRING_OF("%s up", guide->compose));
+    }
+    buffer_free(&guide->exited);
+    guide->exited = names;
+}
+
+/* A member that refuses its settings exits before it logs its start. */
+static void print_unready_members(const struct guide *guide)
+{
+    struct buffer down = {0};
+    struct buffer starting = {0};
+
+    readiness_list(&guide->readiness, MEMBER_IS_DOWN, &down);
+    readiness_list(&guide->readiness, MEMBER_IS_STARTING, &starting);
+    if (starting.length > 0) {
+        print_sentence(STRING_OF(_("Still waiting for %s."), buffer_string(&starting)));
+    }
+    if (down.length > 0) {
+        print_sentence(STRING_OF(_("Not running: %s."), buffer_string(&down)));
+        suggest(_("See which containers have exited:"), STRING_OF("%s ps -a", guide->compose));
+    } else if (starting.length == 0) {
+        print_sentence(_("Still waiting for the election of a leader."));
+    }
+    buffer_free(&down);
+    buffer_free(&starting);
 }
 
 /* A person types too slowly to race on a good network. The delays are seeded, so this works after each start.
@@ -118,7 +146,6 @@ static void announce(const struct guide *guide)
         propose_disagreement();
     }
     suggest(_("Judge the logs:"), STRING_OF("%s " RUN_COMPARE, guide->compose));
-    fflush(stdout);
 }
 
 /* Returns false after a signal. */
@@ -130,8 +157,11 @@ static bool await_group(struct guide *guide)
         if (!turn(guide)) {
             return false;
         }
+        print_exited_members(guide);
         if (guide->host.time_ms > report_ms) {
-            print_unready_members(guide);
+            if (guide->exited.length == 0) {
+                print_unready_members(guide);
+            }
             report_ms += PATIENCE_MS;
         }
     }
@@ -215,6 +245,7 @@ int guide_command(int argc, char **argv)
     group_log_close(&guide.log);
     group_folder_leave(&seat);
     readiness_close(&guide.readiness);
+    buffer_free(&guide.exited);
     arguments_free(&guide.members);
     return status;
 }

@@ -14,6 +14,7 @@
 
 /* A summary of the lines that a member has logged since its latest start. */
 struct member_report {
+    bool has_started;
     bool is_ready;
     bool lacks_broker;
 };
@@ -43,12 +44,12 @@ static void add_state(struct readiness *readiness, size_t member, const struct g
     bool is_about_broker = readiness->plan->has_broker && group_log_text(log, "broker").length > 0;
 
     if (text_is(event, "start")) {
-        *report = (struct member_report){0};
+        *report = (struct member_report){.has_started = true};
         if (readiness->leader == member) {
             readiness->leader = NO_LEADER;
         }
     } else if (text_is(event, "ready")) {
-        *report = (struct member_report){.is_ready = true};
+        *report = (struct member_report){.has_started = true, .is_ready = true};
     } else if (is_about_broker && text_is_one_of(event, "connect disconnect")) {
         report->lacks_broker = text_is(event, "disconnect") || !text_is(group_log_text(log, "level"), "info");
     } else if (is_election_won(log)) {
@@ -88,6 +89,11 @@ enum member_state readiness_of(const struct readiness *readiness, size_t member)
         return MEMBER_IS_DOWN;
     }
     return report->is_ready && !report->lacks_broker ? MEMBER_IS_READY : MEMBER_IS_STARTING;
+}
+
+bool readiness_has_exited(const struct readiness *readiness, size_t member)
+{
+    return readiness->reports[member].has_started && readiness_of(readiness, member) == MEMBER_IS_DOWN;
 }
 
 bool readiness_has_leader(const struct readiness *readiness)

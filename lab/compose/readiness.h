@@ -32,6 +32,9 @@ void readiness_add(struct readiness *readiness, const struct group_log *log);
 /* A member that has lost its connection to RabbitMQ is starting again. */
 enum member_state readiness_of(const struct readiness *readiness, size_t member);
 
+/* True if the member has logged its start, and is down now. */
+bool readiness_has_exited(const struct readiness *readiness, size_t member);
+
 /* True if the winner of the latest election is still ready, or if the part elects no leader. */
 bool readiness_has_leader(const struct readiness *readiness);
 

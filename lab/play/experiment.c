@@ -92,3 +92,18 @@ void experiment_write(const struct group *group, struct buffer *out)
         }
     }
 }
+
+struct text experiment_without_remark(struct text line)
+{
+    for (size_t i = 0; i < COUNT_OF(experiments); i++) {
+        for (const struct step *step = experiments[i].steps; step < experiments[i].steps + STEPS_MAX;
+             step++) {
+            struct text rest = text_trim(line);
+            if (step->remark != NULL && text_skip(&rest, step->line) && text_skip(&rest, "  ") &&
+                text_is(text_trim(rest), _(step->remark))) {
+                return text_of(step->line);
+            }
+        }
+    }
+    return line;
+}

@@ -1,5 +1,6 @@
 #include "lab/play/failures.h"
 
+#include "common/typed.h"
 #include "common/words.h"
 
 #define COLUMNS 80
@@ -154,7 +155,7 @@ static void join_names(struct text names, char list[SCHEDULE_TARGET_MAX])
     while (names.length > 0) {
         struct text words = text_take(&names, ',');
         while (words.length > 0) {
-            struct text name = text_trim(text_take(&words, ' '));
+            struct text name = typed_take_word(&words);
             if (name.length > 0) {
                 schedule_add_name(list, name);
             }

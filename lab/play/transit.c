@@ -1,5 +1,6 @@
 #include "lab/play/transit.h"
 
+#include "common/typed.h"
 #include "common/words.h"
 #include "lab/live/board_logs.h"
 
@@ -236,10 +237,10 @@ static bool perform(struct transit *transit, const struct cue *cue, struct error
 /* Besides the words of a scene, it knows "time follower": the leader differs from one session to the next. */
 static int read_action(struct transit *transit, struct text line, struct cue *cue, struct error *error)
 {
-    struct text rest = text_trim(line);
-    bool is_time = text_is_caseless(text_take(&rest, ' '), "time");
+    struct text rest = line;
+    bool is_time = text_is_caseless(typed_take_word(&rest), "time");
 
-    if (!is_time || !text_is_caseless(text_trim(rest), "follower")) {
+    if (!is_time || !text_is_caseless(rest, "follower")) {
         return scene_parse_action(&transit->scene, line, cue, error);
     }
     const struct member *follower = group_first_follower(transit->steering.group);
@@ -253,8 +254,8 @@ static int read_action(struct transit *transit, struct text line, struct cue *cu
 int transit_act(struct transit *transit, struct prompt *prompt, struct text line, struct error *error)
 {
     struct cue cue = {.verb = CUE_LET};
-    struct text rest = text_trim(line);
-    bool only_lists = text_is_caseless(text_take(&rest, ' '), "transit");
+    struct text rest = line;
+    bool only_lists = text_is_caseless(typed_take_word(&rest), "transit");
 
     if (transit->steering.group->plan->shares) {
         return error_set(error, ERROR_COMMAND,

@@ -107,11 +107,16 @@ static int cell_print(const struct page *page, const struct matrix_cell *cell)
     return 1 + (int)strlen(count);
 }
 
+/* A large figure loses its decimals. A space always separates it from the column before. */
 static void print_figure(double figure, int decimals, int width, FILE *out)
 {
     char text[WORDS_NUMBER_MAX];
 
-    print_right(text_of(figure < 0 ? "·" : words_number(text, figure, decimals)), width, out);
+    while (decimals > 0 && (int)strlen(words_number(text, figure, decimals)) >= width) {
+        decimals--;
+    }
+    fputc(' ', out);
+    print_right(text_of(figure < 0 ? "·" : words_number(text, figure, decimals)), width - 1, out);
 }
 
 static void print_cells(const struct page *page, const struct matrix_row *row)

@@ -6,6 +6,7 @@
 #include "common/container_of.h"
 #include "common/random.h"
 #include "parte5-chat/client/session.h"
+#include "parte5-chat/wire/refusal.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -102,10 +103,29 @@ static enum chat_service advance(struct bot *bot, const struct chat_names *chann
     }
 }
 
+/* `refusal` is NULL after a time-out. It is no fault that a new bot has no account, or that a token expires.
+ */
+static void log_failure(struct bot *bot, const struct chat_message *refusal)
+{
+    struct log *log = &bot->process.log;
+    struct text reason = refusal != NULL ? refusal_reason(refusal) : text_of("");
+
+    if (text_is(reason, CHAT_WRONG_PASSWORD) || text_is(reason, CHAT_LOGIN_AGAIN)) {
+        return; /* with a wrong password, the registration fails next */
+    }
+    if (log_begin(log, LOG_WARNING, "discard")) {
+        log_string(log, "message", refusal != NULL ? "refused" : "no answer");
+        log_string(log, "service", chat_service_name(bot->step));
+        if (reason.length > 0) {
+            log_text(log, "reason", reason);
+        }
+        log_end(log);
+    }
+}
+
 /* Registers after a refused login, and pauses after a failed registration. */
 static void start_over(struct bot *bot, bool refused)
 {
-    log_say(&bot->process.log, LOG_WARNING, "discard", refused ? "refused" : "no answer");
     if (bot->step == SERVICE_REGISTER) {
         bot->next_ms = clock_monotonic_ms() + PAUSE_MS;
     }
@@ -124,6 +144,7 @@ static void on_answer(struct chat_session *session, const struct chat_message *a
     if (answer != NULL && (answer->status != STATUS_ERROR || channel_exists)) {
         bot->step = advance(bot, &answer->channels);
     } else {
+        log_failure(bot, answer);
         start_over(bot, answer != NULL);
     }
 }

@@ -7,6 +7,7 @@
 #include "common/memory.h"
 #include "common/term/line_queue.h"
 #include "common/term/prompt.h"
+#include "common/typed.h"
 #include "common/words.h"
 #include "parte5-chat/client/session.h"
 #include "parte5-chat/wire/chat_message_change.h"
@@ -25,19 +26,20 @@ struct verb {
     const char *name;
     enum chat_service service;
     enum needs needs;
+    const char *syntax; /* of a command that needs arguments */
     bool needs_login;
 };
 
 static const struct verb verbs[] = {
-    {"login", SERVICE_LOGIN, NAME_AND_PASSWORD},
-    {"register", SERVICE_REGISTER, NAME_AND_PASSWORD},
+    {"login", SERVICE_LOGIN, NAME_AND_PASSWORD, N_("login NAME")},
+    {"register", SERVICE_REGISTER, NAME_AND_PASSWORD, N_("register NAME")},
     {"users", SERVICE_USERS, NOTHING},
     {"channels", SERVICE_CHANNELS, NOTHING},
-    {"create", SERVICE_CHANNEL, NAME},
-    {"join", SERVICE_SUBSCRIBE, NAME, .needs_login = true},
-    {"leave", SERVICE_LEAVE, NAME, .needs_login = true},
-    {"pub", SERVICE_PUBLISH, NAME_AND_TEXT, .needs_login = true},
-    {"msg", SERVICE_MESSAGE, NAME_AND_TEXT, .needs_login = true},
+    {"create", SERVICE_CHANNEL, NAME, N_("create CHANNEL")},
+    {"join", SERVICE_SUBSCRIBE, NAME, N_("join CHANNEL"), .needs_login = true},
+    {"leave", SERVICE_LEAVE, NAME, N_("leave CHANNEL"), .needs_login = true},
+    {"pub", SERVICE_PUBLISH, NAME_AND_TEXT, N_("pub CHANNEL TEXT"), .needs_login = true},
+    {"msg", SERVICE_MESSAGE, NAME_AND_TEXT, N_("msg USER TEXT"), .needs_login = true},
     {"history", SERVICE_HISTORY, NOTHING},
     {"older", SERVICE_HISTORY, OLDER},
     {"time", SERVICE_TIME, NOTHING},
@@ -61,6 +63,7 @@ struct chat_console {
     char history_of[NAME_MAX_LENGTH + 1]; /* that history's channel; "" for private messages */
     bool has_seqs;                        /* third-party servers may omit seq */
     int64_t oldest_seq;                   /* the oldest printed message; 0 if there is no older one */
+    bool has_explained_join;              /* the user has read how to receive a channel's posts */
     bool wants_password;                  /* the prompt is reading a password */
 };
 
@@ -126,19 +129,6 @@ static bool ends_word(struct text text, size_t at)
     return at == text.length || strchr(" \t", text.bytes[at]) != NULL;
 }
 
-/* Takes the next word off `rest`. */
-static struct text next_word(struct text *rest)
-{
-    struct text trimmed = text_trim(*rest);
-    size_t length = 0;
-
-    while (!ends_word(trimmed, length)) {
-        length++;
-    }
-    *rest = text_trim((struct text){trimmed.bytes + length, trimmed.length - length});
-    return (struct text){trimmed.bytes, length};
-}
-
 /* Takes a name off the trimmed `rest`: a word, or several in quotes. The closing quote must end a word,
  * because names may contain quotes. */
 static struct text next_name(struct text *rest)
@@ -151,7 +141,7 @@ static struct text next_name(struct text *rest)
             return (struct text){text.bytes + 1, i - 1};
         }
     }
-    return next_word(rest);
+    return typed_take_word(rest);
 }
 
 /* Returns the whole trimmed text as a name, without surrounding quotes. */
@@ -176,7 +166,7 @@ static const struct verb *find_verb(struct text word)
 /* Returns true if the next line may be a password. */
 static bool may_ask_password(struct text line)
 {
-    const struct verb *verb = find_verb(next_word(&line));
+    const struct verb *verb = find_verb(typed_take_word(&line));
 
     return verb != NULL && verb->needs == NAME_AND_PASSWORD;
 }
@@ -206,10 +196,12 @@ static int check_line(const struct chat_console *client, const struct verb *verb
     bool on_terminal = client->prompt.source == PROMPT_TERMINAL;
     bool own_history = verb->service == SERVICE_HISTORY && name.length == 0;
     bool needs_name = verb->needs >= NAME;
-    bool needs_rest = verb->needs == NAME_AND_TEXT || (verb->service == SERVICE_REGISTER && !on_terminal);
+    bool needs_password = verb->service == SERVICE_REGISTER && !on_terminal;
+    bool needs_rest = verb->needs == NAME_AND_TEXT || needs_password;
 
     if ((needs_name && name.length == 0) || (needs_rest && rest.length == 0)) {
-        return error_set(error, ERROR_COMMAND, "an argument is missing: help shows the commands");
+        return error_set(error, ERROR_COMMAND, "an argument is missing: type %s",
+                         needs_password ? _("register NAME PASSWORD") : _(verb->syntax));
     }
     if (verb->needs == NAME_AND_PASSWORD && on_terminal && rest.length > 0) {
         return error_set(error, ERROR_COMMAND,
@@ -343,7 +335,7 @@ static void ask(struct chat_console *client, const struct verb *verb, struct tex
 static void run_line(struct chat_console *client, struct text line)
 {
     struct text rest = line;
-    struct text word = next_word(&rest);
+    struct text word = typed_take_word(&rest);
     const struct verb *verb = find_verb(word);
 
     if (word.length == 0) {
@@ -354,7 +346,10 @@ static void run_line(struct chat_console *client, struct text line)
     } else if (text_is_caseless(word, "quit") || text_is_caseless(word, "exit")) {
         process_leave(&client->process);
     } else if (verb == NULL) {
-        refuse_line(client, _("no such command: help shows the commands"));
+        struct error error;
+        error_set(&error, ERROR_COMMAND, "no such command \"%.*s\": help shows the commands",
+                  text_precision(word, 40), word.bytes);
+        refuse_line(client, error.words);
     } else {
         ask(client, verb, rest);
     }
@@ -429,13 +424,20 @@ static void on_secret(struct prompt *prompt, struct text secret)
 
 /* ---- printing answers ---- */
 
-/* Returns a copy without the control characters that a terminal would obey. */
+/* Returns a copy without the control characters that a terminal would obey. Tabs stay. */
 static char *printable(struct text text)
 {
-    char *copy = memory_copy_text(text.bytes, text.length);
+    struct buffer shown = {0};
 
-    text_make_printable(copy);
-    return copy;
+    while (text.length > 0) {
+        size_t length = text.length;
+        struct text piece = text_take(&text, '\t');
+        char *copy = memory_copy_text(piece.bytes, piece.length);
+        text_make_printable(copy);
+        buffer_add_format(&shown, "%s%s", copy, piece.length < length ? "\t" : "");
+        free(copy);
+    }
+    return buffer_string(&shown);
 }
 
 static void show_message(struct chat_console *client, struct text topic, struct text sender, struct text body)
@@ -550,6 +552,18 @@ static void switch_user(struct chat_console *client, struct text user)
     session_subscribe(&client->session, user);
 }
 
+/* A person who posts expects to see the channel's posts. */
+static void explain_join(struct chat_console *client)
+{
+    const char *quote = strchr(client->subject, ' ') != NULL ? "\"" : "";
+    bool has_joined = session_is_subscribed(&client->session, text_of(client->subject));
+
+    if (!has_joined && !client->has_explained_join && isatty(STDOUT_FILENO)) {
+        client->has_explained_join = true;
+        hint(client, _("to see the posts of this channel, type join %s%s%s"), quote, client->subject, quote);
+    }
+}
+
 /* Acts on an acknowledged write. Explains quoting to a user who has just typed a name with spaces, perhaps by
  * mistake. */
 static void confirm_write(struct chat_console *client, const struct chat_message *answer)
@@ -567,6 +581,8 @@ static void confirm_write(struct chat_console *client, const struct chat_message
              client->subject);
     } else if (answer->service == SERVICE_CHANNEL && strchr(client->subject, ' ') != NULL) {
         hint(client, _("to speak there, put its name in quotes: pub \"%s\" hello"), client->subject);
+    } else if (answer->service == SERVICE_PUBLISH) {
+        explain_join(client);
     }
 }
 
@@ -620,7 +636,7 @@ static void on_publication(struct chat_session *session, const struct chat_messa
 {
     struct chat_console *client = container_of(session, struct chat_console, session);
 
-    if (publication->service == SERVICE_PRIVATE_MESSAGE) {
+    if (publication->receiver.length > 0) {
         show_private_message(client, publication->receiver, publication->source, publication->message);
     } else {
         show_message(client, publication->channel, publication->user, publication->message);
@@ -633,7 +649,9 @@ static void on_wait(struct chat_session *session, bool reached_broker)
 {
     struct chat_console *client = container_of(session, struct chat_console, session);
 
-    if (reached_broker && client->prompt.source == PROMPT_TERMINAL) {
+    if (session->unreadable.code != ERROR_NONE) {
+        hint(client, _("the server's answer is not understood: %s"), session->unreadable.words);
+    } else if (reached_broker && client->prompt.source == PROMPT_TERMINAL) {
         hint(client, "%s", _("no server has answered yet: waiting"));
     } else if (!reached_broker) {
         hint(client, _("no broker at %s (BROKER): waiting for it"), config_text("BROKER", SESSION_BROKER));

@@ -52,6 +52,7 @@ int session_ask(struct chat_session *session, struct chat_message *request, stru
         uint64_t now_ms = clock_monotonic_ms();
         session->asking = true;
         session->reported_wait = false;
+        session->unreadable.code = ERROR_NONE;
         session->asked_us = clock_monotonic_us();
         session->give_up_at_ms = now_ms + SESSION_TRIES * session->timeout_ms;
         send_request(session, now_ms);
@@ -91,14 +92,31 @@ static void update_token(struct chat_session *session)
     }
 }
 
+/* The course's sheet has no `subscribe` or `leave`: its clients only tell the proxy. So any answer to them
+ * counts as a success, unless it repeats the request id, as our servers do. */
+static bool is_unknown_to_server(const struct chat_session *session, const struct chat_message *answer)
+{
+    bool is_subscription = session->service == SERVICE_SUBSCRIBE || session->service == SERVICE_LEAVE;
+
+    return session->asking && is_subscription && answer->request_id.length == 0;
+}
+
 static void on_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct chat_session *session = container_of(socket, struct chat_session, requests);
     const struct chat_message *received = &session->process->received;
+    int code = process_decode(session->process, CHAT_ANSWER, frames[count - 1], &session->unreadable);
 
-    if (!process_receive(session->process, CHAT_ANSWER, frames[count - 1], "a server")) {
+    if (is_unknown_to_server(session, received)) {
+        forget_request(session);
+        session->on_answer(session, &(struct chat_message){session->service, .status = STATUS_OK});
         return;
     }
+    if (code != 0) {
+        process_discard(session->process, &session->unreadable, "a server");
+        return;
+    }
+    process_follow(session->process, frames[count - 1]);
     /* Third-party servers may not repeat the id. Then the service must match. */
     bool is_ours = received->request_id.length > 0 ? text_is(received->request_id, session->request_id.text)
                                                    : received->service == session->service;
@@ -130,9 +148,14 @@ static size_t find_topic(const struct chat_session *session, struct text topic)
     return i;
 }
 
+bool session_is_subscribed(const struct chat_session *session, struct text topic)
+{
+    return find_topic(session, topic) < session->topic_count;
+}
+
 void session_subscribe(struct chat_session *session, struct text topic)
 {
-    if (name_check(topic, "topic", NULL) != 0 || find_topic(session, topic) < session->topic_count) {
+    if (name_check(topic, "topic", NULL) != 0 || session_is_subscribed(session, topic)) {
         return;
     }
     if (zmq_socket_subscribe(&session->publications, topic, NULL) == 0) {
@@ -157,12 +180,15 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
     struct chat_session *session = container_of(socket, struct chat_session, publications);
     const struct chat_message *received = &session->process->received;
     /* libzmq also delivers topics that only begin with a subscription. */
-    bool subscribed = find_topic(session, frames[0]) < session->topic_count;
+    bool subscribed = session_is_subscribed(session, frames[0]);
 
     if (!subscribed || !process_receive(session->process, CHAT_REQUEST, frames[count - 1], "a server")) {
         return;
     }
-    if (received->service == SERVICE_PUBLICATION || received->service == SERVICE_PRIVATE_MESSAGE) {
+    /* Third-party servers may publish a message under the service of its request. */
+    bool is_post = received->service == SERVICE_PUBLICATION || received->service == SERVICE_PUBLISH;
+    bool is_private = received->service == SERVICE_PRIVATE_MESSAGE || received->service == SERVICE_MESSAGE;
+    if (is_post || is_private) {
         session->on_publication(session, received);
     }
 }

@@ -22,10 +22,11 @@ struct chat_session {
     struct uuid request_id; /* the same in every retry */
     enum chat_service service;
     uint64_t retry_at_ms, give_up_at_ms;
-    bool reported_wait;    /* on_wait was called for this request */
-    struct buffer request; /* the encoded request */
-    uint64_t asked_us;     /* the time of the first attempt, by the monotonic clock */
-    struct token token;    /* from the last login; "" without passwords */
+    bool reported_wait;      /* on_wait was called for this request */
+    struct error unreadable; /* why the last answer to it could not be decoded; else ERROR_NONE */
+    struct buffer request;   /* the encoded request */
+    uint64_t asked_us;       /* the time of the first attempt, by the monotonic clock */
+    struct token token;      /* from the last login; "" without passwords */
 
     /* `answer` is NULL after the last time-out. The callback may send the next request. */
     void (*on_answer)(struct chat_session *, const struct chat_message *answer);
@@ -45,6 +46,7 @@ int session_ask(struct chat_session *session, struct chat_message *request, stru
 /* Ignores a topic that is not a valid name. */
 void session_subscribe(struct chat_session *session, struct text topic);
 void session_unsubscribe(struct chat_session *session, struct text topic);
+bool session_is_subscribed(const struct chat_session *session, struct text topic);
 
 void session_tick(struct chat_session *session, uint64_t now_ms);
 

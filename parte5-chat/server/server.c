@@ -332,7 +332,8 @@ static void publish(struct server *server, const struct change *change)
     }
 }
 
-/* Publishes the new leader on the topic `servers`. */
+/* Publishes the new leader on the topic `servers`, and again with the service that the course's sheet names.
+ */
 static void announce(struct server *server)
 {
     struct notice notice = {.type = NOTICE_COORDINATOR,
@@ -341,6 +342,8 @@ static void announce(struct server *server)
     struct chat_message message = message_from_notice(&notice, text_of(server->process.id));
     struct text topic = text_of(NAME_OF_SERVERS);
 
+    server_send(server, &server->publisher, &topic, 1, &message, CHAT_REQUEST);
+    message.service = SERVICE_ELECTION;
     server_send(server, &server->publisher, &topic, 1, &message, CHAT_REQUEST);
 }
 

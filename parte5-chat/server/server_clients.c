@@ -75,7 +75,9 @@ static void answer_read(struct server *server, const struct client_request *requ
     } else if (message->service == SERVICE_TIME) {
         answer.time = server_now_ms(server);
     } else if (message->service != SERVICE_USERS && message->service != SERVICE_CHANNELS) {
-        answer = chat_message_refusal(message, "service: not one for clients");
+        error_set(&error, ERROR_FIELD_VALUE, "service: \"%s\" is not one for clients",
+                  chat_service_name(message->service));
+        answer = chat_message_refusal(message, error.text);
     } else if (names_answer(&server->chat, message, &answer, &error) != 0) {
         answer = chat_message_refusal(message, error.text);
     }
@@ -419,7 +421,7 @@ static void finish_password_request(struct server *server, const struct client_r
         if (task->succeeded) {
             submit_write(server, request, change);
         } else { /* one text for both causes, so that it does not reveal which users exist */
-            refuse(server, request, "wrong user or password");
+            refuse(server, request, CHAT_WRONG_PASSWORD);
         }
     }
 }

@@ -224,7 +224,9 @@ static void answer_directly(struct server *server, const struct text *envelope, 
     } else if (request->service == SERVICE_CLOCK) {
         answer.time = server_now_ms(server);
     } else if (request->service != SERVICE_GIVE_UP) {
-        answer = chat_message_refusal(request, "service: not one that servers answer here");
+        error_set(&error, ERROR_FIELD_VALUE, "service: \"%s\" is not one that servers answer here",
+                  chat_service_name(request->service));
+        answer = chat_message_refusal(request, error.text);
     } else if (hear_give_up(server, request->message, &error) != 0) {
         answer = chat_message_refusal(request, error.text);
     }

@@ -66,17 +66,18 @@ static int read_number(const struct field *field, const struct pack_value *value
                        struct error *error)
 {
     bool valid = value->kind == PACK_INTEGER;
+    int64_t whole = value->integer;
 
-    *number = value->integer;
     if (!valid && value->number >= -EXACT_MAX && value->number <= EXACT_MAX) { /* false for NaN */
-        *number = (int64_t)value->number;
-        valid = field->kind == FIELD_MOMENT || (double)*number == value->number;
+        whole = (int64_t)value->number;
+        valid = field->kind == FIELD_MOMENT || (double)whole == value->number;
     }
-    if (!valid || *number < field->least || *number > field->most) {
+    if (!valid || whole < field->least || whole > field->most) {
         return error_set(error, ERROR_FIELD_VALUE,
                          "%s: a whole number from %" PRId64 " to %" PRId64 " is allowed", field->name,
                          field->least, field->most);
     }
+    *number = whole;
     return 0;
 }
 
@@ -273,28 +274,52 @@ static const struct field *find_field(struct text name, uint64_t allowed)
     return NULL;
 }
 
+/* Some encoders write every member of a struct, and "" for a name that is not set. */
+static bool is_absent(const struct field *field, const struct pack_value *value, struct field_sets sets)
+{
+    bool is_optional_name = field->kind == FIELD_NAME && !(sets.needed & FIELD_BIT(field - chat_fields));
+
+    return value->kind == PACK_NIL ||
+           (is_optional_name && value->kind == PACK_STRING && value->text.length == 0);
+}
+
+/* `error` may be NULL. */
+static int pass_on(const struct error *why, struct error *error)
+{
+    if (error != NULL) {
+        *error = *why;
+    }
+    return why->code;
+}
+
 /* Reads a map of `pairs` fields. Skips unknown fields and requires the needed ones; a refusal needs only its
  * status. */
 static int read_fields(struct pack_reader *reader, uint32_t pairs, struct field_sets sets,
                        struct chat_message *into, struct error *error)
 {
+    uint64_t lacking = sets.needed;
+
     for (uint32_t i = 0; i < pairs; i++) {
         const struct field *field = find_field(read_key(reader), sets.allowed);
         struct pack_value value = pack_read(reader);
-        if (field == NULL || value.kind == PACK_NIL) {
+        if (field == NULL || is_absent(field, &value, sets)) {
             pack_skip(reader, &value);
             continue;
         }
-        sets.needed &= ~FIELD_BIT(field - chat_fields);
-        int code = read_field(reader, field, &value, field_member(field, into), error);
-        if (code != 0) {
-            return code;
+        uint64_t bit = FIELD_BIT(field - chat_fields);
+        struct error why;
+        int code = read_field(reader, field, &value, field_member(field, into), &why);
+        if (code != 0 && code != ERROR_TOO_LONG && (sets.ignorable & bit)) {
+            pack_skip(reader, &value);
+        } else if (code != 0) {
+            return pass_on(&why, error);
         }
+        lacking &= ~bit;
     }
-    if (sets.needed == 0 || into->status == STATUS_ERROR) {
+    if (lacking == 0 || into->status == STATUS_ERROR) {
         return 0;
     }
-    return missing(first_field(sets.needed)->name, error);
+    return missing(first_field(lacking)->name, error);
 }
 
 /* ---- decoding a message ---- */
@@ -331,13 +356,13 @@ static int read_outer_map(struct text packed, struct outer_map *outer, struct er
     if (reader.at != reader.end) {
         return error_set(error, ERROR_NOT_MESSAGEPACK, "there are extra bytes after the message");
     }
-    if (outer->service.kind == PACK_NIL || outer->data.kind == PACK_NIL) {
-        return missing(outer->service.kind == PACK_NIL ? "service" : "data", error);
+    if (outer->service.kind == PACK_NIL) {
+        return missing("service", error);
     }
     if (outer->service.kind != PACK_STRING) {
         return wrong_kind("service", &outer->service, PACK_STRING, error);
     }
-    if (outer->data.kind != PACK_MAP) {
+    if (outer->data.kind != PACK_MAP && outer->data.kind != PACK_NIL) { /* `users` needs no data */
         return wrong_kind("data", &outer->data, PACK_MAP, error);
     }
     return 0;
@@ -351,7 +376,23 @@ static int find_service(struct text name, enum chat_service *service, struct err
             return 0;
         }
     }
-    return error_set(error, ERROR_FIELD_VALUE, "service: not one that is known here");
+    return error_set(error, ERROR_FIELD_VALUE, "service: \"%.*s\" is not known here",
+                     text_precision(name, 40), name.bytes);
+}
+
+/* The course's sheet has the list of channels in `users`. */
+static int read_channels_of_sheet(const struct outer_map *outer, struct chat_message *message,
+                                  struct error *error)
+{
+    const uint64_t users = FIELD_BIT(FIELD_CODE_USERS);
+    struct pack_reader reader = outer->data_reader;
+
+    if (read_fields(&reader, outer->data.count, (struct field_sets){users, users}, message, NULL) != 0) {
+        return missing("channels", error);
+    }
+    message->channels = message->users;
+    message->users = (struct chat_names){0};
+    return 0;
 }
 
 static int read_message(struct chat_message *message, enum chat_direction direction, struct text packed,
@@ -369,6 +410,9 @@ static int read_message(struct chat_message *message, enum chat_direction direct
     struct pack_reader reader = outer.data_reader;
     code = read_fields(&reader, outer.data.count, chat_field_sets(message->service, direction, false),
                        message, error);
+    if (code == ERROR_FIELD_MISSING && message->service == SERVICE_CHANNELS) {
+        code = read_channels_of_sheet(&outer, message, error);
+    }
     if (code != 0) { /* the refusal needs the request id, even if it follows the bad field */
         struct field_sets only_id = {.allowed = FIELD_BIT(FIELD_CODE_REQUEST_ID)};
         (void)read_fields(&outer.data_reader, outer.data.count, only_id, message, NULL);
@@ -569,6 +613,13 @@ int chat_message_encode(const struct chat_message *message, enum chat_direction 
     size_t before = out->length;
 
     sets.needed |= FIELD_BIT(FIELD_CODE_TIMESTAMP) | FIELD_BIT(FIELD_CODE_CLOCK);
+    struct chat_message both;
+    if (message->service == SERVICE_CHANNELS && (sets.needed & FIELD_BIT(FIELD_CODE_CHANNELS))) {
+        both = *message;
+        both.users = message->channels; /* where the course's sheet has them */
+        message = &both;
+        sets.needed |= FIELD_BIT(FIELD_CODE_USERS);
+    }
     msgpack_pack_map(&packer, 2);
     pack_text(&packer, text_of("service"));
     pack_text(&packer, text_of(chat_service_name(message->service)));

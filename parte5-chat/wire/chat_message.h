@@ -9,7 +9,7 @@
  * An answer has the service of its request. chat_message_table.c lists the fields of each service. Other
  * fields are ignored, null counts as absent, and the last of two equal names wins. A whole float counts as an
  * integer, because JavaScript writes large numbers that way. A `timestamp` may have a fraction, or be an ISO
- * 8601 string. A missing `timestamp` or `clock` is 0. */
+ * 8601 string. A missing `clock` is 0, and so is a `timestamp` that is missing or unreadable. */
 #ifndef ORDEM_CHAT_MESSAGE_H
 #define ORDEM_CHAT_MESSAGE_H
 
@@ -48,6 +48,7 @@
 
 /* Only with ACCOUNTS=passwords. */
 #define CHAT_PASSWORD_NEEDED "a password is needed"
+#define CHAT_WRONG_PASSWORD  "wrong user or password"
 #define CHAT_LOGIN_AGAIN     "no valid token: log in" /* the token is missing, invalid or expired */
 
 /* The `outcome` of a refused write. After CHAT_POSSIBLY_DONE, a client must repeat the write with the same

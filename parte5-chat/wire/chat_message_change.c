@@ -134,7 +134,7 @@ struct chat_message message_from_notice(const struct notice *notice, struct text
     return (struct chat_message){.service = service,
                                  .from = notice->from,
                                  .epoch = notice->epoch,
-                                 .coordinator = self,
+                                 .coordinator = service == SERVICE_SERVERS ? self : (struct text){0},
                                  .election = text_of("OK")};
 }
 
@@ -178,6 +178,7 @@ int names_answer(const struct chat *chat, const struct chat_message *request, st
 {
     struct chat_topic *topic = request->service == SERVICE_USERS ? chat->users : chat->channels;
     struct chat_names *names = request->service == SERVICE_USERS ? &answer->users : &answer->channels;
+    size_t copies = request->service == SERVICE_USERS ? 1 : 2; /* the encoder writes channels twice */
     size_t size = OVERHEAD_MAX;
 
     if (request->after.length > 0) {
@@ -189,7 +190,7 @@ int names_answer(const struct chat *chat, const struct chat_message *request, st
         topic = topic->hh.next;
     }
     for (; topic != NULL; topic = topic->hh.next) {
-        size += size_in_list(topic->name, request->encoding);
+        size += copies * size_in_list(topic->name, request->encoding);
         if (size > CHAT_MESSAGE_MAX) {
             break;
         }

@@ -19,6 +19,10 @@ const struct field chat_fields[FIELD_COUNT] = {
 #define NOTE         (BIT(FROM) | BIT(EPOCH) | BIT(SEQ) | BIT(LAST_EPOCH))
 #define NOTE_CHANGES (NOTE | BIT(AFTER_SEQ) | BIT(AFTER_EPOCH) | BIT(CHANGES))
 
+/* No receiver acts on a `timestamp`, or on the `coordinator` of an election. A chat without passwords ignores
+ * `token` and `password`, and a chat with passwords refuses a request that lacks them. */
+#define IGNORABLE (BIT(TIMESTAMP) | BIT(COORDINATOR) | BIT(TOKEN) | BIT(PASSWORD))
+
 struct service_fields {
     const char *name;
     uint64_t request, request_optional;
@@ -54,7 +58,8 @@ static const struct service_fields services[SERVICE_COUNT] = {
     [SERVICE_CLOCK] = {"clock", 0, BIT(FROM) | BIT(EPOCH) | BIT(ROUND), BIT(TIME),
                        BIT(FROM) | BIT(EPOCH) | BIT(ROUND)},
     [SERVICE_CORRECT] = {"correct", BIT(EPOCH) | BIT(ROUND) | BIT(ADD), BIT(FROM), BIT(STATUS), 0},
-    [SERVICE_ELECTION] = {"election", 0, BIT(FROM) | BIT(EPOCH), BIT(ELECTION), BIT(FROM) | BIT(EPOCH)},
+    [SERVICE_ELECTION] = {"election", 0, BIT(COORDINATOR) | BIT(FROM) | BIT(EPOCH), BIT(ELECTION),
+                          BIT(FROM) | BIT(EPOCH)},
     [SERVICE_GIVE_UP] = {"give_up", BIT(MESSAGE), 0, BIT(STATUS), BIT(MESSAGE)},
 
     [SERVICE_REPLICATE_LOGIN] = {"replicate_login", NOTE_CHANGES, BIT(WHOLE), 0, 0},
@@ -83,10 +88,12 @@ struct field_sets chat_field_sets(enum chat_service service, enum chat_direction
     uint64_t common = ALWAYS | (between_servers ? BIT(TO_RANK) : 0);
 
     if (direction == CHAT_REQUEST) {
-        return (struct field_sets){fields->request, fields->request | fields->request_optional | common};
+        return (struct field_sets){fields->request, fields->request | fields->request_optional | common,
+                                   IGNORABLE & ~fields->request};
     }
     return (struct field_sets){refused ? BIT(STATUS) : fields->answer,
-                               fields->answer | fields->answer_optional | common | ALL_ANSWERS};
+                               fields->answer | fields->answer_optional | common | ALL_ANSWERS,
+                               BIT(TIMESTAMP)};
 }
 
 struct field_sets chat_item_sets(enum field_kind kind)
@@ -97,8 +104,10 @@ struct field_sets chat_item_sets(enum field_kind kind)
     case FIELD_RANKS:
         return (struct field_sets){BIT(NAME) | BIT(RANK), BIT(NAME) | BIT(RANK)};
     case FIELD_HISTORY:
-        return (struct field_sets){BIT(MESSAGE), BIT(MESSAGE) | BIT(USER) | BIT(CHANNEL) | BIT(SRC) |
-                                                     BIT(DST) | ALWAYS | position};
+        return (struct field_sets){BIT(MESSAGE),
+                                   BIT(MESSAGE) | BIT(USER) | BIT(CHANNEL) | BIT(SRC) | BIT(DST) | ALWAYS |
+                                       position,
+                                   BIT(TIMESTAMP)};
     default:
         return (struct field_sets){BIT(TYPE) | position,
                                    BIT(TYPE) | BIT(USER) | BIT(TARGET) | BIT(BODY) | ALWAYS | position};

@@ -89,6 +89,7 @@ extern const struct field chat_fields[FIELD_COUNT];
 
 struct field_sets {
     uint64_t needed, allowed; /* `allowed` includes `needed` */
+    uint64_t ignorable;       /* these count as absent if they are unreadable; limits of size still hold */
 };
 
 /* Returns the fields of a request or an answer. `refused`: the answer has STATUS_ERROR. */

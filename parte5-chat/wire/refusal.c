@@ -1,11 +1,10 @@
 #include "parte5-chat/wire/refusal.h"
 
+#include "common/sentence.h"
 #include "common/words.h"
 #include "parte5-chat/wire/chat_message_change.h"
 
-#define HOLES_MAX 2
-
-/* Reasons that concern the request itself. Each %s is a hole: it matches a name or a number. */
+/* Reasons that concern the request itself. */
 static const char *const rejections[] = {
     N_("user %s has the name of a channel"),
     N_("user %s exists already"),
@@ -15,7 +14,7 @@ static const char *const rejections[] = {
     N_("channel %s does not exist"),
     N_("message: %s bytes, at most %s are allowed"),
     N_("%s bytes long, at most %s are allowed"),
-    N_("wrong user or password"),
+    N_("wrong user or password"), /* CHAT_WRONG_PASSWORD */
     N_("too many wrong passwords: try again in %s s"),
     N_("this chat has no passwords: login is all"),
     N_("the token is another user's"),
@@ -38,64 +37,12 @@ static const char *const outages[] = {
     NULL,
 };
 
-/* Returns true and fills `holes` if the text from `at` to `end` matches the pattern. Each hole is as short as
- * possible. */
-static bool match(const char *pattern, const char *at, const char *end, struct text *holes)
-{
-    size_t length = strcspn(pattern, "%");
-
-    if ((size_t)(end - at) < length || memcmp(at, pattern, length) != 0) {
-        return false;
-    }
-    at += length;
-    if (pattern[length] == '\0') {
-        return at == end;
-    }
-    for (*holes = (struct text){at, 0}; holes->length <= (size_t)(end - at); holes->length++) {
-        if (match(pattern + length + strlen("%s"), at + holes->length, end, holes + 1)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Appends the pattern, with the texts of `holes` in place of its %s. */
-static void fill(const char *pattern, const struct text *holes, struct buffer *out)
-{
-    for (const char *hole = strstr(pattern, "%s"); hole != NULL; hole = strstr(pattern, "%s")) {
-        buffer_add(out, pattern, (size_t)(hole - pattern));
-        buffer_add_text(out, *holes++);
-        pattern = hole + strlen("%s");
-    }
-    buffer_add_string(out, pattern);
-}
-
-/* Returns the first pattern that matches the reason, or NULL. */
-static const char *find_pattern(const char *const *patterns, struct text reason, struct text holes[HOLES_MAX])
-{
-    if (reason.length == 0) {
-        return NULL;
-    }
-    while (*patterns != NULL && !match(*patterns, reason.bytes, reason.bytes + reason.length, holes)) {
-        patterns++;
-    }
-    return *patterns;
-}
-
 bool refusal_translate(struct text reason, struct buffer *out)
 {
-    struct text holes[HOLES_MAX] = {0};
-    const char *pattern = find_pattern(rejections, reason, holes);
+    const char *const *patterns = sentence_is_one_of(rejections, reason) ? rejections : outages;
 
-    if (pattern == NULL) {
-        pattern = find_pattern(outages, reason, holes);
-    }
-    if (pattern != NULL) {
-        fill(gettext(pattern), holes, out);
-    } else {
-        buffer_add_text(out, reason);
-    }
-    return pattern != NULL;
+    sentence_translate(patterns, reason, out);
+    return sentence_is_one_of(patterns, reason);
 }
 
 struct text refusal_reason(const struct chat_message *answer)
@@ -105,12 +52,10 @@ struct text refusal_reason(const struct chat_message *answer)
 
 bool refusal_is_possibly_done(const struct chat_message *answer)
 {
-    struct text holes[HOLES_MAX];
-
     if (answer->outcome.length > 0) {
         return text_is(answer->outcome, CHAT_POSSIBLY_DONE);
     }
-    return find_pattern(outages, refusal_reason(answer), holes) != NULL;
+    return sentence_is_one_of(outages, refusal_reason(answer));
 }
 
 void refusal_set_outcome(struct chat_message *answer, bool attempted)

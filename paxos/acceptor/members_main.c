@@ -2,6 +2,7 @@
  * rule is in paxos/rules/succession.c. */
 #include "common/directory.h"
 #include "common/file.h"
+#include "common/program.h"
 #include "common/words.h"
 #include "paxos/acceptor/acceptor_log.h"
 #include "paxos/process/process.h"
@@ -164,7 +165,7 @@ static void print_members(struct members_change *change)
 
 /* ---- the command ---- */
 
-static int usage(FILE *out, int status)
+static void print_usage(FILE *out)
 {
     fputs(_("usage: paxos members --from FOLDER[,FOLDER…] --to FOLDER[,FOLDER…]\n"
             "Makes other acceptors the members of a cluster, and keeps all that it decided.\n"
@@ -174,7 +175,6 @@ static int usage(FILE *out, int status)
             "           the folder of the old acceptor of that number, or a new one\n"
             "After an interruption, give the same command again.\n"),
           out);
-    return status;
 }
 
 int members_main(int argc, char **argv)
@@ -187,18 +187,21 @@ int members_main(int argc, char **argv)
 
     for (int i = 2; i < argc; i++) {
         if (strcmp(argv[i], "--help") == 0) {
-            return usage(stdout, 0);
+            print_usage(stdout);
+            return 0;
         }
         if (strcmp(argv[i], "--from") == 0 && i + 1 < argc) {
             from = argv[++i];
         } else if (strcmp(argv[i], "--to") == 0 && i + 1 < argc) {
             to = argv[++i];
         } else {
-            return usage(stderr, EXIT_ARGUMENTS);
+            print_usage(stderr);
+            return program_refuse_argument("paxos members", argv[i], "--from --to");
         }
     }
     if (from == NULL || to == NULL) {
-        return usage(stderr, EXIT_ARGUMENTS);
+        print_usage(stderr);
+        return program_refuse_argument("paxos members", from == NULL ? "--from" : "--to", "--from --to");
     }
     bool done = add_disks(change, to, true, &error) == 0 && add_disks(change, from, false, &error) == 0 &&
                 change_members(change, &error) == 0;

@@ -2,11 +2,15 @@
  * and serves the page that shows the cluster. */
 #include "common/config.h"
 #include "common/container_of.h"
+#include "common/program.h"
 #include "common/words.h"
 #include "paxos/client/client.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <unistd.h>
 
+#define CONTAINER_LOG            "/proc/1/fd/2"
 #define PAGE_PORT                8081
 #define SERVICE_OPERATIONS_MAX   (CLIENT_LANES - 1) /* concurrent requests to /operation */
 #define SERVICE_NOTIFICATION_MAX 4096               /* bytes */
@@ -193,6 +197,7 @@ static int run_service(struct client_process *client, const char *targets)
                                              .routes = routes,
                                              .write_status = write_status,
                                              .has_prompt = true,
+                                             .example_path = "/operation",
                                              .on_tick = on_tick,
                                              .on_leave = on_leave};
     const struct peer_group *clients = &client->process.peers.of[ROLE_CLIENT];
@@ -258,23 +263,38 @@ static void on_console_signal(struct runtime *runtime, const char *name)
     on_console_end(&client->commands);
 }
 
+/* The log goes only to a file, because the screen shows the answers. If that file is the container's log, the
+ * lines take the form of the others there. */
+static int open_console_log(struct client_process *client, struct error *error)
+{
+    struct log_options options = {.node = client->identity.id,
+                                  .level = LOG_INFO,
+                                  .screen = -1,
+                                  .file = config_text("PROMPT_LOG_FILE", NULL),
+                                  .group = config_text(GROUP_FOLDER_VARIABLE, NULL)};
+    bool wants_json = text_is_caseless(text_of(config_text("LOG_FORMAT", "")), "json");
+
+    if (options.file != NULL && strcmp(options.file, CONTAINER_LOG) == 0 && !wants_json) {
+        options.screen = open(options.file, O_WRONLY | O_APPEND | O_CLOEXEC);
+        if (options.screen < 0) {
+            return error_set_errno(error, ERROR_FILE, errno, "%.200s", options.file);
+        }
+        options.file = NULL;
+    }
+    return log_open(&client->process.log, &options, error);
+}
+
 /* Returns the exit status: 0; 1 if a command from a pipe or a file failed; 2 if the client cannot start.
- * `variable` is the source of `targets`, for error messages. The log goes only to a file, because the screen
- * shows the answers. */
+ * `variable` is the source of `targets`, for error messages. */
 static int run_console(struct client_process *client, const char *targets, const char *variable)
 {
-    const struct log_options log_options = {.node = client->identity.id,
-                                            .level = LOG_INFO,
-                                            .screen = -1,
-                                            .file = config_text("PROMPT_LOG_FILE", NULL),
-                                            .group = config_text(GROUP_FOLDER_VARIABLE, NULL)};
     const struct uuid uuid = uuid_new();
     struct error error;
 
     client->process.runtime.on_signal = on_console_signal;
     client->commands.on_leave = on_console_end;
     client_identity_init(&client->identity, "client", &uuid);
-    if (log_open(&client->process.log, &log_options, &error) != 0 ||
+    if (open_console_log(client, &error) != 0 ||
         runtime_open(&client->process.runtime, &client->process.log, &error) != 0 ||
         http_cluster_open(&client->cluster, &client->process.runtime.loop, targets, variable, &error) != 0 ||
         client_prompt_open(client, "paxos", &error) != 0) {
@@ -295,7 +315,7 @@ static int run_console(struct client_process *client, const char *targets, const
 
 /* ---- the command line ---- */
 
-static int usage(FILE *out, int status)
+static void print_usage(FILE *out)
 {
     fputs(_("usage: paxos client [--target HOST:PORT[,…]] [--timeout SECONDS] [--json]\n"
             "With --target, or without NODE_ID: a prompt. Type HELP there. It also reads\n"
@@ -306,7 +326,6 @@ static int usage(FILE *out, int status)
             "  --timeout SECONDS    the time limit of a command, including retries [10]\n"
             "  --json               prints JSON at a terminal too\n"),
           out);
-    return status;
 }
 
 int client_main(int argc, char **argv)
@@ -321,7 +340,8 @@ int client_main(int argc, char **argv)
     for (int i = 2; i < argc; i++) {
         bool has_value = i + 1 < argc;
         if (strcmp(argv[i], "--help") == 0) {
-            return usage(stdout, 0);
+            print_usage(stdout);
+            return 0;
         }
         if (strcmp(argv[i], "--target") == 0 && has_value) {
             target = argv[++i];
@@ -332,7 +352,8 @@ int client_main(int argc, char **argv)
                 return refuse(_("--timeout takes seconds, from 0.001 to 86400"));
             }
         } else {
-            return usage(stderr, EXIT_ARGUMENTS);
+            print_usage(stderr);
+            return program_refuse_argument("paxos client", argv[i], "--target --timeout");
         }
     }
     if (target != NULL) {

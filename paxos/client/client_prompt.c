@@ -3,6 +3,7 @@
 
 #include "common/container_of.h"
 #include "common/net/http/http_status.h"
+#include "common/sentence.h"
 #include "common/words.h"
 
 static const char *const help =
@@ -33,9 +34,22 @@ static void on_refused(struct command_prompt *commands, const char *sentence)
     show_output(client);
 }
 
+/* What a proposer may answer (proposer_refusals.c). A longer pattern comes before its beginning. */
+static const char *const causes[] = {
+    N_("no answer from %s, and a new cluster begins when all its acceptors have answered"),
+    N_("no answer from %s within %s ms"),
+    N_("no answer from %s"),
+    N_("the disk of %s is full"),
+    N_("other acceptors have a history, and the disk of %s is new: see paxos members"),
+    N_("%s decides with the disks %s, and ACCEPTORS names %s: see paxos members"),
+    N_("the queue is full: the command was not proposed, ask again"),
+    N_("another proposer leads: see Location"),
+    NULL,
+};
+
 /* A proposer refuses with "STATE: what became of this attempt (OBSTACLE)". The obstacle is the cause, or else
  * the state. The rest is left out, because an earlier attempt may have had another fate. */
-static void find_cause(struct text failure, struct error *cause)
+static void find_cause(struct text failure, struct buffer *cause)
 {
     const char *bracket = text_find_last(failure, '(');
 
@@ -43,24 +57,23 @@ static void find_cause(struct text failure, struct error *cause)
         failure = (struct text){bracket + 1, (size_t)(failure.bytes + failure.length - bracket) - 2};
     }
     if (failure.length == 0) {
-        error_set(cause, ERROR_NETWORK, "no proposer has answered");
+        buffer_add_string(cause, _("no proposer has answered"));
     } else if (text_skip(&failure, "no leader is known")) {
-        error_set(cause, ERROR_NETWORK, "no leader is known");
-    } else if (text_skip(&failure, "no answer from ")) {
-        error_set(cause, ERROR_NETWORK, "no answer from %s",
-                  STRING_OF("%.*s", (int)failure.length, failure.bytes));
+        buffer_add_string(cause, _("no leader is known"));
     } else {
-        error_set(cause, ERROR_NETWORK, "%.*s", (int)failure.length, failure.bytes);
+        sentence_translate(causes, failure, cause);
     }
 }
 
 static void explain_failure(struct client_process *client, const struct cluster_answer *answer)
 {
-    struct error cause;
+    struct buffer cause = {0};
 
     find_cause(text_of(answer->cause), &cause);
-    command_explain_failure(&client->output, client->verb, cause.words,
+    text_make_printable(buffer_string(&cause));
+    command_explain_failure(&client->output, client->verb, cause.bytes,
                             answer->status == HTTP_GATEWAY_TIMEOUT);
+    buffer_free(&cause);
 }
 
 /* Writes `ok`, `x = "1"`, all values, or the error. Returns whether the command was carried out. */

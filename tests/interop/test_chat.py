@@ -7,6 +7,7 @@ import json
 import sys
 import threading
 import time
+from types import SimpleNamespace
 
 import msgpack
 import zmq
@@ -14,7 +15,7 @@ import zmq
 from chat import Chat, addresses_of
 from chat_client import context
 from chat_process import Process
-from chat_prompt import run_client
+from chat_prompt import Prompt, run_client
 from ordem import LIMIT, TimeOut, wait_until
 from ports import hold_port
 from tap import main
@@ -210,12 +211,13 @@ def test_a_students_server_can_talk_to_ours():
             chat.start_server(first)
             while subscriber.poll(5000):
                 topic, service, data = student.receive(subscriber)
-                if topic == "servers":
-                    return service, data
+                if service == "servers":
+                    return data, student.receive(subscriber)
             return None
 
-        service, data = wait_until(announced, "the coordinator's name")
-        assert data["coordinator"] in {f"server{number}" for number in chat.servers}, (service, data)
+        data, (topic, service, again) = wait_until(announced, "the coordinator's name")
+        assert data["coordinator"] in {f"server{number}" for number in chat.servers}, data
+        assert (topic, service, again["coordinator"]) == ("servers", "election", data["coordinator"]), again
 
 
 class StudentServer:
@@ -316,6 +318,74 @@ def test_our_client_works_with_a_students_server():
         assert publish[0] == "publish", server.asked
         found = (publish[1]["user"], publish[1]["channel"], publish[1]["message"])
         assert found == ("ana", "geral", "olá"), server.asked
+
+
+def test_a_field_without_effect_is_no_reason_to_refuse_a_request():
+    moments = ["14:03:07", "30/12/2026 14:03:07", "1798603395", 1798603395585172475, -1, True, {"s": [1]}]
+    with Chat(1, **PATIENT) as chat, chat.client() as client:
+        for moment in [*moments, msgpack.Timestamp(1798603395)]:
+            assert client.ask("login", timestamp=moment, user="ana")["status"] == "sucesso", moment
+        for moment in moments:
+            assert client.ask("login", packed=False, timestamp=moment, user="ana")["status"] == "sucesso"
+        assert client.ask("login", user="ana", password=1234)["status"] == "sucesso"
+        assert client.ask("channel", channel="sala", user="", token=0)["status"] == "sucesso"
+        assert "request_id" in client.ask("login", user="ana", request_id="7")["description"]
+
+        listed = client.ask("channels")
+        assert listed["channels"] == listed["users"] == ["sala"], listed
+        requests = connect(zmq.REQ, chat.broker.port("CLIENTS_PORT"))
+        for service, field, expected in (
+            ("users", "users", "ana"),
+            ("listarCanal", "description", "listarCanal"),
+        ):
+            requests.send(msgpack.packb({"service": service}))
+            assert expected in msgpack.unpackb(requests.recv())["data"][field]
+
+
+def test_our_client_lists_channels_and_joins_one_at_a_server_of_the_sheet():
+    def answer(service, data):
+        return {
+            "login": {"status": "sucesso", "timestamp": "14:03:07"},
+            "channels": {"users": ["geral"]},
+        }.get(service, {"status": "erro", "description": "serviço desconhecido"})
+
+    with (
+        Process("broker") as broker,
+        Process("proxy") as proxy,
+        StudentServer(answer, f"tcp://127.0.0.1:{broker.port('SERVERS_PORT')}"),
+    ):
+        addresses = {"BROKER": broker.address("CLIENTS_PORT"), "PROXY": proxy.address("CLIENTS_PORT")}
+        publisher = connect(zmq.PUB, proxy.port("SERVERS_PORT"))
+        post = {"user": "rui", "channel": "geral", "message": "10\t7", "timestamp": "14:03:07"}
+        with Prompt(SimpleNamespace(addresses=lambda: addresses), REQUEST_TIMEOUT_MS="30000") as prompt:
+            prompt.expect("login ana", "OK")
+            prompt.expect("channels", "geral")
+            prompt.expect("join geral", "OK")
+
+            def is_shown():
+                publisher.send_multipart([b"geral", msgpack.packb({"service": "publish", "data": post})])
+                return "[geral] rui: 10\t7" in prompt.shown
+
+            wait_until(is_shown, lambda: prompt.shown)
+
+
+def test_our_client_names_what_it_cannot_read_in_an_answer():
+    with (
+        Process("broker") as broker,
+        StudentServer(
+            lambda *_: {"status": "feito"}, f"tcp://127.0.0.1:{broker.port('SERVERS_PORT')}"
+        ) as server,
+    ):
+        settings = {
+            "BROKER": broker.address("CLIENTS_PORT"),
+            "PROXY": "127.0.0.1:1",
+            "REQUEST_TIMEOUT_MS": "200",
+        }
+        wait_until(
+            lambda: "not understood: status: OK, sucesso or erro"
+            in run_client("login ana\n", **settings).stderr,
+            lambda: server.asked,
+        )
 
 
 if __name__ == "__main__":

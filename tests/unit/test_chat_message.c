@@ -74,6 +74,10 @@ static void check_smallest(struct fixture *f, enum chat_service service, enum ch
     assert_int_equal(decode(f, direction, buffer_text(&f->bytes)), 0);
     encode(&f->again, &f->message, direction, CHAT_MESSAGEPACK);
 
+    if (service == SERVICE_CHANNELS && direction == CHAT_ANSWER) { /* it repeats its list */
+        make_message(&f->bytes, service, sets->needed | clocks | FIELD_BIT(FIELD_CODE_USERS), NO_FIELD,
+                     (struct text){0});
+    }
     bool has_status = sets->needed & FIELD_BIT(FIELD_CODE_STATUS); /* make_message wrote "OK" */
     size_t more = has_status ? strlen(chat_success(service)) - strlen("OK") : 0;
     assert_int_equal(f->again.length, f->bytes.length + more);

@@ -89,7 +89,8 @@ static void names_come_in_pages_that_fit(void **state)
             int names = 0;
             int pages = read_pages(&chat, services[i], (enum chat_encoding)encoding, &names);
             assert_int_equal(names, MANY);
-            assert_in_range(pages, 2, 4);
+            int copies = services[i] == SERVICE_CHANNELS ? 2 : 1; /* in `channels` and in `users` */
+            assert_in_range(pages, 2 * copies, 4 * copies);
         }
         chat_free(&chat);
     }

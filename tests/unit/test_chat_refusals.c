@@ -19,6 +19,13 @@ static const char *allowed_kind(enum field_kind kind)
     return kind == FIELD_NUMBER || kind == FIELD_MOMENT ? "integer" : "string";
 }
 
+static bool has_no_effect(int field, enum chat_direction direction, const struct field_sets *sets)
+{
+    const char *names = direction == CHAT_REQUEST ? "timestamp token password coordinator" : "timestamp";
+
+    return text_is_one_of(text_of(chat_fields[field].name), names) && (sets->needed & FIELD_BIT(field)) == 0;
+}
+
 static void check_wrong_types(struct fixture *f, enum chat_service service, enum chat_direction direction,
                               const struct field_sets *sets)
 {
@@ -41,6 +48,10 @@ static void check_wrong_types(struct fixture *f, enum chat_service service, enum
             }
             make_message(&f->bytes, service, sets->allowed, field, odd_values[i].bytes);
             int code = decode(f, direction, buffer_text(&f->bytes));
+            if (has_no_effect(field, direction, sets)) {
+                assert_int_equal(code, 0);
+                continue;
+            }
             if (strcmp(odd_values[i].name, "float") == 0 && strcmp(allowed, "integer") == 0) {
                 /* A float may replace an integer, but this one is no whole number. */
                 assert_int_equal(code, ERROR_FIELD_VALUE);
@@ -100,6 +111,11 @@ static void check_names(struct fixture *f, enum chat_service service, enum chat_
         }
         for (size_t i = 0; i < COUNT_OF(bad); i++) {
             make_message(&f->bytes, service, sets->allowed, field, bad[i]);
+            bool is_absent = i == 0 && (sets->needed & FIELD_BIT(field)) == 0; /* an empty, optional name */
+            if (is_absent || has_no_effect(field, direction, sets)) {
+                assert_int_equal(decode(f, direction, buffer_text(&f->bytes)), 0);
+                continue;
+            }
             assert_true(decode(f, direction, buffer_text(&f->bytes)) < 0);
             assert_memory_equal(f->error.text, chat_fields[field].name, chat_fields[field].name_length);
         }
@@ -123,13 +139,13 @@ static void a_malformed_message_is_refused_with_its_cause(void **state)
         {TEXT("\x90"), ERROR_NOT_MESSAGEPACK, "not a map, neither in MessagePack nor in JSON"},
         {TEXT("\x80"), ERROR_FIELD_MISSING, "service is missing"},
         {TEXT("\x80\x80"), ERROR_NOT_MESSAGEPACK, "there are extra bytes after the message"},
-        {TEXT("{\"service\":\"users\"}"), ERROR_FIELD_MISSING, "data is missing"},
+        {TEXT("{\"service\":\"login\"}"), ERROR_FIELD_MISSING, "user is missing"},
         {TEXT("{\"service\":null,\"data\":{}}"), ERROR_FIELD_MISSING, "service is missing"},
         {TEXT("{\"service\":1,\"data\":{}}"), ERROR_FIELD_TYPE,
          "service is of type integer, it must be of type string"},
         {TEXT("{\"service\":\"users\",\"data\":[]}"), ERROR_FIELD_TYPE,
          "data is of type array, it must be of type map"},
-        {TEXT("{\"service\":\"fly\",\"data\":{}}"), ERROR_FIELD_VALUE, "service: not one that is known here"},
+        {TEXT("{\"service\":\"fly\",\"data\":{}}"), ERROR_FIELD_VALUE, "service: \"fly\" is not known here"},
         {TEXT("{\"service\":\"history\",\"data\":{\"limit\":0}}"), ERROR_FIELD_VALUE,
          "limit: a whole number from 1 to 1000 is allowed"},
         {TEXT("{\"service\":\"history\",\"data\":{\"limit\":1001}}"), ERROR_FIELD_VALUE,
@@ -258,31 +274,30 @@ static void a_refused_message_leaves_no_fields_behind(void **state)
     assert_true(f->message.clock == 0);
 }
 
-static void a_timestamp_may_be_an_iso_string(void **state)
+static void a_timestamp_is_read_as_an_iso_string_or_ignored(void **state)
 {
     static const struct {
         const char *text;
-        int code;
         int64_t ms;
     } cases[] = {
-        {"2025-11-21T01:36:40.250Z", 0, 1763689000250},
-        {"2025-11-21T01:36:40.250999", 0, 1763689000250},
-        {"2025-11-20 22:36:40-03:00", 0, 1763689000000},
-        {"2025-02-30T01:36:40Z", ERROR_FIELD_TYPE, 0},
-        {"01:36:40", ERROR_FIELD_TYPE, 0},
-        {"1969-01-01T00:00:00Z", ERROR_FIELD_VALUE, 0},
+        {"2025-11-21T01:36:40.250Z", 1763689000250},
+        {"2025-11-21T01:36:40.250999", 1763689000250},
+        {"2025-11-20 22:36:40-03:00", 1763689000000},
+        {"2025-02-30T01:36:40Z", 0},
+        {"01:36:40", 0},
+        {"1969-01-01T00:00:00Z", 0},
     };
     struct fixture *f = *state;
     char json[200];
 
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         snprintf(json, sizeof json, "{\"service\":\"users\",\"data\":{\"timestamp\":\"%s\"}}", cases[i].text);
-        assert_int_equal(decode(f, CHAT_REQUEST, text_of(json)), cases[i].code);
+        assert_int_equal(decode(f, CHAT_REQUEST, text_of(json)), 0);
         assert_int_equal(f->message.timestamp_ms, cases[i].ms);
     }
 }
 
-UNIT_MAIN(TEST(a_timestamp_may_be_an_iso_string), TEST(a_wrong_type_in_any_field_is_named),
+UNIT_MAIN(TEST(a_timestamp_is_read_as_an_iso_string_or_ignored), TEST(a_wrong_type_in_any_field_is_named),
           TEST(a_missing_field_is_named), TEST(an_invalid_name_is_refused_in_any_field),
           TEST(a_malformed_message_is_refused_with_its_cause), TEST(lists_are_checked_item_by_item),
           TEST(a_message_above_the_limit_is_refused),

@@ -177,7 +177,24 @@ static void a_replica_without_recovery_does_not_survive_by_luck(void **state)
     assert_int_equal(JUDGE_STATE("parte2", "x", HAS_X_AT_KILL), CELL_UNKNOWN);
 }
 
-UNIT_MAIN(cmocka_unit_test(a_silence_that_began_before_the_kill_proves_nothing),
+static void large_figures_keep_their_columns_apart(void **state)
+{
+    (void)state;
+    const struct matrix_row row = {
+        .part = "paxos",
+        .title = "Paxos",
+        .is_measured = true,
+        .price = {.messages = 6, .p50_us = 228460, .p99_us = 12345600, .rate = 1e7}};
+    char shown[1024] = "";
+    const struct page page = {.out = fmemopen(shown, sizeof shown, "w")};
+
+    matrix_print_row(&page, &row);
+    fclose(page.out);
+    assert_non_null(strstr(shown, " 6.0 228.5  12346 10000000\n"));
+}
+
+UNIT_MAIN(cmocka_unit_test(large_figures_keep_their_columns_apart),
+          cmocka_unit_test(a_silence_that_began_before_the_kill_proves_nothing),
           cmocka_unit_test(a_silence_on_a_slow_machine_proves_nothing),
           cmocka_unit_test(one_missing_answer_counts_unless_the_machine_was_slow),
           cmocka_unit_test(a_run_that_a_slow_machine_cut_short_is_not_judged),

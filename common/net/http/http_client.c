@@ -55,9 +55,9 @@ static void finish(struct http_call *call, const struct http_response *response)
     call->on_done(call, response);
 }
 
-static void fail(struct http_call *call, enum http_failure failure, const char *sentence)
+static void fail(struct http_call *call, enum http_failure failure, const struct error *error)
 {
-    struct http_response response = {.status = (int)failure, .body = text_of(sentence)};
+    struct http_response response = {.status = (int)failure, .body = text_of(error->text), .failure = error};
     finish(call, &response);
 }
 
@@ -70,10 +70,10 @@ static void on_due(struct deadline *deadline)
 
     if (http_call_seen(call)) {
         error_set(&error, ERROR_NETWORK, "no answer from %s within %llu ms", server, timeout_ms);
-        fail(call, HTTP_TIMED_OUT, error.text);
+        fail(call, HTTP_TIMED_OUT, &error);
     } else {
         error_set(&error, ERROR_NETWORK, "no connection to %s within %llu ms", server, timeout_ms);
-        fail(call, HTTP_UNREACHABLE, error.text);
+        fail(call, HTTP_UNREACHABLE, &error);
     }
 }
 
@@ -201,7 +201,7 @@ static void fail_waiting(struct http_client *client, const char *why)
     client->addresses = client->address = NULL;
     error_set_because(&error, ERROR_NETWORK, why, "%s cannot be reached", client->target.authority);
     for (; count > 0 && (call = client->waiting) != NULL && !client->closing; count--) {
-        fail(call, http_call_seen(call) ? HTTP_LOST : HTTP_UNREACHABLE, error.text);
+        fail(call, http_call_seen(call) ? HTTP_LOST : HTTP_UNREACHABLE, &error);
     }
 }
 
@@ -260,7 +260,7 @@ static void on_lost(struct tcp_connection *tcp, const char *why)
     } else if (call != NULL) {
         error_set_because(&error, ERROR_NETWORK, why != NULL ? why : "closed",
                           "the connection to %s was lost", client->target.authority);
-        fail(call, client->closing ? HTTP_CANCELLED : HTTP_LOST, error.text);
+        fail(call, client->closing ? HTTP_CANCELLED : HTTP_LOST, &error);
     }
     if (!client->closing) {
         assign_calls(client);
@@ -421,7 +421,9 @@ void http_client_close(struct http_client *client)
     }
     client->closing = true;
     while (client->waiting != NULL) {
-        fail(client->waiting, HTTP_CANCELLED, "the client is closing");
+        struct error error;
+        error_set(&error, ERROR_NETWORK, "the client is closing");
+        fail(client->waiting, HTTP_CANCELLED, &error);
     }
     target_lookup_cancel(client->lookup);
     tcp_hub_close(&client->hub, 0);

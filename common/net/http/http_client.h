@@ -23,9 +23,10 @@ enum http_failure {
 
 /* Valid during on_done. */
 struct http_response {
-    int status;           /* 200, …, or one of enum http_failure */
-    struct text body;     /* after a failure, a sentence with the reason */
-    struct text location; /* the Location header of a redirect */
+    int status;                  /* 200, …, or one of enum http_failure */
+    struct text body;            /* after a failure, a sentence with the reason */
+    struct text location;        /* the Location header of a redirect */
+    const struct error *failure; /* that reason, also in the user's language; NULL with an HTTP status */
 };
 
 struct http_client {

@@ -124,6 +124,11 @@ static void record_failure(struct cluster_ask *ask, const struct http_response *
     struct json_object body = {0};
     struct text reason = response->body;
 
+    if (response->failure != NULL) {
+        ask->last_failure = *response->failure;
+        text_copy(sentence, sizeof ask->cause, text_of(response->failure->words));
+        return;
+    }
     if (json_object_read(&body, response->body, NULL) == 0) {
         const struct json_member *error = json_object_get(&body, "error");
         if (error != NULL && !text_has_control(error->text)) {
@@ -133,14 +138,10 @@ static void record_failure(struct cluster_ask *ask, const struct http_response *
     text_copy(sentence, sizeof ask->cause, reason);
     json_object_free(&body);
     sentence[strcspn(sentence, "\n")] = '\0';
-    if (response->status > 0) {
-        error_set(&ask->last_failure, ERROR_NETWORK, "%s answered %d",
-                  ask->cluster->targets[ask->target].target.authority, response->status);
-        if (response->body.length > 0) {
-            error_because(&ask->last_failure, sentence);
-        }
-    } else {
-        error_set(&ask->last_failure, ERROR_NETWORK, "%s", sentence);
+    error_set(&ask->last_failure, ERROR_NETWORK, "%s answered %d",
+              ask->cluster->targets[ask->target].target.authority, response->status);
+    if (response->body.length > 0) {
+        error_because(&ask->last_failure, sentence);
     }
 }
 

@@ -417,6 +417,14 @@ int multicast_send(struct multicast *multicast, struct text bytes, struct error 
     return 0;
 }
 
+void multicast_receive(struct multicast *multicast)
+{
+}
+
+void multicast_tick(struct multicast *multicast, struct log *log)
+{
+}
+
 uint32_t multicast_take_drops(struct multicast *multicast)
 {
     return 0;

@@ -122,13 +122,25 @@ def pack(service, data):
     return msgpack.packb({"service": service, "data": data}, unicode_errors="surrogateescape")
 
 
+def has_no_effect(service, name, value):
+    """A server ignores these values of the services that it answers to clients."""
+    optional_names = {
+        "user": ("channel", "subscribe", "leave", "history"),
+        "channel": ("history",),
+        "after": ("users", "channels"),
+    }
+    is_ignored = name in ("timestamp", "token") or (service, name) == ("login", "password")
+    return is_ignored or (value == "" and service in optional_names.get(name, ()))
+
+
 def wrong_fields():
-    """Yields (service, request) for every wrong value of every field of every service."""
+    """Yields (service, request) for every wrong value of every field that has an effect."""
     for service, fields in services().items():
         good = {name: GOOD[kind] for name, kind in fields.items()}
         for name, kind in fields.items():
             for value in BAD[kind]:
-                yield service, pack(service, good | {name: value})
+                if not has_no_effect(service, name, value):
+                    yield service, pack(service, good | {name: value})
 
 
 # ---- bytes that are not messages ----

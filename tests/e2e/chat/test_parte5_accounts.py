@@ -237,6 +237,9 @@ def test_tokens_accounts_and_bots_outlive_the_primary():
         ana = register_and_log_in(client, "ana")
         # The bot publishes in a channel that it has created.
         wait_until(bot.acknowledged, "a bot that publishes")
+        # Its first login fails, which is no fault. Only a busy machine may cause a warning.
+        for warning in bot.events("discard"):
+            assert warning["message"] == "no answer" or "no primary" in warning["reason"], warning
         chat.kill(chat.leader())
         for i in range(5):
             post(client, str(i), token=ana)
@@ -394,7 +397,7 @@ def test_our_client_logs_in_from_a_script():
         assert status == 1, shown
         assert shown == [
             "login first",
-            "an argument is missing: help shows the commands",
+            "an argument is missing: type register NAME PASSWORD",
             "refused: user ana exists already",
             "refused: a password is needed",
             "refused: wrong user or password",

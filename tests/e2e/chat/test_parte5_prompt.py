@@ -46,8 +46,8 @@ def test_our_client_runs_each_command_in_both_encodings():
         assert status == 1, shown
         assert shown == [
             "login first",
-            "no such command: help shows the commands",
-            "an argument is missing: help shows the commands",
+            'no such command "fly": help shows the commands',
+            "an argument is missing: type login NAME",
             "refused: user: holds a path separator",
             "OK",
             "refused: channel nowhere does not exist",

@@ -15,6 +15,7 @@ import pika
 
 from ordem import LIMIT, alive, lab, program, scratch_folder, succeeds, wait_until
 from ports import hold_port
+from pseudo_terminal import PseudoTerminal
 from rabbitmq import Broker, shared_broker
 from tap import main
 from terminal import Terminal
@@ -131,6 +132,24 @@ def test_paxos_shows_its_phases_and_its_majority_but_no_noise():
         wait_until(lambda: is_logged('"circuit":"open"') and is_logged('"fault":"partition"'), "the noise")
         expect(play, "SET x 2", 'deliver SET x = "2"')
         assert not re.search("circuit|fault", "".join(play.lines)), play.lines
+        expect(play, "SET x 3", 'deliver SET x = "3"')
+        ids = set(re.findall(r"SET x = .* id=(\w+)", "".join(play.lines)))
+        assert len(ids) > 1, "the commands of one client must not look like retries"
+
+
+def test_a_pasted_kill_waits_for_the_lines_before_it():
+    block = "login\tana\rcreate sala\rpub sala n\xe3o\rpub sala bom\tdia\rkill\tprimary\r".encode("latin-1")
+    with scratch_folder() as folder:
+        command = [program("lab"), "play", "parte5", "--out", folder]
+        with PseudoTerminal(command, os.environ | {"TERM": "xterm"}) as terminal:
+            terminal.read(b"client1> ")
+            terminal.type(block)
+            before_kill = terminal.read(b"lab: kill server")
+            terminal.type(b"exit\r")
+            terminal.read(b"To judge this session")
+            assert terminal.wait() == 0
+    assert re.search(rb'deliver publish sala = "bom\\tdia" from=ana seq=\d', before_kill), before_kill
+    assert b"not valid UTF-8" in before_kill and b"type join sala" in before_kill, before_kill
 
 
 def test_paxos_elects_another_leader():
@@ -191,11 +210,11 @@ def test_nohup_protects_the_lab():
 
 
 def type_experiment(part, **settings):
-    """Types the lines that the greeting proposes, all at once. Returns the output after the greeting."""
+    """Pastes the greeting's lines, with their remarks. Returns the output after the greeting."""
     with playing(part, **settings) as play:
         greeting = expect(play, None, r"type:\n(  .*\n)*  (compare|history).*\n")
         for step in greeting[0].splitlines()[1:]:
-            print(step.strip().split("  ")[0], file=play.stdin)
+            print(step, file=play.stdin)
     assert play.returncode == 0 and all(len(line) <= 80 for line in greeting[0].splitlines()), play.lines
     return "".join(play.lines)[greeting.end() :]
 
@@ -233,6 +252,7 @@ def long_the_experiment_of_paxos_is_a_duel():
     output = type_experiment("paxos", TIMEOUT_MS="2000")
     duel, end = output[output.index("In transit") :].rsplit("In transit", 1)
     assert len(set(re.findall(r"(proposer-\d) elect", duel))) == 2 and "deliver" not in duel, output
+    assert_in_order(duel, "prepare ballot=", "promised ballot=", "elect +ballot=")
     assert_in_order(end, "refuse +a ballot below")
     assert_in_order(end, 'deliver SET x = "1"', r"\(✓\) total order")
     assert "✗" not in end, output

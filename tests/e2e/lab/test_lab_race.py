@@ -360,6 +360,22 @@ def test_the_guide_ends_with_the_next_commands_once_all_members_are_ready():
         assert (folder.path / "members").read_text().split() == NODES
 
 
+def test_the_guide_names_a_member_that_has_exited():
+    with Folder() as folder, Group(**folder.settings) as group:
+        screen = folder.path / "guide.txt"
+        command = [program("lab"), "guide", "parte1", *NODES, "--prompt", "the prompt"]
+        with (
+            open(screen, "w") as out,
+            subprocess.Popen(command, env=group.environment(), stdout=out) as guide,
+        ):
+            try:
+                group.start_many(2)[1].kill()
+                wait_until(lambda: screen.read_text().endswith("docker compose up\n"), screen.read_text)
+            finally:
+                guide.terminate()
+        assert screen.read_text().startswith("Exited: node2. "), screen.read_text()
+
+
 def test_a_prompt_fifo_must_be_a_pipe():
     with Folder() as folder, Group() as group:
         folder.faults.write_text("SET x 1\n")

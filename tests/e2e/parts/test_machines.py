@@ -119,5 +119,40 @@ def test_a_part_without_arguments_prints_its_usage_only_on_a_terminal():
                 assert node.wait(LIMIT) == 0
 
 
+def plug_in(machine, name, address, metric):
+    machine.ip(
+        f"link add {name} type veth peer name {name}-end",
+        f"link set {name} up",
+        f"link set {name}-end up",
+        f"address add {address}/24 dev {name}",
+        f"route add default dev {name} metric {metric}",
+    )
+
+
+def test_a_node_follows_the_route_to_another_interface_and_leaves_the_old_one():
+    with Machine() as machine:
+        plug_in(machine, "wifi", "192.0.2.10", 600)
+        node = machine.start("build/parte1")
+        wait_for(node, "ready")
+        plug_in(machine, "cable", "198.51.100.10", 100)
+        assert "the route has changed" in wait_for(node, "connect")["message"]
+
+        memberships = Path(f"/proc/{node.pid}/net/igmp").read_text()
+        interfaces = re.findall(r"^\d+\s+([\w-]+)[^\n]*\n(?:\t[^\n]*\n)*?\s+010000EF", memberships, re.M)
+        assert interfaces == ["cable"], memberships
+        print("SET x 1", file=node.stdin, flush=True)
+        assert wait_for(node, "deliver")["key"] == "x"
+
+
+def test_a_node_warns_if_its_own_command_does_not_come_back():
+    with Machine() as machine:
+        node = machine.start("MULTICAST_INTERFACE=lo build/parte1")
+        wait_for(node, "ready")
+        # Below the least size of an IPv4 packet, the kernel forgets an interface's memberships.
+        machine.ip("link set lo mtu 60", "link set lo mtu 1500", "address replace 127.0.0.1/8 dev lo")
+        print("SET x 1", file=node.stdin, flush=True)
+        assert "MULTICAST_INTERFACE" in wait_for(node, "disconnect")["message"]
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])

@@ -13,9 +13,9 @@ import time
 import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from ordem import LIMIT, environment_without, program, wait_until
+from ordem import LIMIT, Skip, environment_without, program, succeeds, wait_until
 from paxos import Cluster, request
-from ports import hold_ports
+from ports import hold_port, hold_ports
 from pseudo_terminal import PseudoTerminal
 from tap import main
 
@@ -832,6 +832,21 @@ def test_invalid_settings_of_the_service_are_refused():
     ):
         status, err = run(**{name: value})
         assert status != 0 and name in err, (name, value, err)
+
+
+def test_a_prompt_in_a_container_logs_text_lines_like_its_main_process():
+    if not succeeds("unshare", "--pid", "--fork", "--mount-proc", "true"):
+        raise Skip("a PID namespace needs root")
+    with hold_port() as held:
+        client = f"{program('paxos')} client --target 127.0.0.1:{held.getsockname()[1]} --timeout 0.1"
+        done = subprocess.run(
+            ["unshare", "--pid", "--fork", "--mount-proc", "sh", "-c", f"echo SET x 1 | {client}"],
+            env=os.environ | {"PROMPT_LOG_FILE": "/proc/1/fd/2"},
+            capture_output=True,
+            text=True,
+            timeout=LIMIT,
+        )
+    assert re.findall(r"\[INFO\] +\[node=client\S+\] (\w+)", done.stderr) == ["invoke", "complete"], done
 
 
 if __name__ == "__main__":

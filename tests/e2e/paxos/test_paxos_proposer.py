@@ -6,7 +6,7 @@ import os
 import sys
 
 from ordem import LIMIT, wait_until
-from paxos import Cluster, leading
+from paxos import Cluster, leading, request
 from tap import main
 
 
@@ -258,5 +258,60 @@ def test_the_status_of_a_leader_is_a_heartbeat():
 
 
 # ThreadSanitizer: threads write to the disks.
+# ---- what it tells a person ----
+
+
+def test_a_proposer_logs_its_ballot_the_promises_and_what_it_adopts():
+    with Cluster(proposers=1, learners=1) as cluster:
+        cluster.start(*cluster.acceptors, *cluster.learners)
+        old = {"proposerId": 2, "proposalNumber": 5}
+        unfinished = old | {
+            "instanceId": 2,
+            "value": [cluster.command(operation="SET", resource="x", data="old")],
+        }
+        for acceptor in cluster.acceptors:
+            assert acceptor.post("/accept", unfinished)[0] == 200
+        proposer = cluster.proposers[0].start()
+        wait_until(lambda: len(proposer.events("adopt")) >= 2, proposer.screen)
+
+        events = proposer.events()
+        elected = next(i for i, event in enumerate(events) if event["event"] == "elect")
+        ballot = events[elected]["epoch"]
+        phase = [event for event in events[:elected] if event.get("proposal_number") == ballot]
+        assert [event["event"] for event in phase] == ["prepare", "promised", "promised"], events
+        assert [event["accepted"] for event in phase[1:]] == [1, 1], phase
+        assert proposer.events("outbid")[0]["proposal_number"] == 5, events
+        gap, command = events[elected + 1 : elected + 3]
+        assert (gap["event"], gap["instance"], gap["reason"]) == ("adopt", 1, "gap"), gap
+        assert (command["event"], command["instance"], command["value"]) == ("adopt", 2, "old"), command
+
+
+def test_a_mistyped_request_gets_one_that_works():
+    with Cluster(proposers=1, learners=1, clients=1) as cluster:
+        cluster.start()
+        cluster.write("x", 0)
+        proposer, client = cluster.proposers[0], cluster.clients[0]
+        for member, method, path, body, status, words in (
+            (proposer, "GET", "/", None, 404, "no such path"),
+            (proposer, "POST", "/propose/", b"{}", 404, "no such path"),
+            (proposer, "GET", "/propose", None, 405, "method"),
+            (proposer, "POST", "/propose", b"operation=SET&resource=x", 400, "is a form"),
+            (proposer, "POST", "/propose", b"{clientId:me,timestamp:1}", 400, "Windows removes them"),
+            (proposer, "POST", "/propose", b"'{clientId:me}'", 400, "Windows removes them"),
+            (proposer, "POST", "/propose", b'{"key":"x"}', 400, "operation"),
+            (client, "POST", "/operation", b"", 400, "is empty"),
+            (cluster.acceptors[0], "GET", "/", None, 404, "no such path"),
+        ):
+            answered, refusal, _ = request(member.address, method, path, body)
+            assert answered == status and words in refusal["error"], (path, body, refusal)
+            assert ("GET /status" in refusal.get("paths", [])) == (status == 404), refusal
+
+            example = refusal["example"]
+            marked = ("\ufeff" + json.dumps(example["body"])).encode() if "body" in example else None
+            wait_until(
+                lambda: request(member.address, example["method"], example["path"], marked)[0] < 300, example
+            )
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])

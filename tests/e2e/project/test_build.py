@@ -93,6 +93,7 @@ def test_compare_in_a_container_explains_a_log_outside_the_clone():
     for path in ("/Users/ana/run.log", r"C:\Users\ana\run.log", "~/run.log", "../../no.log", r"..\..\no.log"):
         status, output = group_lab("compare", path, folder=folder)
         assert status == 2 and f"{path} is outside the clone" in output and " compare -\n" in output, output
+        assert "through a pipe: cat FILE" in output, output
     for path in ("no.log", "../no.log"):
         assert group_lab("compare", path, folder=folder) == (2, f"lab: {path}: no such file\n")
 

@@ -1,0 +1,87 @@
+#!/usr/bin/python3
+"""A terminal, a paste and a pipe give the same result. Parte 1 stands for all users of common/term."""
+
+import re
+import subprocess
+import sys
+
+from logs import read_log
+from ordem import LIMIT, program, scratch_folder
+from parte1_group import Group
+from pseudo_terminal import PseudoTerminal
+from tap import main
+
+MARK = "\ufeff".encode()
+LINES = [
+    MARK + b"SET first 1",
+    "SET latin São Paulo".encode("latin-1"),
+    "SET ending café".encode("latin-1"),  # Enter follows the first byte of a character
+    "SET twice ação".encode("latin-1"),
+    b"SET quotes \x93hi\x94",  # CP1252: no character begins with these bytes
+    b"SET\tgrades\t10\t7",
+    "SET utf8 não é só isso\u00a0\u00ad“\ufffd” 😀".encode(),
+    b"GET utf8",
+    b"EXIT",
+    b"SET late 1",
+]
+STORED = {"first": "1", "grades": "10\t7", "utf8": "não é só isso\u00a0\u00ad“\ufffd” 😀"}
+
+
+def expect_result(log, screen):
+    deliveries = [event for event in read_log(log, "deliver") if event["command_type"] == "SET"]
+    assert {event["key"]: event["value"] for event in deliveries} == STORED, deliveries
+    assert screen.count(b"error: the line is not valid UTF-8") == 4, screen
+    assert 'utf8 = "não'.encode() in screen, screen
+
+
+def piped(script, environment):
+    done = subprocess.run(
+        [program("parte1")], input=script, env=environment, capture_output=True, timeout=LIMIT, check=True
+    )
+    return done.stdout, done.stderr
+
+
+def test_a_pipe_stores_text_as_it_is_or_refuses_it():
+    with Group() as group:
+        log = f"{group.folder}/node.jsonl"
+        answers, _ = piped(b"\r\n".join(LINES), group.environment(LOG_FILE=log))
+        expect_result(log, answers)
+
+
+def test_a_paste_stores_and_refuses_the_same_text():
+    with Group() as group:
+        log = f"{group.folder}/node.jsonl"
+        environment = group.environment(NODE_ID="ana", LOG_FILE=log, TERM="xterm")
+        with PseudoTerminal([program("parte1")], environment) as terminal:
+            terminal.read(b"type HELP")
+            terminal.type(b"\r".join(LINES) + b"\r")
+            screen = terminal.read(b"keys=")
+            assert terminal.wait() == 0
+        expect_result(log, screen)
+
+
+def test_a_script_in_utf16_is_refused_once():
+    with Group() as group:
+        answers, _ = piped("SET x 1\r\nGET x\r\n".encode("utf-16"), group.environment())
+        assert answers == b"error: the input is in UTF-16: save it as UTF-8\n", answers
+
+
+def test_short_lines_in_a_pipe_keep_the_logged_keys():
+    with Group() as group:
+        _, lines = piped(b"SET nome Maria da Silva\n", group.environment(NODE_ID="ana", LOG_FORMAT="short"))
+        assert b'deliver SET nome = "Maria da Silva" sender_id=ana ordem_local=1' in lines, lines
+
+
+def test_the_prompt_of_a_container_never_returns_to_the_start_of_its_row():
+    """`docker compose up` has printed the container's name there."""
+    with Group() as group, scratch_folder() as shared:
+        environment = group.environment(NODE_ID="ana", LAB_GROUP_DIR=shared, TERM="xterm")
+        with PseudoTerminal([program("parte1")], environment) as terminal:
+            screen = terminal.read(b"ready")
+            group.send(b"not a command")
+            screen += terminal.read(b"discard")
+        assert b"ana> \x1b[5D\x1b[J" in screen and not re.search(rb"\r[^\n]", screen), screen
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
