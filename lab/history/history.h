@@ -16,6 +16,9 @@
 #define HISTORY_NONE         NAMES_NONE
 #define HISTORY_PROBLEMS_MAX 16
 
+/* A command that was sent less than this before the end of a log may still have been in transit. */
+#define HISTORY_TRANSIT_US 300000
+
 struct line_place {
     uint32_t source; /* the index of the file */
     uint32_t number; /* the line number, from 1 */
@@ -58,6 +61,9 @@ enum event_kind {
     EVENT_KIND_COUNT
 };
 
+/* What a line about a connection or about the simulated network says. */
+enum link_change { LINK_UNCHANGED, LINK_UP, LINK_DOWN, LINK_LEAVING /* the process begins to stop */ };
+
 struct event {
     enum event_kind kind;
     uint32_t process;
@@ -80,6 +86,11 @@ struct event {
             bool installed; /* false for a chat server, which only read its own disk */
             uint32_t from;  /* the source of the installed state, in `texts` */
         } recover;
+        struct {
+            enum link_change change;
+            uint32_t name; /* in `texts`: a link to the broker, a peer, or "settings" for a partition */
+            bool is_to_broker;
+        } link;
         uint32_t target; /* in `texts`: the member that the lab acts on, or the leader that a node follows */
     };
 };
@@ -185,6 +196,9 @@ struct life {
     uint32_t first_command, span; /* the range of commands that `positions` covers */
 };
 
+/* A process that stops while it is cut off may lack commands that wait for it. */
+enum cut_off { NOT_CUT_OFF, CUT_OFF_FROM_BROKER, CUT_OFF_FROM_PEERS };
+
 /* One node's log, or one client's. */
 struct process {
     uint32_t name; /* in `texts` */
@@ -201,6 +215,7 @@ struct process {
     uint32_t *events; /* in the order of its log; owned */
     size_t event_count, event_capacity;
     uint32_t send_count;
+    enum cut_off cut_off; /* when its last life stopped */
     size_t delivery_count;
     bool logs_ready; /* it logged a ready event */
     bool logs_seq;   /* one of its deliveries has a seq */

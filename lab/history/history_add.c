@@ -362,6 +362,36 @@ static void add_leader(struct history *history, const struct process *process,
     }
 }
 
+/* A `connect` with a message reports a failed attempt. Other lines of these kinds are remarks for people. */
+static void add_link(struct history *history, const struct log_record *record, struct event *line)
+{
+    bool is_to_broker = record->broker.bytes != NULL && record->link.bytes != NULL;
+    bool is_up = line->kind == EVENT_CONNECT && record->message.bytes == NULL;
+
+    line->link.change = LINK_UNCHANGED;
+    if (is_to_broker || record->peer.bytes != NULL) {
+        line->link.change = is_up ? LINK_UP : LINK_DOWN;
+        line->link.name = names_number(&history->texts, is_to_broker ? record->link : record->peer);
+        line->link.is_to_broker = is_to_broker;
+    } else if (text_contains(record->message, text_of(": leaving"))) {
+        line->link.change = LINK_LEAVING;
+    }
+}
+
+/* The simulated network counts as one link, which is down while a partition names the process. */
+static void add_network(struct history *history, const struct log_record *record, struct event *line)
+{
+    line->link.change = LINK_UP;
+    line->link.name = names_number(&history->texts, record->fault);
+    for (struct text sides = record->partition; sides.length > 0;) {
+        for (struct text side = text_take(&sides, '|'); side.length > 0;) {
+            if (text_equal(text_trim(text_take(&side, ',')), record->node)) {
+                line->link.change = LINK_DOWN;
+            }
+        }
+    }
+}
+
 /* Records the fields that only some kinds of events have. */
 static void add_details(struct history *history, const struct log_record *record, uint32_t event)
 {
@@ -391,6 +421,13 @@ static void add_details(struct history *history, const struct log_record *record
         break;
     case EVENT_RECOVER:
         add_recover(history, process, record, line);
+        break;
+    case EVENT_CONNECT:
+    case EVENT_DISCONNECT:
+        add_link(history, record, line);
+        break;
+    case EVENT_NETWORK:
+        add_network(history, record, line);
         break;
     case EVENT_ELECT:
         if (text_is(record->state, "leads")) { /* it has finished its takeover */

@@ -177,6 +177,7 @@ void history_complete(struct history *history)
     match_transfers(history);
     history_set_clocks(history);
     history_find_lives(history);
+    history_find_cut_off(history);
     find_subjects(history);
     history_order_sends(history);
     history->running = history->running || is_running(history);

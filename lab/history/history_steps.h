@@ -13,6 +13,9 @@ void history_set_clocks(struct history *history);
 /* Splits the logs into lives, and finds how each life ended. (history_lives.c) */
 void history_find_lives(struct history *history);
 
+/* Finds the processes that stopped while they were cut off. (history_links.c) */
+void history_find_cut_off(struct history *history);
+
 /* Chooses among the repeated sends of a command, and numbers each sender's commands. (history_sends.c) */
 void history_order_sends(struct history *history);
 

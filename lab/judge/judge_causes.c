@@ -116,6 +116,29 @@ static bool joined_later(const struct history *history, uint32_t process, uint32
     return earliest_us > sent->wall_us + history_slack(history, sent->process, process);
 }
 
+bool is_lost_before_order(const struct history *history, uint32_t event)
+{
+    const struct event *line = &history->events[event];
+
+    if (!history_is_fault(history, line, "drop")) {
+        return false;
+    }
+    const struct process *receiver = &history->processes[line->process];
+    const struct command_record *command = &history->commands[line->command];
+    return receiver->role == ROLE_COORDINATOR && text_is(history_text(history, receiver->part), "parte3") &&
+           command->number_event == HISTORY_NONE && command->delivery == HISTORY_NONE;
+}
+
+static uint32_t find_loss_before_order(const struct history *history, uint32_t command)
+{
+    for (uint32_t number = 0; number < history->event_count; number++) {
+        if (history->events[number].command == command && is_lost_before_order(history, number)) {
+            return number;
+        }
+    }
+    return HISTORY_NONE;
+}
+
 void explain_loss(struct verdict *verdict, uint32_t process, uint32_t command)
 {
     const struct history *history = verdict->history;
@@ -123,6 +146,7 @@ void explain_loss(struct verdict *verdict, uint32_t process, uint32_t command)
     uint32_t fault = history_find_fault(history, process, command, "loss");
     uint32_t hold = history_find_fault(history, process, command, "hold");
     uint32_t arrival = find_arrival(history, process, command);
+    uint32_t unordered = find_loss_before_order(history, command);
 
     /* A loss with a delay means that the network sent the message again. */
     if (fault == HISTORY_NONE || history->events[fault].fault.delay_ms > 0) {
@@ -131,6 +155,10 @@ void explain_loss(struct verdict *verdict, uint32_t process, uint32_t command)
     if (arrival != HISTORY_NONE) {
         buffer_add_string(&verdict->story, _(": the command arrived there, and was not applied"));
         verdict_cite(verdict, arrival);
+    } else if (unordered != HISTORY_NONE) {
+        verdict_explain(verdict, _(": the simulated network lost the command on its way to {1}"),
+                        the_writer(unordered));
+        verdict_cite(verdict, unordered);
     } else if (fault != HISTORY_NONE) {
         bool lost = !history_is_fault(history, &history->events[fault], "partition");
         buffer_add_string(&verdict->story, lost ? _(": the simulated network lost the command")

@@ -219,19 +219,19 @@ static bool ends_before(const struct history *history, const struct chat_copy *s
            log->last_us < line->wall_us + history_slack(history, server->process, line->process);
 }
 
-/* Returns true if the group still runs and a correct server has the command. The others may yet copy it. */
-static bool may_be_copied(const struct judging *judging, uint32_t command)
+/* Returns true if a correct server has the command, and this one may yet copy it. */
+static bool may_be_copied(struct judging *judging, const struct chat_copy *server, uint32_t command)
 {
-    for (size_t i = 0; judging->history->running && i < judging->copy_count; i++) {
+    for (size_t i = 0; i < judging->copy_count; i++) {
         if (judging->copies[i].correct && judging->copies[i].has[command]) {
-            return true;
+            return judging_may_catch_up(judging, server->process);
         }
     }
     return false;
 }
 
 /* Returns a correct server that lacks the write, or NULL. Sets `*unclear` if the write may still arrive. */
-static const struct chat_copy *find_missing(const struct judging *judging, const struct operation *operation,
+static const struct chat_copy *find_missing(struct judging *judging, const struct operation *operation,
                                             bool *unclear)
 {
     for (size_t i = 0; i < judging->copy_count; i++) {
@@ -240,7 +240,7 @@ static const struct chat_copy *find_missing(const struct judging *judging, const
             continue;
         }
         if (!ends_before(judging->history, server, operation->complete) &&
-            !may_be_copied(judging, operation->command)) {
+            !may_be_copied(judging, server, operation->command)) {
             return server;
         }
         *unclear = true;
@@ -279,6 +279,8 @@ void judge_kept(struct judging *judging, struct verdict *verdict)
                           verdict->count, acknowledged);
     } else if (judging->judgement->replica_count == 0) {
         verdict_doubt(verdict, _("no server is up in the end, with a whole log"));
+    } else if (unclear && judging->cut_off != HISTORY_NONE) {
+        verdict_doubt_cut_off(verdict, judging->cut_off);
     } else if (unclear) {
         verdict_doubt(verdict, _("a server's log ends before an acknowledged write reached that server"));
     } else {
@@ -317,11 +319,11 @@ static void explain_change(struct verdict *verdict, const struct chat_copy *serv
 
 /* Returns true if `behind` has only the first `place` changes of `ahead`, and may get the rest after its log
  * ends. */
-static bool may_catch_up(const struct history *history, const struct chat_copy *behind,
+static bool may_catch_up(struct judging *judging, const struct chat_copy *behind,
                          const struct chat_copy *ahead, size_t place)
 {
-    return place == behind->count &&
-           (history->running || ends_before(history, behind, ahead->changes[place]));
+    return place == behind->count && (judging_may_catch_up(judging, behind->process) ||
+                                      ends_before(judging->history, behind, ahead->changes[place]));
 }
 
 void judge_equal(struct judging *judging, struct verdict *verdict)
@@ -344,7 +346,7 @@ void judge_equal(struct judging *judging, struct verdict *verdict)
         if (place == first->count && place == server->count) {
             continue;
         }
-        if (may_catch_up(history, first, server, place) || may_catch_up(history, server, first, place)) {
+        if (may_catch_up(judging, first, server, place) || may_catch_up(judging, server, first, place)) {
             unclear = true;
         } else if (verdict_break(verdict)) {
             explain_change(verdict, first, place);
@@ -363,6 +365,8 @@ void judge_equal(struct judging *judging, struct verdict *verdict)
         buffer_add_string(&verdict->finding, _("all servers share one volume"));
     } else if (first == NULL || judging->judgement->replica_count < 2) {
         verdict_doubt(verdict, _("there are no two servers up in the end, with whole logs"));
+    } else if (unclear && judging->cut_off != HISTORY_NONE) {
+        verdict_doubt_cut_off(verdict, judging->cut_off);
     } else if (unclear && history->running) {
         verdict_doubt_that(verdict, _("all servers agree up to change {1}; later ones are still in transit"),
                            the_count((int64_t)common));

@@ -305,8 +305,8 @@ static bool doubt_states(const struct judgement *judgement, const struct final_s
     return false;
 }
 
-/* Removes the differences that a running group may still resolve, and returns their number. A replica may yet
- * get a SET that is in transit, and may fetch a numbered command that it lacks. */
+/* Removes the differences that more time might resolve, and returns their number. A replica that runs, or was
+ * cut off, may yet get a SET that is in transit, and may fetch a numbered command that it lacks. */
 static size_t drop_transient_differences(struct judging *judging, const struct final_state *states)
 {
     struct judgement *judgement = judging->judgement;
@@ -320,7 +320,8 @@ static size_t drop_transient_differences(struct judging *judging, const struct f
             uint32_t set = difference.last_set[r];
             bool numbered = set != HISTORY_NONE && judging->history->events[set].seq != LOG_RECORD_NO_NUMBER;
             for (size_t other = 0; numbered && other < judgement->replica_count; other++) {
-                transient |= lacks(judging->history, &states[other], set);
+                transient |= lacks(judging->history, &states[other], set) &&
+                             judging_may_catch_up(judging, judgement->replicas[other]);
             }
         }
         if (!transient) {
@@ -346,10 +347,7 @@ void judge_convergence(struct judging *judging, struct verdict *verdict)
     }
     judging_compare_keys(judging, history_value_at);
     bool undetermined = doubt_states(judgement, states, verdict);
-    size_t transient = 0;
-    if (judging->history->running) {
-        transient = drop_transient_differences(judging, states);
-    }
+    size_t transient = drop_transient_differences(judging, states);
     if (undetermined) {
         judgement->difference_count = judgement->agreement_count = 0;
     } else if (judgement->difference_count > 0) {
@@ -359,6 +357,8 @@ void judge_convergence(struct judging *judging, struct verdict *verdict)
                           ngettext("%" PRIu64 " of %" PRIu64 " keys ends differently",
                                    "%" PRIu64 " of %" PRIu64 " keys end differently", verdict->count),
                           verdict->count, judgement->keys);
+    } else if (transient > 0 && judging->cut_off != HISTORY_NONE) {
+        verdict_doubt_cut_off(verdict, judging->cut_off);
     } else if (transient > 0) {
         verdict->outcome = OUTCOME_UNKNOWN;
         verdict_count(verdict, transient, "%zu key differs while commands are in transit",

@@ -1,9 +1,6 @@
 /* Delivery: every correct process delivers every command that is owed to it. judge.h defines these terms. */
 #include "lab/judge/judge_parts.h"
 
-/* A command that was sent less than this before the end of a log may still have been in transit. */
-#define IN_TRANSIT_US 300000
-
 /* ---- which commands are owed ---- */
 
 /* The range of send_index that one life delivered from one sender; zeros if it delivered none. */
@@ -17,6 +14,7 @@ struct delivery_check {
     bool *at_correct;                          /* by command: a correct process has delivered it */
     bool logs_sends;                           /* some log has a send line */
     uint64_t due, unclear, in_transit, copied; /* counts of deliveries */
+    uint64_t recoverable; /* those of `in_transit` that only a recovery can bring about */
 };
 
 static struct index_range *range_of(const struct delivery_check *check, const struct life *life,
@@ -148,7 +146,7 @@ static bool got_older_command(const struct history *history, const struct proces
     const struct life *life = &process->lives[0];
 
     return process->machine == NAMES_NONE && life->delivery_count > 0 &&
-           sending_of(history, life_command(history, life, 1))->wall_us + IN_TRANSIT_US < life->start_us;
+           sending_of(history, life_command(history, life, 1))->wall_us + HISTORY_TRANSIT_US < life->start_us;
 }
 
 /* For a command whose send line is missing: returns true if the process may have joined only after the send.
@@ -209,7 +207,7 @@ static enum duty duty_of(const struct delivery_check *check, uint32_t number, ui
     }
     for (const struct life *life = process->lives; life <= process->last_life; life++) {
         bool ending = life->left && sent_us - after_us <= life->last_us &&
-                      sent_us + before_us + IN_TRANSIT_US > life->last_us;
+                      sent_us + before_us + HISTORY_TRANSIT_US > life->last_us;
         /* A crash may have lost the deliver line, unless the log has a later command of the same sender. */
         bool unflushed = life->crashed && sent_us - after_us <= life->crashed_us &&
                          !delivered_other(check, life, command, LATER_COMMAND);
@@ -217,7 +215,7 @@ static enum duty duty_of(const struct delivery_check *check, uint32_t number, ui
             return DUTY_UNCLEAR;
         }
     }
-    bool log_ends_too_soon = sent_us + IN_TRANSIT_US + before_us > process->last_us;
+    bool log_ends_too_soon = sent_us + HISTORY_TRANSIT_US + before_us > process->last_us;
     return !history->running && log_ends_too_soon ? DUTY_UNCLEAR : DUTY_DELIVER;
 }
 
@@ -258,31 +256,67 @@ static void explain_missing(struct verdict *verdict, uint32_t process, uint32_t 
 
 /* ---- the check ---- */
 
-/* Marks each command for which a line proves that it will never reach the process. The caller frees the
- * array. */
-static bool *find_lost(const struct history *history, uint32_t process)
-{
-    bool *lost = memory_new_zeroed(history->command_count, sizeof *lost);
-    bool multicast = history_is_of(history, PART_MULTICAST);
-    struct text part = history_text(history, history->processes[process].part);
+/* What the lines say about a command that a process lacks. */
+enum loss { LOSS_UNPROVEN, LOSS_RECOVERABLE, LOSS_FINAL };
 
-    /* Parts 3 and 4 recover lost commands, so no loss is final there. */
-    if (!history->running || (!multicast && !text_is(part, "parte2"))) {
-        return lost;
-    }
-    for (size_t i = 0; i < history->event_count; i++) {
+/* Returns the loss of each command at the process. The caller frees the array. */
+static enum loss *find_losses(const struct history *history, uint32_t process)
+{
+    enum loss *losses = memory_new_zeroed(history->command_count, sizeof *losses);
+    bool multicast = history_is_of(history, PART_MULTICAST);
+    /* Parts 3 and 4 recover a command that has a number. */
+    bool recovers = !multicast && !text_is(history_text(history, history->processes[process].part), "parte2");
+
+    for (uint32_t i = 0; i < history->event_count; i++) {
         const struct event *event = &history->events[i];
-        if (event->process == process &&
-            history_is_fault(history, event, multicast ? "loss partition drop" : "drop")) {
-            lost[event->command] = true;
+        if (is_lost_before_order(history, i)) {
+            losses[event->command] = LOSS_FINAL;
+        } else if (event->process == process &&
+                   history_is_fault(history, event, multicast ? "loss partition drop" : "drop")) {
+            losses[event->command] = recovers ? LOSS_RECOVERABLE : LOSS_FINAL;
         }
     }
-    for (uint32_t c = 0; c < history->command_count; c++) {
+    for (uint32_t c = 0; multicast && c < history->command_count; c++) {
         uint32_t send = history->commands[c].send_event;
-        lost[c] |= multicast && send != HISTORY_NONE &&
-                   find_absence(history, process, &history->events[send], SURELY_CRASHED) != NULL;
+        if (send != HISTORY_NONE &&
+            find_absence(history, process, &history->events[send], SURELY_CRASHED) != NULL) {
+            losses[c] = LOSS_FINAL;
+        }
     }
-    return lost;
+    return losses;
+}
+
+/* Returns true if the command is known to have left its sender. */
+static bool has_left_sender(const struct history *history, uint32_t command)
+{
+    for (uint32_t p = 0; p < history->process_count; p++) {
+        if (p != history->commands[command].sender_process &&
+            history_delivery(history, p, command) != HISTORY_NONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the process at which the command may have waited until that process stopped, cut off: the receiver,
+ * the sender, or a coordinator that had yet to order the command. Else returns HISTORY_NONE. */
+static uint32_t find_cut_off(const struct history *history, uint32_t receiver, uint32_t command)
+{
+    uint32_t sender = history->commands[command].sender_process;
+    bool is_ordered =
+        history->commands[command].delivery != HISTORY_NONE || is_acknowledged(history, command);
+
+    if (history->processes[receiver].cut_off != NOT_CUT_OFF) {
+        return receiver;
+    }
+    for (uint32_t p = 0; p < history->process_count; p++) {
+        bool is_on_the_way = p == sender || (history->processes[p].role == ROLE_COORDINATOR && !is_ordered);
+        if (history->processes[p].cut_off != NOT_CUT_OFF && is_on_the_way &&
+            !has_left_sender(history, command)) {
+            return p;
+        }
+    }
+    return HISTORY_NONE;
 }
 
 static void check_process(struct judging *judging, struct delivery_check *check, uint32_t process,
@@ -293,7 +327,7 @@ static void check_process(struct judging *judging, struct delivery_check *check,
     bool runs = history->running && !history->processes[process].stopped;
     int64_t installed = history->processes[process].installed;
     bool installed_unknown = history_find_unlogged_seq(history, installed) > 0;
-    bool *lost = find_lost(history, process);
+    enum loss *losses = find_losses(history, process);
 
     for (uint32_t c = 0; c < history->command_count; c++) {
         if (history_delivery(history, process, c) != HISTORY_NONE) {
@@ -306,8 +340,14 @@ static void check_process(struct judging *judging, struct delivery_check *check,
             continue;
         }
         enum duty duty = duty_of(check, process, c);
-        if (duty != DUTY_NONE && runs && !lost[c]) {
+        bool may_arrive = duty != DUTY_NONE && losses[c] != LOSS_FINAL;
+        uint32_t cut_off = may_arrive ? find_cut_off(history, process, c) : HISTORY_NONE;
+        if (may_arrive && runs) {
             duty = DUTY_IN_TRANSIT;
+            check->recoverable += losses[c] == LOSS_RECOVERABLE;
+        } else if (cut_off != HISTORY_NONE) {
+            duty = DUTY_IN_TRANSIT;
+            judging->cut_off = MIN(judging->cut_off, cut_off);
         } else if (duty == DUTY_DELIVER && installed_unknown && command->seq == LOG_RECORD_NO_NUMBER) {
             duty = DUTY_UNCLEAR; /* the installed state may contain it */
         }
@@ -322,7 +362,7 @@ static void check_process(struct judging *judging, struct delivery_check *check,
             explain_missing(verdict, process, c);
         }
     }
-    free(lost);
+    free(losses);
 }
 
 /* Counts the commands that break uniform delivery, but not reliable delivery. */
@@ -352,13 +392,20 @@ static void conclude_delivered(const struct delivery_check *check, struct verdic
     }
 }
 
-static void conclude_delivery(const struct delivery_check *check, struct verdict *verdict)
+static void conclude_delivery(const struct delivery_check *check, uint32_t cut_off, struct verdict *verdict)
 {
     if (verdict->count > 0) {
         buffer_add_format(&verdict->finding,
                           ngettext("%" PRIu64 " of %" PRIu64 " deliveries is missing",
                                    "%" PRIu64 " of %" PRIu64 " deliveries are missing", verdict->count),
                           verdict->count, check->due);
+    } else if (cut_off != HISTORY_NONE) {
+        verdict_doubt_cut_off(verdict, cut_off);
+    } else if (check->in_transit > 0 && check->in_transit == check->recoverable) {
+        verdict->outcome = OUTCOME_UNKNOWN;
+        verdict_count(verdict, check->recoverable,
+                      "%" PRIu64 " message was lost, and its receiver may still recover",
+                      "%" PRIu64 " messages were lost, and their receivers may still recover");
     } else if (check->in_transit > 0) {
         verdict->outcome = OUTCOME_UNKNOWN;
         buffer_add_format(&verdict->finding,
@@ -399,7 +446,7 @@ void judge_delivery(struct judging *judging, struct verdict *verdict)
             check_process(judging, &check, p, verdict);
         }
     }
-    conclude_delivery(&check, verdict);
+    conclude_delivery(&check, judging->cut_off, verdict);
     free(check.ranges);
     free(check.at_correct);
 }

@@ -18,8 +18,9 @@ struct judging {
     bool lacks_send;                         /* some command has no send line */
     bool nodes_send;                         /* some sender is a node, not a client */
     bool ambiguous;                          /* commands without a uuid have equal content */
-    bool *in_transit;         /* by key: a SET of it may still reach a replica; filled by judge_delivery */
-    bool *may_lack_set;       /* by process: its log may lack a SET; filled by judge_delivery */
+    bool *in_transit;   /* by key: a SET of it may still reach a replica; filled by judge_delivery */
+    uint32_t cut_off;   /* the first process that was cut off and left a verdict open, or HISTORY_NONE */
+    bool *may_lack_set; /* by process: its log may lack a SET; filled by judge_delivery */
     struct chat_copy *copies; /* the final data of the chat's servers; filled by judging_read_chat */
     size_t copy_count;
     bool shared; /* the only copy is a shared volume; its `process` is the last leader */
@@ -43,6 +44,17 @@ void judging_free_chat(struct judging *judging);
 
 /* clients_summary.c */
 void summarize_clients(const struct history *history, struct clients_summary *clients);
+
+/* For a process that lacks a change of another: returns true if the change may only be late, because the
+ * group still runs or the process stopped while it was cut off. It notes such a process in `cut_off`. */
+static inline bool judging_may_catch_up(struct judging *judging, uint32_t process)
+{
+    if (judging->history->processes[process].cut_off == NOT_CUT_OFF) {
+        return judging->history->running;
+    }
+    judging->cut_off = MIN(judging->cut_off, process);
+    return true;
+}
 
 /* The row of a key in the judgement's `last_sets`. */
 static inline uint32_t *last_sets_of(const struct judgement *judgement, uint32_t key)
@@ -94,6 +106,9 @@ void verdict_doubt_with(struct verdict *verdict, const char *reason, const struc
 /* Records that the guarantee does not apply to these logs, with `reason` as the finding. */
 void verdict_exempt(struct verdict *verdict, const char *reason);
 
+/* Makes the verdict unknown, because this process stopped while it was cut off. */
+void verdict_doubt_cut_off(struct verdict *verdict, uint32_t process);
+
 /* Makes the verdict unknown, because the effect of this command is unknown. */
 void verdict_doubt_effect(struct verdict *verdict, uint32_t command);
 
@@ -104,6 +119,10 @@ void explain_order_at(struct verdict *verdict, const struct life *life, uint32_t
 
 /* As explain_order_at. Also appends the cause that delayed `overtaken`, if a line proves one. */
 void explain_overtaking(struct verdict *verdict, const struct life *life, uint32_t by, uint32_t overtaken);
+
+/* Returns true if the event is a drop at the sequencer, of a command that then got no number. No node can
+ * recover such a command. */
+bool is_lost_before_order(const struct history *history, uint32_t event);
 
 /* Appends why a process did not deliver a command, as far as a line proves it. */
 void explain_loss(struct verdict *verdict, uint32_t process, uint32_t command);

@@ -42,3 +42,14 @@ const char *verdict_sign(const struct verdict *verdict)
         [OUTCOME_HOLDS] = {"✓", "(✓)"}, [OUTCOME_VIOLATED] = {"✗", "✗"}, [OUTCOME_UNKNOWN] = {"?", "(?)"}};
     return signs[verdict->outcome][verdict->so_far];
 }
+
+void verdict_doubt_cut_off(struct verdict *verdict, uint32_t process)
+{
+    bool lacked_broker = verdict->history->processes[process].cut_off == CUT_OFF_FROM_BROKER;
+
+    verdict_doubt_that(verdict,
+                       lacked_broker
+                           ? _("{1} stopped while it was cut off from its broker, so the logs prove no loss")
+                           : _("{1} stopped while it was cut off from its peers, so the logs prove no loss"),
+                       the_process(process));
+}

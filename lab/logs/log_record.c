@@ -59,6 +59,10 @@ static const struct {
     {FIELD(machine)},
     {FIELD(message)},
     {FIELD(leader)},
+    {FIELD(link)},
+    {FIELD(broker)},
+    {FIELD(peer)},
+    {FIELD(partition)},
 };
 
 struct log_record log_record_empty(void)

@@ -164,7 +164,7 @@ static void find_losses(struct drill *drill, const struct verdict *verdicts)
     for (uint32_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
         is_cut |= process->cut;
-        if (process_is_up(process)) {
+        if (process_is_up(process) && process->cut_off == NOT_CUT_OFF) {
             count_missing(drill, p);
         }
     }
@@ -316,6 +316,17 @@ static const char *suspect_luck(const struct drill *drill, const struct run_opti
     return NULL;
 }
 
+/* Returns true if the end of the run left open whether all commands arrive. */
+static bool ended_cut_off(const struct history *history, const struct judgement *judgement)
+{
+    bool is_cut_off = false;
+
+    for (size_t p = 0; p < history->process_count; p++) {
+        is_cut_off |= history->processes[p].cut_off != NOT_CUT_OFF;
+    }
+    return is_cut_off && judgement->verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN;
+}
+
 /* Returns the reason why the drill shows nothing, or NULL. */
 static const char *measure_drill(struct drill *drill, const struct run_options *run,
                                  const struct judgement *judgement)
@@ -340,6 +351,10 @@ static const char *measure_drill(struct drill *drill, const struct run_options *
     }
     if (drill->losses > 0) {
         return NULL;
+    }
+    if (ended_cut_off(drill->history, judgement)) {
+        return _("a member stopped while it was cut off from its broker or its peers: the machine may be "
+                 "overloaded");
     }
     return drill->served ? suspect_luck(drill, run) : suspect_machine(drill, run);
 }

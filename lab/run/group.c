@@ -165,7 +165,7 @@ static int restart_member(struct member *member, struct error *error)
 
     member->read_to = stat(member->log_path, &status) == 0 ? (uint64_t)status.st_size : 0;
     member->seq = member->epoch = member->leads_in = 0;
-    member->sends = 0;
+    member->sends = member->lost_links = 0;
     member->was_restarted = true;
     return start_member(member, O_APPEND, error);
 }

@@ -31,6 +31,7 @@ struct member {
     int64_t seq, epoch; /* of its last delivery; in a part without seq, the number of deliveries */
     int64_t leads_in;   /* the epoch in which it leads, or 0 */
     unsigned sends;
+    unsigned lost_links; /* its connections to the broker that broke, and are not open again */
 };
 
 /* Zeroed at first. After group_open, the owner may change the fields up to `on_crash`. */
@@ -101,6 +102,9 @@ bool group_is_stalled(const struct group *group);
 
 /* Returns the first member that is neither ready nor killed, or NULL. */
 const struct member *group_find_unready(const struct group *group);
+
+/* Returns true if no running member has lost a connection to the broker. */
+bool group_is_connected(struct group *group);
 
 /* Returns true if all members are ready and, in a part with elections, one leads. */
 bool group_is_ready(struct group *group);

@@ -15,7 +15,7 @@
 struct state_fields {
     struct text event, state; /* with their quotes */
     int64_t seq, installed_seq, ordem_local, epoch;
-    bool has_seq, has_installed_seq, has_reason;
+    bool has_seq, has_installed_seq, has_reason, has_broker, has_message;
 };
 
 static int64_t number_in(struct text value)
@@ -49,6 +49,10 @@ static struct state_fields scan_fields(struct text line)
             fields.epoch = number_in(value);
         } else if (text_is(name, "reason")) {
             fields.has_reason = true;
+        } else if (text_is(name, "broker")) {
+            fields.has_broker = true;
+        } else if (text_is(name, "message")) {
+            fields.has_message = true;
         }
     }
     return fields;
@@ -70,6 +74,8 @@ static void read_line(struct member *member, struct text line)
     bool has_recovered = is_event(&fields, "recover") && !fields.has_reason;
     bool has_won = is_event(&fields, "elect") && fields.epoch > 0 &&
                    (fields.state.length == 0 || text_is(fields.state, "\"leads\""));
+    /* A `connect` with a message reports a failed attempt. */
+    bool has_connected = is_event(&fields, "connect") && fields.has_broker && !fields.has_message;
 
     member->has_news |= !is_event(&fields, "fault");
     if (has_recovered && fields.has_installed_seq) {
@@ -85,6 +91,10 @@ static void read_line(struct member *member, struct text line)
         member->leads_in = 0;
     } else if (is_event(&fields, "ready")) {
         member->ready = true;
+    } else if (is_event(&fields, "disconnect") && fields.has_broker) {
+        member->lost_links++;
+    } else if (has_connected && member->lost_links > 0) {
+        member->lost_links--;
     }
 }
 
@@ -176,6 +186,17 @@ const struct member *group_find_unready(const struct group *group)
         }
     }
     return NULL;
+}
+
+bool group_is_connected(struct group *group)
+{
+    group_read_logs(group);
+    for (size_t i = 0; i < group->count; i++) {
+        if (group->members[i].child.running && group->members[i].lost_links > 0) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool group_is_ready(struct group *group)

@@ -261,6 +261,7 @@ static bool is_idle(struct run *run)
 #define TURN_MS        5
 #define QUIET_LIMIT_MS 30000 /* a group that never becomes quiet is stopped after this time */
 #define PATIENCE_MS    10000 /* extra silence for a group that still lacks commands */
+#define RECONNECT_MS   30000 /* the time that members get to find a broker that has returned */
 
 /* Returns false after an interrupt or an error. */
 static bool connect_clients(struct run *run)
@@ -317,6 +318,22 @@ static bool send_workload(struct run *run)
     return false;
 }
 
+/* A member pauses for seconds between its attempts to connect, and is silent meanwhile. Without a majority of
+ * its nodes, a broker serves no member. */
+static void wait_until_connected(struct run *run)
+{
+    struct run_host *host = &run->host;
+    struct patience patience = patience_begin(host->time_ms);
+
+    if (host->broker.count > 0 && 2 * broker_count(&host->broker, BROKER_NODE_UP) <= host->broker.count) {
+        return;
+    }
+    while (!group_is_connected(&run->group) && !patience_is_over(&patience, RECONNECT_MS) &&
+           run_host_turn(host, TURN_MS)) {
+        patience_add(&patience, host->time_ms, group_is_stalled(&run->group));
+    }
+}
+
 static void wait_until_quiet(struct run *run)
 {
     struct run_host *host = &run->host;
@@ -355,6 +372,7 @@ static void run_phases(struct run *run)
     struct run_host *host = &run->host;
 
     if (group_wait_until_ready(&run->group) && connect_clients(run) && send_workload(run)) {
+        wait_until_connected(run);
         wait_until_quiet(run);
     }
     clients_close(&run->clients);

@@ -128,6 +128,30 @@ static void acknowledgements_need_a_clients_log(void **state)
     made_end(&made);
 }
 
+/* server3 stops without a write that the others have. */
+static void expect_of_server_behind(const char *partition, enum outcome outcome)
+{
+    struct made_logs made;
+
+    begin(&made);
+    made_line(&made, "server3", "fault", ",\"fault\":\"settings\",\"partition\":\"%s\"", partition);
+    made_invoke(&made, "client1", &hello);
+    accept_write(&made, "server1", &hello);
+    made_deliver(&made, "server2", &hello);
+    made_complete(&made, "client1", &hello, "ok", NULL);
+    stop_all(&made);
+    made_expect(&made, GUARANTEE_KEPT, outcome);
+    made_expect(&made, GUARANTEE_EQUAL, outcome);
+    made_end(&made);
+}
+
+static void a_server_that_stops_behind_a_partition_has_lost_nothing(void **state)
+{
+    (void)state;
+    expect_of_server_behind("server3|server1,server2", OUTCOME_UNKNOWN);
+    expect_of_server_behind("", OUTCOME_VIOLATED);
+}
+
 static void an_acknowledged_write_that_no_server_logged_is_lost(void **state)
 {
     (void)state;
@@ -465,6 +489,7 @@ static void clocks_must_be_within_the_bound_after_a_round(void **state)
 UNIT_MAIN(cmocka_unit_test(a_good_run_holds),
           cmocka_unit_test(without_deliveries_of_servers_all_verdicts_are_unknown),
           cmocka_unit_test(acknowledgements_need_a_clients_log),
+          cmocka_unit_test(a_server_that_stops_behind_a_partition_has_lost_nothing),
           cmocka_unit_test(an_acknowledged_write_that_no_server_logged_is_lost),
           cmocka_unit_test(an_acknowledged_write_that_a_server_drops_is_lost),
           cmocka_unit_test(a_crash_loses_an_unflushed_write),

@@ -177,6 +177,27 @@ static void a_replica_without_recovery_does_not_survive_by_luck(void **state)
     assert_int_equal(JUDGE_STATE("parte2", "x", HAS_X_AT_KILL), CELL_UNKNOWN);
 }
 
+#define LINK(second, event) LINE(second, "node2", event, "\"link\":\"consumer\",\"broker\":\"host:5672\"")
+#define STOP(node)          LINE(9, node, "stop", "\"messages\":0")
+
+/* node2 has lost its broker, and stops without the write of y. */
+static enum cell_outcome judge_end(const char *node2)
+{
+    return judge_drill((struct drill_logs){.part = "parte3",
+                                           .clients = SET(1, "a", "x") SET(4, "b", "y"),
+                                           .node1 = START(0, "node1") DELIVER(1, "node1", "a", "x")
+                                               DELIVER(4, "node1", "b", "y") STOP("node1"),
+                                           .node2 = node2});
+}
+
+static void a_replica_that_stops_without_its_broker_has_lost_nothing(void **state)
+{
+    (void)state;
+    assert_int_equal(judge_end(HAS_X_AT_KILL GETS_X LINK(7, "disconnect") STOP("node2")), CELL_UNKNOWN);
+    assert_int_equal(judge_end(HAS_X_AT_KILL GETS_X LINK(7, "disconnect") LINK(8, "connect") STOP("node2")),
+                     CELL_VIOLATED);
+}
+
 static void large_figures_keep_their_columns_apart(void **state)
 {
     (void)state;
@@ -199,4 +220,5 @@ UNIT_MAIN(cmocka_unit_test(large_figures_keep_their_columns_apart),
           cmocka_unit_test(one_missing_answer_counts_unless_the_machine_was_slow),
           cmocka_unit_test(a_run_that_a_slow_machine_cut_short_is_not_judged),
           cmocka_unit_test(a_replica_that_was_empty_at_the_kill_proves_nothing),
-          cmocka_unit_test(a_replica_without_recovery_does_not_survive_by_luck))
+          cmocka_unit_test(a_replica_without_recovery_does_not_survive_by_luck),
+          cmocka_unit_test(a_replica_that_stops_without_its_broker_has_lost_nothing))

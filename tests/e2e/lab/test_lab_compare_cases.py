@@ -133,8 +133,84 @@ def test_held_and_dropped_messages_are_causes():
     for part in "parte1", "parte2":
         assert "in transit" in judge(text=log(held, part))["delivery"]["finding"]
         assert "network lost" in judge(text=log(dropped, part))["delivery"]["story"]
-    assert judge(text=log(dropped, "parte3"))["status"] == 2
+    recoverable = judge(text=log(dropped, "parte3"))
+    assert recoverable["status"] == 2 and "may still recover" in recoverable["delivery"]["finding"]
     assert "never released" in judge(text=log(held + "; a stop; b stop"))["delivery"]["story"]
+
+
+def test_a_command_that_is_dropped_before_the_sequencer_is_lost():
+    dropped = (
+        's start role="sequencer"; a start; b start; a send a1; s fault a1 fault="drop"; a connect; b connect'
+    )
+    verdict = judge(text=log(dropped, "parte3"))["delivery"]
+    assert (
+        verdict["outcome"] == "violated" and "lost the command on its way to s" in verdict["story"]
+    ), verdict
+
+    only_a_copy = dropped + "; s send a1 seq=1"
+    assert "in transit" in judge(text=log(only_a_copy, "parte3"))["delivery"]["finding"]
+
+
+BROKER = 'link="consumer" broker="host:5672"'
+LEAVES = 'disconnect message="SIGTERM:\\u0020leaving"'
+
+
+def judge_end(middle, part="parte2", end=""):
+    """Judges a run in which b lacks a1."""
+    start = "a start; b start; c start; a send a1; a deliver a1; c deliver a1"
+    steps = [start, middle, f"a {LEAVES}; b {LEAVES}; c {LEAVES}", end, "a stop; b stop; c stop"]
+    found = judge(text=log("; ".join(filter(None, steps)), part))
+    return found["delivery"], found["convergence"]
+
+
+def test_a_node_that_stops_while_it_is_cut_off_proves_no_loss():
+    lost = f"b disconnect {BROKER}"
+    partition = 'b fault fault="settings" partition="a,c|b"'
+    for words, *run in (
+        ("broker", lost),
+        ("broker", f'{lost}; b connect {BROKER} message="refused"'),
+        ("broker", f'{lost}; b connect link="publisher" broker="host:5672"'),
+        ("broker", lost, "parte2", f"b connect {BROKER}"),  # too late
+        ("peers", partition, "parte3"),
+        ("peers", 'b disconnect peer="a"', "paxos"),
+        ("peers", 'a disconnect peer="b"', "paxos"),
+    ):
+        for verdict in judge_end(*run):
+            assert verdict["outcome"] == "unknown", (run, verdict)
+            assert f"b stopped while it was cut off from its {words}" in verdict["finding"], (run, verdict)
+
+
+def test_a_node_that_was_connected_and_lacks_a_command_has_lost_it():
+    lost = f"b disconnect {BROKER}"
+    partition = 'b fault fault="settings" partition="a,c|b"'
+    for run in (
+        ("",),
+        (f"{lost}; b connect {BROKER}",),
+        (f"a disconnect {BROKER}; c disconnect {BROKER}",),  # the command had left them
+        ("", "parte2", lost),  # it closes its own link
+        (f'b fault a1 fault="drop"; {lost}',),
+        (f'{partition}; b fault fault="settings" partition=""', "parte3"),
+        (partition, "parte1"),
+        ('b disconnect peer="a"; b connect peer="a"', "paxos"),
+        ('d start; b disconnect peer="d"; lab kill target="d"', "paxos"),
+    ):
+        assert [verdict["outcome"] for verdict in judge_end(*run)] == ["violated"] * 2, run
+
+
+def test_a_command_may_wait_at_a_sender_or_a_sequencer_that_is_cut_off():
+    sent = 's start role="sequencer"; a start; b start; a send a0; a deliver a0; b deliver a0; a send a1'
+    for cut_off, outcome in ("a", "unknown"), ("s", "unknown"), ("z", "violated"):
+        script = f"{sent}; z start; {cut_off} disconnect {BROKER}; a stop; b stop; s stop; z stop"
+        verdict = judge(text=log(script, "parte3"))["delivery"]
+        assert verdict["outcome"] == outcome, (cut_off, verdict)
+
+
+def test_a_drill_that_ended_before_a_node_had_its_broker_again_shows_no_loss():
+    found = judge(f"{LOGS}/slow-broker")
+    assert found["status"] != 0 and "violated" not in {
+        found[name]["outcome"] for name in ("delivery", "convergence")
+    }
+    assert "node1 stopped while it was cut off from its broker" in found["delivery"]["finding"], found
 
 
 def test_a_node_that_is_still_joining_has_not_diverged():

@@ -294,6 +294,18 @@ def long_messages_are_lost_and_duplicated_and_wrong_orders_are_explained():
             expect(play, line, answer)
 
 
+def long_a_command_that_is_lost_on_its_way_to_the_sequencer_is_missing():
+    with playing("parte3") as play:
+        for line, answer in (
+            ("hold", "Nothing is in transit"),
+            ("SET x 1", "from node1 to sequencer"),
+            ("lose", "Nothing is in transit"),
+            ("flow", "messages travel again"),
+            ("compare", r"✗ delivery +3 of 3 deliveries are missing"),
+        ):
+            expect(play, line, answer)
+
+
 def long_a_follower_names_the_way_to_the_leader():
     with playing("parte4", AMQP_URL=shared_broker().url) as play:
         address = expect(play, "members", r"node1 +(\S+)")[1]

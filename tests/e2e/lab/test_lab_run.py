@@ -201,6 +201,16 @@ def long_a_private_broker_can_be_paused_and_killed_and_waiting_clients_give_up()
         assert not list(Path(run.folder).glob("broker*")), "the run left the broker's scratch folder behind"
 
 
+def long_a_run_ends_only_when_its_nodes_have_the_broker_again():
+    """After such an outage, a node pauses for seconds between its attempts, and the clients are done."""
+    with Run(*"parte2 --ops 3 --kill broker@1s --restart-after 6s".split(), private=True) as run:
+        for node in ("node1", "node2", "node3"):
+            log = run.log(node)
+            leaving = next(i for i, line in enumerate(log) if "leaving" in line.get("message", ""))
+            last = {line["link"]: line for line in log[:leaving] if "broker" in line}
+            assert last and all(line["level"] == "info" for line in last.values()), last
+
+
 def long_a_paused_node_goes_on_later():
     with Run(
         "parte2", "--pause", "node3@100ms-600ms", "--pause", "node1@300-400ms", "--timeout", "60s"
