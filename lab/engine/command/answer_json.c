@@ -34,7 +34,7 @@ static void add_guarantees(struct buffer *out, const struct evaluation *evaluati
         uint64_t runs = exercise->guarantees[i].is_progress ? result->calm_runs : result->runs;
         uint64_t broken = result->counterexamples[i].runs;
         const char *outcome = runs > 0 ? "holds" : "unknown";
-        if (!has_bit(exercise->levels[level].demanded, i)) {
+        if (!level_judges(&exercise->levels[level], i)) {
             continue;
         }
         json_add_string(out, comma, text_of(exercise->guarantees[i].key));

@@ -58,7 +58,7 @@ static int finish_level(const struct exercise *exercise, struct exercise_level *
     level->demanded &= BIT_OF(exercise->guarantee_count) - 1;
     level->is_watched = false;
     for (int i = 0; i < exercise->guarantee_count; i++) {
-        level->is_watched |= has_bit(level->demanded, i) && exercise->guarantees[i].decider == BY_ALGORITHM;
+        level->is_watched |= level_judges(level, i) && exercise->guarantees[i].decider == BY_ALGORITHM;
     }
     if (level->size_count == 0) {
         return error_set(error, ERROR_CONFIG, "the level %s needs a line such as: nodes 3", level->key);

@@ -82,6 +82,7 @@ static int read_like(struct settings_reader *reader, struct text rest)
     reader->level->is_challenge = own.is_challenge;
     reader->level->is_gentle = own.is_gentle;
     reader->level->demanded = own.demanded;
+    reader->level->reported = own.reported;
     reader->level->own_work_percent = own.own_work_percent;
     reader->level->points = 0;
     reader->level->needed = 0;
@@ -90,8 +91,9 @@ static int read_like(struct settings_reader *reader, struct text rest)
 
 /* ---- what a level demands, earns and costs ---- */
 
-/* Below a `keep` line, it applies to all levels of that line. */
-static int read_skip(struct settings_reader *reader, struct text rest)
+/* The level no longer demands these guarantees. Below a `keep` line, this applies to all levels of that line.
+ */
+static int waive_guarantees(struct settings_reader *reader, struct text rest, bool are_reported)
 {
     struct exercise_level *first =
         settings_is_in_kept_level(reader) ? &reader->exercise->levels[reader->first_of_keep] : reader->level;
@@ -104,10 +106,23 @@ static int read_skip(struct settings_reader *reader, struct text rest)
                              settings_quote(key));
         }
         for (struct exercise_level *level = first; level <= reader->level; level++) {
+            bool is_reported = are_reported && level_judges(level, guarantee);
             level->demanded &= ~BIT_OF(guarantee);
+            level->reported &= ~BIT_OF(guarantee);
+            level->reported |= is_reported ? BIT_OF(guarantee) : 0;
         }
     }
     return 0;
+}
+
+static int read_skip(struct settings_reader *reader, struct text rest)
+{
+    return waive_guarantees(reader, rest, false);
+}
+
+static int read_report(struct settings_reader *reader, struct text rest)
+{
+    return waive_guarantees(reader, rest, true);
 }
 
 static int check_required_level(struct settings_reader *reader, const char *setting)
@@ -213,6 +228,7 @@ static int read_keep(struct settings_reader *reader, struct text rest)
 }
 
 const struct setting settings_of_levels[] = {
-    {"level", read_level},   {"like", read_like},   {"keep", read_keep}, {"skip", read_skip},
-    {"points", read_points}, {"needs", read_needs}, {"work", read_work}, {0},
+    {"level", read_level}, {"like", read_like},     {"keep", read_keep},
+    {"skip", read_skip},   {"report", read_report}, {"points", read_points},
+    {"needs", read_needs}, {"work", read_work},     {0},
 };

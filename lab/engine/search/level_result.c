@@ -10,7 +10,9 @@ void level_result_record(struct level_result *result, const struct world *world,
     for (size_t i = 0; i < world->observations.count; i++) {
         result->outputs += world->observations.items[i].kind == OBSERVED_OUTPUT;
     }
-    for (int guarantee = 0; broken != 0 && guarantee < GUARANTEES_MAX; guarantee++) {
+    for (int guarantee = 0; (broken | world->broken_reported) != 0 && guarantee < GUARANTEES_MAX;
+         guarantee++) {
+        result->counterexamples[guarantee].runs += has_bit(world->broken_reported, guarantee);
         if (has_bit(broken, guarantee) && result->counterexamples[guarantee].runs++ == 0) {
             replay_record(world, &result->counterexamples[guarantee].trace);
         }

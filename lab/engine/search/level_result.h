@@ -8,10 +8,10 @@
 struct level_result {
     uint64_t runs, calm_runs, steps;
     uint64_t outputs; /* 0 for a program that does nothing */
-    unsigned broken;  /* a set of guarantees */
+    unsigned broken;  /* a set of the guarantees that the level demands */
     struct counterexample {
         uint64_t runs;      /* that broke the guarantee */
-        struct trace trace; /* one of them */
+        struct trace trace; /* one of them, if the guarantee is in `broken` */
     } counterexamples[GUARANTEES_MAX];
 
     /* The search could not follow the waiting of the nodes (waits.h). The trace has the longest wait. Only

@@ -57,14 +57,16 @@ static unsigned keep_relevant(const struct world *world, unsigned broken)
     if (world->fault.kind != FAULT_NONE) {
         broken |= BIT_OF(NO_ERROR);
     }
-    return broken & world->level->demanded;
+    return broken;
 }
 
 unsigned world_judge(struct world *world)
 {
     struct observations observations = observations_of(world);
+    unsigned broken = keep_relevant(world, harness_judge(world->harness, &observations));
 
-    return keep_relevant(world, harness_judge(world->harness, &observations));
+    world->broken_reported = broken & world->level->reported;
+    return broken & world->level->demanded;
 }
 
 unsigned world_unmet_progress(struct world *world)
@@ -206,7 +208,7 @@ void world_explain(struct world *world, struct ruling *ruling)
     struct buffer why = {0};
 
     checker_explain(&world->harness->checker, &observations, ruling);
-    ruling->broken = keep_relevant(world, ruling->broken);
+    ruling->broken = keep_relevant(world, ruling->broken) & world->level->demanded;
     for (int i = 0; i < GUARANTEES_MAX; i++) {
         if (i == NO_ERROR && world->fault.kind != FAULT_NONE) {
             word_fault(&why, world);

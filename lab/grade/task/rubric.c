@@ -57,7 +57,7 @@ void rubric_init_exercise(struct rubric *rubric, const struct exercise *exercise
         const struct exercise_level *level = &exercise->levels[l];
         for (int g = 0; !level->is_gentle && g < exercise->guarantee_count; g++) {
             const struct exercise_guarantee *guarantee = &exercise->guarantees[g];
-            if (g != NO_ERROR && !has_bit(level->demanded, g)) {
+            if (g != NO_ERROR && !level_judges(level, g)) {
                 continue;
             }
             const char *name = STRING_OF("%s.%s", level->key, guarantee->key);

@@ -40,7 +40,7 @@ bool rubric_has_own_points(const struct rubric *rubric);
 /* Lists the task's criteria, without points. Returns ERROR_CONFIG for a task that cannot be graded. */
 int rubric_init(struct rubric *rubric, const struct task *task, struct error *error);
 
-/* Lists the guarantees that each full level demands. The exercise gets the default points. */
+/* Lists the guarantees that each full level demands or reports. The exercise gets the default points. */
 void rubric_init_exercise(struct rubric *rubric, const struct exercise *exercise);
 
 /* Removes the levels after `last_level` from the exercise and from its rubric. ERROR_CONFIG. */

@@ -217,18 +217,17 @@ static bool take_findings(const struct grading *grading, struct result *result, 
     for (size_t c = 0; c < grading->rubric.count; c++) {
         const struct criterion *criterion = &grading->rubric.criteria[c];
         const struct level_result *level = &evaluation->levels[criterion->level];
-        bool is_broken = has_bit(level->broken, criterion->guarantee);
+        bool has_failing_run = has_bit(level->broken, criterion->guarantee);
         if (!rubric_grades(&grading->rubric, criterion)) {
             continue;
         }
         struct check *check = &result->checks[c];
-        *check = (struct check){.holds = !is_broken && level->runs > 0 && !level->is_too_slow,
+        uint64_t broken_runs = level->counterexamples[criterion->guarantee].runs;
+        *check = (struct check){.holds = broken_runs == 0 && level->runs > 0 && !level->is_too_slow,
                                 .is_idle = is_idle_at(&grading->exercise, level),
-                                .runs = criterion->is_progress ? level->calm_runs : level->runs};
-        if (is_broken) {
-            check->broken = level->counterexamples[criterion->guarantee].runs;
-        }
-        if (is_broken && criterion->points > 0 && !has_bit(told, criterion->guarantee)) {
+                                .runs = criterion->is_progress ? level->calm_runs : level->runs,
+                                .broken = broken_runs};
+        if (has_failing_run && criterion->points > 0 && !has_bit(told, criterion->guarantee)) {
             add_story(grading, result, evaluation, criterion->level, criterion->guarantee,
                       cJSON_AddObjectToObject(stories, criterion->name));
             told |= BIT_OF(criterion->guarantee);
