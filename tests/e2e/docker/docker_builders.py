@@ -31,11 +31,11 @@ CONTEXT_FILES = {
 }
 SOURCES = [f"{folder}/**/*.[chS]" for folder in ("common", "lab", "parte*", "paxos")]
 SOURCES += ["Makefile", "po/*.po", "lab/**/*.mk", "common/web/*", "lab/*/page/**/*", "paxos/page/**/*"]
-SAVED_FILES = ["parte1-multicast/run.log", "paxos/data/acceptor-1/state", "parte5-chat/rules/notes.txt"]
+SAVED_FILES = [f"paxos/{name}" for name in ("run.log", "data/acceptor-1/state", "rules/notes.txt")]
 
 
 def list_builders(clone):
-    """Returns the commands that build context.Dockerfile. Each client reads .dockerignore with its own code."""
+    """Returns commands that build context.Dockerfile. Each client has its own code for .dockerignore."""
     file = f"--file={clone}/context.yml"
     plain = [*CLASSIC, "docker", "build", f"--tag={IMAGE}", f"--file={clone}/context.Dockerfile", str(clone)]
     builders = {"classic docker build": plain, "BuildKit": [*BUILDKIT, "docker", "compose", file, "build"]}

@@ -265,6 +265,23 @@ def long_a_foreign_scene_is_refused_with_the_reason():
     assert page.texts(".request"), "a new game begins"
 
 
+def long_what_the_page_of_1_5_0_has_stored_opens():
+    with scratch_folder() as folder:
+        released.unpack("browser", folder, "be6cc1bf")
+        stored = json.loads(Path(folder, "localStorage.json").read_text(encoding="utf-8"))
+    page = shared_page()
+    page.browser.run("localStorage.clear(); Object.assign(localStorage, arguments[0])", stored)
+    try:
+        page.open()
+        assert page.text("#algorithm :checked").startswith("Ricart") and "as the textbook" in page.code()
+        assert page.text("#points") == "10 of 100 points"
+        page.play("#tab-play")
+        assert "node2 enters while node1" in page.text("#headline b")
+    finally:
+        page.browser.run("localStorage.clear()")
+        shared_page.cache_clear()
+
+
 def long_what_the_page_of_1_4_0_has_stored_opens():
     with scratch_folder() as folder:
         released.unpack("browser", folder, "09e4f49c")

@@ -62,20 +62,24 @@ def test_a_leader_opens_its_old_log(commit):
         assert group.wait_until_equal([leader, follower]) == {"x": "2", "nome": "São Paulo", "y": 1}
 
 
+def restart_on_old_data(chat, commit):
+    for number, server in chat.servers.items():
+        server.stop()
+        shutil.rmtree(f"{chat.folder}/data-server{number}")
+        unpack(f"chat/server{number}", f"{chat.folder}/data-server{number}", commit)
+
+    chat.reference.stop()
+    shutil.rmtree(f"{chat.folder}/data-reference")
+    unpack("chat/reference", f"{chat.folder}/data-reference", commit)
+    chat.reference = chat.start("reference").ready()
+    for number in chat.servers:
+        chat.start_server(number)
+
+
 @for_each_archive
 def test_three_chat_servers_open_their_old_data(commit):
     with Chat() as chat, chat.client() as client:
-        for number, server in chat.servers.items():
-            server.stop()
-            shutil.rmtree(f"{chat.folder}/data-server{number}")
-            unpack(f"chat/server{number}", f"{chat.folder}/data-server{number}", commit)
-
-        chat.reference.stop()
-        shutil.rmtree(f"{chat.folder}/data-reference")
-        unpack("chat/reference", f"{chat.folder}/data-reference", commit)
-        chat.reference = chat.start("reference").ready()
-        for number in chat.servers:
-            chat.start_server(number)
+        restart_on_old_data(chat, commit)
         assert client.ask("publish", user="ana", channel="sala", message="agora")["status"] == "OK"
         assert client.ask("users")["users"] == ["ana", "beto"]
 
@@ -86,6 +90,17 @@ def test_three_chat_servers_open_their_old_data(commit):
 
         note = "nota para mim" if commit == "c1e9455" else "nota para ana"
         assert texts(client.ask("history", user="ana")) == [note]
+
+
+def test_the_chat_opens_the_data_of_a_server_that_returned_with_a_new_rank():
+    for rank in "new", "same":
+        with Chat(RETURNING_RANK=rank) as chat, chat.client() as client:
+            restart_on_old_data(chat, "be6cc1bf")
+            assert client.ask("publish", user="ana", channel="sala", message="agora")["status"] == "OK"
+            posts = ["bom dia, São Paulo", "olá", "de volta", "agora"]
+            assert texts(client.ask("history", channel="sala")) == posts
+            assert texts(client.ask("history", user="ana")) == ["nota para ana"]
+            assert posts_in(chat.same_data()) == posts
 
 
 def check_the_volume(commit, **settings):
@@ -137,6 +152,15 @@ def test_the_backup_of_a_store_replaces_a_lost_learner():
     check_the_backup("ec6f835")
     check_the_backup("7847ec2f")
     check_the_backup("40c9d556")
+    check_the_backup("be6cc1bf")
+
+
+def test_paxos_of_1_5_decides_further_writes():
+    with Cluster(proposers=1, acceptors=3, learners=1, stores=1, USE_CLUSTER_STORE="true") as cluster:
+        unpack("paxos", cluster.folder, "be6cc1bf")
+        cluster.start().write("y", "3")
+        snapshot = cluster.propose({"operation": "PRINT"})[1]["snapshot"]
+        assert snapshot == {"nome": "São Paulo", "x": "2", "y": "3"}
 
 
 def check_the_backup(commit):
@@ -192,6 +216,12 @@ def test_a_saved_run_of_paxos_is_judged_and_repeated():
         assert done.returncode == 0 and "75 deliveries" in done.stdout, done
         done = lab_in(folder, "run", "--again", "paxos", "--out", "again")
         assert done.returncode == 0, done
+
+
+def test_a_log_of_the_short_programs_is_judged():
+    with saved("short", "be6cc1bf") as folder:
+        done = lab_in(folder, "compare", "run.jsonl", "--json")
+        assert done.returncode == 1 and violated(done) >= {"total_order", "convergence"}, done
 
 
 def test_a_saved_scene_still_plays():
@@ -433,6 +463,67 @@ def long_a_class_with_points_for_levels_keeps_its_algorithm_and_its_grades():
         arguments = "submissions", "--points", "points.txt", *options, "--out", "short"
         done = lab_in(folder, "grade", "mutual-exclusion", *arguments, TZ="UTC")
         assert [points for (points,) in grades_in(f"{folder}/short", "points")] == "10 5 0 10 0".split(), done
+
+
+def long_saved_runs_of_gentle_levels_are_repeated():
+    with saved("try", "be6cc1bf") as folder:
+        for exercise, solution, guarantee, sentence, algorithm in (
+            ("mutual-exclusion", "never_defers.py", "deferred", "node1 replies while", "ricart-agrawala"),
+            ("quorum-store", "quorum.py", "answered", "node1 (does not|never)", None),
+            ("raft", "without_votes.py", "reported", "node1 leads", "raft"),
+            ("consensus", "leader_by_time_out.py", "reported", "no majority outputs", "paxos"),
+        ):
+            options = ["--algorithm", algorithm] if algorithm else []
+            check_the_saved_run(folder, exercise, solution, guarantee, sentence, *options)
+    with saved("browser", "be6cc1bf") as folder:
+        assert "expect violated exclusion" in Path(folder, "mutual-exclusion.scene").read_text()
+        done = lab_in(folder, "live", "--play", "mutual-exclusion.scene", "--out", "played")
+        assert done.returncode == 0, done
+
+
+def long_an_exercise_of_a_teacher_with_skip_below_keep_is_checked():
+    with saved("own", "be6cc1bf") as folder:
+        check_the_saved_run(folder, "./echo", "solutions/only_x.py", "echoed", "node1 never echoes")
+        done = lab_in(folder, "try", "./echo", "--solutions", "solutions/solutions.txt")
+        assert done.returncode == 0 and "3 of 3" in done.stdout, done
+        local = "--algorithm", "local", "--solutions", "solutions/solutions-local.txt"
+        done = lab_in(folder, "try", "./echo", *local)
+        assert done.returncode == 0 and "2 of 2" in done.stdout, done
+
+
+def columns_in(folder: str) -> set[str]:
+    return set(Path(folder, "grades.csv").read_text(encoding="utf-8-sig").splitlines()[0].split(","))
+
+
+def long_a_class_keeps_the_terms_of_its_handout_and_an_extension():
+    options = "--students", "class.txt", "--due", "2026-12-01 23:59", "--seed", "7"
+    with saved("grading", "be6cc1bf") as folder:
+        files, columns = files_in(f"{folder}/grades"), columns_in(f"{folder}/grades")
+        for out, arguments, late in (
+            ("grades", ("submissions/student4",), "no no no yes no"),
+            ("again", ("submissions", *options, "--out", "again"), "no yes no yes no"),
+        ):
+            done = lab_in(folder, "grade", "mutual-exclusion", *arguments, TZ="UTC")
+            assert done.returncode == 0, done
+            expected = list(zip("100 70 0 10 0".split(), ["100"] * 5, late.split()))
+            assert grades_in(f"{folder}/{out}", "points", "most", "late") == expected, done
+            assert files <= files_in(f"{folder}/{out}") and columns <= columns_in(f"{folder}/{out}")
+
+
+def long_a_points_file_of_1_4_pays_for_economy_at_each_full_level():
+    """Extra messages also cost the 1.5 default points of the level `reorders`, and no others."""
+    with scratch_folder() as folder:
+        os.mkdir(f"{folder}/submissions")
+        for name, file in ("ana", "ricart_agrawala.py"), ("bia", "repeated_requests.py"):
+            shutil.copy(f"{ROOT}/tests/exercises/mutual-exclusion/{file}", f"{folder}/submissions/{name}.py")
+        Path(folder, "points.txt").write_text(
+            "algorithm ricart-agrawala\ndefault 10\n*.economy 2\nfifo.economy 2\n"
+        )
+        options = "--points", "points.txt", "--solution", "none", "--seed", "7"
+        done = lab_in(folder, "grade", "mutual-exclusion", "submissions", *options)
+        assert done.returncode == 0, done
+        rows = grades_in(f"{folder}/grades", "points", "most", "fifo.economy")
+        assert rows == [("14", "14", "holds"), ("8.5", "14", "violated")], rows
 
 
 def long_a_comparison_of_real_runs_writes_the_files_and_keys_that_it_wrote():

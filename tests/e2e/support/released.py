@@ -14,6 +14,7 @@ ARCHIVES = {
     "7847ec2f": "v4",
     "40c9d556": "v5",
     "09e4f49c": "v6",
+    "be6cc1bf": "v7",
 }
 
 # The servers of later releases stored the formats of the last of these.
