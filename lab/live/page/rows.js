@@ -167,6 +167,7 @@ function fitLog(list) {
   const { top, bottom } = list.getBoundingClientRect();
   const isAbove = (row) => row.getBoundingClientRect().top < top;
   const earlier = [...list.children].filter(isAbove);
+  if (earlier.length === 0) return; // only its padding has no room
   list.style.maxHeight = `${Math.max(0, bottom - earlier.at(-1).getBoundingClientRect().bottom)}px`;
   list.scrollTop = list.scrollHeight;
   list.before(box("h3", "earlierRows", say("earlierRows", earlier.length)));

@@ -213,6 +213,17 @@ def long_a_rehearsal_saves_a_page_that_prints_one_step_on_a_sheet():
         assert browser.run("return document.images.length") == 0 and browser.errors() == []
 
 
+def long_a_log_that_only_lacks_room_for_its_padding_shows_all_rows():
+    """That happens in a narrow range of heights, which depends on the font."""
+    with tempfile.TemporaryDirectory() as folder:
+        assert lab("live", "--play", "--save", folder, "--out", f"{folder}/logs", "raft-figure-8")[0] == 0
+        for height in range(664, 696, 4):
+            browser = visit(f"file://{folder}/raft-figure-8.html", 1280, height)
+            browser.keys(3 * PAGE_DOWN)
+            see(browser, "#title", "4/")
+            assert browser.errors() == [], height
+
+
 def long_the_report_draws_the_protocol_messages():
     with tempfile.TemporaryDirectory() as folder:
         assert lab("live", "--play", "--out", f"{folder}/logs", "paxos-take-over")[0] == 0
