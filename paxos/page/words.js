@@ -39,7 +39,7 @@ const WORDS = {
   leading: ["leads", "lidera"],
   preparing: ["prepares", "prepara"],
   following: ["follows", "segue"],
-  down: ["does not answer", "não responde"],
+  down: ["down", "fora do ar"],
   unknown: ["not asked yet", "ainda não consultado"],
   serves: ["serves reads", "serve leituras"],
   serves_not: ["does not serve", "não serve"],

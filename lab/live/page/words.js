@@ -4,8 +4,8 @@
 const WORDS = {
   /* cards */
   starting: ["starting", "iniciando"],
-  killed: ["✕ killed", "✕ morto"],
-  crashed: ["✕ crashed", "✕ caiu"],
+  killed: ["✕ down", "✕ fora do ar"],
+  crashed: ["✕ down: it crashed", "✕ fora do ar: caiu"],
   leads: ["★ leader", "★ líder"],
   primary: ["★ primary", "★ primário"],
   cutOff: ["✂ cut off", "✂ isolado"],

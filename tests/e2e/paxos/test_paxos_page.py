@@ -198,7 +198,7 @@ def long_the_page_shows_a_dead_leader_and_its_successor():
     )
     old.kill()
     wait_until(lambda: "down" in tile(browser, old.name)[0], "the old leader's tile to show down")
-    assert "does not answer" in tile(browser, old.name)[1]
+    assert "down" in tile(browser, old.name)[1]
 
     new = marked_leader(cluster, browser)
     assert new is not old
