@@ -59,7 +59,7 @@ handout_files = Makefile LICENSE tools/setup \
 
 # The pages, with their pictures and scenes.
 manual = $(call files_in,. common parte*-* paxos docs docs/exercises docs/pictures exercises/*/rule scenes,md svg webp scene)
-manual += $(wildcard examples/real/*.* examples/real/*/* scenes/order.txt scenes/programs/*.py)
+manual += $(wildcard docs/lesson.html examples/real/*.* examples/real/*/* scenes/order.txt scenes/programs/*.py)
 
 # ---- their layout ----
 

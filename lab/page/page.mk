@@ -4,11 +4,13 @@ page_out := build/page
 page_tools := $(page_out)/node_modules/.package-lock.json
 
 ##@ The page
-.PHONY: page page-template page-tools
-page page-template page-tools: setup_groups = build page
+.PHONY: page page-template page-tools lesson-page
+page page-template page-tools lesson-page $(page_out)/lesson.html: setup_groups = build page
 page: $(page_out)/ordem.html ## the exercises in one HTML file, and in build/page/site for a static host
 page-template: $(page_out)/template.html # all that `lab handout` needs
 page-tools: $(page_tools)
+lesson-page: $(page_out)/lesson.html ## makes docs/lesson.html anew: the lesson alone, in one file
+	$(Q)cp $< docs/lesson.html
 
 # npm works in the build folder, so that lab/ holds only sources.
 $(page_tools): lab/page/package.json lab/page/package-lock.json | ready
@@ -85,6 +87,11 @@ $(lesson_out)/paxos.wasm: lab/page/lesson/paxos.c $(lesson_out)/code.json $(less
 	$(Q)$(link_lesson) $(addprefix $(lesson_out)/,$(lesson_paxos))
 $(lesson_modules): $(lesson_objects) # so that make keeps them
 
+ui_inputs = $(wildcard lab/page/ui/*.* lab/page/ui/*/* lab/page/builder/* common/web/*) LICENSE
+$(page_out)/lesson.html: $(lesson_modules) $(page_tools) $(ui_inputs)
+	$(call say,PAGE,$@)
+	$(Q)node lab/page/builder/lesson_page.js $(page_out)
+
 # ---- the course: recordings of the exercises' scenes, which do not contain their programs ----
 
 course_scenes := $(shell grep -ls '^exercise ' scenes/*.scene)
@@ -101,8 +108,8 @@ $(page_out)/python_stdlib.zip: lab/page/builder/precompile.js lab/page/builder/p
 	$(call say,PYTHON,$@)
 	$(Q)node $< $(page_out)
 
-template_inputs = $(wildcard lab/page/ui/*.* lab/page/ui/*/* lab/page/worker/* lab/page/builder/* common/web/*)
-template_inputs += $(wildcard docs/exercises/node*.md) exercises/lib/comments.txt LICENSE
+template_inputs = $(ui_inputs) $(wildcard lab/page/worker/*)
+template_inputs += $(wildcard docs/exercises/node*.md) exercises/lib/comments.txt
 template_inputs += $(filter-out %/__pycache__,$(wildcard exercises/lib/*/*))
 $(page_out)/template.html: $(page_out)/engine.wasm $(page_out)/python_stdlib.zip $(catalogue) $(template_inputs)
 	$(call say,PAGE,$@)

@@ -2,39 +2,16 @@
  * python_stdlib.zip. It gets template.html, the page without exercises, for `lab handout` (page.c) and for
  * full_page.js. */
 import fs from "node:fs";
-import { createRequire } from "node:module";
-import path from "node:path";
-import { embed, embedFiles, filesBelow, hashOf, inBothLanguages, read, replaceFile } from "./embedding.js";
-import { collectLicences } from "./licences.js";
+import { Assembler } from "./assembler.js";
+import { embed, embedFiles, filesBelow, hashOf, inBothLanguages, replaceFile } from "./embedding.js";
+import { collectLicences, describePyodide } from "./licences.js";
 
 const [out, catalogue] = process.argv.slice(2);
-const modules = path.resolve(out, "node_modules");
-/** @type {typeof import("esbuild")} */
-const esbuild = createRequire(`${modules}/`)("esbuild");
+const assembler = new Assembler(out);
+const { modules } = assembler;
 
-const OWN_STYLES = ["page", "course", "stage/stage", "stage/bundles", "lesson/lesson", "play/play"];
-const STYLES = ["common/web/colours.css", ...OWN_STYLES.map((name) => `lab/page/ui/${name}.css`)];
-const FONT = `${modules}/@fontsource-variable/inter/files/inter-latin-wght-normal.woff2`;
+const STYLES = ["page", "course", "stage/stage", "stage/bundles", "lesson/lesson", "play/play"];
 const LIBRARY_FILES = /^exercises\/lib\/(python|javascript|checker)\/(?!ordem_real)[^/]*\.(py|js)$/;
-
-/** @param {string} entry
- * @param {import("esbuild").BuildOptions} options */
-function bundle(entry, options) {
-  const settings = {
-    entryPoints: [entry],
-    nodePaths: [modules],
-    tsconfigRaw: "{}",
-    bundle: true,
-    minify: true,
-  };
-  const { outputFiles, metafile } = esbuild.buildSync({
-    ...settings,
-    ...options,
-    write: false,
-    metafile: true,
-  });
-  return { code: outputFiles[0].text, inputs: Object.keys(metafile.inputs) };
-}
 
 /** The page and its web workers, with the student's code, can reach no server.
  * @param {string} script */
@@ -45,24 +22,18 @@ function policyFor(script) {
   );
 }
 
-function makeStyle() {
-  const source = `url(data:font/woff2;base64,${fs.readFileSync(FONT).toString("base64")})`;
-  const font = `@font-face { font-family: Inter; font-weight: 100 900; src: ${source} }\n`;
-  return font + STYLES.map(read).join("");
-}
-
 function makeTemplate() {
-  const worker = bundle("lab/page/worker/main.js", {
+  const worker = assembler.bundle("lab/page/worker/main.js", {
     format: "esm",
     loader: { ".py": "text" },
     external: ["node:*", "ws"], // Pyodide imports them only in Node.js
   });
-  const ui = bundle("lab/page/ui/main.js", {
-    format: "iife",
-    banner: { js: read("common/web/elements.js") },
-  });
-  const script = ui.code.replaceAll("<!--", "\\x3C!--"); // it would change where the element ends
-  const licences = collectLicences(modules, [...ui.inputs, ...worker.inputs, FONT]);
+  const { script, inputs } = assembler.bundleScript("lab/page/ui/main.js");
+  const licences = collectLicences(
+    modules,
+    [...inputs, ...worker.inputs, assembler.font],
+    describePyodide(modules),
+  );
   const scripts = [
     embedFiles(filesBelow("exercises/lib").filter((each) => LIBRARY_FILES.test(each))),
     embedFiles(["exercises/lib/comments.txt", ...inBothLanguages("docs/exercises/node")]),
@@ -74,10 +45,7 @@ function makeTemplate() {
     embed("asset", "python_stdlib.zip", fs.readFileSync(`${out}/python_stdlib.zip`)),
     embed("asset", "pyodide.asm.wasm", fs.readFileSync(`${modules}/pyodide/pyodide.asm.wasm`)),
   ];
-  return read("lab/page/ui/page.html")
-    .replace("@POLICY@", policyFor(script))
-    .replace("<!-- style -->", () => `<style>${makeStyle()}</style>`)
-    .replace("<!-- scripts -->", () => scripts.join(""));
+  return assembler.fill("lab/page/ui/page.html", policyFor(script), STYLES, scripts);
 }
 
 replaceFile(`${out}/template.html`, makeTemplate());

@@ -24,6 +24,16 @@ export function embed(kind, name, content) {
 /** @param {string[]} paths */
 export const embedFiles = (paths) => paths.map((each) => embed("file", each, fs.readFileSync(each))).join("");
 
+/** The lesson's modules, and the code that it shows.
+ * @param {string} out the page's build folder */
+export function embedLesson(out) {
+  const names = fs.readdirSync(`${out}/lesson`).filter((name) => /\.(wasm|json)$/.test(name));
+  return names
+    .sort()
+    .map((name) => embed("file", `lesson/${name}`, fs.readFileSync(`${out}/lesson/${name}`)))
+    .join("");
+}
+
 /** @param {string} name */
 export const inBothLanguages = (name) => [`${name}.md`, `${name}.pt-BR.md`];
 

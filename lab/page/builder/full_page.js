@@ -1,7 +1,15 @@
 /* node full_page.js FOLDER, in Ordem's top folder. It adds the lesson, the course, the tutorial and all
  * exercises to FOLDER/template.html, and writes ordem.html, and site/ for a static host. */
-import fs from "node:fs";
-import { embed, embedFiles, filesBelow, hashOf, inBothLanguages, read, replaceFile } from "./embedding.js";
+import {
+  embed,
+  embedFiles,
+  embedLesson,
+  filesBelow,
+  hashOf,
+  inBothLanguages,
+  read,
+  replaceFile,
+} from "./embedding.js";
 
 const [out] = process.argv.slice(2);
 
@@ -9,13 +17,6 @@ const OWN_FILES = /.*\.(py|[mc]?js|md|svg|png|jpg|webp)|(exercise|algorithms\/.*
 const EXERCISE_FILES = new RegExp(`^exercises/(?!lib/)[^/]+/(?!rule/)(${OWN_FILES.source})$`);
 
 const recordingOf = (/** @type {string} */ scene) => `${out}/scenes/${scene}.html`;
-
-function embedLesson() {
-  const names = fs.readdirSync(`${out}/lesson`).filter((name) => /\.(wasm|json)$/.test(name));
-  return names
-    .sort()
-    .map((name) => embed("file", `lesson/${name}`, fs.readFileSync(`${out}/lesson/${name}`)));
-}
 
 /** The scenes of the exercises, in the order of `lab live`. The other scenes need real processes. */
 function readScenes() {
@@ -42,7 +43,7 @@ const files = [
   embedFiles(filesBelow("exercises").filter((each) => EXERCISE_FILES.test(each))),
   embedFiles(inBothLanguages("docs/tutorial")),
   embed("file", "course.json", JSON.stringify(course)),
-  ...embedLesson(),
+  embedLesson(out),
 ];
 
 // The frame of a scene inherits the page's policy, which must therefore allow its script.

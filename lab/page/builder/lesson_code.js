@@ -21,6 +21,11 @@ const SHOWN = [
     "paxos/rules/learner.c is_decided",
     "paxos/rules/learner.c apply_decided",
   ],
+  [
+    "paxos/rules/acceptor.c receive_prepare",
+    "paxos/rules/acceptor.c receive_accept",
+    "paxos/rules/proposer_lead.c leader_begin",
+  ],
 ];
 
 const LEFT_OUT = /^\s*($|INVARIANT\(|\(void\)|\/\*.*\*\/$)/;

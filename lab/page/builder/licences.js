@@ -15,7 +15,7 @@ function describePackage(folder) {
 
 /** Pyodide's package has no file with a licence.
  * @param {string} modules */
-function describePyodide(modules) {
+export function describePyodide(modules) {
   const { version } = JSON.parse(read(`${modules}/pyodide/package.json`));
   const python = fs
     .readdirSync("/usr/lib")
@@ -41,15 +41,16 @@ function describePyodide(modules) {
 }
 
 /** @param {string} modules the folder node_modules
- * @param {string[]} inputs the files in the bundles */
-export function collectLicences(modules, inputs) {
+ * @param {string[]} inputs the files in the bundles
+ * @param {{name: string, text: string}[]} others the licences of what is not in a bundle */
+export function collectLicences(modules, inputs, others) {
   const names = new Set(
     inputs.flatMap((path) => path.match(/node_modules\/((?:@[^/]+\/)?[^/]+)/)?.[1] ?? []),
   );
   names.delete("pyodide");
   return [
     { name: "Ordem", text: read("LICENSE") },
-    ...describePyodide(modules),
+    ...others,
     { name: "wasi-libc, musl", text: read("/usr/share/doc/wasi-libc/copyright") },
     ...[...names].sort().map((name) => describePackage(`${modules}/${name}`)),
   ];

@@ -1,4 +1,4 @@
-/* The last step of the page's lesson: three nodes, each with a proposer, an acceptor and a learner of
+/* The last two steps of the page's lesson: three nodes, each with a proposer, an acceptor and a learner of
  * paxos/rules. A crashed node never returns, so no record needs a disk. The clock stands still, and the page
  * decides when a time-out fires. */
 #include "common/memory.h"
@@ -25,6 +25,7 @@ static struct node {
     struct acceptor acceptor;
     struct learner learner;
     struct envelope *last_envelope; /* that was sent to this node */
+    uint64_t last_noted;            /* the page knows that all instances up to this one are applied */
 } nodes[LESSON_NODES];
 
 static struct paxos_actions actions;
@@ -46,6 +47,8 @@ static enum lesson_message kind_of(const struct paxos_message *message)
         return LESSON_UPDATE;
     case PAXOS_ACCEPTED:
         return LESSON_VOTE;
+    case PAXOS_NACK:
+        return LESSON_REFUSAL;
     default:
         return LESSON_UPKEEP;
     }
@@ -61,10 +64,35 @@ static void send_to(int from, int to, enum paxos_to role, struct paxos_message *
             message->count > 0 ? message->proposals[message->count - 1] : (struct proposal){0};
         envelope = nodes[to].last_envelope = memory_new_zeroed(1, sizeof *envelope);
         envelope->message = paxos_message_keep(message);
-        lesson_send(from, to, from == to ? LESSON_UPKEEP : kind_of(message), envelope, (int)message->count,
-                    digit_of(last.value), (int)last.instance);
+        lesson_send(from, to, kind_of(message), envelope, (int)message->count, digit_of(last.value),
+                    (int)last.instance, (int)message->ballot.round);
     }
     envelope->roles |= 1u << role;
+}
+
+/* A learner has no action for a no-op, so this function reports those up to `instance`. */
+static void note_no_ops(int node, uint64_t instance)
+{
+    while (nodes[node].last_noted < instance) {
+        nodes[node].last_noted++;
+        lesson_note(node, LESSON_APPLIES, 0, (int)nodes[node].last_noted);
+    }
+}
+
+static void note_applied(int node, const struct paxos_action *action)
+{
+    note_no_ops(node, action->instance - 1);
+    nodes[node].last_noted = action->instance;
+    lesson_note(node, LESSON_APPLIES, digit_of(action->value), (int)action->instance);
+}
+
+static void note_record(int node, const struct paxos_record *record)
+{
+    if (record->type == RECORD_PROMISE) {
+        lesson_note(node, LESSON_PROMISES, 0, (int)record->ballot.round);
+    } else if (record->type == RECORD_ACCEPTED && record->instance > nodes[node].learner.applied) {
+        lesson_note(node, LESSON_HOLDS, digit_of(record->value), (int)record->instance);
+    }
 }
 
 static void carry_out(int node, const struct paxos_action *action)
@@ -75,16 +103,18 @@ static void carry_out(int node, const struct paxos_action *action)
                 send_to(node, to, action->to, action->message);
             }
         }
-    } else if (action->type == PAXOS_RECORD && action->record.type == RECORD_ACCEPTED) {
-        if (action->record.instance > nodes[node].learner.applied) {
-            lesson_note(node, LESSON_HOLDS, digit_of(action->record.value), (int)action->record.instance);
-        }
+    } else if (action->type == PAXOS_RECORD) {
+        note_record(node, &action->record);
     } else if (action->type == PAXOS_APPLY) {
-        lesson_note(node, LESSON_APPLIES, digit_of(action->value), (int)action->instance);
+        note_applied(node, action);
+    } else if (action->type == PAXOS_DECIDED) {
+        lesson_note(node, LESSON_ANSWERS, digit_of(action->value), (int)action->instance);
     } else if (action->type == PAXOS_REFUSE) {
         lesson_note(node, LESSON_REFUSES, (int)action->token, 0);
     } else if (action->type == PAXOS_LEAD) {
         lesson_note(node, LESSON_LEADS, 0, 0);
+    } else if (action->type == PAXOS_STEP_DOWN) {
+        lesson_note(node, LESSON_STEPS_DOWN, 0, 0);
     }
 }
 
@@ -93,6 +123,7 @@ static void carry_out_actions(int node)
     for (size_t i = 0; i < actions.count; i++) {
         carry_out(node, &actions.items[i]);
     }
+    note_no_ops(node, nodes[node].learner.applied);
     paxos_actions_clear(&actions);
 }
 
@@ -156,4 +187,25 @@ void lesson_time_out(int node)
 {
     fire_timer(&nodes[node].proposer);
     carry_out_actions(node);
+}
+
+/* A learner asks only when it has made no progress between two ticks. */
+void lesson_catch_up(int node)
+{
+    struct learner *learner = &nodes[node].learner;
+
+    learner_tick(learner, &actions);
+    if (learner->stuck_ticks == 0) {
+        learner_tick(learner, &actions);
+    }
+    carry_out_actions(node);
+}
+
+void lesson_empty_promise(void *message)
+{
+    struct envelope *envelope = message;
+    const struct paxos_message *promise = envelope->message;
+
+    envelope->message =
+        paxos_message_create(PAXOS_PROMISE, promise->from, promise->ballot, promise->instance);
 }

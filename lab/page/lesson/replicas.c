@@ -34,7 +34,7 @@ static void note(int process, enum lesson_event event, const struct message *mes
 /* The page keeps the messages until it drops the module, so each gets a reference that is never released. */
 static void send_to(int from, int to, enum lesson_message kind, struct message *message)
 {
-    lesson_send(from, to, kind, message_ref(message), 1, digit_of(message), (int)message->seq);
+    lesson_send(from, to, kind, message_ref(message), 1, digit_of(message), (int)message->seq, 0);
 }
 
 static void send_to_group(int from, struct message *message)

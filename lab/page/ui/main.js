@@ -6,6 +6,7 @@ import { drawCourse, showScene, shownScene } from "./course.js";
 import { Editor } from "./editor.js";
 import { FileCommands, announce } from "./file_commands.js";
 import { prepare } from "./lab.js";
+import { restoreLanguage, switchLanguage } from "./language.js";
 import { Lesson, hasLesson } from "./lesson/lesson.js";
 import { field, part } from "./parts.js";
 import { Player } from "./play/play.js";
@@ -17,7 +18,7 @@ import { load, save, watchOtherTabs } from "./storage.js";
 import { isTabShown, makeTabs, showTab } from "./tabs.js";
 import { Trial, showPhase } from "./trial.js";
 import { VIEWS, isEditorShown, showEditor, showView, shownView } from "./views.js";
-import { language, say, translatePage } from "./words.js";
+import { say, translatePage } from "./words.js";
 import { chooseAlgorithm, workspaceOf } from "./workspace.js";
 
 const FIRST_EXERCISE = "mutual-exclusion";
@@ -55,7 +56,7 @@ const fileCommands = new FileCommands(
   (wanted) => choose(editor.workspace.exercise.name, wanted),
   openScene,
 );
-const lesson = new Lesson(() => openView("course"));
+const lesson = new Lesson();
 
 /** @type {import("./reading.js").Commands} */
 const commands = {
@@ -310,12 +311,15 @@ part("every-step").onchange = () => trial?.showEveryStep(field("every-step").che
 part("language").onchange = () => choose(field("exercise").value, field("language").value);
 part("algorithm").onchange = () => demand(field("algorithm").value || undefined);
 part("exercise").onchange = () => openExercise(field("exercise").value);
+part("onward-exercise").hidden = false;
+part("onward-exercise").onclick = () => {
+  openView("work");
+  openExercise(FIRST_EXERCISE);
+};
 part("views").hidden = !hasLesson;
 VIEWS.forEach((view) => (part(`view-${view}`).onclick = () => openView(view)));
 part("translate").onclick = () => {
-  language.isPortuguese = !language.isPortuguese;
-  save("words", language.isPortuguese ? "pt" : "en");
-  translatePage();
+  switchLanguage();
   if (isWorkDrawn) {
     drawWork();
   }
@@ -332,7 +336,7 @@ part("more").onclick = () => {
   part("more").setAttribute("aria-expanded", String(part("more").getAttribute("aria-expanded") !== "true"));
 };
 
-language.isPortuguese = /^pt\b/.test(load("words") ?? navigator.language);
+restoreLanguage();
 makeTabs(TABS, onTab);
 makeBorderMovable();
 translatePage();

@@ -1,5 +1,4 @@
 /* Keeps texts in the browser. If it refuses, this file keeps them until the page is closed, and warns. */
-import { part } from "./parts.js";
 
 const PREFIX = "ordem/";
 
@@ -24,7 +23,7 @@ export function save(key, text) {
   } catch {
     unsaved.set(key, text);
   }
-  part("no-storage").hidden = unsaved.size === 0;
+  document.getElementById("no-storage")?.toggleAttribute("hidden", unsaved.size === 0); // the lesson has none
 }
 
 /** Calls a function when another tab may have saved something. A sleeping tab misses the first event.

@@ -176,7 +176,7 @@ const WORDS = {
   disk: ["Disk", "Disco"],
   timers: ["Timers", "Temporizadores"],
   none: ["{0}: none", "{0}: nada"],
-  down: ["down", "caído"],
+  down: ["down", "fora do ar"],
   notStarted: ["not started", "não iniciou"],
   setAgain: ["set again", "rearmado"],
 

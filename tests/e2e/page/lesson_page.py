@@ -1,6 +1,7 @@
 """Plays the page's lesson. The caller decides when the lesson makes its own next move."""
 
-STEPS = range(1, 6)
+STEPS = range(1, 6)  # those that share the visitor's choices
+TAKEOVER = 6
 
 # A node, and the value of the write that it gets. Only node3 gets x = 2 first.
 ARRIVALS = ((1, 1), (3, 2), (2, 1), (1, 2), (3, 1), (2, 2))
@@ -23,24 +24,33 @@ HOLD_THE_TIMER = """
 
 class Lesson:
     def __init__(self, page, language="en"):
-        """Opens the page as a new visitor. It waits for the engine, whose start also sets a timer."""
-        self.page = page.open()
+        """Opens the page as a new visitor. In the course's page, it waits for the engine, whose start also
+        sets a timer."""
+        self.page = page
         self.run = page.browser.run
-        page.speak(language)
-        page.play("#tab-play")
-        self.run(HOLD_THE_TIMER)
-        page.press("#view-lesson")
+        if page.url.endswith("/lesson.html"):
+            page.browser.send("url", url=page.url)
+            page.speak(language)
+            self.run(HOLD_THE_TIMER)
+        else:
+            page.open().speak(language)
+            page.play("#tab-play")
+            self.run(HOLD_THE_TIMER)
+            page.press("#view-lesson")
         self.go(1)
 
     def go(self, step):
         self.page.press(f"#lesson-steps button:nth-child({step})")
 
     def press(self, button):
-        """The buttons are main, again, reset and code."""
+        """The buttons are main, again, undo, reset and code."""
         self.page.press(f"#lesson-buttons .{button}")
 
     def deliver(self, node, value):
         self.page.press(f"#lesson [data-door=node{node}] .place:has(.tone{value})")
+
+    def deliver_on(self, sender, receiver):
+        self.page.press(f"#lesson [data-seat='node{sender}>node{receiver}'] .place:not([aria-disabled])")
 
     def own_moves(self):
         """Yields the pause before each move that the lesson makes by itself."""

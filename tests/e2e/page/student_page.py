@@ -104,17 +104,22 @@ def processor_seconds(browser):
 
 
 @functools.cache
-def built_page():
+def make_once(path):
     """Only these tests need the page's tools, so they build it themselves, one file at a time."""
     if BUILD != os.path.join(ROOT, "build"):
         raise Skip("the page has only one variant")
-    if shutil.which("chromium") is None:
-        raise Skip("chromium is not installed")
     with open(os.path.join(BUILD, "page.lock"), "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         environment = environment_without("MAKE", "MFLAGS")
-        done = subprocess.run(["make", "page"], cwd=ROOT, env=environment, capture_output=True, text=True)
+        done = subprocess.run(["make", path], cwd=ROOT, env=environment, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
+    return os.path.join(ROOT, path)
+
+
+def built_page():
+    if shutil.which("chromium") is None:
+        raise Skip("chromium is not installed")
+    make_once("page")
     return os.path.join(BUILD, "page", "ordem.html")
 
 

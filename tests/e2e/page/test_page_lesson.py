@@ -7,14 +7,15 @@ import gzip
 import os
 import random
 import re
+import shutil
 import sys
 from itertools import permutations, product
 from pathlib import Path
 
-from lesson_page import ARRIVALS, STEPS, Lesson
+from lesson_page import ARRIVALS, STEPS, TAKEOVER, Lesson
 from node_solutions import read
-from ordem import ROOT, wait_until
-from student_page import Page, built_page
+from ordem import ROOT, scratch_folder, wait_until
+from student_page import DELETE, DOWN, ENTER, Page, built_page
 from tap import main
 
 
@@ -59,7 +60,7 @@ PLAY_RANDOMLY = """
 RANDOM_RUNS = 4 * int(os.environ.get("SEEDS", "1"))  # in each step
 
 
-def long_the_same_choices_lead_through_all_five_steps():
+def long_the_same_choices_lead_through_all_steps():
     lesson = shared_lesson()
     page = lesson.page
     assert not page.is_shown("#editor") and not page.is_shown("#lesson-code")
@@ -85,22 +86,77 @@ def long_the_same_choices_lead_through_all_five_steps():
     assert lesson.values() == "???"
     lesson.settle()
     assert (lesson.values(), lesson.verdict()) == ("233", "The store survives.")
+
+    page.press("#lesson [data-card=node3] .crash")
+    lesson.deliver_all()
+    assert lesson.verdict() == "Everything stops."
+    assert page.texts("#lesson-steps small") == [
+        "disagree · 6 msgs",
+        "disagree · 8 msgs",
+        "agree, but stop · 8 msgs",
+        "agree, but stop · 4 msgs",
+        "agree, and go on · 16 msgs",
+    ]
+    lesson.press("undo")
+    assert (lesson.values(), lesson.verdict()) == ("233", "The store survives.")
+
     lesson.press("main")
-    assert page.is_shown("#course")
+    play_the_last_step(lesson)
+    page.press("#onward-exercise")
+    assert page.is_shown("#task") and lesson.run("return location.hash") == "#exercise/mutual-exclusion"
     page.press("#view-lesson")
+    assert not page.is_shown("#onward")
+
+
+def play_the_last_step(lesson):
+    """Does what the screen proposes, up to the dialog that ends the lesson."""
+    page = lesson.page
+    lesson.deliver_on(3, 2)
+    assert "I voted for #1 x = 1 promise, ballot 2" in page.text("#lesson [data-seat='node2>node3']")
+    lesson.deliver_all()
+    assert (lesson.values(), lesson.verdict()) == ("122", "#1 is x = 1 at all three nodes.")
+    lesson.press("main")
+    lesson.deliver_on(1, 3)
+    assert lesson.verdict() == "node3 refuses the old leader’s message."
+    lesson.deliver_all()
+    assert (lesson.values(), lesson.verdict()) == ("222", "No write is lost.")
+
+    for switch, verdict in (
+        ("#lesson-buttons .main", "An acknowledged write is gone."),
+        ("#lesson-empties", "#1 is x = 1 at all three nodes."),
+        ("#lesson-empties", "An acknowledged write is gone."),
+    ):
+        page.press(switch)
+        assert lesson.values() == "1??"
+        lesson.deliver_all()
+        assert lesson.verdict() == verdict
+    lesson.press("main")
+    assert page.is_shown("#onward") and "docs/short.md" in page.text("#onward")
+
+
+def long_the_keys_of_the_lesson_neither_crash_nor_lose():
+    lesson = shared_lesson()
+    lesson.go(1)
+    lesson.press("reset")
+    lesson.settle()
+    lesson.run("document.querySelector('#lesson [data-door=node1] .place').focus()")
+    lesson.page.browser.keys(DELETE)
+    assert lesson.values() == "???"
+    lesson.page.browser.keys(4 * DOWN + ENTER)
+    assert lesson.values() == "2??" and not lesson.page.texts("#lesson .down")
 
 
 def long_the_code_is_that_of_the_rules_and_marks_what_the_last_click_ran():
     lesson = shared_lesson()
     page = lesson.page
     lesson.press("code")
-    for step in STEPS:
+    for step in *STEPS, TAKEOVER:
         lesson.go(step)
         shown = lesson.run(
             """return [...document.querySelectorAll("#lesson-lines :is(h3, [data-line])")]
                 .map((each) => [each.dataset.line ?? null, each.textContent])"""
         )
-        assert 5 < len(shown) < 45 and page.texts("#lesson-lines .tok-keyword")
+        assert 5 < len(shown) < (65 if step == TAKEOVER else 45) and page.texts("#lesson-lines .tok-keyword")
         for number, text in shown:
             if number is None:
                 source = read(text).splitlines()
@@ -168,6 +224,26 @@ def long_paxos_goes_on_without_any_one_node_and_stops_without_two():
         assert sorted(lesson.values()) == ["2", "3", "3"]
 
 
+def long_the_committed_lesson_needs_no_other_file():
+    with scratch_folder() as folder:
+        page = Page(f"file://{shutil.copy(Path(ROOT, 'docs', 'lesson.html'), folder)}")
+        page.browser.send("url", url="about:blank")
+        page.browser.clear_logs()
+        lesson = Lesson(page)
+        for step in STEPS:
+            lesson.go(step)
+            lesson.deliver_all()
+            assert "agree" in lesson.verdict(), step
+        lesson.go(TAKEOVER)
+        play_the_last_step(lesson)
+        assert not page.is_shown("#onward-exercise")
+        for language in ("pt-BR", "en"):
+            page.speak(language)
+            link = lesson.run("return document.querySelector('#onward a').getAttribute('href')")
+            assert Path(ROOT, "docs", link).exists() and ("pt-BR" in link) == (language == "pt-BR")
+        assert page.browser.errors() == [] and page.browser.requests() == []
+
+
 def long_each_view_has_its_address_and_back_leads_there():
     page = open_as_visitor()
     views = [
@@ -215,7 +291,7 @@ def long_a_phone_shows_the_verdict_and_two_rows_of_controls():
     page.browser.resize(360, 640)
     try:
         lesson = Lesson(page, "pt-BR")
-        for step in STEPS:
+        for step in *STEPS, TAKEOVER:
             lesson.go(step)
             lesson.deliver_all()
             assert not any(lesson.run(find_faults, "#lesson-verdict", "#lesson .foot button")), step

@@ -1,17 +1,25 @@
 /* The processes of one step of the lesson. A WebAssembly module has the project's own rules
  * (lesson/module.h); this file is their network and their clients. */
-import { files } from "../contents.js";
 
-const KINDS = /** @type {const} */ (["upkeep", "update", "forward", "prepare", "promise", "vote"]);
-const EVENTS = /** @type {const} */ (["holds", "applies", "refuses", "leads"]);
+const KINDS = /** @type {const} */ (["upkeep", "update", "forward", "prepare", "promise", "vote", "refusal"]);
+const EVENTS = /** @type {const} */ ([
+  "holds",
+  "applies",
+  "refuses",
+  "answers",
+  "leads",
+  "stepsDown",
+  "promises",
+]);
 const NODES = ["node1", "node2", "node3"];
 
 /** @typedef {object} Design
  * @property {string} name of the module
  * @property {"broker" | "sequencer"} [hub]
- * @property {boolean} [hasLeader] */
+ * @property {boolean} [hasLeader]
+ * @property {boolean} [hasElection] */
 
-/** `SET x VALUE`. Its seq is below 1 until it has one.
+/** `SET x VALUE`. Its seq is below 1 until it has one. A no-op of Paxos has the value 0.
  * @typedef {{id: string, value: number, seq: number}} Write */
 
 /** @typedef {object} Route
@@ -20,31 +28,31 @@ const NODES = ["node1", "node2", "node3"];
  * @property {(typeof KINDS)[number] | "request"} kind a request comes from a client
  * @property {number} address in the module's memory
  * @property {number} writes how many it has; the Write is the last
+ * @property {number} ballot 0 outside Paxos. In a refusal, the one that its sender has promised
  * @property {number} [place] in its channel, if it waits for the visitor */
 
 /** @typedef {Write & Route} Message */
-/** @typedef {{id: string, isDown: boolean, leads: boolean, held: Write[], applied: Write[]}} Process */
+
+/** @typedef {object} Process
+ * @property {string} id
+ * @property {boolean} isDown
+ * @property {boolean} isCutOff
+ * @property {boolean} leads
+ * @property {number} promised the ballot
+ * @property {Write[]} held
+ * @property {Write[]} applied
+ * @property {Message[]} received all messages that have arrived, also its own */
 
 /** @typedef {object} Client
  * @property {string} id
  * @property {number} value of its last write
  * @property {string} node that it has sent this write to
- * @property {boolean} isRefused */
+ * @property {boolean} isRefused
+ * @property {boolean} isAnswered only Paxos reports it */
 
-/** @type {Map<string, WebAssembly.Module>} */
-const modules = new Map();
-
-/** @param {string} name */
-function moduleOf(name) {
-  const bytes = /** @type {BufferSource} */ (files.get(`/lesson/${name}.wasm`));
-  const module = modules.get(name) ?? new WebAssembly.Module(bytes);
-  modules.set(name, module);
-  return module;
-}
-
-/** The visitor delivers the writes to the replicas, and the request for a promise. The rest needs no click.
- * @param {Pick<Message, "kind">} message */
-const needsClick = ({ kind }) => kind === "update" || kind === "prepare";
+/** In Paxos, a message from a node to itself only goes from one of its roles to another.
+ * @param {Message} message */
+const isUpkeep = ({ kind, from, to, ballot }) => kind === "upkeep" || (from === to && ballot > 0);
 
 export class Cluster {
   /** @type {Message[]} In transit, oldest first. */
@@ -55,8 +63,8 @@ export class Cluster {
   marks = new Set();
   /** True once a replica has held a write back. */
   hasHeld = false;
-  /** @type {any} */
-  #rules;
+  /** @type {any} The exports of the module. */
+  rules;
   /** @type {Message | undefined} The one that a process is handling. */
   #arriving;
   #serial = 0;
@@ -64,22 +72,26 @@ export class Cluster {
   /** Each crash is followed by a new write, and by at most one election. */
   #afterCrash = { owesWrite: false, mayElect: false };
 
-  /** @param {Design} design */
-  constructor(design) {
+  /** @param {Design} design
+   * @param {WebAssembly.Module} module */
+  constructor(design, module) {
     this.design = design;
     /** @type {Process[]} */
     this.processes = [...NODES, ...(design.hub ? [design.hub] : [])].map((id) => ({
       id,
       isDown: false,
+      isCutOff: false,
       leads: false,
+      promised: 0,
       held: [],
       applied: [],
+      received: [],
     }));
     this.nodes = this.processes.slice(0, NODES.length);
     /** @type {Client[]} */
     this.clients = [
-      { id: "A", value: 0, node: NODES[0], isRefused: false },
-      { id: "B", value: 0, node: NODES[design.hasLeader ? 0 : 1], isRefused: false },
+      { id: "A", value: 0, node: NODES[0], isRefused: false, isAnswered: false },
+      { id: "B", value: 0, node: NODES[design.hasLeader ? 0 : 1], isRefused: false, isAnswered: false },
     ];
 
     const unsupported = new Proxy({}, { get: () => () => -1 }); // the C library's output before an abort
@@ -89,9 +101,9 @@ export class Cluster {
       mark: (/** @type {number} */ mark) => this.marks.add(mark),
     };
     const imports = { page, wasi_snapshot_preview1: unsupported };
-    this.#rules = new WebAssembly.Instance(moduleOf(design.name), imports).exports;
-    this.#rules._initialize();
-    this.#rules.start();
+    this.rules = new WebAssembly.Instance(module, imports).exports;
+    this.rules._initialize();
+    this.rules.start();
 
     // The first election of Paxos comes before the lesson.
     while (this.messages.length > 0) {
@@ -113,29 +125,47 @@ export class Cluster {
     return this.nodes.filter(({ isDown }) => !isDown);
   }
 
+  /** The visitor delivers the writes to the replicas, and the request for a promise. The rest needs no click.
+   * @param {Pick<Message, "kind">} message */
+  needsClick({ kind }) {
+    return kind === "update" || kind === "prepare";
+  }
+
   /** The messages that the visitor can deliver now. */
   offers() {
-    return this.#deliverable().filter(needsClick);
+    return this.messages.filter((each) => this.#canArrive(each) && this.needsClick(each));
+  }
+
+  /** True if the message would have to cross a cut. A client stays with its node.
+   * @param {Pick<Message, "from" | "to" | "kind">} message */
+  isAcrossCut({ from, to, kind }) {
+    return kind !== "request" && this.process(from).isCutOff !== this.process(to).isCutOff;
   }
 
   /** True if all running replicas have applied the last write of each client. */
   hasAppliedAll() {
-    const isIn = (/** @type {Process} */ node, /** @type {Client} */ client) =>
-      node.applied.some(({ value }) => value === client.value);
-    return this.survivors().every((node) => this.clients.every((client) => isIn(node, client)));
+    return this.clients.every((client) => this.#isApplied(client));
   }
 
   /** @param {Message} message */
   deliver(message) {
     const process = this.processes.indexOf(this.process(message.to));
     this.messages = this.messages.filter((each) => each !== message);
+    this.processes[process].received.push(message);
     this.#arriving = message;
     if (message.kind === "request") {
-      this.#rules.write(process, message.value);
+      this.rules.write(process, message.value);
     } else {
-      this.#rules.receive(process, message.address);
+      this.rules.receive(process, message.address);
     }
     this.#arriving = undefined;
+    this.#deliverUpkeep();
+  }
+
+  /** @param {"timeOut" | "catchUp"} timer one of Paxos
+   * @param {Process} node */
+  fire(timer, node) {
+    this.rules[timer](this.nodes.indexOf(node));
     this.#deliverUpkeep();
   }
 
@@ -146,25 +176,25 @@ export class Cluster {
     this.#afterCrash = { owesWrite: true, mayElect: true };
   }
 
-  /** Returns what happens next without the visitor, if anything. Clients and timers are patient: they act
-   * only when no message can arrive.
+  /** Returns what happens next without the visitor, if anything. Clients are patient: they act only when
+   * no message can arrive. An election also begins while the visitor holds the old leader's Accepts.
    * @returns {(() => void) | undefined} */
   nextEvent() {
-    const automatic = this.#deliverable().filter((each) => !needsClick(each));
+    const automatic = this.messages.filter((each) => this.#canArrive(each) && !this.needsClick(each));
     if (this.#lastValue === 0) {
-      return () => this.clients.forEach((client) => this.#write(client));
+      return () => this.clients.forEach((client) => this.write(client));
     }
     if (automatic.length > 0) {
       return () => automatic.forEach((message) => this.deliver(message));
     }
     if (this.offers().length > 0) {
-      return undefined;
+      return this.#findElection(this.survivors()[0]);
     }
     const [retry] = this.clients.flatMap((client) => this.#findRetry(client) ?? []);
     if (retry === undefined && this.#afterCrash.owesWrite && this.hasAppliedAll()) {
       return () => {
         this.#afterCrash.owesWrite = false;
-        this.#write(this.clients[1]);
+        this.write(this.clients[1]);
       };
     }
     return retry;
@@ -173,8 +203,14 @@ export class Cluster {
   // ---- The clients ----
 
   /** @param {Client} client */
-  #write(client) {
-    client.value = ++this.#lastValue;
+  #isApplied(client) {
+    return this.survivors().every(({ applied }) => applied.some(({ value }) => value === client.value));
+  }
+
+  /** Sends the next value to the client's node.
+   * @param {Client} client */
+  write(client) {
+    Object.assign(client, { value: ++this.#lastValue, isAnswered: false });
     this.#request(client, client.node);
   }
 
@@ -185,7 +221,7 @@ export class Cluster {
     const { id: from, value } = client;
     Object.assign(client, { node, isRefused: false });
     this.messages = this.messages.filter((each) => each.from !== from);
-    this.#add({ from, to: node, kind: "request", address: 0, writes: 1, value, seq: 0 });
+    this.#add({ from, to: node, kind: "request", address: 0, writes: 1, value, seq: 0, ballot: 0 });
   }
 
   /** A client turns from a crashed node to a running one, and after a refusal to the leader. If there is no
@@ -194,31 +230,40 @@ export class Cluster {
   #findRetry(client) {
     const leader = this.nodes.find(({ leads }) => leads);
     const node = this.process(client.node);
-    const isUnheard = client.isRefused || this.messages.some(({ from }) => from === client.id);
+    const isInTransit = this.messages.some(({ from }) => from === client.id);
+    const isDropped = this.design.hasElection && node.isDown && !this.#isApplied(client);
 
-    if (isUnheard && (node.isDown || leader)) {
+    if (!client.isRefused && !isInTransit && !isDropped) {
+      return undefined;
+    }
+    if (node.isDown || leader) {
       return () => this.#request(client, (leader ?? this.survivors()[0]).id);
     }
-    if (isUnheard && this.#afterCrash.mayElect && this.#rules.timeOut) {
-      return () => {
-        this.#afterCrash.mayElect = false;
-        this.#rules.timeOut(this.nodes.indexOf(node));
-        this.#deliverUpkeep();
-      };
+    return this.#findElection(node);
+  }
+
+  /** @param {Process} candidate */
+  #findElection(candidate) {
+    if (!this.design.hasElection || !this.#afterCrash.mayElect || this.nodes.some(({ leads }) => leads)) {
+      return undefined;
     }
-    return undefined;
+    return () => {
+      this.#afterCrash.mayElect = false;
+      this.fire("timeOut", candidate);
+    };
   }
 
   // ---- The network ----
 
-  #deliverable() {
-    return this.messages.filter(({ to }) => !this.process(to).isDown);
+  /** @param {Message} message */
+  #canArrive(message) {
+    return !this.process(message.to).isDown && !this.isAcrossCut(message);
   }
 
-  /** These messages arrive at once, and are neither shown nor counted. */
+  /** These messages arrive at once or never, and are neither shown nor counted. */
   #deliverUpkeep() {
-    this.messages = this.messages.filter(({ kind, to }) => kind !== "upkeep" || !this.process(to).isDown);
-    const message = this.messages.find(({ kind }) => kind === "upkeep");
+    this.messages = this.messages.filter((each) => !isUpkeep(each) || this.#canArrive(each));
+    const message = this.messages.find(isUpkeep);
     if (message) {
       this.deliver(message);
     }
@@ -231,40 +276,67 @@ export class Cluster {
     while (channel.some((each) => each.place === place)) {
       place++;
     }
-    const message = { ...content, id: `m${this.#serial++}`, place: needsClick(content) ? place : undefined };
+    const message = {
+      ...content,
+      id: `m${this.#serial++}`,
+      place: this.needsClick(content) ? place : undefined,
+    };
     this.messages.push(message);
     return message;
   }
 
   // ---- The imports of the module ----
 
-  /** @param {number[]} numbers */
+  /** A message that is sent across a cut is lost.
+   * @param {number[]} numbers */
   #onSend(...numbers) {
-    const [sender, receiver, kind, address, writes, value, seq] = numbers;
+    const [sender, receiver, kind, address, writes, value, seq, ballot] = numbers;
     const [from, to] = [this.processes[sender].id, this.processes[receiver].id];
-    const message = this.#add({ from, to, kind: KINDS[kind], address, writes, value, seq });
-    if (message.kind !== "upkeep") {
+    const content = { from, to, kind: KINDS[kind], address, writes, value, seq, ballot };
+    if (this.isAcrossCut(content)) {
+      return;
+    }
+    const message = this.#add(content);
+    if (!isUpkeep(message)) {
       this.counted.push(message);
     }
   }
 
-  /** A write keeps the id of the message that has brought it, so that the stage moves it along.
-   * @param {number[]} numbers */
+  /** @param {number[]} numbers */
   #onNote(...numbers) {
-    const [index, number, value, seq] = numbers;
-    const [process, event] = [this.processes[index], EVENTS[number]];
-    const held = process.held.find((each) => each.value === value);
-    const brought = this.#arriving?.value === value ? this.#arriving : undefined;
-    const write = { id: (held ?? brought)?.id ?? `w${this.#serial++}`, value, seq };
+    const [index, kind, value, number] = numbers;
+    const [process, event] = [this.processes[index], EVENTS[kind]];
+    const client = this.clients.find((each) => each.value === value);
 
-    if (event === "leads") {
-      process.leads = true;
-    } else if (event === "refuses") {
-      this.clients.forEach((client) => (client.isRefused ||= client.value === value));
-    } else {
-      process.held = process.held.filter((each) => each !== held);
+    if (event === "holds" || event === "applies") {
+      const write = this.#takeWrite(process, value, number);
       (event === "holds" ? process.held : process.applied).push(write);
       this.hasHeld ||= event === "holds";
+    } else if (event === "leads" || event === "stepsDown") {
+      process.leads = event === "leads";
+    } else if (event === "promises") {
+      process.promised = number;
+    } else if (event === "refuses" && client) {
+      client.isRefused = true;
+    } else if (event === "answers" && client) {
+      client.isAnswered = true;
     }
+  }
+
+  /** The write replaces one that the process holds under the same number. It keeps the id of the message
+   * that has brought it, so that the stage moves it along.
+   * @param {Process} process
+   * @param {number} value
+   * @param {number} seq
+   * @returns {Write} */
+  #takeWrite(process, value, seq) {
+    const held = process.held.find((each) => each.seq === seq);
+    const source = [held, this.#arriving].find((each) => each?.value === value);
+    const isTaken = [...process.held, ...process.applied].some(
+      (each) => each !== held && each.id === source?.id,
+    );
+
+    process.held = process.held.filter((each) => each !== held);
+    return { id: source && !isTaken ? source.id : `w${this.#serial++}`, value, seq };
   }
 }

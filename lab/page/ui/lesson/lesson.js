@@ -1,24 +1,21 @@
-/* The lesson: the visitor is the network of five systems, and each step begins with the choices of the one
- * before. */
+/* The lesson: the visitor is the network of five systems, and each of these steps begins with the choices of
+ * the one before. A sixth step shows why Paxos is safe. */
 import { recordAddress } from "../address.js";
-import { readText } from "../contents.js";
+import { files } from "../contents.js";
 import { part, reveal } from "../parts.js";
 import { classes, patch, sketch } from "../stage/patch.js";
 import { drawAction, toneClass } from "../stage/scenery.js";
 import { Stage } from "../stage/stage.js";
 import { say } from "../words.js";
-import { Cluster } from "./cluster.js";
 import { drawCode } from "./code.js";
 import { judge } from "./outcome.js";
 import { describeCluster } from "./picture.js";
+import { Run, carryOver } from "./run.js";
+import { STEPS, makeCluster } from "./steps.js";
 
-const STEPS = /** @type {const} */ ([
-  { name: "parte1" },
-  { name: "parte2", hub: "broker" },
-  { name: "parte3", hub: "sequencer" },
-  { name: "parte4", hasLeader: true },
-  { name: "paxos", hasLeader: true },
-]);
+/** @typedef {import("./cluster.js").Cluster} Cluster */
+/** @typedef {import("./outcome.js").Outcome} Outcome */
+/** @typedef {import("./run.js").Choice} Choice */
 
 /** The time until the lesson's own next move. */
 const PAUSE_MS = { start: 300, travel: 1200, announce: 400, nextChoice: 450, held: 1800 };
@@ -26,53 +23,75 @@ const PAUSE_MS = { start: 300, travel: 1200, announce: 400, nextChoice: 450, hel
 const MOODS = /** @type {const} */ ({
   disagree: "bad",
   stop: "bad",
+  lost: "bad",
   agree: "good",
   survive: "good",
+  safe: "good",
   lucky: "",
 });
 
-/** @typedef {object} Choice A delivery, or the crash of the process `to`.
- * @property {string} to
- * @property {string} kind of the message, or "crash"
- * @property {number} [value] of the message
- * @property {number} [events] how many had happened by themselves. It fits only the step of the choice */
+export const hasLesson = files.has("/lesson/code.json");
 
-export const hasLesson = readText("/lesson/code.json") !== undefined;
+/** @type {Map<string, WebAssembly.Module>} */
+const modules = new Map();
+
+/** @param {string} name */
+function moduleOf(name) {
+  const bytes = /** @type {BufferSource} */ (files.get(`/lesson/${name}.wasm`));
+  const module = modules.get(name) ?? new WebAssembly.Module(bytes);
+  modules.set(name, module);
+  return module;
+}
+
+/** @param {ReturnType<Run["makeOwnMove"]>} move
+ * @param {Cluster} cluster after that move */
+function pauseAfter(move, cluster) {
+  if (move === "announcement") {
+    return PAUSE_MS.announce;
+  }
+  if (move === "event" || cluster.nextEvent()) {
+    return PAUSE_MS.travel;
+  }
+  return cluster.nodes.some(({ held }) => held.length > 0) ? PAUSE_MS.held : PAUSE_MS.nextChoice;
+}
 
 export class Lesson {
   /** From 0. */
   step = 0;
-  /** @type {Cluster | undefined} */
-  #cluster;
-  #run = 0;
-  #events = 0;
-  /** @type {Choice[]} The visitor's, in the last run that had any. */
+  /** It exists once the lesson has been opened. */
+  #run = /** @type {Run} */ (/** @type {unknown} */ (undefined));
+  #runs = 0;
+  /** @type {Choice[]} The visitor's, in the last run that had any. The last step has no part in them. */
   #choices = [];
-  /** @type {Choice[]} Those of this run. */
-  #made = [];
-  /** @type {Choice[]} Those that the lesson has yet to repeat. */
-  #replay = [];
-  /** @type {string | undefined} The message that it delivers next. */
-  #announced;
   #timer = 0;
-  /** @type {{result: keyof MOODS, count: number}[]} For each step that the visitor has finished. */
-  #results = [];
+  #switch = /** @type {HTMLInputElement} */ (part("lesson-empties"));
+  /** @type {{result?: import("./outcome.js").Result, count?: number}[]} What each tab shows. */
+  #findings = STEPS.map(() => ({}));
 
-  /** @param {() => void} showCourse */
-  constructor(showCourse) {
-    this.showCourse = showCourse;
-    this.stage = new Stage(part("lesson-stage"), ([{ id }]) => {
-      const message = this.#cluster?.offers().find((each) => each.id === id);
-      if (message) {
-        this.#choose({ to: message.to, kind: message.kind, value: message.value });
+  constructor() {
+    this.stage = new Stage(part("lesson-stage"), ([picked], wantsLoss) => {
+      const message = this.#run.cluster.offers().find(({ id }) => id === picked?.id);
+      if (message && !wantsLoss) {
+        this.#choose({ kind: message.kind, to: message.to, value: message.value, id: message.id });
       }
     });
+    this.#switch.onchange = () => this.#start([]);
+    part("onward-close").onclick = () => this.#onward.close();
+  }
+
+  /** The dialog that ends the lesson. */
+  get #onward() {
+    return /** @type {HTMLDialogElement} */ (part("onward"));
+  }
+
+  get #isTakeover() {
+    return STEPS[this.step].name === "takeover";
   }
 
   /** Continues the run, if it has that step.
    * @param {number} step */
   open(step = this.step) {
-    if (this.#cluster && step === this.step) {
+    if (this.#runs > 0 && step === this.step) {
       this.#show(PAUSE_MS.start);
     } else {
       this.#go(STEPS[step] ? step : 0);
@@ -81,6 +100,7 @@ export class Lesson {
 
   pause() {
     clearTimeout(this.#timer);
+    this.#onward.close();
   }
 
   // ---- Moves ----
@@ -88,114 +108,96 @@ export class Lesson {
   /** The visitor decides anew about a crash.
    * @param {number} step */
   #go(step) {
-    const crash = this.#choices.findIndex(({ kind }) => kind === "crash");
-    const deliveries = crash < 0 ? this.#choices : this.#choices.slice(0, crash);
+    this.pause();
     this.step = step;
-    this.#choices = deliveries.map((choice) => ({ ...choice, events: undefined }));
-    this.#start(this.#choices);
+    this.#choices = carryOver(this.#choices);
+    this.#switch.checked = false;
+    this.#start(this.#isTakeover ? [] : this.#choices);
     recordAddress();
+  }
+
+  #makeCluster() {
+    const step = STEPS[this.step];
+    return makeCluster(step, moduleOf(step.design.name), this.#switch.checked);
   }
 
   /** @param {Choice[]} replay */
   #start(replay) {
-    this.#cluster = new Cluster(STEPS[this.step]);
-    this.#run++;
-    this.#made = [];
-    this.#events = 0;
-    this.#replay = [...replay];
-    this.#announced = undefined;
+    this.#run = new Run(this.#makeCluster(), replay);
+    this.#runs++;
     this.#show(PAUSE_MS.start);
   }
 
-  /** The visitor's own choice ends a replay.
-   * @param {Choice} choice */
+  /** @param {Choice} choice */
   #choose(choice) {
-    this.#replay = [];
-    this.#make(choice);
-    this.#choices = [...this.#made];
+    this.#run.choose(choice);
+    this.#keepChoices();
     this.#show(choice.kind === "crash" ? PAUSE_MS.nextChoice : PAUSE_MS.travel);
   }
 
-  /** @param {Choice} choice */
-  #findMessage({ to, kind, value }) {
-    return this.#cluster
-      ?.offers()
-      .find((each) => each.to === to && each.kind === kind && each.value === value);
+  #undo() {
+    this.#run = this.#run.undo(this.#makeCluster());
+    this.#runs++;
+    this.#keepChoices();
+    this.#show(PAUSE_MS.travel);
   }
 
-  /** @param {Choice} choice */
-  #make(choice) {
-    const message = this.#findMessage(choice);
-    this.#made.push({ ...choice, events: this.#events });
-    this.#announced = undefined;
-    this.#cluster?.marks.clear();
-    if (message) {
-      this.#cluster?.deliver(message);
-    } else {
-      this.#cluster?.crash(choice.to);
+  #keepChoices() {
+    if (!this.#isTakeover) {
+      this.#choices = [...this.#run.made];
     }
   }
 
-  /** Returns the lesson's own next move, which returns the pause after it. A replay skips the choices that
-   * this step does not have.
-   * @param {Cluster} cluster
-   * @returns {(() => number) | undefined} */
-  #findOwnMove(cluster) {
-    const event = cluster.nextEvent();
-    if (event && this.#replay[0]?.events !== this.#events) {
-      return () => {
-        event();
-        this.#events++;
-        return PAUSE_MS.travel;
-      };
+  #emptyPromises() {
+    this.#switch.checked = true;
+    this.#start([]);
+  }
+
+  /** A tab keeps the most that the visitor has shown, and the count of a run without a crash.
+   * @param {import("./outcome.js").Result} result */
+  #noteResult(result) {
+    const { findings } = STEPS[this.step];
+    const kept = this.#findings[this.step];
+    const { processes, counted } = this.#run.cluster;
+
+    if (findings.indexOf(result) > findings.findIndex((each) => each === kept.result)) {
+      kept.result = result;
     }
-    const index = this.#replay.findIndex((choice) => choice.kind === "crash" || this.#findMessage(choice));
-    this.#replay = index < 0 ? [] : this.#replay.slice(index);
-    if (index < 0) {
-      return undefined;
+    if (!this.#isTakeover && !processes.some(({ isDown }) => isDown)) {
+      kept.count = counted.length;
     }
-    const message = this.#findMessage(this.#replay[0]);
-    if (message && this.#announced !== message.id) {
-      return () => {
-        this.#announced = message.id;
-        return PAUSE_MS.announce;
-      };
-    }
-    return () => {
-      this.#make(/** @type {Choice} */ (this.#replay.shift()));
-      if (cluster.nextEvent()) {
-        return PAUSE_MS.travel;
-      }
-      return cluster.nodes.some(({ held }) => held.length > 0) ? PAUSE_MS.held : PAUSE_MS.nextChoice;
-    };
   }
 
   // ---- Drawing ----
 
   /** @param {number} pause until the lesson's own next move */
   #show(pause) {
-    const cluster = /** @type {Cluster} */ (this.#cluster);
-    const move = this.#findOwnMove(cluster);
-    const outcome = judge(cluster, this.#replay.length > 0);
+    const run = this.#run;
+    const { cluster } = run;
+    const { name, design } = STEPS[this.step];
+    const outcome = judge(cluster, run.isReplay());
     const { result, head, text } = outcome;
 
     clearTimeout(this.#timer);
-    if (move) {
-      this.#timer = window.setTimeout(() => this.#show(move()), pause);
+    if (run.hasOwnMove()) {
+      this.#timer = window.setTimeout(() => this.#show(pauseAfter(run.makeOwnMove(), cluster)), pause);
     }
     if (result) {
-      const hasCrash = this.#made.some(({ kind }) => kind === "crash");
-      const count = (hasCrash && this.#results[this.step]?.count) || cluster.counted.length;
-      this.#results[this.step] = { result, count };
+      this.#noteResult(result);
     }
-    const { name } = STEPS[this.step];
-    part("lesson-stage").setAttribute("aria-busy", String(move !== undefined));
+    part("lesson").dataset.step = name;
+    part("lesson-stage").setAttribute("aria-busy", String(run.hasOwnMove()));
     part("lesson-title").textContent = say(`${name}Title`);
     part("lesson-text").textContent = say(`${name}Text`);
-    part("lesson-command").textContent = `make ${name} lab && build/lab run ${name} --delay 0-30ms`;
+    part("lesson-command").textContent =
+      `make ${design.name} lab && build/lab run ${design.name} --delay 0-30ms`;
+    part("lesson-switch").hidden = name !== "takeover";
+    part("lesson-meter").hidden = name === "takeover";
     patch(part("lesson-verdict"), sketch("b", { class: result && MOODS[result] }, head), ` ${text}`);
     this.#drawSteps();
-    this.#drawMeter(cluster);
+    if (name !== "takeover") {
+      this.#drawMeter(cluster, say(`${name}Count`));
+    }
     this.#drawButtons(outcome);
     if (!part("lesson-code").hidden) {
       this.#drawCode(cluster);
@@ -205,9 +207,12 @@ export class Lesson {
 
   #drawSteps() {
     const buttons = STEPS.map(({ name }, step) => {
-      const { result, count } = this.#results[step] ?? {};
-      const summary =
-        result && sketch("small", {}, `${say(`${result}Result`)} · ${say("fewMessages", count)}`);
+      const { result, count } = this.#findings[step];
+      const words = [
+        result && result !== "lost" && say(`${result}Result`),
+        count && say("fewMessages", count),
+      ];
+      const summary = result && sketch("small", {}, words.filter(Boolean).join(" · "));
       return sketch(
         "button",
         { "aria-current": step === this.step && "step", onclick: () => this.#go(step) },
@@ -218,45 +223,44 @@ export class Lesson {
     patch(part("lesson-steps"), buttons);
   }
 
-  /** @param {Cluster} cluster */
-  #drawMeter({ counted }) {
+  /** @param {Cluster} cluster
+   * @param {string} caption says which messages count */
+  #drawMeter({ counted }, caption) {
     const dots = counted.map(({ kind, value }, i) =>
-      sketch("i", { key: `${this.#run}/${i}`, class: toneClass(kind === "promise" ? 0 : value) }),
+      sketch("i", { key: `${this.#runs}/${i}`, class: toneClass(kind === "promise" ? 0 : value) }),
     );
     patch(
       part("lesson-meter"),
       sketch("span", { class: "dots" }, dots),
       sketch("span", {}, sketch("b", {}, String(counted.length)), ` ${say("messages")}`),
-      sketch("small", {}, say(`${STEPS[this.step].name}Count`)),
+      sketch("small", {}, caption),
     );
   }
 
-  /** @param {string} to */
-  #crash(to) {
-    this.#choose({ to, kind: "crash" });
-  }
-
-  /** @param {import("./outcome.js").Outcome} outcome
+  /** @param {Outcome} outcome
    * @returns {Pick<StageAction, "label" | "perform">} */
-  #findMainAction({ result, victim }) {
-    const next = STEPS[this.step + 1];
+  #findMainAction({ result, victim, move }) {
+    const { name } = STEPS[this.step];
     if (victim) {
       const label = say(victim === "sequencer" ? "crashSequencer" : "crashLeader");
-      return { label, perform: () => this.#crash(victim) };
+      return { label, perform: () => this.#choose({ kind: "crash", to: victim }) };
     }
-    if (result === "lucky" || (result === "stop" && next === undefined)) {
+    if (move === "reconnect") {
+      return { label: say("reconnectLeader"), perform: () => this.#choose({ kind: move, to: "node1" }) };
+    }
+    if (result === "safe") {
+      return { label: say("emptyPromises"), perform: () => this.#emptyPromises() };
+    }
+    if (result === "lucky" || (result === "stop" && name === "paxos")) {
       return { label: say("tryAgain"), perform: () => this.#start([]) };
     }
-    if (next === undefined) {
-      return { label: say("paxosAfter"), perform: this.showCourse };
+    if (name === "takeover") {
+      return { label: say("onward"), perform: () => this.#onward.showModal() };
     }
-    return {
-      label: say(result ? `${STEPS[this.step].name}After` : "nextStep"),
-      perform: () => this.#go(this.step + 1),
-    };
+    return { label: say(result ? `${name}After` : "nextStep"), perform: () => this.#go(this.step + 1) };
   }
 
-  /** @param {import("./outcome.js").Outcome} outcome */
+  /** @param {Outcome} outcome */
   #drawButtons(outcome) {
     const showsCode = !part("lesson-code").hidden;
     const toggleCode = () => {
@@ -266,6 +270,12 @@ export class Lesson {
     };
     const actions = [
       { key: "code", label: say(showsCode ? "hideCode" : "showCode"), perform: toggleCode },
+      {
+        key: "undo",
+        label: say("undo"),
+        obstacle: this.#run.made.length === 0 ? "" : undefined,
+        perform: () => this.#undo(),
+      },
       { key: "reset", label: say("reset"), perform: () => this.#start([]) },
       {
         key: "again",
@@ -273,7 +283,11 @@ export class Lesson {
         obstacle: this.#choices.length === 0 ? "" : undefined,
         perform: () => this.#start(this.#choices),
       },
-      { key: "main", look: classes("main", outcome.result && "ready"), ...this.#findMainAction(outcome) },
+      {
+        key: "main",
+        look: classes("main", (outcome.result || outcome.move) && "ready"),
+        ...this.#findMainAction(outcome),
+      },
     ];
     patch(
       part("lesson-buttons"),
@@ -287,22 +301,40 @@ export class Lesson {
     reveal(part("lesson-lines"), [...part("lesson-lines").querySelectorAll("mark")].at(-1));
   }
 
+  /** The button on a card: a crash, or in the last step the end of the cut.
+   * @param {import("./cluster.js").Process} process
+   * @param {Outcome} outcome
+   * @returns {StageAction[]} */
+  #findCardActions(process, { victim }) {
+    const { id, isDown, isCutOff } = process;
+    const survivors = this.#run.cluster.survivors();
+
+    if (this.#isTakeover) {
+      const perform = () => this.#choose({ kind: "reconnect", to: id });
+      return isCutOff ? [{ key: "reconnect", label: say("reconnect"), look: "reconnect", perform }] : [];
+    }
+    const isLast = survivors.length === 1 && survivors[0] === process;
+    const crash = {
+      key: "crash",
+      label: say("crash"),
+      look: classes("crash", id === victim && "danger"),
+      obstacle: isDown || isLast ? say(isLast ? "lastNode" : "down") : undefined,
+      perform: () => this.#choose({ kind: "crash", to: id }),
+    };
+    return [crash];
+  }
+
   /** @param {Cluster} cluster
-   * @param {import("./outcome.js").Outcome} outcome */
-  #drawStage(cluster, { result, victim }) {
+   * @param {Outcome} outcome */
+  #drawStage(cluster, outcome) {
+    const { result } = outcome;
     const picture = describeCluster(cluster, (process) => {
-      const isReplica = cluster.survivors().includes(process);
-      const isLast = isReplica && cluster.survivors().length === 1;
-      const crash = {
-        key: "crash",
-        label: say("crash"),
-        look: classes("crash", process.id === victim && "danger"),
-        obstacle: process.isDown || isLast ? say(isLast ? "lastNode" : "down") : undefined,
-        perform: () => this.#crash(process.id),
+      const isJudged = cluster.survivors().includes(process) && result !== undefined && result !== "stop";
+      return {
+        actions: this.#findCardActions(process, outcome),
+        mood: (isJudged && MOODS[result]) || undefined,
       };
-      const isJudged = isReplica && result !== undefined && result !== "stop";
-      return { actions: [crash], mood: (isJudged && MOODS[result]) || undefined };
     });
-    this.stage.draw({ ...picture, run: this.#run, next: this.#announced });
+    this.stage.draw({ ...picture, run: this.#runs, next: this.#run.announced });
   }
 }

@@ -1,14 +1,19 @@
 /* Explains the state of a cluster, and proposes the visitor's next move. */
 import { say } from "../words.js";
 import { missingAt, nameOf } from "./picture.js";
+import { Takeover } from "./takeover.js";
+import { judgeTakeover } from "./takeover_outcome.js";
 
 /** @typedef {import("./cluster.js").Cluster} Cluster */
+
+/** @typedef {"disagree" | "lucky" | "agree" | "stop" | "survive" | "safe" | "lost"} Result */
 
 /** @typedef {object} Outcome
  * @property {string} head
  * @property {string} text
- * @property {"disagree" | "lucky" | "agree" | "stop" | "survive"} [result] if nothing more can happen
- * @property {string} [victim] the process whose crash is the next question */
+ * @property {Result} [result] if no further delivery can change it
+ * @property {string} [victim] the process whose crash is the next question
+ * @property {"reconnect"} [move] that the visitor should make next */
 
 /** The process that decides the order.
  * @param {Cluster} cluster */
@@ -20,17 +25,27 @@ function findOrderer({ design, nodes }) {
  * @param {boolean} isReplay
  * @returns {Outcome} */
 function describeRunning(cluster, isReplay) {
-  const { design, clients, messages } = cluster;
+  const { design, messages } = cluster;
   const holder = cluster.survivors().find((node) => missingAt(node) !== undefined);
   const crashed = cluster.processes.findLast(({ isDown }) => isDown);
-  const isPaxos = design.name === "paxos";
+  const election = messages.find(
+    ({ kind, to }) => /prepare|promise/.test(kind) && !cluster.process(to).isDown,
+  );
+  const newest = messages.at(-1);
 
+  if (newest?.kind === "refusal" && cluster.process(newest.to).isDown) {
+    return { head: say("refusesAccept", newest.from), text: say("whyRefusalOfDead", newest.to) };
+  }
+  if (election && findOrderer(cluster) === undefined) {
+    const candidate = election.kind === "prepare" ? election.from : election.to;
+    return {
+      head: say("election", candidate),
+      text: say(election.kind === "prepare" ? "whyElection" : "promiseComes"),
+    };
+  }
   if (holder) {
     const [waiting, missing] = [holder.held[0].seq, Number(missingAt(holder))];
     return { head: say("holds", holder.id, waiting), text: say("whyHolds", waiting, missing) };
-  }
-  if (messages.some(({ kind, to }) => /prepare|promise/.test(kind) && !cluster.process(to).isDown)) {
-    return { head: say("election", clients[1].node), text: say("whyElection") };
   }
   if (crashed) {
     const text = cluster.offers().length > 0 ? say("deliverRest") : say("goesOnWriting");
@@ -39,13 +54,13 @@ function describeRunning(cluster, isReplay) {
   if (isReplay) {
     return { head: say("replaying"), text: say("whyReplaying") };
   }
-  const numbered = isPaxos ? "chooseAccept" : "chooseNumbered";
+  const numbered = design.hasElection ? "chooseAccept" : "chooseNumbered";
   return { head: say("youAreTheNetwork"), text: say(findOrderer(cluster) ? numbered : "chooseArrival") };
 }
 
 /** @param {Cluster} cluster */
 function explainStop({ design }) {
-  if (design.name === "paxos") {
+  if (design.hasElection) {
     return say("noMajority");
   }
   return say(design.hub ? `${design.hub}Gone` : "leaderGone");
@@ -58,7 +73,7 @@ function describeAgreement(cluster) {
   const victim = findOrderer(cluster);
   const hasCrash = processes.some(({ isDown }) => isDown);
 
-  if (design.name === "paxos" && hasCrash) {
+  if (design.hasElection && hasCrash) {
     return { result: "survive", head: say("survives"), text: say("whySurvives", clients[1].value) };
   }
   if (victim === undefined) {
@@ -71,20 +86,26 @@ function describeAgreement(cluster) {
   if (design.hub) {
     return { ...agreement, text: say(cluster.hasHeld ? "whySequencer" : "askSequencer") };
   }
-  return { ...agreement, text: say(design.name === "paxos" ? "whyPaxos" : "whyLeader", counted.length) };
+  return { ...agreement, text: say(design.hasElection ? "whyPaxos" : "whyLeader", counted.length) };
 }
 
 /** @param {Cluster} cluster
  * @param {boolean} isReplay
  * @returns {Outcome} */
 export function judge(cluster, isReplay) {
+  if (cluster instanceof Takeover) {
+    return judgeTakeover(cluster);
+  }
   if (cluster.nextEvent() !== undefined || cluster.offers().length > 0) {
     return describeRunning(cluster, isReplay);
   }
   if (!cluster.hasAppliedAll()) {
     return { result: "stop", head: say("stops"), text: explainStop(cluster) };
   }
-  if (new Set(cluster.survivors().map(({ applied }) => applied.at(-1)?.value)).size > 1) {
+  if (
+    new Set(cluster.survivors().map(({ applied }) => applied.findLast(({ value }) => value > 0)?.value))
+      .size > 1
+  ) {
     return { result: "disagree", head: say("disagree"), text: say("whyDisagree") };
   }
   return describeAgreement(cluster);

@@ -101,6 +101,7 @@ function drawCard(process) {
       sketch("b", {}, name),
       role && sketch("span", { class: "role" }, role),
       process.isCutOff && sketch("mark", {}, say("isCutOff")),
+      process.note && sketch("span", { key: process.note, class: "remark" }, process.note),
     ),
     value && sketch("p", { key: "value", class: `value ${toneClass(value.tone)}` }, shownValue),
     choice && drawChoice(choice),
@@ -141,10 +142,8 @@ export class Scenery {
 
     return nodes.map((node, index) => {
       const net = [...(index === middle ? hubs.map(drawHub) : []), this.#drawDoor(node, lanes)];
-      const under = [
-        this.#drawPorch(node, clients, clients[index]),
-        clients[index] && drawCard(clients[index]),
-      ];
+      const client = clients.find(({ column }, position) => (column ?? position) === index);
+      const under = [this.#drawPorch(node, clients, client), client && drawCard(client)];
       return sketch(
         "div",
         { key: node.id, class: "column" },

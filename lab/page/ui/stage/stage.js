@@ -100,7 +100,8 @@ export class Stage {
     }
   }
 
-  /** An arrow key moves the focus to the nearest button in its direction.
+  /** An arrow key moves the focus to the nearest button in its direction. The lesson's cards can only crash,
+   * so there it leads only to messages.
    * @param {KeyboardEvent} event */
   #onKey(event) {
     const target = /** @type {Element} */ (event.target);
@@ -116,7 +117,8 @@ export class Stage {
     const [dx, dy] = direction;
     const geometry = this.#measure();
     const from = geometry.box(target);
-    const buttons = (target.closest(".list") ?? this.#floor).querySelectorAll("button:not([tabindex='-1'])");
+    const kind = this.#state.hasBundles ? "button" : ".place";
+    const buttons = (target.closest(".list") ?? this.#floor).querySelectorAll(`${kind}:not([tabindex='-1'])`);
     const candidates = [...buttons].flatMap((button) => {
       const { x, y } = geometry.box(button);
       const ahead = (x - from.x) * dx + (y - from.y) * dy;

@@ -44,11 +44,15 @@ interface StageProcess {
   name: string;
   /** Without it, the process stands in the row of the nodes. */
   position?: "above" | "below";
+  /** The index of the node that it stands below. Without it, the clients begin at the left. */
+  column?: number;
   /** The receivers of its channels. */
   to: string[];
   /** The least number of places in each of them. */
   places?: number;
   role?: string;
+  /** A line below the name. */
+  note?: string;
   leads?: boolean;
   isDown?: boolean;
   isCutOff?: boolean;

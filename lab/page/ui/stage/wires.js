@@ -103,7 +103,8 @@ export class Geometry {
     return wires.map((wire) => {
       const [sender, receiver] = [this.#process(wire.from), this.#process(wire.to)];
       const isBusy = wire.tones.length > 0;
-      const isBroken = receiver.isDown || sender.isCutOff !== receiver.isCutOff || (sender.isDown && !isBusy);
+      const isCut = sender.position !== "below" && sender.isCutOff !== receiver.isCutOff;
+      const isBroken = receiver.isDown || isCut || (sender.isDown && !isBusy);
       const tone = toneClass(wire.tones.length === 1 && !hasBundles ? wire.tones[0] : undefined);
       return sketch("path", {
         key: channelOf(wire),

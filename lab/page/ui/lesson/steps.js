@@ -1,0 +1,28 @@
+/* The steps of the lesson. */
+import { Cluster } from "./cluster.js";
+import { Takeover } from "./takeover.js";
+
+/** @typedef {object} Step
+ * @property {"parte1" | "parte2" | "parte3" | "parte4" | "paxos" | "takeover"} name begins its words
+ * @property {import("./cluster.js").Design} design
+ * @property {import("./outcome.js").Result[]} findings the results that its tab keeps. One replaces only
+ * those before it */
+
+const PAXOS = { name: "paxos", hasLeader: true, hasElection: true };
+
+/** @type {Step[]} */
+export const STEPS = [
+  { name: "parte1", design: { name: "parte1" }, findings: ["lucky", "disagree"] },
+  { name: "parte2", design: { name: "parte2", hub: "broker" }, findings: ["lucky", "disagree"] },
+  { name: "parte3", design: { name: "parte3", hub: "sequencer" }, findings: ["agree", "stop"] },
+  { name: "parte4", design: { name: "parte4", hasLeader: true }, findings: ["agree", "stop"] },
+  { name: "paxos", design: PAXOS, findings: ["agree", "survive"] },
+  { name: "takeover", design: PAXOS, findings: ["safe"] },
+];
+
+/** @param {Step} step
+ * @param {WebAssembly.Module} module of its design
+ * @param {boolean} emptiesPromises the switch of the last step */
+export function makeCluster({ name, design }, module, emptiesPromises) {
+  return name === "takeover" ? new Takeover(design, module, emptiesPromises) : new Cluster(design, module);
+}
