@@ -64,7 +64,8 @@ void demo_print_interrupted(const struct demo *demo)
     }
 }
 
-#define NAMED_CELLS_MAX 2 /* of one row */
+#define NAMED_CELLS_MAX 2                  /* of one row */
+#define LESSON          "docs/lesson.html" /* in a clone */
 
 /* Appends the cells with that outcome: "parte3 (survives a node), paxos (9 cells)". */
 static void add_cells(struct buffer *out, const struct matrix *matrix, enum demo_outcome outcome)
@@ -136,6 +137,9 @@ void demo_print_end(const struct demo *demo, enum demo_outcome outcome, const ch
         fputs(_("  For parts 2 to 4: sudo apt-get install rabbitmq-server. Without root, set\n"
                 "  AMQP_URL to a broker on another machine (there: lab broker --host ADDRESS).\n"),
               stdout);
+    }
+    if (access(LESSON, R_OK) == 0) {
+        printf(_("  To see why, open the lesson in a browser: %s\n"), LESSON);
     }
     if (demo->is_on_terminal) {
         printf(_("  The logs: %s\n  The report, with the story of each ✗: %s\n"), directory, report);

@@ -19,7 +19,7 @@ from pathlib import Path
 
 from browser import shared_browser
 from logs import read_log
-from ordem import LIMIT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
+from ordem import LIMIT, ROOT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
 from rabbitmq import shared_broker
 from tap import main
 from terminal import Terminal
@@ -192,6 +192,7 @@ def long_the_table_on_a_terminal_is_redrawn_in_place():
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
                 text=True,
+                cwd=ROOT,
                 env=os.environ | {"AMQP_URL": shared_broker().url},
             ) as piped,
         ):
@@ -238,6 +239,7 @@ def check_piped(out, err, path):
     assert re.search(r"\? total order: [^✗?]*ended before it was asked to", out), out
     assert "Not measured: parte3 (10 cells). A run failed" in out, out
     assert re.search(r"^    parte1-seed4\d: node\d\.jsonl:\d+", out, re.M), out
+    assert "open the lesson in a browser: docs/lesson.html\n  The logs" in out, out
     assert out.endswith(f"  The logs: {path}/piped\n  The report: {path}/piped/report.html\n\n"), out
     assert os.path.getsize(f"{path}/piped/report.html") > 10000
 
@@ -250,11 +252,13 @@ def long_without_rabbitmq_the_other_parts_run():
             capture_output=True,
             text=True,
             timeout=LIMIT,
+            cwd=path,
             env=os.environ | {"AMQP_URL": "", "LAB_RABBITMQ": "/none"},
         )
         assert done.returncode == 0 and re.search("parte1  UDP multicast +✗", done.stdout), done
         assert re.search("parte3  a sequencer +needs RabbitMQ", done.stdout)
         assert "install rabbitmq-server" in done.stdout
+        assert "lesson.html" not in done.stdout, "only a clone has that file"
 
 
 # ---- a slow machine ----
