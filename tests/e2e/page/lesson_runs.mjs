@@ -48,10 +48,19 @@ function drawFault({ cluster }, draw) {
   return { kind: "crash", to: cluster.survivors()[draw(2) * draw(cluster.survivors().length)].id };
 }
 
+/* The moves at which faults come. The early ones, while the first messages wait, have the most variety. */
+function drawFaultTimes(draw) {
+  if (step.name === "takeover") {
+    return [draw(1 + draw(16))];
+  }
+  const first = draw(3) > 0 ? 3 + draw(2) : draw(14);
+  return draw(4) > 0 ? [first] : [first, draw(20)];
+}
+
 function play(seed) {
   const draw = makeDice(Math.imul(seed, 2654435761));
   const run = new Run(newCluster(), []);
-  const faults = step.name === "takeover" || seed % 4 > 0 ? [draw(14)] : [draw(8), draw(20)];
+  const faults = drawFaultTimes(draw);
   const states = [look(run)];
 
   for (let move = 0; move < MOVES_MAX; move++) {

@@ -14,7 +14,7 @@ from tap import main
 
 COMMITTED = Path(ROOT, "docs", "lesson.html")
 NODES = ("node1", "node2", "node3")
-RUNS = 60 * int(os.environ.get("SEEDS", "1"))
+RUNS = 100 * int(os.environ.get("SEEDS", "1"))
 
 
 @functools.cache
