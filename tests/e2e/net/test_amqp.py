@@ -197,6 +197,28 @@ def test_a_refused_message_does_not_affect_the_others():
         probe.leave()
 
 
+# Tier: edit
+def test_a_message_that_a_full_queue_rejects_is_confirmed_only_after_it_is_stored():
+    queue, url = unique("q"), shared_broker().url
+    with pika.BlockingConnection(pika.URLParameters(url)) as connection, Probe(url) as probe:
+        channel = connection.channel()
+        channel.queue_declare(
+            queue, durable=True, arguments={"x-max-length": 1, "x-overflow": "reject-publish"}
+        )
+        channel.confirm_delivery()
+        channel.basic_publish("", queue, b"fills the queue")
+
+        probe.connected()
+        probe.type(f"publish - {queue} 1 1 0")
+        wait_until(lambda: probe.lines("state disconnected") or probe.lines("done"), "the broker's answer")
+        assert probe.done() == [], probe.screen()
+
+        channel.queue_purge(queue)
+        probe.wait_for("published")
+        assert probe.done() == [1] and messages_in(queue) == [1], probe.screen()
+        probe.leave()
+
+
 def check_look(type_of_queue):
     queue = unique("q")
     url = shared_broker().url

@@ -70,6 +70,17 @@ def test_nothing_is_lost_or_doubled_and_each_senders_order_holds():
         assert orders[0] != orders[1], "the stalls must make the orders differ"
 
 
+# Tier: edit
+def test_a_node_applies_its_own_command_only_when_the_broker_delivers_it():
+    with group() as store:
+        other = store.start("node2")
+        sender = store.start("node1", NET_DELAY_MS="60000")
+        sender.set("x", 1)
+        other.wait_for("deliver")
+        sender.wait_for("fault", where=lambda event: "message_uuid" in event)
+        assert sender.events("deliver") == []
+
+
 def test_a_paused_node_gets_its_commands_later():
     with group() as store:
         nodes = start_all(store)
