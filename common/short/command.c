@@ -16,22 +16,30 @@
 
 /* ---- creating a command ---- */
 
+static void random_fill(void *bytes, size_t size)
+{
+    if (uv_random(NULL, NULL, bytes, size, 0, NULL) != 0) {
+        abort();
+    }
+}
+
 int random_below(int limit)
 {
     unsigned number;
 
-    if (uv_random(NULL, NULL, &number, sizeof number, 0, NULL) != 0) {
-        abort();
-    }
+    random_fill(&number, sizeof number);
     return (int)(number % (unsigned)limit);
 }
 
 const char *random_uuid(char uuid[UUID_SIZE])
 {
+    unsigned char random[UUID_SIZE];
+
+    random_fill(random, sizeof random);
     memcpy(uuid, "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx", UUID_SIZE);
     for (size_t i = 0; i < UUID_SIZE; i++) {
         if (uuid[i] == 'x') {
-            uuid[i] = "0123456789abcdef"[random_below(16)];
+            uuid[i] = "0123456789abcdef"[random[i] % 16];
         }
     }
     return uuid;

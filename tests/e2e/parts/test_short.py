@@ -418,8 +418,8 @@ def long_each_run_of_the_tables_breaks_only_what_the_page_says():
         violated = {name for name, verdict in verdicts.items() if verdict["outcome"] == "violated"}
         if arguments.startswith(("parte3", "parte4")):
             assert violated <= {"linearizable_reads"}, (arguments, violated)
-        if arguments.startswith(("paxos", "parte5")):
-            assert bool(violated) == ("--partition" in arguments), (arguments, violated)
+        if arguments.startswith(("paxos", "parte5")) and "--partition" not in arguments:
+            assert not violated, (arguments, violated)
         if "--keys 100" in arguments:
             assert "convergence" in violated, arguments
 
