@@ -1,7 +1,7 @@
 /* Parte 5: how can a chat survive the death of its server?
  *
- * Three servers keep the posts. One is the primary, and the others are its
- * backups. The numbers in the comments below follow one post:
+ * Up to three servers keep the posts. One is the primary, and the others are
+ * its backups. The numbers in the comments below follow one post:
  *
  *     keyboard -1-> client -2-> broker -3-> primary -4-> backups
  *                                           primary <-5- backups
@@ -109,7 +109,8 @@ static void on_typed_post(char *line)
 static void on_publication(struct message post)
 {
     advance_clock(post);
-    if (message_is(post, "publication") && strcmp(post.channel, channel) == 0) { /* sala also gets sala2 */
+    /* A subscription to sala also matches sala2, so the client checks the channel. */
+    if (message_is(post, "publication") && strcmp(post.channel, channel) == 0) {
         show("deliver", post);
     }
 }

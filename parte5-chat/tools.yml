@@ -17,6 +17,12 @@ services:
     extends: {file: *shared, service: demo}
     environment: {BROKER: "broker:5555", PROXY: "proxy:5558", ACCOUNTS: "${ACCOUNTS:-none}"}
     command: race parte5 server1 server2 server3 --out ../build/report/parte5
+  short: # a chat of its own: docker compose run --rm short broker
+    <<: *tool
+    extends: {file: *shared, service: short}
+    working_dir: /data
+    network_mode: host # its processes find each other at 127.0.0.1
+    environment: {PART: parte5-short, NODE_ID: "${NODE_ID:-}", CHANNEL: "${CHANNEL:-}", LOG_FILE: ""}
   compare: {<<: *tool, extends: {file: *shared, service: compare}}
   lab: {extends: {file: *shared, service: lab}, working_dir: *here}
   grade: {extends: {file: *shared, service: grade}, working_dir: *here}

@@ -1,9 +1,9 @@
 /* Paxos: what if the process that numbers the commands can die?
  *
- * Then no process may be special. For each number, any node may propose a
- * command. A command is chosen when a majority, two of the three nodes, has
- * voted for it in one attempt. An attempt has two phases, and a number of its
- * own, its ballot:
+ * Then no process may be special. Any node may propose a command for the next
+ * sequence number. The command is chosen for that number when a majority, two
+ * of the three nodes, has voted for it in one attempt. A ballot, such as 11 or
+ * 12, names and ranks an attempt. Each attempt has two phases:
  *
  *     1. PREPARE ->  "Promise to refuse all ballots below mine."
  *        <- PROMISE  "I do. Here is my last vote, if I have one."
@@ -108,7 +108,7 @@ static void propose(void)
     if (own_command() == NULL && !has_missed_a_number) {
         return;
     }
-    /* The last digit of a ballot is its node, so two nodes never use the same one. */
+    /* No two nodes share a ballot: node1 uses 11, 21, 31, and node2 uses 12, 22, 32. */
     highest_ballot = (highest_ballot / 10 + 1) * 10 + node_number();
 
     cJSON_Delete(attempt.command);
@@ -139,8 +139,8 @@ static void ask_for_votes(void)
 
 /* The heart of Paxos. A command that has a vote may already be chosen, and the
  * proposer cannot find out: the other voter may be dead. So it adopts that
- * command. Of several, only that of the highest ballot can be the chosen one,
- * because each earlier proposer has followed this rule, too. */
+ * command. Of several, it adopts that of the highest ballot: once a command
+ * is chosen, all higher ballots have adopted it by this same rule. */
 static void on_promise(struct message promise)
 {
     if (!answers_the_attempt(promise) || attempt.has_promised[promise.from] || attempt.promises == MAJORITY) {
@@ -155,7 +155,7 @@ static void on_promise(struct message promise)
         attempt.voter = promise.from;
         command_replace(&attempt.command, promise.command); /* the adoption */
     }
-    if (attempt.promises == MAJORITY && attempt.command != NULL) {
+    if (attempt.promises == MAJORITY && attempt.command != NULL) { /* NULL: nothing to propose */
         ask_for_votes();
     }
 }

@@ -25,6 +25,11 @@ services:
     extends: {file: *shared, service: demo}
     environment: {PART: paxos, PROPOSERS: *proposers}
     command: client
+  short: # a group of its own, with a log of its own: docker compose run --rm short node1
+    <<: *tool
+    extends: {file: *shared, service: short}
+    working_dir: /data
+    environment: {PART: paxos-short, NODE_ID: "", LOG_FILE: /group/short.jsonl}
   compare: {<<: *tool, extends: {file: *shared, service: compare}}
   lab: {extends: {file: *shared, service: lab}, working_dir: *here}
   grade: {extends: {file: *shared, service: grade}, working_dir: *here}

@@ -193,6 +193,7 @@ def test_ctrl_c_stops_a_client_that_waits_for_a_primary():
 # ---- short and full programs together ----
 
 
+# Tier: edit
 def test_the_full_client_and_the_bot_use_a_short_server():
     with Chat(1) as chat:
         ana = chat.short("ana")

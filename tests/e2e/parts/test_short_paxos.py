@@ -37,11 +37,13 @@ def simulate(edit=lambda source: source, seeds=1000):
     return done.stderr
 
 
+# No sanitizer: it compiles its own program
 def test_the_nodes_agree_and_finish_under_loss_and_kills():
     failure = simulate()
     assert failure == "", failure
 
 
+# No sanitizer: it compiles its own program
 def test_without_the_adoption_two_commands_get_one_number():
     assert "two commands have one number" in simulate(replacing(ADOPTION, ""))
 
@@ -117,6 +119,7 @@ def write_at_a_late_node(group, **options):
     return first, second
 
 
+# Tier: edit
 def test_a_late_node_is_refused_and_then_gives_up_its_command():
     with Group("paxos") as group:
         late, second = write_at_a_late_node(group)
