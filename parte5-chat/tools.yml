@@ -22,6 +22,7 @@ services:
     extends: {file: *shared, service: short}
     working_dir: /data
     network_mode: host # its processes find each other at 127.0.0.1
+    init: true # as process 1, a client that still waits for a primary would ignore Ctrl-C
     environment: {PART: parte5-short, NODE_ID: "${NODE_ID:-}", CHANNEL: "${CHANNEL:-}", LOG_FILE: ""}
   compare: {<<: *tool, extends: {file: *shared, service: compare}}
   lab: {extends: {file: *shared, service: lab}, working_dir: *here}
