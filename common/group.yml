@@ -49,7 +49,7 @@ services:
       interval: 3s
       timeout: 10s
       retries: 3
-      start_period: 2m
+      start_period: 5m # on a busy machine, three brokers need more than two minutes
 
   # Each part publishes its broker at ports of its own, and `relay` adds 5672 and 15672 if they are free. So the parts
   # run side by side. From Docker Desktop and rootless Docker, the relay cannot reach the host. There the broker publishes
