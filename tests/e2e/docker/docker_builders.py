@@ -31,6 +31,7 @@ CONTEXT_FILES = {
 }
 SOURCES = [f"{folder}/**/*.[chS]" for folder in ("common", "lab", "parte*", "paxos")]
 SOURCES += ["Makefile", "po/*.po", "lab/**/*.mk", "common/web/*", "lab/*/page/**/*", "paxos/page/**/*"]
+NEEDLESS = re.compile(r"\.(md|yml)$|^tests/|^lab/[^.]*$")
 SAVED_FILES = [f"paxos/{name}" for name in ("run.log", "data/acceptor-1/state", "rules/notes.txt")]
 
 
@@ -54,8 +55,8 @@ def gets_only_sources(builder, command, sources):
 
     files = set(listing.splitlines())
     check(f"{builder} gets every source", sources <= files, sorted(sources - files)[:20])
-    needless = [name for name in files if name in SAVED_FILES or re.search(r"\.(md|yml)$|^tests/", name)]
-    check(f"{builder} gets no README, composition, test or saved file", not needless, needless[:20])
+    needless = [name for name in files if name in SAVED_FILES or NEEDLESS.search(name)]
+    check(f"{builder} gets no README, composition, test, script or saved file", not needless, needless[:20])
 
 
 def builders_get_the_sources():
