@@ -1,26 +1,9 @@
 #include "common/command.h"
 
-#include "common/message.h"
 #include "common/typed.h"
 #include "common/words.h"
 
 #include <string.h>
-
-static enum command_verb find_verb(struct text word)
-{
-    static const struct {
-        const char *name;
-        enum command_verb verb;
-    } verbs[] = {{"SET", VERB_SET},   {"GET", VERB_GET},   {"PRINT", VERB_PRINT},
-                 {"HELP", VERB_HELP}, {"EXIT", VERB_EXIT}, {"QUIT", VERB_EXIT}};
-
-    for (size_t i = 0; i < COUNT_OF(verbs); i++) {
-        if (text_is_caseless(word, verbs[i].name)) {
-            return verbs[i].verb;
-        }
-    }
-    return VERB_NOTHING;
-}
 
 static int expect_end(struct text rest, const char *usage, struct error *error)
 {
@@ -28,6 +11,29 @@ static int expect_end(struct text rest, const char *usage, struct error *error)
         return error_set(error, ERROR_COMMAND, "too many words: type %s", usage);
     }
     return 0;
+}
+
+/* Reads the key and the value, if the command's type has them. */
+static int read_arguments(struct text rest, struct command *command, struct error *error)
+{
+    struct command_traits traits = command_traits(command->type);
+
+    if (!traits.has_key) {
+        return expect_end(rest, traits.name, error);
+    }
+    command->key = typed_take_word(&rest);
+    if (traits.has_value) {
+        command->value = rest;
+        if (rest.length == 0) {
+            return error_set(error, ERROR_COMMAND, "%s needs a key and a value: type %s <key> <value>",
+                             traits.name, traits.name);
+        }
+    } else if (command->key.length == 0) {
+        return error_set(error, ERROR_COMMAND, "%s needs a key: type %s <key>", traits.name, traits.name);
+    } else if (rest.length > 0) {
+        return error_set(error, ERROR_COMMAND, "too many words: type %s <key>", traits.name);
+    }
+    return message_check_key(command->key, error);
 }
 
 int command_parse(struct text line, struct command *command, struct error *error)
@@ -42,32 +48,17 @@ int command_parse(struct text line, struct command *command, struct error *error
         return 0;
     }
     struct text verb = typed_take_word(&rest);
-    command->verb = find_verb(verb);
-    switch (command->verb) {
-    case VERB_SET:
-        command->key = typed_take_word(&rest);
-        command->value = rest;
-        if (rest.length == 0) {
-            return error_set(error, ERROR_COMMAND, "SET needs a key and a value: type SET <key> <value>");
-        }
-        return message_check_key(command->key, error);
-    case VERB_GET:
-        command->key = typed_take_word(&rest);
-        if (command->key.length == 0) {
-            return error_set(error, ERROR_COMMAND, "GET needs a key: type GET <key>");
-        }
-        if (rest.length > 0) {
-            return expect_end(rest, "GET <key>", error);
-        }
-        return message_check_key(command->key, error);
-    case VERB_PRINT:
-        return expect_end(rest, "PRINT", error);
-    case VERB_HELP:
+    if (command_type_find(verb, &command->type)) {
+        command->verb = VERB_STORE;
+        return read_arguments(rest, command, error);
+    }
+    if (text_is_caseless(verb, "HELP")) {
+        command->verb = VERB_HELP;
         return expect_end(rest, "HELP", error);
-    case VERB_EXIT:
+    }
+    if (text_is_caseless(verb, "EXIT") || text_is_caseless(verb, "QUIT")) {
+        command->verb = VERB_EXIT;
         return expect_end(rest, "EXIT", error);
-    case VERB_NOTHING:
-        break;
     }
     return error_set(error, ERROR_COMMAND, "unknown command \"%.*s\": type HELP", text_precision(verb, 40),
                      verb.bytes);

@@ -4,14 +4,21 @@
 #define ORDEM_COMMAND_H
 
 #include "common/error.h"
+#include "common/message.h"
 #include "common/text.h"
 
-enum command_verb { VERB_NOTHING, VERB_SET, VERB_GET, VERB_PRINT, VERB_HELP, VERB_EXIT };
+enum command_verb {
+    VERB_NOTHING, /* an empty line */
+    VERB_STORE,   /* a command for the store, such as SET */
+    VERB_HELP,
+    VERB_EXIT
+};
 
 struct command {
-    enum command_verb verb; /* VERB_NOTHING for an empty line */
-    struct text key;        /* SET and GET; points into the line */
-    struct text value;      /* SET; points into the line; plain text, not JSON */
+    enum command_verb verb;
+    enum command_type type; /* with VERB_STORE */
+    struct text key;        /* if the type has one; points into the line */
+    struct text value;      /* the same; plain text, not JSON */
 };
 
 /* Parses one line. Errors: ERROR_COMMAND, ERROR_NOT_UTF8 and those of message_check_key. */

@@ -37,15 +37,17 @@ void event_start(struct log *log, const char *part, const char *role)
 
 void event_add_command(struct log *log, const struct message *message)
 {
+    struct command_traits traits = command_traits(message->command_type);
+
     if (message->message_uuid.bytes != NULL) {
         log_id(log, "message_uuid", message->message_uuid);
     }
     log_text(log, "sender_id", message->sender_id);
-    log_string(log, "command_type", command_type_name(message->command_type));
-    if (message->command_type != COMMAND_PRINT && message->command_type != COMMAND_RULE) {
+    log_string(log, "command_type", traits.name);
+    if (traits.has_key) {
         log_text(log, "key", message->key);
     }
-    if (message->command_type == COMMAND_SET) {
+    if (traits.has_value) {
         log_json(log, "value", message->value);
     }
     if (message->seq != MESSAGE_NO_SEQ) {

@@ -60,8 +60,14 @@ static void set(struct kv_store *store, struct text key, struct text value)
 
 uint64_t kv_store_apply(struct kv_store *store, const struct message *message)
 {
-    if (message->command_type == COMMAND_SET) {
+    switch (message->command_type) {
+    case COMMAND_SET:
         set(store, message->key, message->value);
+        break;
+    case COMMAND_GET:
+    case COMMAND_PRINT:
+    case COMMAND_RULE:
+        break;
     }
     return ++store->ordem_local;
 }

@@ -119,6 +119,10 @@ int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder,
 
 /* ---- writing ---- */
 
+/* A row has no type of command: it is replayed as a SET. */
+_Static_assert(COMMAND_TYPES == 4,
+               "a further write must be logged with the value that its key has afterwards");
+
 static int write_update(struct update_log *log, const struct message *update, struct error *error)
 {
     sqlite3_bind_int64(log->insert, 1, update->seq);

@@ -7,6 +7,7 @@
 #include "common/message.h"
 #include "common/net/grpc/grpc_client.h"
 #include "common/program.h"
+#include "common/replica/kv_service.h"
 #include "common/term/command_prompt.h"
 #include "common/words.h"
 
@@ -17,23 +18,14 @@
 
 /* ---- requests and replies as JSON ---- */
 
-const char *kv_client_method(enum command_verb verb)
-{
-    static const char *const paths[] = {[VERB_SET] = "/kv.KvService/Set",
-                                        [VERB_GET] = "/kv.KvService/Get",
-                                        [VERB_PRINT] = "/kv.KvService/Print"};
-
-    return paths[verb];
-}
-
 void kv_client_request(struct buffer *out, const struct command *command, const struct uuid *uuid, bool wait)
 {
     buffer_add_char(out, '{');
-    if (command->verb == VERB_SET || command->verb == VERB_GET) {
+    if (command_traits(command->type).has_key) {
         json_add_string(out, "\"key\":", command->key);
         buffer_add_char(out, ',');
     }
-    if (command->verb == VERB_SET) {
+    if (command_traits(command->type).has_value) {
         json_add_string(out, "\"value\":", command->value);
         buffer_add_char(out, ',');
     }
@@ -103,7 +95,7 @@ struct kv_client {
     /* The current command. */
     struct grpc_client rpc;
     struct grpc_request call;
-    enum command_verb verb;
+    enum command_type type;
     struct uuid uuid;
     char key[MESSAGE_KEY_MAX + 1];
     struct buffer request;
@@ -232,11 +224,11 @@ static void show_error(struct kv_client *client, const char *message)
 
 static bool begin_event(struct kv_client *client, const char *event)
 {
-    if (client->verb == VERB_PRINT || !log_begin(&client->log, LOG_INFO, event)) {
+    if (!command_traits(client->type).has_key || !log_begin(&client->log, LOG_INFO, event)) {
         return false;
     }
     log_id(&client->log, "message_uuid", text_of(client->uuid.text));
-    log_string(&client->log, "command_type", client->verb == VERB_SET ? "SET" : "GET");
+    log_string(&client->log, "command_type", command_type_name(client->type));
     log_string(&client->log, "key", client->key);
     return true;
 }
@@ -244,7 +236,7 @@ static bool begin_event(struct kv_client *client, const char *event)
 static void log_invoke(struct kv_client *client, const struct command *command)
 {
     if (begin_event(client, "invoke")) {
-        if (command->verb == VERB_SET) {
+        if (command_traits(command->type).has_value) {
             log_text(&client->log, "value", command->value);
         }
         log_end(&client->log);
@@ -257,7 +249,7 @@ static void log_complete(struct kv_client *client, const char *status)
 {
     const struct json_member *value = NULL;
 
-    if (client->verb == VERB_GET && strcmp(status, "ok") == 0) {
+    if (client->type == COMMAND_GET && strcmp(status, "ok") == 0) {
         value = json_object_value(&client->object, "local_value");
     }
     if (begin_event(client, "complete")) {
@@ -282,7 +274,7 @@ static void explain_time_out(struct kv_client *client)
                   (double)client->timeout_ms / 1000);
     }
     client->prompt.failed = true;
-    command_explain_failure(&client->output, client->verb, cause.words, client->maybe_done);
+    command_explain_failure(&client->output, client->type, cause.words, client->maybe_done);
     buffer_add_char(&client->output, '\n');
     command_prompt_show(&client->prompt, &client->output);
 }
@@ -311,8 +303,8 @@ static void send_request(struct kv_client *client)
     uint64_t now_ms = uv_now(&client->runtime.loop);
     uint64_t left_ms = client->deadline_ms > now_ms ? client->deadline_ms - now_ms : 1;
 
-    grpc_client_call(&client->rpc, &client->call, kv_client_method(client->verb),
-                     buffer_text(&client->request), left_ms);
+    grpc_client_call(&client->rpc, &client->call, kv_method(client->type), buffer_text(&client->request),
+                     left_ms);
 }
 
 static void on_retry(uv_timer_t *timer)
@@ -370,7 +362,7 @@ static void on_command(struct command_prompt *prompt, const struct command *comm
 {
     struct kv_client *client = container_of(prompt, struct kv_client, prompt);
 
-    client->verb = command->verb;
+    client->type = command->type;
     client->uuid = uuid_new();
     text_copy(client->key, sizeof client->key, command->key);
     buffer_clear(&client->request);

@@ -15,9 +15,6 @@ int kv_client_main(const char *program, int argc, char **argv);
 
 /* ---- requests and replies as JSON ---- */
 
-/* Returns the gRPC method for SET, GET or PRINT. */
-const char *kv_client_method(enum command_verb verb);
-
 /* Appends the request for a command. Its value becomes a JSON string. */
 void kv_client_request(struct buffer *out, const struct command *command, const struct uuid *uuid, bool wait);
 

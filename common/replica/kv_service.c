@@ -78,6 +78,21 @@ static int read_uuid(struct kv_request *request, const struct json_object *objec
     return 0;
 }
 
+const char *kv_method(enum command_type type)
+{
+    switch (type) {
+    case COMMAND_SET:
+        return "/kv.KvService/Set";
+    case COMMAND_GET:
+        return "/kv.KvService/Get";
+    case COMMAND_PRINT:
+        return "/kv.KvService/Print";
+    case COMMAND_RULE:
+        break;
+    }
+    return NULL;
+}
+
 int kv_request_read(struct kv_request *request, enum command_type type, struct json_object *object,
                     struct text text, struct error *error)
 {
@@ -87,8 +102,8 @@ int kv_request_read(struct kv_request *request, enum command_type type, struct j
     buffer_clear(&request->value);
 
     if (json_object_read(object, text, error) != 0 ||
-        (type != COMMAND_PRINT && read_key(request, object, error) != 0) ||
-        (type == COMMAND_SET && read_value(request, object, error) != 0) ||
+        (command_traits(type).has_key && read_key(request, object, error) != 0) ||
+        (command_traits(type).has_value && read_value(request, object, error) != 0) ||
         read_wait(request, object, error) != 0 || read_uuid(request, object, error) != 0) {
         return error->code;
     }
@@ -161,24 +176,21 @@ static struct message *make_message(struct kv_service *service, enum command_typ
     char timestamp[CLOCK_EPOCH_LENGTH + 1];
 
     clock_format_epoch(clock_wall_us(), timestamp);
-    return message_new(
-        &(struct message){.command_type = type,
-                          .key = request->key,
-                          .value = type == COMMAND_SET ? buffer_text(&request->value) : text_of("null"),
-                          .sender_id = service->node,
-                          .message_uuid = {uuid.text, UUID_LENGTH},
-                          .timestamp = text_of(timestamp),
-                          .seq = MESSAGE_NO_SEQ});
+    return message_new(&(struct message){.command_type = type,
+                                         .key = request->key,
+                                         .value = command_traits(type).has_value
+                                                      ? buffer_text(&request->value)
+                                                      : text_of("null"),
+                                         .sender_id = service->node,
+                                         .message_uuid = {uuid.text, UUID_LENGTH},
+                                         .timestamp = text_of(timestamp),
+                                         .seq = MESSAGE_NO_SEQ});
 }
 
 static bool find_method(struct text method, enum command_type *type)
 {
-    static const char *const paths[] = {[COMMAND_SET] = "/kv.KvService/Set",
-                                        [COMMAND_GET] = "/kv.KvService/Get",
-                                        [COMMAND_PRINT] = "/kv.KvService/Print"};
-
-    for (*type = COMMAND_SET; *type <= COMMAND_PRINT; (*type)++) {
-        if (text_is(method, paths[*type])) {
+    for (*type = 0; *type < COMMAND_RULE; (*type)++) {
+        if (text_is(method, kv_method(*type))) {
             return true;
         }
     }

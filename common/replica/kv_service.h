@@ -18,6 +18,9 @@
 
 /* ---- requests and replies as JSON ---- */
 
+/* The gRPC method of a client's command, such as "/kv.KvService/Set". */
+const char *kv_method(enum command_type type);
+
 /* A valid request. `key` points into the json_object that it was parsed with. */
 struct kv_request {
     struct text key;     /* absent for Print */

@@ -259,7 +259,7 @@ bool replica_handle_retry(struct replica *replica, struct grpc_call *call, const
     struct request *request = replica_find_request(replica, message);
     struct kv_reply reply = kv_ok(NULL, NULL);
     bool applied = recent_find(&replica->applied, message->message_uuid, &reply.seq);
-    bool is_read = message->command_type != COMMAND_SET;
+    bool is_read = !command_is_write(message->command_type);
 
     if (request != NULL) {
         /* The retry takes over the pending request, with two exceptions that get their answer at once. */

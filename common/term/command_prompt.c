@@ -26,9 +26,9 @@ void command_prompt_show(struct command_prompt *commands, struct buffer *answer)
     }
 }
 
-void command_explain_failure(struct buffer *out, enum command_verb verb, const char *cause, bool maybe_done)
+void command_explain_failure(struct buffer *out, enum command_type type, const char *cause, bool maybe_done)
 {
-    if (verb != VERB_SET) {
+    if (!command_is_write(type)) {
         buffer_add_format(out, _("error: %s"), cause);
     } else if (maybe_done) {
         buffer_add_format(out, _("error: %s; the write may or may not have happened"), cause);
@@ -66,9 +66,7 @@ static void run_line(struct command_prompt *commands, struct text line)
     switch (command.verb) {
     case VERB_NOTHING:
         break;
-    case VERB_SET:
-    case VERB_GET:
-    case VERB_PRINT:
+    case VERB_STORE:
         commands->busy = true;
         uv_timer_start(&commands->slow, on_slow, SLOW_MS, 0);
         commands->on_command(commands, &command);

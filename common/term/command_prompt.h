@@ -39,7 +39,7 @@ void command_prompt_show(struct command_prompt *commands, struct buffer *answer)
 
 /* Appends the sentence for a person about a command that got no answer: the cause and, for a SET, whether it
  * may have taken effect. */
-void command_explain_failure(struct buffer *out, enum command_verb verb, const char *cause, bool maybe_done);
+void command_explain_failure(struct buffer *out, enum command_type type, const char *cause, bool maybe_done);
 
 /* Call when the current command is answered. Runs the next lines. */
 void command_prompt_go_on(struct command_prompt *commands);

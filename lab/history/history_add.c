@@ -214,11 +214,14 @@ static void count_delivery(struct history *history, struct process *process, con
 
 /* ---- commands ---- */
 
+/* The judge knows the effect of these commands. Any other has the type -1, even if the parts know it. */
 static int8_t type_of(struct text name)
 {
-    for (int type = COMMAND_SET; type <= COMMAND_PRINT; type++) {
-        if (text_is(name, command_type_name((enum command_type)type))) {
-            return (int8_t)type;
+    static const enum command_type known[] = {COMMAND_SET, COMMAND_GET, COMMAND_PRINT};
+
+    for (size_t i = 0; i < COUNT_OF(known); i++) {
+        if (text_is(name, command_type_name(known[i]))) {
+            return (int8_t)known[i];
         }
     }
     return -1;

@@ -43,7 +43,7 @@ static void log_event(struct client_process *client, struct log *log, const stru
         log_text(log, "key", message->key);
         if (answer != NULL) {
             log_outcome(client, log, answer);
-        } else if (message->command_type == COMMAND_SET) {
+        } else if (command_traits(message->command_type).has_value) {
             log_json(log, "value", message->value);
         }
         log_end(log);
@@ -60,7 +60,7 @@ static void log_operation(struct client_process *client, struct text command,
         command_json_read(&client->reader, command, NULL) != 0) {
         return;
     }
-    if (client->reader.operation.type != COMMAND_PRINT) {
+    if (command_traits(client->reader.operation.type).has_key) {
         const struct message message = command_json_message(&client->reader);
         log_event(client, &client->process.log, &message, answer);
     }

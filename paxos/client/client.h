@@ -70,7 +70,7 @@ struct client_process {
     struct command_prompt commands; /* client_main.c sets on_leave, and closes it */
     bool json;                      /* answers are JSON, not text for people */
     struct buffer output;
-    enum command_verb verb; /* of the command under way */
+    enum command_type type; /* of the command under way */
     struct buffer key;
 
     /* The service. */

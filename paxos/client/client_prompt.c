@@ -71,7 +71,7 @@ static void explain_failure(struct client_process *client, const struct cluster_
 
     find_cause(text_of(answer->cause), &cause);
     text_make_printable(buffer_string(&cause));
-    command_explain_failure(&client->output, client->verb, cause.bytes,
+    command_explain_failure(&client->output, client->type, cause.bytes,
                             answer->status == HTTP_GATEWAY_TIMEOUT);
     buffer_free(&cause);
 }
@@ -126,21 +126,20 @@ static void on_command_done(const struct client_call *call, const struct cluster
 static void on_command(struct command_prompt *commands, const struct command *command)
 {
     struct client_process *client = container_of(commands, struct client_process, commands);
-    static const char *const verbs[] = {[VERB_SET] = "SET", [VERB_GET] = "GET", [VERB_PRINT] = "PRINT"};
+    struct command_traits traits = command_traits(command->type);
     struct buffer resource = {0};
     struct buffer data = {0};
 
-    client->verb = command->verb;
+    client->type = command->type;
     buffer_clear(&client->key);
-    if (command->verb != VERB_PRINT) {
+    if (traits.has_key) {
         buffer_add_text(&client->key, command->key);
         json_write_string(&resource, command->key);
     }
-    if (command->verb == VERB_SET) { /* a typed value is always a JSON string */
+    if (traits.has_value) { /* a typed value is always a JSON string */
         json_write_string(&data, command->value);
     }
-    struct client_operation operation = {text_of(verbs[command->verb]), buffer_text(&resource),
-                                         buffer_text(&data)};
+    struct client_operation operation = {text_of(traits.name), buffer_text(&resource), buffer_text(&data)};
     client_send(&(struct client_call){
         .client = client, .identity = &client->identity, .operation = operation, .on_done = on_command_done});
     buffer_free(&resource);

@@ -33,7 +33,7 @@ static void notify(struct learner_process *learner, const struct paxos_operation
     json_add_value(body, ",\"timestamp\":",
                    operation->timestamp.bytes != NULL ? operation->timestamp : text_of("0"));
     buffer_add_format(body, ",\"operation\":\"%s\"", command_type_name(operation->type));
-    if (operation->type != COMMAND_PRINT) {
+    if (command_traits(operation->type).has_key) {
         json_add_string(body, ",\"resource\":", operation->resource);
     }
     buffer_add_format(body, ",\"version\":%" PRIu64 "}", version);

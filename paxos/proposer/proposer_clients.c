@@ -25,7 +25,7 @@ int clients_post_propose(struct process_request *request)
         read_query(request, "stale", "true", &is_stale) != 0) {
         return request->error.code;
     }
-    if (proposer->reader.operation.type != COMMAND_SET && (waits || is_stale)) {
+    if (!command_is_write(proposer->reader.operation.type) && (waits || is_stale)) {
         client_reads_take(proposer, request, is_stale);
     } else {
         client_writes_take(proposer, request, waits);

@@ -56,28 +56,26 @@ static int read_name(const struct json_member *member, const char *name, size_t 
     return 0;
 }
 
+/* Clients of the original system say WRITE and READ. */
+static struct text without_synonym(struct text name)
+{
+    if (text_is_caseless(name, "WRITE")) {
+        return text_of("SET");
+    }
+    return text_is_caseless(name, "READ") ? text_of("GET") : name;
+}
+
 static int read_type(const struct json_object *object, const char *name, enum command_type *type,
                      struct error *error)
 {
-    static const struct {
-        const char *word;
-        enum command_type type;
-    } words[] = {{"SET", COMMAND_SET},
-                 {"GET", COMMAND_GET},
-                 {"PRINT", COMMAND_PRINT},
-                 {"WRITE", COMMAND_SET},
-                 {"READ", COMMAND_GET}};
     const struct json_member *member = json_object_value(object, name);
 
     if (member == NULL) {
         return error_set(error, ERROR_FIELD_MISSING,
                          "%s is missing, it must be SET (or WRITE), GET (or READ) or PRINT", name);
     }
-    for (size_t i = 0; i < COUNT_OF(words) && member->kind == JSON_STRING; i++) {
-        if (text_is_caseless(member->text, words[i].word)) {
-            *type = words[i].type;
-            return 0;
-        }
+    if (member->kind == JSON_STRING && command_type_find(without_synonym(member->text), type)) {
+        return 0;
     }
     return error_set(error, member->kind == JSON_STRING ? ERROR_FIELD_VALUE : ERROR_FIELD_TYPE,
                      "%s is %s, it must be SET (or WRITE), GET (or READ) or PRINT", name, show(member).text);
@@ -157,11 +155,11 @@ static int read_operation(const struct json_object *object, const struct command
     if (code == 0) {
         code = read_identity(object, form, operation, error);
     }
-    if (code == 0 && operation->type != COMMAND_PRINT) {
+    if (code == 0 && command_traits(operation->type).has_key) {
         code = read_name(json_object_value(object, form->resource), form->resource, MESSAGE_KEY_MAX,
                          &operation->resource, error);
     }
-    if (code == 0 && operation->type == COMMAND_SET) {
+    if (code == 0 && command_traits(operation->type).has_value) {
         code = read_data(object, form->data, error);
     }
     if (code == 0 && json_object_value(object, "notify") != NULL) {
@@ -185,7 +183,7 @@ static void write_text(struct buffer *out, const char *before, struct text text)
 static size_t write_data(struct buffer *out, const char *before, const struct json_member *data,
                          struct paxos_operation *operation)
 {
-    if (operation->type != COMMAND_SET) {
+    if (!command_traits(operation->type).has_value) {
         return 0;
     }
     buffer_add_string(out, before);
@@ -245,7 +243,7 @@ int command_json_read(struct command_reader *reader, struct text text, struct er
         return error_set(error, ERROR_TOO_LONG, "the command is %zu bytes long, at most %d are allowed",
                          out->length, PAXOS_COMMAND_MAX);
     }
-    operation->data.bytes = operation->type == COMMAND_SET ? out->bytes + data : NULL;
+    operation->data.bytes = command_traits(operation->type).has_value ? out->bytes + data : NULL;
     command_json_identify(buffer_text(out), &reader->command); /* cannot fail on a canonical form */
     return 0;
 }

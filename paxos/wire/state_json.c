@@ -29,7 +29,12 @@ uint64_t learner_state_timestamp(const struct paxos_operation *operation)
 uint64_t learner_state_apply(struct learner_state *state, const struct paxos_operation *operation)
 {
     state->commands++;
-    if (operation->type != COMMAND_SET) {
+    switch (operation->type) {
+    case COMMAND_SET:
+        break;
+    case COMMAND_GET:
+    case COMMAND_PRINT:
+    case COMMAND_RULE:
         return 0;
     }
     state->writes++;

@@ -20,11 +20,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_refusal(&error);
         return 0;
     }
-    if (command.verb == VERB_SET || command.verb == VERB_GET) {
+    if (command.verb == VERB_STORE && command.type != COMMAND_PRINT) {
         assert(lies_inside(line, command.key));
         assert(message_check_key(command.key, NULL) == 0);
     }
-    if (command.verb == VERB_SET) {
+    if (command.verb == VERB_STORE && command.type == COMMAND_SET) {
         assert(command.value.length > 0 && lies_inside(line, command.value));
         assert(command.key.bytes + command.key.length < command.value.bytes);
         assert(text_is_utf8(command.value));

@@ -29,6 +29,15 @@ static void assert_verb(struct text line, enum command_verb verb)
     assert_int_equal(command.verb, verb);
 }
 
+static void assert_type(struct text line, enum command_type type)
+{
+    struct command command;
+    struct error error;
+    assert_int_equal(parse(line, &command, &error), 0);
+    assert_int_equal(command.verb, VERB_STORE);
+    assert_int_equal(command.type, type);
+}
+
 static void assert_refused(struct text line, int code, const char *sentence)
 {
     struct command command;
@@ -46,7 +55,8 @@ static void the_value_is_the_rest_of_the_line(void **state)
     struct error error;
 
     assert_int_equal(parse(TEXT("SET cor  azul \t e  \"branco\" \r\n"), &command, &error), 0);
-    assert_int_equal(command.verb, VERB_SET);
+    assert_int_equal(command.verb, VERB_STORE);
+    assert_int_equal(command.type, COMMAND_SET);
     assert_text_equal(command.key, TEXT("cor"));
     assert_text_equal(command.value, TEXT("azul \t e  \"branco\""));
 }
@@ -65,13 +75,13 @@ static void a_tab_separates_as_a_space_does(void **state)
 static void the_verb_may_be_in_any_letter_case(void **state)
 {
     (void)state;
-    assert_verb(TEXT("print"), VERB_PRINT);
-    assert_verb(TEXT("PrInT"), VERB_PRINT);
+    assert_type(TEXT("print"), COMMAND_PRINT);
+    assert_type(TEXT("PrInT"), COMMAND_PRINT);
     assert_verb(TEXT("Help"), VERB_HELP);
     assert_verb(TEXT("exit"), VERB_EXIT);
     assert_verb(TEXT("QUIT"), VERB_EXIT);
-    assert_verb(TEXT("gEt x"), VERB_GET);
-    assert_verb(TEXT("set x 1"), VERB_SET);
+    assert_type(TEXT("gEt x"), COMMAND_GET);
+    assert_type(TEXT("set x 1"), COMMAND_SET);
 }
 
 static void an_empty_line_is_nothing_and_no_error(void **state)
@@ -135,7 +145,7 @@ static void a_key_with_a_control_character_is_refused(void **state)
     assert_refused(TEXT("SET a\xC2\x80 1"), ERROR_FIELD_VALUE, "control");
     assert_refused(TEXT("SET a\xC2\x9F 1"), ERROR_FIELD_VALUE, "control");
     assert_refused(TEXT("GET a\nb"), ERROR_FIELD_VALUE, "control");
-    assert_verb(TEXT("GET a\xC2\xA0"), VERB_GET);
+    assert_type(TEXT("GET a\xC2\xA0"), COMMAND_GET);
 }
 
 static void a_nul_does_not_separate_words(void **state)
@@ -179,7 +189,8 @@ static void key_and_value_of_a_random_line_lie_inside_it(void **state)
         for (size_t at = start; at < length; at++) {
             line[at] = alphabet[random_below(&random, sizeof alphabet - 1)];
         }
-        if (parse((struct text){line, length}, &command, &error) == 0 && command.verb == VERB_SET) {
+        if (parse((struct text){line, length}, &command, &error) == 0 && command.verb == VERB_STORE &&
+            command.type == COMMAND_SET) {
             assert_true(command.key.bytes >= line);
             assert_true(command.key.bytes + command.key.length < command.value.bytes);
             assert_true(command.value.bytes + command.value.length <= line + length);
@@ -195,6 +206,9 @@ static void help_names_every_verb(void **state)
     static const char *const verbs[] = {"SET <key> <value>", "GET <key>", "PRINT", "HELP", "EXIT", "QUIT"};
     for (size_t i = 0; i < COUNT_OF(verbs); i++) {
         assert_non_null(strstr(command_help(), verbs[i]));
+    }
+    for (enum command_type type = 0; type < COMMAND_RULE; type++) {
+        assert_non_null(strstr(command_help(), command_type_name(type)));
     }
 }
 

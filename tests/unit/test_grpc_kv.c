@@ -145,9 +145,9 @@ static void the_service_reads_the_clients_requests(void **state)
     assert_text_equal(buffer_text(&fixture->request.value), TEXT("\"some \\\"text\\\"\""));
     assert_string_equal(fixture->request.uuid.text, uuid.text);
     assert_true(fixture->request.wait);
-    assert_string_equal(kv_client_method(command.verb), "/kv.KvService/Set");
+    assert_string_equal(kv_method(command.type), "/kv.KvService/Set");
 
-    command.verb = VERB_PRINT;
+    command.type = COMMAND_PRINT;
     buffer_clear(&fixture->out);
     kv_client_request(&fixture->out, &command, &uuid, false);
     assert_int_equal(read_written(fixture, COMMAND_PRINT), 0);
