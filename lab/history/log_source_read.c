@@ -142,6 +142,13 @@ static int scan_source(struct file_scan *scan, const struct log_source *source, 
     return 0;
 }
 
+/* A pipe's short lines have the sender's key. Those of a terminal shorten it, but keep ordem_local. */
+static bool has_short_lines(struct text text)
+{
+    return memmem(text.bytes, text.length, " sender_id=", strlen(" sender_id=")) != NULL ||
+           memmem(text.bytes, text.length, " ordem_local=", strlen(" ordem_local=")) != NULL;
+}
+
 /* Reports a file without any record, with the cause that its beginning suggests. */
 static void explain_foreign(const struct file_scan *scan, const struct log_source *source)
 {
@@ -161,7 +168,7 @@ static void explain_foreign(const struct file_scan *scan, const struct log_sourc
         return;
     } else if (text.bytes[0] == '{') {
         why = N_("its lines are JSON, but none has \"ts\", \"node\" and \"event\"");
-    } else if (memmem(text.bytes, text.length, " sender_id=", strlen(" sender_id=")) != NULL) {
+    } else if (has_short_lines(text)) {
         why = N_("a terminal's short lines omit message_uuid; set LOG_FILE or LOG_FORMAT=text");
     }
     history_add_problem(scan->history, HISTORY_NONE, true, "%s holds no line of an Ordem log: %s", scan->name,

@@ -389,8 +389,9 @@ def test_a_missing_field_is_named():
         found = judge(text="".join(json.dumps(without(record, name)) + "\n" for record in records(SMALL_RUN)))
         assert found["status"] == 2 and f'has no "{name}"' in found["problems"][-1], found
 
-    short_line = '01:57:04.543 node1   deliver SET x = "1" sender_id=node1 ordem_local=1\n'
-    assert "LOG_FILE" in judge(text=short_line)["problems"][0]
+    for sender in "sender_id=node1", "from=node1":  # in a pipe, and at a terminal
+        short_line = f'01:57:04.543 node1   deliver SET x = "1" {sender} ordem_local=1\n'
+        assert "LOG_FILE" in judge(text=short_line)["problems"][0]
 
 
 def test_other_conventions_get_no_violation():
