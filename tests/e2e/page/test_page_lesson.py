@@ -60,6 +60,7 @@ PLAY_RANDOMLY = """
 RANDOM_RUNS = 4 * int(os.environ.get("SEEDS", "1"))  # in each step
 
 
+# Tier: submission
 def long_the_same_choices_lead_through_all_steps():
     lesson = shared_lesson()
     page = lesson.page
@@ -224,6 +225,7 @@ def long_paxos_goes_on_without_any_one_node_and_stops_without_two():
         assert sorted(lesson.values()) == ["2", "3", "3"]
 
 
+# Tier: submission
 def long_the_committed_lesson_needs_no_other_file():
     with scratch_folder() as folder:
         page = Page(f"file://{shutil.copy(Path(ROOT, 'docs', 'lesson.html'), folder)}")

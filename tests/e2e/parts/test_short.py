@@ -52,6 +52,7 @@ def test_two_typed_commands_disagree_in_parte1():
     follow_the_head("parte1")
 
 
+# Tier: submission
 def long_two_typed_commands_disagree_in_parte2_and_agree_in_parts_3_and_4():
     follow_the_head("parte2")
     assert "it waits for #1" in follow_the_head("parte3")

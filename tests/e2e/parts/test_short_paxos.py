@@ -131,6 +131,7 @@ def test_a_late_node_is_refused_and_then_gives_up_its_command():
         assert not group.judge()["violated"]
 
 
+# Tier: submission
 def long_the_edit_of_the_page_gives_two_commands_one_number():
     with Group("paxos") as group:
         built = compile_short("paxos", group.folder, replacing(ADOPTION, ""))

@@ -510,6 +510,7 @@ def long_a_class_keeps_the_terms_of_its_handout_and_an_extension():
             assert files <= files_in(f"{folder}/{out}") and columns <= columns_in(f"{folder}/{out}")
 
 
+# Tier: submission
 def long_a_points_file_of_1_4_pays_for_economy_at_each_full_level():
     """Extra messages also cost the 1.5 default points of the level `reorders`, and no others."""
     with scratch_folder() as folder:
