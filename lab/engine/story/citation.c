@@ -57,6 +57,13 @@ static bool names_node(const char *sentence, int node)
     return has_word(sentence, text_of(node_name(node)), false);
 }
 
+bool citation_names_value(const char *sentence, struct text json)
+{
+    const struct symbol *string = body_string(json);
+
+    return has_word(sentence, string != NULL ? symbol_text(string) : json, false);
+}
+
 /* It ignores lists, objects and null, which sentences do not repeat. */
 static struct mention find_mention(const char *sentence, const struct symbol *body)
 {

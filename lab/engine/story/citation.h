@@ -8,4 +8,7 @@
  * had when the run broke the guarantee. All flags are false if the run keeps it. */
 bool *citation_find(struct world *world, int guarantee, size_t end);
 
+/* True if the sentence has this JSON value as a word. */
+bool citation_names_value(const char *sentence, struct text json);
+
 #endif

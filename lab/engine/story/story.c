@@ -5,6 +5,7 @@
 #include "common/memory.h"
 #include "common/words.h"
 #include "lab/engine/base/body.h"
+#include "lab/engine/story/citation.h"
 #include "lab/engine/story/story_diagram.h"
 #include "lab/engine/world/replay.h"
 #include "lab/engine/world/timetable.h"
@@ -34,6 +35,7 @@ struct episode {
     size_t routine; /* if it is several steps of routine; else 0 */
     bool is_calm;
     bool has_news; /* an output that differs from the node's last one, or the end of a partition */
+    bool is_aside; /* see is_aside */
 };
 
 struct teller {
@@ -236,6 +238,51 @@ static void take_routine(const struct teller *teller, const bool *is_routine, st
     }
 }
 
+/* The field whose values the calm ending asks for one by one, such as the key of a read; or NULL. */
+static const char *find_each_field(const struct exercise_level *level)
+{
+    for (int i = 0; i < level->finally.field_count; i++) {
+        if (level->finally.fields[i].kind == FIELD_EACH) {
+            return level->finally.fields[i].name;
+        }
+    }
+    return NULL;
+}
+
+static bool has_client_used(const struct world *world, const char *field, struct text value)
+{
+    for (const struct happening *at = world->journal; at < world->journal + world->journal_count; at++) {
+        bool is_request = at->kind == HAPPENED_MOVE && at->move.kind == MOVE_REQUEST;
+        if (is_request && text_equal(body_member(symbol_text(at->content), field), value)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True for a request of the calm ending that has no part in a failure: neither a client nor the verdict names
+ * its key, and the node only answers it. */
+static bool is_aside(const struct teller *teller, const struct episode *episode)
+{
+    const struct happening *first = episode->first;
+    const char *field = find_each_field(teller->world.level);
+
+    if (teller->is_full || field == NULL || first->kind != HAPPENED_MOVE ||
+        first->move.kind != MOVE_FINALLY || episode->end == first + 1) {
+        return false;
+    }
+    if (!teller->lacks_progress && index_of(teller, episode->end) == teller->world.journal_count) {
+        return false; /* the run ends at its violation */
+    }
+    for (const struct happening *at = first; at < episode->end; at++) {
+        if (teller->drawing.cited[index_of(teller, at)] || (at > first && !is_action(at, NODE_OUTPUTS))) {
+            return false;
+        }
+    }
+    struct text key = body_member(symbol_text(first->content), field);
+    return !citation_names_value(teller->story->why, key) && !has_client_used(&teller->world, field, key);
+}
+
 static void find_episodes(struct teller *teller)
 {
     bool *is_routine = find_routine(teller);
@@ -269,6 +316,8 @@ static void find_episodes(struct teller *teller)
         episode.number = is_move && !is_first_start(episode.first) ? ++number : 0;
         teller->story->steps += episode.number > 0 && !is_calm;
         describe(teller, &episode, last_outputs);
+        episode.is_aside = is_aside(teller, &episode);
+        episode.has_news = episode.has_news && !episode.is_aside;
         *memory_add(teller->episodes, teller->count, teller->capacity) = episode;
     }
     free(is_routine);
@@ -552,6 +601,20 @@ static void add_repetition(struct teller *teller, size_t at, size_t length, size
     add_omission(teller, at, at + length, round == 1 ? like_step : like_round);
 }
 
+/* Adds one line for the asides from `at` on, and returns the episode after them. */
+static size_t add_asides(struct teller *teller, size_t at)
+{
+    size_t end = at;
+
+    while (end < teller->count && teller->episodes[end].is_aside) {
+        end++;
+    }
+    add_omission(teller, at, end,
+                 STRING_OF(_("%s, for each %s that no client has used"),
+                           teller->world.level->finally.type->string, find_each_field(teller->world.level)));
+    return end;
+}
+
 /* The rest of a calm ending that does not help. Only new outputs get a line. */
 static void add_news(struct teller *teller, size_t at)
 {
@@ -616,6 +679,8 @@ static void add_episodes(struct teller *teller)
                          STRING_OF(_("%zu more steps of the same kinds, while nothing fails"),
                                    episode->routine));
             at++;
+        } else if (episode->is_aside) {
+            at = add_asides(teller, at);
         } else if (repeated > 0) {
             add_repetition(teller, at, repeated, round);
             at += repeated;
@@ -629,7 +694,7 @@ static void add_episodes(struct teller *teller)
             calm_lines += episode->is_calm;
             at++;
         }
-        with_lines = episode->number > 0 && repeated == 0 ? with_lines + 1 : 0;
+        with_lines = episode->number > 0 && repeated == 0 && !episode->is_aside ? with_lines + 1 : 0;
     }
 }
 

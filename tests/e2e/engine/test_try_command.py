@@ -248,6 +248,33 @@ def test_a_story_without_progress_folds_ticks_and_shows_the_timers():
 # ---- bad programs ----
 
 
+LONELY_STORE = """
+from ordem import Node
+
+class Store(Node):
+    def on_start(self):
+        self.data = {}
+
+    def on_request(self, body):
+        if body["type"] == "write":
+            self.data[body["key"]] = body["value"]
+        self.output({"type": "answer", "id": body["id"], "value": self.data.get(body["key"])})
+"""
+
+
+def test_a_story_reads_only_the_keys_that_matter():
+    with new_desk() as desk:
+        desk.write("store.py", LONELY_STORE)
+        story = desk.lab("eventual-store", "store.py", "--level", "spreads")[1]
+        assert set(re.findall(r"key=(\w+)", story)) == {"colour"}, story
+        assert "5–16  read, for each key that no client has used" in story, story
+        assert "key=weight" in desk.lab("eventual-store", "store.py", "--again")[1]
+
+        desk.write("store.py", LONELY_STORE.replace("self.data = {}", 'self.data = {"shape": "round"}'))
+        story = desk.lab("eventual-store", "store.py", "--level", "at-once")[1]
+        assert "key=shape" in story and "value=round" in story, story
+
+
 def test_each_fault_of_a_node_is_named():
     faults = {
         "1 / 0": "greeter.py:8: ZeroDivisionError",
