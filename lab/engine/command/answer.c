@@ -195,12 +195,45 @@ static void print_pass(const struct exercise_answer *answer)
     print_paragraphs("  ", &complete);
 }
 
-static void word_fifo_pass(const struct exercise_answer *answer, struct buffer *out)
+void exercise_word_fifo_failure(const struct evaluation *evaluation, int guarantee, struct buffer *out)
+{
+    const struct exercise *exercise = evaluation->harness.exercise;
+    int first = exercise_first_full(exercise);
+    int failure = evaluation_first_failure(evaluation);
+
+    if (evaluation_fifo_levels(evaluation) != 0 && has_bit(evaluation->levels[failure].broken, guarantee) &&
+        evaluation->levels[first].counterexamples[guarantee].runs > 0) {
+        buffer_add_format(out,
+                          _("The program also breaks \"%s\" when messages keep their order. The level %s "
+                            "does not demand that guarantee, but %s does."),
+                          exercise->guarantees[guarantee].key, exercise->levels[first].key,
+                          exercise->levels[failure].key);
+        buffer_add_char(out, '\n');
+    }
+}
+
+/* A FIFO level may pass because it demands less. The order of messages is to blame only if that level has
+ * judged the guarantees that the later one finds broken, and they held. */
+static void word_fifo_result(const struct exercise_answer *answer, struct buffer *out)
 {
     const struct evaluation *evaluation = answer->evaluation;
-    int first = exercise_first_full(evaluation->harness.exercise);
+    const struct exercise *exercise = evaluation->harness.exercise;
+    int first = exercise_first_full(exercise);
 
-    if (evaluation_fifo_levels(evaluation) != 0 && evaluation->outcomes[first] == LEVEL_PASSES) {
+    if (evaluation_fifo_levels(evaluation) == 0 || evaluation->outcomes[first] != LEVEL_PASSES) {
+        return;
+    }
+    unsigned broken = evaluation->levels[evaluation_first_failure(evaluation)].broken;
+    bool is_right_on_fifo = true;
+    for (int guarantee = 0; guarantee < exercise->guarantee_count; guarantee++) {
+        bool holds_on_fifo = level_judges(&exercise->levels[first], guarantee) &&
+                             evaluation->levels[first].counterexamples[guarantee].runs == 0;
+        if (has_bit(broken, guarantee) && !holds_on_fifo) {
+            exercise_word_fifo_failure(evaluation, guarantee, out);
+            is_right_on_fifo = false;
+        }
+    }
+    if (is_right_on_fifo) {
         buffer_add_format(out,
                           _("%s is right on FIFO channels, as far as the search can tell. This "
                             "exercise also demands an algorithm for messages that overtake each other."),
@@ -215,7 +248,7 @@ void exercise_answer_add_remarks(const struct exercise_answer *answer, struct bu
     if (answer->passes) {
         word_complete_levels(answer->evaluation, out);
     } else {
-        word_fifo_pass(answer, out);
+        word_fifo_result(answer, out);
     }
 }
 
@@ -249,7 +282,7 @@ void exercise_answer_print(const struct exercise_answer *answer)
     if (answer->passes) {
         print_pass(answer);
     } else {
-        word_fifo_pass(answer, &remarks);
+        word_fifo_result(answer, &remarks);
         print_paragraphs("", &remarks);
     }
     if (answer->has_score) {

@@ -31,6 +31,10 @@ void exercise_answer_print(const struct exercise_answer *answer);
 /* Appends the remarks on costs, complete searches and FIFO channels, one on each line. */
 void exercise_answer_add_remarks(const struct exercise_answer *answer, struct buffer *out);
 
+/* If the first level that fails reorders messages, but a FIFO level before it has already seen this guarantee
+ * broken without demanding it, appends a line that says so. */
+void exercise_word_fifo_failure(const struct evaluation *evaluation, int guarantee, struct buffer *out);
+
 /* A line for each level, and below it one for each guarantee that it breaks. `score` may be NULL. */
 void exercise_print_levels(const struct evaluation *evaluation, const struct score *score);
 

@@ -6,6 +6,7 @@
 #include "common/memory.h"
 #include "common/random.h"
 #include "common/words.h"
+#include "lab/engine/command/answer.h"
 #include "lab/engine/search/evaluation.h"
 #include "lab/engine/story/story.h"
 #include "lab/grade/base/files.h"
@@ -160,6 +161,9 @@ static void add_story(const struct grading *grading, const struct result *result
 
     story_tell(&evaluation->harness, &counterexample->trace, guarantee, STORY_SHORT, &story);
     buffer_add_format(&text, "✗ %s\n\n%s\n", buffer_string(&story.headline), buffer_string(&story.lines));
+    if (level == evaluation_first_failure(evaluation)) {
+        exercise_word_fifo_failure(evaluation, guarantee, &text);
+    }
     buffer_add_format(&text, "%s\n  ./lab try", _("To repeat this run, in the folder of the handout:"));
     add_own_files(&text, result);
     if (exercise->algorithm != NULL) {

@@ -434,6 +434,23 @@ def test_an_algorithm_for_fifo_channels_is_called_right_there():
         assert "(so far)" not in out, out
 
 
+def test_the_order_of_messages_is_not_blamed_for_what_also_breaks_on_fifo_channels():
+    right = (STYLES.parent / "mutual-exclusion/ricart_agrawala.py").read_text(encoding="utf-8")
+    with_heartbeats = (
+        right.replace("self.clock = 0", 'self.clock = 0; self.set_timer("beat", 1000)').replace(
+            "else:\n            self.missing", 'elif body["type"] == "reply":\n            self.missing'
+        )
+        + "\n    def on_timer(self, name):\n"
+        + '        self.send(self.others[0], {"type": "beat"})\n'
+        + '        self.set_timer("beat", 1000)\n'
+    )
+    with new_desk() as desk:
+        desk.write("beats.py", with_heartbeats)
+        status, out = desk.lab("try", "mutual-exclusion", "beats.py", "--algorithm", "ricart-agrawala")
+        assert status == 1 and 'also breaks "economy" when messages keep their order' in words(out), out
+        assert "right on FIFO channels" not in words(out), out
+
+
 def test_maekawa_without_the_correction_deadlocks_with_four_nodes():
     source = (
         (STYLES / "mutex-maekawa.py").read_text(encoding="utf-8").replace("SANDERS = True", "SANDERS = False")
