@@ -29,11 +29,17 @@ static bool is_mere_start(const struct story_line *line)
     return line->kind == LINE_STEP && strcmp(line->text, _("starts")) == 0 && line[1].kind != LINE_DETAIL;
 }
 
-static void add_run(struct buffer *out, const struct story *story, const struct story_line *asked)
+/* A failing run is shown up to its violation. Any other ends before the actions that the student must tell.
+ */
+static void add_run(struct buffer *out, const struct question *question)
 {
+    const struct story *story = &question->story;
+    const struct story_line *asked = question->asked;
+    const struct story_line *end = question->is_of_failure ? story->parts + story->part_count : asked + 1;
+
     buffer_add_string(out, "<table class=\"run\">");
-    for (const struct story_line *line = story->parts; line <= asked; line++) {
-        if (is_print(line) || (line < asked && is_mere_start(line))) {
+    for (const struct story_line *line = story->parts; line < end; line++) {
+        if (is_print(line) || (line != asked && line + 1 < end && is_mere_start(line))) {
             continue;
         }
         if (line->kind == LINE_STEP) {
@@ -246,27 +252,36 @@ static void add_all_code(struct buffer *out, const struct solution *solution)
 
 /* ---- the questions ---- */
 
-static void add_question(struct buffer *out, struct harness *harness, const struct question *question,
-                         size_t number)
+static const char *word_question(const struct question *question, size_t number)
+{
+    const struct story_line *asked = question->asked;
+
+    if (asked == NULL) {
+        return STRING_KEPT(_("Question %zu: in which step should a node have acted otherwise, and how?"),
+                           number);
+    }
+    const char *node = node_name(question->story.journal[asked->first].node);
+    if (question->is_of_failure) {
+        return STRING_KEPT(
+            _("Question %zu: why does %s act like this in step %s, and what else could it do?"), number, node,
+            asked->number);
+    }
+    return STRING_KEPT(_("Question %zu: what does %s do in step %s, and why?"), number, node, asked->number);
+}
+
+static void add_answer(struct buffer *out, struct harness *harness, const struct question *question)
 {
     const struct story *story = &question->story;
     const struct story_line *asked = question->asked;
-    const char *node = node_name(story->journal[asked->first].node);
 
-    html_add_element(out, "h2",
-                     STRING_OF(_("Question %zu: what does %s do in step %s, and why?"), number, node,
-                               asked->number));
-    if (question->is_of_failure) {
-        html_add_element(out, "p",
-                         _("This run ends in a failure. Also ask what goes wrong, and how to mend it."));
+    if (asked == NULL) {
+        html_add_element(
+            out, "p",
+            _("The lab cannot tell which step it is. Let the student follow the run in the program "
+              "below."));
+        return;
     }
-    add_run(out, story, asked);
-    buffer_add_string(out, "<details>");
-    html_add_element(out, "summary", _("Answer"));
     add_actions(out, story, asked);
-    if (question->is_of_failure) {
-        html_add_element(out, "p", STRING_OF(_("The failure: %s"), story->why));
-    }
     if (question->contrast.message != NULL) {
         add_contrast(out, question->contrast);
     }
@@ -274,6 +289,23 @@ static void add_question(struct buffer *out, struct harness *harness, const stru
     if (traced != NULL) {
         add_step_code(out, harness->host.solution, traced, story->journal[asked->first].event.kind);
     }
+}
+
+static void add_question(struct buffer *out, struct harness *harness, const struct question *question,
+                         size_t number)
+{
+    html_add_element(out, "h2", word_question(question, number));
+    if (question->is_of_failure) {
+        html_add_element(out, "p",
+                         _("This run ends in a failure. Also ask what goes wrong, and how to mend it."));
+    }
+    add_run(out, question);
+    if (question->is_of_failure) {
+        html_add_element(out, "p", STRING_OF(_("The failure: %s"), question->story.why));
+    }
+    buffer_add_string(out, "<details>");
+    html_add_element(out, "summary", _("Answer"));
+    add_answer(out, harness, question);
     buffer_add_string(out, "</details>");
 }
 

@@ -1,5 +1,5 @@
-/* The first question is the decisive step of the program's failing run, if it has one. Another step makes a
- * good question if the node compares its state with a message in it, as for a request that is answered or
+/* The first question is the program's failing run, if it has one, with its decisive step. Another step makes
+ * a good question if the node compares its state with a message in it, as for a request that is answered or
  * deferred. This file plays short random runs, compares their steps, and keeps only the causes of the chosen
  * step. */
 #include "lab/grade/trial/defence_runs.h"
@@ -328,9 +328,87 @@ static const struct step *find_comparison(struct chooser *chooser, const struct 
     return NULL;
 }
 
-/* If a run breaks safety, its last step usually only shows the damage, as when a second client enters. The
- * likely cause is the step that sent its message, unless that was a mere answer; or else an earlier
- * comparison. A lack of progress is likely to come from the last comparison. */
+/* True if the node has got a request before this step, and has given no output since. */
+static bool has_waiting_client(const struct story *story, const struct step *step)
+{
+    for (size_t i = story->parts[step->index].first; i-- > 0;) {
+        const struct happening *entry = &story->journal[i];
+        if (entry->node != step->node) {
+            continue;
+        }
+        if (entry->kind == HAPPENED_ACTION && entry->action->kind == NODE_OUTPUTS) {
+            return false;
+        }
+        if (entry->kind == HAPPENED_MOVE &&
+            (entry->move.kind == MOVE_REQUEST || entry->move.kind == MOVE_START)) {
+            return entry->move.kind == MOVE_REQUEST;
+        }
+    }
+    return false;
+}
+
+/* True if the node gets a message, and sends to no other node than its sender. */
+static bool only_replies(const struct story *story, const struct step *step)
+{
+    const struct story_line *line = &story->parts[step->index];
+    bool replies = false;
+
+    for (size_t i = line->first; i < line->end && step->event.kind == ON_MESSAGE; i++) {
+        const struct happening *entry = &story->journal[i];
+        if (entry->kind == HAPPENED_ACTION && entry->action->kind == NODE_SENDS) {
+            if (entry->action->to != step->event.sender) {
+                return false;
+            }
+            replies = true;
+        }
+    }
+    return replies;
+}
+
+/* The last step in which a node gives way although its own client waits, whatever the message says; or NULL.
+ * Such a message has another outcome in other runs, so a comparison is probably missing here. */
+static const struct step *find_blind_reply(struct chooser *chooser, const struct story *story,
+                                           const struct steps *steps)
+{
+    for (const struct step *step = steps->items + steps->count; step > steps->items;) {
+        step--;
+        if (only_replies(story, step) && has_waiting_client(story, step) && decides(chooser, step) &&
+            !compares(chooser, step)) {
+            return step;
+        }
+    }
+    return NULL;
+}
+
+/* The last step of a run that breaks safety usually only shows the damage, as when a second client enters.
+ * So the steps before it come first. */
+static const struct step *find_unsafe_choice(struct chooser *chooser, const struct story *story,
+                                             const struct steps *steps)
+{
+    const struct step *last = &steps->items[steps->count - 1];
+    const struct step *sender = find_sender(story, steps, last);
+
+    if (sender != NULL && compares(chooser, sender)) {
+        return sender;
+    }
+    const struct step *blind_reply = find_blind_reply(chooser, story, steps);
+    if (blind_reply != NULL) {
+        return blind_reply;
+    }
+    bool last_compares = compares(chooser, last);
+    bool was_sent_by_choice = sender != NULL && sender->event.kind != ON_MESSAGE && decides(chooser, sender);
+    if (was_sent_by_choice && !last_compares) { /* as when a release sends replies that it does not owe */
+        return sender;
+    }
+    const struct step *comparison = find_comparison(chooser, steps->items, last, true);
+    if (comparison != NULL) {
+        return comparison;
+    }
+    return last_compares ? last : NULL;
+}
+
+/* The last step at which a node could have avoided the failure, as far as the program's other runs show a
+ * choice there; or NULL. A lack of progress is likely to come from the last comparison. */
 static const struct step *find_decisive(struct chooser *chooser, const struct story *story,
                                         const struct steps *steps, int guarantee)
 {
@@ -340,19 +418,9 @@ static const struct step *find_decisive(struct chooser *chooser, const struct st
         return last;
     }
     if (chooser->harness->exercise->guarantees[guarantee].is_progress) {
-        const struct step *comparison = find_comparison(chooser, steps->items, last + 1, false);
-        return comparison != NULL ? comparison : last;
+        return find_comparison(chooser, steps->items, last + 1, false);
     }
-    const struct step *sender = find_sender(story, steps, last);
-    if (sender != NULL &&
-        (sender->event.kind == ON_MESSAGE ? compares(chooser, sender) : !compares(chooser, last))) {
-        return sender;
-    }
-    const struct step *comparison = find_comparison(chooser, steps->items, last, true);
-    if (comparison != NULL) {
-        return comparison;
-    }
-    return sender != NULL && !compares(chooser, last) ? sender : last;
+    return find_unsafe_choice(chooser, story, steps);
 }
 
 /* Returns false if the program passes, or if no node gets an event in its failing run. */
@@ -370,9 +438,12 @@ static bool ask_about_failure(struct chooser *chooser, const struct evaluation *
                STORY_FULL, story);
     struct steps steps = list_told_steps(chooser->harness, story);
     if (steps.count > 0) {
-        *asked = *find_decisive(chooser, story, &steps, guarantee);
-        question->asked = &story->parts[asked->index];
-        question->contrast = find_contrast(chooser, asked);
+        const struct step *decisive = find_decisive(chooser, story, &steps, guarantee);
+        if (decisive != NULL) {
+            *asked = *decisive;
+            question->asked = &story->parts[asked->index];
+            question->contrast = find_contrast(chooser, asked);
+        }
         question->is_of_failure = true;
     } else {
         story_free(story);
@@ -405,8 +476,9 @@ size_t defence_choose_questions(struct evaluation *evaluation, uint64_t seed,
     }
     if (has_acted(&chooser.steps)) {
         count += ask_about_failure(&chooser, evaluation, &questions[0], &asked);
-        while (count < QUESTIONS_MAX &&
-               ask_at_random(&chooser, count > 0 ? &asked : NULL, &questions[count], &asked)) {
+        const struct step *earlier = questions[0].asked != NULL ? &asked : NULL;
+        while (count < QUESTIONS_MAX && ask_at_random(&chooser, earlier, &questions[count], &asked)) {
+            earlier = &asked;
             count++;
         }
     }

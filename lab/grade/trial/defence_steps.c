@@ -6,12 +6,20 @@
 
 #define TRIALS_MAX 12 /* other messages, or other states, for one step */
 
+/* An outcome is a set of kinds of actions in 64 bits. The hash of a kind chooses its bit. Two kinds may share
+ * a bit, which only hides a difference between two steps. */
 static uint64_t member_for(uint64_t hash)
 {
     return UINT64_C(1) << hash % 64;
 }
 
-/* A refusal often has the type of a consent, so a `false` in the body counts. So does a second output. */
+/* A refusal often has the type of a consent, as in {"type":"vote","granted":false}. */
+static bool is_refusal(const struct node_action *action)
+{
+    return action->kind == NODE_SENDS && strstr(action->body->string, ":false") != NULL;
+}
+
+/* A refusal is a kind of its own, and so is a second output. */
 uint64_t step_outcome(const struct reaction *reaction)
 {
     uint64_t outcome = 0;
@@ -19,8 +27,7 @@ uint64_t step_outcome(const struct reaction *reaction)
 
     for (const struct node_action *at = reaction->actions; at < reaction->actions + reaction->count; at++) {
         if (node_action_is_visible(at)) {
-            bool refuses = at->kind == NODE_SENDS && strstr(at->body->string, ":false") != NULL;
-            outcome |= member_for(random_mix(symbol_hash(at->name), 2 * (uint64_t)at->kind + refuses));
+            outcome |= member_for(random_mix(symbol_hash(at->name), 2 * (uint64_t)at->kind + is_refusal(at)));
             outputs += at->kind == NODE_OUTPUTS;
         }
     }
