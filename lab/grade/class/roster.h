@@ -38,6 +38,12 @@ struct roster {
     bool has_bare_groups; /* Moodle's folders name groups, but no worksheet has their members */
 };
 
+/* The name on the class list, or that of an unlisted submission. */
+static inline const char *roster_shown_name(const struct roster_row *row)
+{
+    return row->student.name[0] != '\0' ? row->student.name : row->name;
+}
+
 /* Adds a row without a submission. `name` is that of an earlier run; roster_match replaces "". */
 struct roster_row *roster_add(struct roster *roster, const struct student *student, const char *name);
 

@@ -21,7 +21,7 @@ static int write_defence(const struct grading *grading, const struct grade *grad
     if (questions == NULL) {
         return 0;
     }
-    html_start(&page, STRING_OF(_("Oral defence: %s"), grade->row->name));
+    html_start(&page, STRING_OF(_("Oral defence: %s"), roster_shown_name(grade->row)));
     buffer_add_string(&page, questions);
     int code = path_write(path, buffer_text(&page), error);
     buffer_free(&page);

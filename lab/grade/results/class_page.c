@@ -42,20 +42,12 @@ static void add_to_address(struct buffer *out, const char *name)
     }
 }
 
-/* The name on the class list, or that of an unlisted submission. */
-static const char *shown_name(const cJSON *gradebook, const cJSON *line)
-{
-    const char *listed = csv_cell(gradebook, line, "student");
-
-    return listed[0] != '\0' ? listed : csv_cell(gradebook, line, "name");
-}
-
-/* The same for a value of the column `name`. */
+/* The name that is shown for a value of the column `name`. */
 static const char *find_shown_name(const cJSON *gradebook, const char *name)
 {
     for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
         if (strcmp(csv_cell(gradebook, line, "name"), name) == 0) {
-            return shown_name(gradebook, line);
+            return gradebook_shown_name(gradebook, line);
         }
     }
     return name;
@@ -66,7 +58,7 @@ static void add_link(struct buffer *out, const cJSON *gradebook, const cJSON *li
     buffer_add_string(out, "<a href=\"pages/");
     add_to_address(out, csv_cell(gradebook, line, "name"));
     buffer_add_string(out, "/index.html\">");
-    diagram_add_escaped(out, text_of(shown_name(gradebook, line)));
+    diagram_add_escaped(out, text_of(gradebook_shown_name(gradebook, line)));
     buffer_add_string(out, "</a>");
 }
 
@@ -334,7 +326,8 @@ static void add_remarks(struct buffer *out, const struct grading *grading, const
     const char *remark = csv_cell(gradebook, line, "remark");
     struct buffer remarks = {0};
 
-    buffer_add_format(&remarks, "%s%s", grade_state_words(gradebook_state(gradebook, line)), remark);
+    buffer_add_string(&remarks,
+                      remark[0] != '\0' ? remark : grade_state_words(gradebook_state(gradebook, line)));
     if (reason[0] != '\0') {
         buffer_add_format(&remarks, ": %s", reason);
     }
@@ -364,7 +357,7 @@ static void add_student(struct buffer *out, const struct grading *grading, const
     if (path_exists(PATH_OF("%s/pages/%s", grading->out, name))) {
         add_link(out, gradebook, line);
     } else {
-        diagram_add_escaped(out, text_of(shown_name(gradebook, line)));
+        diagram_add_escaped(out, text_of(gradebook_shown_name(gradebook, line)));
     }
     html_add_element(out, "td", has_own_scale ? STRING_OF("%s / %s", points, most) : points);
     html_add_element(out, "td", strcmp(csv_cell(gradebook, line, "late"), "yes") == 0 ? _("late") : "");
@@ -446,6 +439,9 @@ int class_page_write(const struct grading *grading, const cJSON *gradebook, stru
     struct buffer out = {0};
 
     html_start(&out, grading->task.name);
+    if (grading->exercise.algorithm != NULL) {
+        html_add_element(&out, "p", STRING_OF(_("Demanded algorithm: %s"), grading->exercise.algorithm));
+    }
     html_add_element(&out, "p",
                      STRING_OF(_("Students: %d. With all %s points: %zu. Not graded: %zu."),
                                cJSON_GetArraySize(gradebook) - 1, most, count_lines(gradebook, points, most),

@@ -33,8 +33,8 @@ static const char *main_reason(const struct grading *grading, const struct grade
     if (grade->state == GRADE_REFUSED) { /* a problem of the roster may name other students */
         return result->reason[0] != '\0' ? result->reason : _("Ask your teacher.");
     }
-    if (result->file[0] != '\0' && result->fingerprint == 0) {
-        return _("The file contains no code.");
+    if (grade_has_empty_file(grade)) {
+        return grade->state == GRADE_TRIED ? _("The file contains no code.") : NULL; /* see grade_words */
     }
     if (result->file[0] != '\0' && grading_is_skeleton(grading, result->fingerprint)) {
         return _("The file is the unchanged skeleton.");
@@ -57,7 +57,7 @@ static void summarize(const struct grading *grading, const struct grade *grade, 
         buffer_add_format(out, _("%g of %g points"), grade->points, grading->rubric.total_points);
         buffer_add_string(out, grade->state != GRADE_TRIED ? ", " : "");
     }
-    buffer_add_format(out, "%s\n", grade_state_words(grade->state));
+    buffer_add_format(out, "%s\n", grade_words(grade));
     if (reason != NULL) {
         buffer_add_format(out, "%s\n", reason);
     }
@@ -132,7 +132,7 @@ static void describe_check(struct feedback_item *item, const struct grade *grade
     size_t size = sizeof item->result;
 
     if (grade->state != GRADE_TRIED) {
-        snprintf(text, size, "%s", grade_state_words(grade->state));
+        snprintf(text, size, "%s", grade_words(grade));
     } else if (check->broken > 0) {
         snprintf(text, size, _("broken in %" PRIu64 " of %" PRIu64 " runs"), check->broken, check->runs);
     } else if (!check->holds) {
@@ -154,7 +154,7 @@ static const char *describe_level(const struct feedback *feedback, int level, do
     int obstacle = score_find_obstacle(score, exercise, level);
 
     if (grade->state != GRADE_TRIED) {
-        return grade_state_words(grade->state);
+        return grade_words(grade);
     }
     if (has_bit(score->failed, level)) {
         return _("fails");

@@ -72,7 +72,7 @@ static void add_tables(struct buffer *out, const struct feedback *feedback)
 
 void feedback_as_html(const struct feedback *feedback, struct buffer *out)
 {
-    html_start(out, feedback->grade->row->name);
+    html_start(out, roster_shown_name(feedback->grade->row));
     html_add_element(out, "p", feedback->summary.bytes);
     if (feedback->details[0] != '\0') {
         html_add_element(out, "pre", feedback->details);
@@ -189,7 +189,7 @@ static void add_vpl_block(struct buffer *out, const char *text)
 void feedback_for_vpl(const struct feedback *feedback, struct buffer *out)
 {
     if (feedback->grade->state != GRADE_TRIED) {
-        buffer_add_format(out, "Comment :=>>- %s\n", grade_state_words(feedback->grade->state));
+        buffer_add_format(out, "Comment :=>>- %s\n", grade_words(feedback->grade));
     }
     add_vpl_block(out, feedback->summary.bytes);
     add_vpl_block(out, feedback->details);

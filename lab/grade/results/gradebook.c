@@ -75,8 +75,7 @@ enum grade_state gradebook_state(const cJSON *gradebook, const cJSON *line)
     return GRADE_PENDING;
 }
 
-/* The name on the list, or that of an unlisted submission. */
-static const char *student_name(const cJSON *gradebook, const cJSON *line)
+const char *gradebook_shown_name(const cJSON *gradebook, const cJSON *line)
 {
     const char *name = csv_cell(gradebook, line, "student");
 
@@ -169,7 +168,7 @@ void gradebook_fill_roster(const cJSON *gradebook, const struct student_list *li
 {
     for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
         struct student student = {.moodle_id = gradebook_moodle_id(gradebook, line)};
-        copy_cell(student.name, sizeof student.name, student_name(gradebook, line));
+        copy_cell(student.name, sizeof student.name, gradebook_shown_name(gradebook, line));
         copy_cell(student.group, sizeof student.group, csv_cell(gradebook, line, "group"));
         copy_cell(student.number, sizeof student.number, csv_cell(gradebook, line, "number"));
         struct roster_row *row = roster_add(roster, &student, csv_cell(gradebook, line, "name"));

@@ -28,6 +28,9 @@ void gradebook_set(cJSON *gradebook, cJSON *line, const struct grading *grading,
 
 enum grade_state gradebook_state(const cJSON *gradebook, const cJSON *line);
 
+/* The name on the class list, or that of an unlisted submission. */
+const char *gradebook_shown_name(const cJSON *gradebook, const cJSON *line);
+
 /* 0 for none. */
 unsigned long gradebook_moodle_id(const cJSON *gradebook, const cJSON *line);
 

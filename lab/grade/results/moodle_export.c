@@ -48,7 +48,7 @@ static cJSON *make_worksheet(const cJSON *gradebook)
     for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
         cJSON *row = csv_add_row(sheet);
         csv_add_cell(row, STRING_OF(_("Participant %lu"), gradebook_moodle_id(gradebook, line)));
-        csv_add_cell(row, csv_cell(gradebook, line, "name"));
+        csv_add_cell(row, gradebook_shown_name(gradebook, line));
         csv_add_cell(row, csv_cell(gradebook, line, "points"));
         csv_add_cell(row, csv_cell(gradebook, line, "most"));
         csv_add_cell(row, "-");

@@ -150,6 +150,9 @@ void screen_print_criteria(const struct grading *grading)
 {
     if (grading->interface == INTERFACE_NODE) {
         putchar('\n');
+        if (grading->exercise.algorithm != NULL) {
+            print_wrapped(STRING_OF(_("Demanded algorithm: %s"), grading->exercise.algorithm), 2);
+        }
         print_ladder(grading);
         print_levels(grading);
         putchar('\n');
@@ -188,7 +191,7 @@ void screen_print_grade(const struct grading *grading, const struct grade *grade
     } else if (grade->state == GRADE_TRIED) {
         print_marks(grading, grade->result);
     } else {
-        printf(" %s", grade_state_words(grade->state));
+        printf(" %s", grade_words(grade));
     }
     printf("%s\n", grade->is_late ? _("  late") : "");
     fflush(stdout);

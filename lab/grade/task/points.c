@@ -73,10 +73,18 @@ double grade_level_points(const struct grading *grading, const struct grade *gra
     return is_earned ? grade_level_most(grading, level) : 0;
 }
 
+bool grade_has_empty_file(const struct grade *grade)
+{
+    return state_is_graded(grade->state) && grade->result->file[0] != '\0' && grade->result->fingerprint == 0;
+}
+
 const char *grade_remark(const struct grading *grading, const struct grade *grade)
 {
     const struct result *result = grade->result;
 
+    if (grade_has_empty_file(grade)) {
+        return _("the file contains no code");
+    }
     if (grade->state != GRADE_TRIED) {
         return "";
     }
@@ -123,4 +131,11 @@ const char *grade_state_words(enum grade_state state)
         [GRADE_STOPPED] = N_("fails while running")};
 
     return state != GRADE_TRIED ? _(words[state]) : "";
+}
+
+const char *grade_words(const struct grade *grade)
+{
+    bool cannot_run = grade->state != GRADE_TRIED && grade_has_empty_file(grade);
+
+    return cannot_run ? _("the file contains no code") : grade_state_words(grade->state);
 }

@@ -32,10 +32,16 @@ double grade_default_points(const struct grading *grading, const struct grade *g
 double grade_level_most(const struct grading *grading, int level);
 double grade_level_points(const struct grading *grading, const struct grade *grade, int level);
 
-/* Returns a few words on a program that runs but shows no work, such as "the unchanged skeleton"; or "". */
+/* True if the graded file has only comments and white space. */
+bool grade_has_empty_file(const struct grade *grade);
+
+/* Returns a few words on a submission that shows no work, such as "the unchanged skeleton"; or "". */
 const char *grade_remark(const struct grading *grading, const struct grade *grade);
 
 /* Returns words such as "does not compile", or "" for GRADE_TRIED. */
 const char *grade_state_words(enum grade_state state);
+
+/* The same for a grade. An empty file is called that, whatever its language makes of it. */
+const char *grade_words(const struct grade *grade);
 
 #endif

@@ -129,11 +129,81 @@ def long_the_questions_reach_the_mistake_or_a_comparison_and_show_its_values() -
         for name, (_, new) in wrong.items():
             run, answer = questions_of(folder, name)[0]
             marked = html.unescape(" ".join(re.findall(r"<mark>(.*?)</mark>", answer)))
-            assert "ends in a failure" in run and "The failure: " in answer and new in marked, (name, answer)
+            assert "ends in a failure" in run and "The failure: " in run and new in marked, (name, answer)
         for run, answer in questions_of(folder, "right"):
             assert "failure" not in run and "gets request" in run.split('class="asked"')[1], run
             assert "If the message were request time=" in answer, answer
             assert re.search(r"self.asked_at = \d.*body\[.time.\] = \d", html.unescape(answer)), answer
+
+
+NO_CLOCK = """from ordem import Node
+
+
+class Mutex(Node):
+    def on_start(self):
+        self.inside = False
+        self.later = []
+
+    def on_request(self, body):
+        if body["type"] == "acquire":
+            self.missing = len(self.others)
+            for other in self.others:
+                self.send(other, {"type": "ask"})
+        else:
+            self.inside = False
+            while self.later:
+                self.send(self.later.pop(), {"type": "ok"})
+
+    def on_message(self, sender, body):
+        if body["type"] == "ok":
+            self.missing -= 1
+            if self.missing == 0:
+                self.inside = True
+                self.output({"type": "enter"})
+        elif self.inside:
+            self.later.append(sender)
+        else:
+            self.send(sender, {"type": "ok"})
+"""
+
+
+def test_a_failing_run_is_shown_whole_and_the_question_is_about_a_choice() -> None:
+    need_sandbox()
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/no_clock.py", NO_CLOCK)
+        write(folder, "class/no_choice.py", changed(NO_CLOCK, "elif self.inside:", "elif False:"))
+        status, text, _ = grade(folder, quick_exercise(folder, work=1), f"{folder}/class", "--up-to", "tie")
+        assert status == 0, text
+
+        run, _ = questions_of(folder, "no_clock")[0]
+        node = re.match(r"why does (node\d) act like this", run)[1]
+        before, after = run.split('class="asked"')
+        assert "gets ask" in after.split("<tr")[0] and "sends ok" in after.split("<tr")[0], run
+        assert f"{node}</td><td><span>is asked: acquire" in before, run
+        assert run.count("⇒ enter") >= 2 and "⇒ enter" in after, run
+
+        run, answer = questions_of(folder, "no_choice")[0]
+        assert run.startswith("in which step") and 'class="asked"' not in run, run
+        assert run.count("⇒ enter") == 2 and "cannot tell" in answer, (run, answer)
+
+
+def test_the_results_name_the_student_the_empty_file_and_the_algorithm() -> None:
+    need_sandbox()
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/fabio_reis.py", PYTHON)
+        write(folder, "class/gil.py", "")
+        listed = write(folder, "class.txt", "Fábio Reis\nGil\n")
+        options = "--up-to", "alone", "--algorithm", "ricart-agrawala", "--students", listed
+        status, text, rows = grade(folder, quick_exercise(folder, work=1), f"{folder}/class", *options)
+        assert status == 0 and column(rows, "state") == {"fabio_reis": "tried", "gil": "stopped"}, text
+
+        for file in "pages/fabio_reis/index.html", "defence/fabio_reis.html", "moodle.csv":
+            content = read(folder, f"out/{file}")
+            assert "Fábio Reis" in content and not re.search(r"fabio_reis(?!\.py)", content), content
+        table = read(folder, "out/index.html")
+        for content in text, table, read(folder, "out/pages/gil/feedback.txt"):
+            assert "contains no code" in content and "fails while running" not in content, content
+        assert all("Demanded algorithm: ricart-agrawala" in each for each in (text, table)), text
 
 
 def long_each_student_gets_two_questions_whose_answers_show_the_lines() -> None:
