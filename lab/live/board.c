@@ -224,7 +224,8 @@ static bool is_neighbour(const struct board_item *item, const struct board_item 
     return other->whole != NULL && other->place == item->place && (is_variable || other->card == item->card);
 }
 
-bool board_write_label(const struct board *board, const struct board_item *item, struct buffer *html)
+/* Appends the short label of an item that has `whole`, as label_write does. */
+static bool write_label(const struct board *board, const struct board_item *item, struct buffer *html)
 {
     struct label label = {item->whole, item->content.from};
     size_t count = 0;
@@ -244,7 +245,7 @@ static void describe_label(const struct board *board, const struct board_item *i
 {
     struct buffer html = {0};
 
-    if (board_write_label(board, item, &html)) {
+    if (write_label(board, item, &html)) {
         cJSON_AddStringToObject(row, "whole", item->whole);
     }
     cJSON_AddStringToObject(row, "brief", buffer_string(&html));

@@ -147,9 +147,6 @@ static inline bool board_is_down(const struct board *board, int card)
     return board->cards[card].state == CARD_KILLED || board->cards[card].state == CARD_CRASHED;
 }
 
-/* Appends the short label of an item that has `whole`, as label_write does. */
-bool board_write_label(const struct board *board, const struct board_item *item, struct buffer *html);
-
 /* Adds "cards" and "decided" to the state for the page. */
 void board_describe(const struct board *board, cJSON *state);
 

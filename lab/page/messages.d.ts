@@ -85,6 +85,10 @@ interface Play {
   notice: string;
   isBeyondLevel: boolean;
   isCalm: boolean;
+  /** The nodes owe progress, and nothing is left that could bring it. */
+  isStuck: boolean;
+  /** The number of the run's steps. */
+  steps: number;
   /** The level loses messages. */
   loses: boolean;
   /** A step of a scene for each message that the job has moved after the scene. They share one item of `ends`. */
@@ -113,7 +117,7 @@ interface Card {
     number: number;
     from: string;
     text: string;
-    /** HTML. */
+    /** HTML, with all fields. */
     label: string;
     hasArrived: boolean;
     /** Why it cannot arrive now. */

@@ -1,6 +1,7 @@
 #include "lab/page/port/cards.h"
 
 #include "common/json.h"
+#include "lab/diagram/label.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/command/scene_text.h"
 #include "lab/engine/world/world_clock.h"
@@ -93,7 +94,7 @@ static void add_message(struct dealer *dealer, const struct board_item *item)
     if (has_arrived && !can_arrive) {
         return;
     }
-    board_write_label(dealer->board, item, &label);
+    label_write(&(struct label){item->whole, .columns = SIZE_MAX}, &label);
     news_begin_item(dealer->out);
     json_add_int(dealer->out, "{\"number\":", item->route.held_as);
     json_add_string(dealer->out, ",\"from\":", text_of(item->content.from));

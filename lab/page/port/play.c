@@ -9,6 +9,7 @@
 #include "lab/engine/command/try_exercise.h"
 #include "lab/engine/exercise/algorithm.h"
 #include "lab/engine/exercise/level_limit.h"
+#include "lab/engine/world/calm.h"
 #include "lab/page/port/cards.h"
 #include "lab/page/port/imports.h"
 #include "lab/page/port/news.h"
@@ -23,7 +24,7 @@
 #define MOVE_ALL_MAX 2000 /* the messages of a token ring never end */
 
 /* The words of a job. WORD_MOVES is the number of steps to take over. After a scene, it names the messages to
- * move, as in "deliver 3 5" or "lose 4". The files come last. */
+ * move, as in "deliver 3 5" or "lose 4", or ends the run early, as in "until 36". The files come last. */
 enum { WORD_EXERCISE, WORD_ALGORITHM, WORD_LAST_LEVEL, WORD_MOVES, WORD_FILES };
 
 struct job {
@@ -67,12 +68,26 @@ static bool perform(struct job *job, const struct cue *cue)
     return cue->verb < CUE_REQUEST || cue->verb > CUE_CALM || scene_run_act(&job->run, cue);
 }
 
-static void add_end(const struct job *job, struct buffer *out)
+static int64_t count_steps(const struct job *job)
 {
     const struct world *world = &job->run.world;
 
+    return (int64_t)take_over_count(world->journal, world->journal_count);
+}
+
+static void add_end(const struct job *job, struct buffer *out)
+{
     news_begin_item(out);
-    json_add_int(out, "", (int64_t)take_over_count(world->journal, world->journal_count));
+    json_add_int(out, "", count_steps(job));
+}
+
+/* True if the job only asks for the run until a step, and the run has come that far. */
+static bool has_gone_far_enough(const struct job *job)
+{
+    struct text words = text_of(job->words.items[WORD_MOVES]);
+    int64_t last;
+
+    return text_skip(&words, "until ") && text_to_int(words, 0, INT64_MAX, &last) && count_steps(job) >= last;
 }
 
 /* A scene names a message by its rank, which each move changes. So the engine words the steps for a door or a
@@ -101,12 +116,12 @@ static void play_steps(struct job *job, struct buffer *out)
     struct buffer added = {0};
 
     buffer_add_string(out, ",\"ends\":[");
-    for (; cue < end && perform(job, cue); cue++) {
+    for (; cue < end && !has_gone_far_enough(job) && perform(job, cue); cue++) {
         if (cue + 1 == end || cue[1].verb == CUE_STEP) {
             add_end(job, out);
         }
     }
-    if (cue == end) {
+    if (cue == end && !has_gone_far_enough(job)) {
         move_chosen_messages(job, &added);
     }
     if (added.length > 0) {
@@ -164,6 +179,40 @@ static void add_files(struct buffer *out, const struct solution *solution)
     buffer_add_char(out, ']');
 }
 
+/* True if the network, a timer, a restart or a client in the middle of its script can still give a node an
+ * event. A new client is not counted on. */
+static bool can_go_on(struct world *world)
+{
+    size_t count = world_offer(world);
+
+    for (const struct move *offer = world->offers; offer < world->offers + count; offer++) {
+        bool continues_script =
+            offer->kind == MOVE_REQUEST && world->nodes[offer->node].script_at[offer->client] > 0;
+        if (continues_script || offer->kind == MOVE_START) {
+            return true;
+        }
+    }
+    return !world_is_at_rest(world);
+}
+
+/* True if the nodes owe progress, have nothing left to react to, and would still owe it after the calm
+ * ending. That ending has the last word, because its requests may wake them. */
+static bool is_stuck(struct world *world)
+{
+    if (world->is_calm || world_has_stopped(world) || can_go_on(world)) {
+        return false;
+    }
+    unsigned owed = world_unmet_progress(world);
+    if (owed == 0) {
+        return false;
+    }
+    struct world ending = {0};
+    world_copy(&ending, world);
+    owed &= calm_play(&ending, PATIENCE_FULL);
+    world_free(&ending);
+    return owed != 0;
+}
+
 /* Appends the members "broken" and "story". The story takes the world. */
 static void add_verdict(struct job *job, struct buffer *out)
 {
@@ -195,6 +244,8 @@ static void tell_play(struct job *job)
     json_add_string(&out, ",\"notice\":", text_of(job->notice.code != ERROR_NONE ? job->notice.words : ""));
     news_add_flag(&out, ",\"isBeyondLevel\":", job->run.is_beyond_level);
     news_add_flag(&out, ",\"isCalm\":", job->run.world.is_calm);
+    news_add_flag(&out, ",\"isStuck\":", is_stuck(&job->run.world));
+    json_add_int(&out, ",\"steps\":", count_steps(job));
     add_beginnings(&out, &job->exercise);
     add_level(&out, job->run.world.level);
     add_files(&out, &job->solution);

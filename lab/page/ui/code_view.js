@@ -36,6 +36,15 @@ const hangingIndents = EditorView.decorations.compute(["doc"], ({ doc }) => {
 
 const wording = new Compartment();
 
+/** Centres a line without scrolling the page around the editor. CodeMirror calls it once it has measured the
+ * lines, whose heights are only guesses while the editor is hidden. */
+const centresInside = EditorView.scrollHandler.of((view, { head }, { y }) => {
+  if (y === "center") {
+    view.scrollDOM.scrollTop = view.lineBlockAt(head).top - view.scrollDOM.clientHeight / 2;
+  }
+  return y === "center";
+});
+
 function currentWording() {
   return [
     EditorState.phrases.of(editorPhrases()),
@@ -58,6 +67,7 @@ export function makeState(name, text, onUpdate) {
       lineNumbers(),
       EditorView.lineWrapping,
       hangingIndents,
+      centresInside,
       highlightSpecialChars(),
       history(),
       indentUnit.of("    "),

@@ -83,9 +83,9 @@ export class Editor {
     this.#marks = marks;
     this.show(isKnown ? target.file : this.name);
     if (isKnown) {
-      const scroller = this.#view.scrollDOM;
-      const { top } = this.#view.lineBlockAt(this.#positionOf(target.line));
-      scroller.scrollTop = top - scroller.clientHeight / 2;
+      this.#view.dispatch({
+        effects: EditorView.scrollIntoView(this.#positionOf(target.line), { y: "center" }),
+      });
     }
   }
 

@@ -16,12 +16,15 @@ import { say } from "./words.js";
  * @property {Story} [story]
  * @property {string} [caption]
  * @property {string} [ifKept] the headline if the story does not fail
+ * @property {boolean} [isStuck] it does not fail yet, but can only end in a failure
  * @property {boolean} [offersEveryStep]
  * @property {string} [number] of the chosen step */
 
 export class Stepper {
   /** @type {StepperTab} The one that has the timeline. */
   tab = "result";
+  /** @type {(line: StoryLine) => void} Called when the student chooses a step of the played run. */
+  onLookBack = () => {};
   /** @type {Record<StepperTab, Shown>} */
   #shown = { result: {}, play: {} };
   /** @type {Step[]} */
@@ -81,6 +84,7 @@ export class Stepper {
       story: play?.story,
       caption: others.length > 0 ? say("alsoBroken", others.join("; ")) : "",
       ifKept: say(play?.isCalm ? "nothingBroken" : "keptSoFar"),
+      isStuck: play?.isStuck,
     };
     if (this.tab === "play") {
       this.#draw();
@@ -119,7 +123,7 @@ export class Stepper {
 
   /** A run that is being played shows its last step. */
   #draw() {
-    const { story, caption = "", ifKept, offersEveryStep, number } = this.#shown[this.tab];
+    const { story, caption = "", offersEveryStep, number } = this.#shown[this.tab];
 
     this.#steps = story ? followStory(story) : [];
     this.#rows = drawTimeline(story);
@@ -127,12 +131,7 @@ export class Stepper {
     part("failure").hidden = part("headline").hidden = part("stepper").hidden = story === undefined;
     part("failure").classList.remove("stale");
     part("detail").hidden = !offersEveryStep;
-    part("headline").replaceChildren(
-      make("span", { class: "muted" }, caption),
-      story?.fails
-        ? make("b", { class: "bad" }, `✗ ${story.headline}`)
-        : make("b", { class: "good" }, `✓ ${ifKept}`),
-    );
+    part("headline").replaceChildren(make("span", { class: "muted" }, caption), this.#drawVerdict());
     part("proof").replaceChildren(...this.#drawProof());
     part("states").hidden = true;
     part("step").replaceChildren(make("span", { class: "muted" }, say("chooseStep")));
@@ -146,6 +145,16 @@ export class Stepper {
     } else {
       this.editor.mark(this.#errors, this.#errors[0]);
     }
+  }
+
+  #drawVerdict() {
+    const { story, ifKept, isStuck } = this.#shown[this.tab];
+    if (story?.fails) {
+      return make("b", { class: "bad" }, `✗ ${story.headline}`);
+    }
+    return isStuck
+      ? make("b", { class: "doubt" }, say("stuck"))
+      : make("b", { class: "good" }, `✓ ${ifKept}`);
   }
 
   /** A button for each step that the verdict cites. */
@@ -177,6 +186,9 @@ export class Stepper {
       showEditor(true); // the nodes at that step stand below it
     }
     this.#display(index);
+    if (this.tab === "play") {
+      this.onLookBack(this.#steps[index].line);
+    }
   }
 
   /** @param {number} index */

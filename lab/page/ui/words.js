@@ -105,8 +105,8 @@ const WORDS = {
 
   // A run
   notRun: [
-    "“Run” tries your node on a simulated network, and shows the smallest run that fails.",
-    "“Executar” testa o seu nó em uma rede simulada e mostra a menor execução que falha.",
+    "“Run” tries your node on a simulated network, and shows a short run that fails.",
+    "“Executar” testa o seu nó em uma rede simulada e mostra uma execução curta que falha.",
   ],
   starting: ["Starting the lab…", "Iniciando o laboratório…"],
   repeating: ["Trying the last failing run again…", "Repetindo a última execução que falhou…"],
@@ -229,6 +229,21 @@ const WORDS = {
   keptSoFar: [
     "Nothing is broken so far. You are the network: click a move.",
     "Nada foi violado até aqui. Você é a rede: clique em uma jogada.",
+  ],
+  stuck: [
+    "The nodes are stuck: they owe a result, but no message is under way and no timer is set.",
+    "Os nós travaram: falta um resultado, mas não há mensagem a caminho nem temporizador pendente.",
+  ],
+  pastStart: ["This is the run at its start.", "Esta é a execução no início."],
+  pastStep: ["This is the run after step {0}.", "Esta é a execução depois do passo {0}."],
+  pastWithoutMessages: [
+    "These are the nodes after step {0}, without the messages.",
+    "Estes são os nós depois do passo {0}, sem as mensagens.",
+  ],
+  toPresent: ["Back to the last step", "Voltar ao último passo"],
+  isPast: [
+    "To move from this step, press “Take over”.",
+    "Para jogar a partir deste passo, clique em “Assumir”.",
   ],
   alsoBroken: ["Also violated: {0}", "Também violado: {0}"],
   codeChanged: ["The code has changed.", "O código mudou."],

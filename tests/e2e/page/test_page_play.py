@@ -212,6 +212,91 @@ def long_the_editor_shows_the_last_move_when_it_appears():
         assert "on_request" in page.text(".in-handler")
 
 
+def test_a_deadlock_is_called_stuck_and_offers_the_calm_ending():
+    page = shared_page()
+    page.set("exercise", MUTEX)
+    right = read("tests/exercises/mutual-exclusion/ricart_agrawala.py")
+    tie = '(self.asked_at, self.id) < (body["time"], sender)'
+
+    def ask_at_once(source):
+        page.open_files({"mutex.py": source})
+        page.begin_game("tie, 3 nodes")
+        page.move("node1", "request")
+        page.move("node3", "request")
+        for _ in range(2):
+            assert page.text("#headline").startswith("✓"), "messages are under way"
+            page.play("#play-round")
+        assert page.texts("#play .place .message") == []
+
+    ask_at_once(right)
+    assert page.text("#headline").startswith("✓"), "node3 waits, but node1 can release"
+    page.press("#tab-task")
+    ask_at_once(right.replace(tie, 'self.asked_at <= body["time"]'))
+    assert page.text("#headline").startswith("The nodes are stuck")
+    assert page.text("#play-round:not([aria-disabled])") == "Go on calmly"
+    page.play("#play-round")
+    assert re.match(r"✗ node\d waits forever", page.text("#headline"))
+
+
+def long_a_cited_step_shows_its_lines_and_its_stage():
+    page = shared_page()
+    page.play_figure_8()
+    if page.is_shown("#editor"):
+        page.press("#toggle-editor")
+    present, lines = page.text("#play-stage"), page.lines()
+    assert page.texts("#play .card.down") and "role" not in page.text("#play [data-card=node1]")
+
+    page.play("#proof button")
+    in_view = """const { top, bottom } = document.querySelector(".cm-scroller").getBoundingClientRect();
+        return [...document.querySelectorAll(".has-run")].map((line) => line.getBoundingClientRect())
+            .some((line) => line.top >= top && line.bottom <= bottom)"""
+    wait_until(lambda: page.browser.run(in_view), "a marked line is in view")
+    assert page.text("#past-step") == f"This is the run after step {page.texts('#proof button')[0]}."
+    assert "apply index=1 value=a" in page.text("#play [data-card=node1]:not(.down)")
+    assert page.texts("#play .changed") == []
+    page.move("node1", "crash")
+    assert "Take over" in page.text("#play-notice") and page.lines() == lines
+
+    page.play("#to-present")
+    assert page.text("#play-stage") == present and not page.is_shown("#past-notice")
+
+
+def long_the_stage_also_goes_back_into_a_round_and_into_the_calm_ending():
+    page = shared_page()
+    page.set("exercise", MUTEX)
+    page.open_files({"mutex.py": read("tests/exercises/mutual-exclusion/ricart_agrawala.py")})
+    for move in "#play-round", ".calm":
+        page.begin_game("tie, 3 nodes")
+        page.move("node1", "request")
+        page.play(move)
+        page.choose_step(2)
+        page.play()
+        assert sorted(page.text("#play .place .message b").split()) == ["reply", "request"], move
+
+
+LONG_MESSAGES = """from ordem import Node
+
+
+class Leader(Node):
+    def on_request(self, body):
+        append = {"type": "append", "term": 1, "prevLogIndex": 0, "entries": [], "leader_commit": 0}
+        self.send("node2", append | {"entries": [[1, "a"]]})
+        for count in range(6):  # a crowded door, whose messages differ in one field
+            self.send("node3", append | {"entries": [[1, "a"]] * count})
+        self.send("node4", {"type": "vote", "term": 1})
+"""
+
+
+def long_messages_of_a_kind_show_the_same_fields():
+    page = shared_page()
+    page.set("exercise", "raft")
+    page.open_files({"raft.py": LONG_MESSAGES})
+    page.begin_game("restarts, 5 nodes")
+    page.move("node1", "request")
+    details = page.texts("#play .place .message small")
+    assert sorted(details) == ["t=1 pli=0 e=[1 a] lc=0", "t=1 pli=0 e=[] lc=0", "term=1"], details
+
+
 def long_the_same_moves_are_played_with_changed_code():
     page = shared_page()
     page.set("exercise", MUTEX)

@@ -4,6 +4,7 @@ import { say } from "../words.js";
 
 const MOST_VARIABLES = 9; // on a card; the others share one line
 const MOST_OUTPUTS = 2;
+const STAGE_COLUMNS = 130; // of small text in all doors together
 const OUTPUTS_KEY = "outputs";
 
 /** What a click does to a message.
@@ -41,15 +42,36 @@ export function describeMoves(moves, take) {
   });
 }
 
-/** The fields that lab/diagram has chosen, with its cells as a list.
+/** The fields of a label of lab/diagram, with its cells as a list.
  * @param {string} label HTML, in which all texts are escaped */
-function shortFields(label) {
+function fieldsOf(label) {
   const { content } = make("template", { innerHTML: label });
   content.querySelector("b")?.remove();
   for (const cells of content.querySelectorAll(".cells")) {
     cells.replaceWith(`[${[...cells.children].map((cell) => cell.textContent).join(", ")}]`);
   }
   return String(content.textContent).trim();
+}
+
+/** "prevLogIndex=0 leader_commit=1" becomes "pli=0 lc=1". A string in quotes stays as it is.
+ * @param {string} fields */
+function withInitials(fields) {
+  const initials = (/** @type {string} */ name) =>
+    name.replace(/(\p{Lu}*[^\p{Lu}_]+|\p{Lu}+)_*/gu, (word) => [...word][0].toLowerCase());
+  return fields.replace(/"(?:\\.|[^"\\])*"|(?<=^| )(\p{L}[\p{L}\d_]*)(?==)/gu, (whole, name) =>
+    name === undefined ? whole : initials(name),
+  );
+}
+
+/** All messages of a kind keep their fields, in one form, so that the reader can compare them.
+ * @param {StageMessage[]} messages
+ * @param {number} columns the room of a message */
+function shortenAlike(messages, columns) {
+  const tooLong = messages.filter(({ detail = "" }) => detail.length > columns);
+  const kinds = new Set(tooLong.map(({ label }) => label));
+  return messages.map((each) =>
+    kinds.has(each.label) ? { ...each, detail: withInitials(each.detail ?? "") } : each,
+  );
 }
 
 /** A card has no room for the quotes around a plain word.
@@ -65,6 +87,15 @@ export class Board {
   #moves = 0;
   /** @type {import("../states.js").States} */
   #states = {};
+
+  /** A board for an earlier step of the run. It has the same colours, and marks no change.
+   * @param {Play} past */
+  forPast(past) {
+    const board = new Board();
+    board.#tones = this.#tones;
+    board.follow(past);
+    return board;
+  }
 
   /** Call it once for each answer of the engine.
    * @param {Play} play */
@@ -127,7 +158,7 @@ export class Board {
       from,
       to,
       label: kind,
-      detail: shortFields(label),
+      detail: fieldsOf(label),
       allDetails: fields.join(" "),
       tone: this.#tones.get(kind),
       whole: say(mode, text, from, to),
@@ -164,6 +195,7 @@ export class Board {
             : undefined,
       };
     });
-    return { processes, messages: messages.sort((a, b) => Number(a.id) - Number(b.id)) };
+    messages.sort((a, b) => Number(a.id) - Number(b.id));
+    return { processes, messages: shortenAlike(messages, STAGE_COLUMNS / cards.length) };
   }
 }

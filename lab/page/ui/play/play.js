@@ -41,6 +41,10 @@ export class Player {
   #game = null;
   /** @type {Play | null} The engine's last answer. */
   #play = null;
+  /** @type {Game | null} The game of that answer. It differs while the engine works on a move. */
+  #answered = null;
+  /** @type {Play | null} The run until an earlier step, while the stage shows that. */
+  #past = null;
   /** @type {Record<string, string>} The code that gave this answer. */
   #texts = {};
   #code = 0;
@@ -60,7 +64,9 @@ export class Player {
     this.stage = new Stage(part("play-stage"), (messages, wantsLoss) =>
       this.#moveMessages(messages, wantsLoss ? "lose" : this.#mode),
     );
-    part("play-round").onclick = () => this.#moveMessages(this.#messages, this.#mode);
+    stepper.onLookBack = (line) => this.#lookBack(line);
+    part("play-round").onclick = () => this.#playRound();
+    part("to-present").onclick = () => this.resume();
     part("beginning").onchange = () => this.#chooseBeginning();
     part("undo").onclick = () => this.#goTo(Number(this.#game?.count) - 1);
     part("redo").onclick = () => this.#goTo(Number(this.#game?.count) + 1);
@@ -119,10 +125,32 @@ export class Player {
     this.#run++;
   }
 
-  /** While the engine works, the buttons still belong to the state before.
-   * @param {string} step */
+  /** While the engine works, the buttons still belong to the state before. */
+  #mayMove() {
+    if (this.#past !== null) {
+      part("play-notice").textContent = say("isPast");
+    }
+    return this.#past === null && !this.#isBusy();
+  }
+
+  /** The calm ending, if the main button offers it in place of a round. */
+  #offeredEnding() {
+    const isOffered = this.#play?.isStuck && this.#past === null && this.#messages.length === 0;
+    return isOffered ? this.#play?.moves.find(({ kind }) => kind === "calm")?.step : undefined;
+  }
+
+  #playRound() {
+    const ending = this.#offeredEnding();
+    if (ending === undefined) {
+      this.#moveMessages(this.#messages, this.#mode);
+    } else {
+      this.#take(ending);
+    }
+  }
+
+  /** @param {string} step */
   #take(step) {
-    if (this.#game && !this.#isBusy()) {
+    if (this.#game && this.#mayMove()) {
       this.#show(withStep(this.#game, step));
     }
   }
@@ -131,7 +159,7 @@ export class Player {
    * @param {StageMessage[]} messages
    * @param {import("./board.js").Mode} mode */
   #moveMessages(messages, mode) {
-    if (this.#game === null || this.#isBusy() || messages.length === 0) {
+    if (this.#game === null || !this.#mayMove() || messages.length === 0) {
       return;
     }
     if (mode === "lose" && !this.#play?.loses) {
@@ -161,7 +189,7 @@ export class Player {
    * @param {Card} changed
    * @param {number} wanted */
   #chooseGiven(changed, wanted) {
-    const { cards, givens, hasDistinctGivens } = /** @type {Play} */ (this.#play);
+    const { cards, givens, hasDistinctGivens } = /** @type {Play} */ (this.#past ?? this.#play);
     const game = /** @type {Game} */ (this.#game);
     const chosen = cards.map((card) => {
       if (card === changed) {
@@ -229,6 +257,48 @@ export class Player {
     return answer;
   }
 
+  /** @param {Scene} scene
+   * @param {string} moves */
+  async #askToPlay(scene, moves) {
+    const play = await this.#ask("play", writeScene("-", scene, [["-", ""]]), moves);
+    return play?.kind === "play" ? play : undefined;
+  }
+
+  /** A lull or the calm ending is one move of the scene, so a step inside it needs the run's trace. A trace
+   * does not tell a lost message from a late one.
+   * @param {Play} present
+   * @param {number} steps */
+  async #askInsideMove(present, steps) {
+    const news = await this.#ask("takeOver", present.story.trace, String(steps));
+    const past = news?.kind === "scene" ? await this.#askToPlay(parseScene(news.text).scene, "") : undefined;
+    return past && present.loses
+      ? { ...past, cards: past.cards.map((card) => ({ ...card, messages: [] })) }
+      : past;
+  }
+
+  /** Puts a step of the timeline on the stage, and leaves the game as it is. Changed code would give another
+   * run, so the stage then stays.
+   * @param {StoryLine} line */
+  async #lookBack({ number, end = 0 }) {
+    const [game, present] = [this.#game, this.#play];
+    const isCurrent = game === this.#answered && this.#code === this.editor.workspace.fingerprint();
+    if (game === null || present === null || !isCurrent) {
+      return;
+    }
+    let past = await this.#askToPlay({ ...game, steps: game.steps.slice(0, game.count) }, `until ${end}`);
+    const isInsideMove = past !== undefined && past.steps > end && number !== "";
+    past = isInsideMove ? await this.#askInsideMove(present, end) : past;
+    if (past === undefined) {
+      return;
+    }
+    this.#past = past.steps < present.steps ? past : null;
+    const words = isInsideMove && present.loses ? "pastWithoutMessages" : "pastStep";
+    part("past-step").textContent = number === "" ? say("pastStart") : say(words, number);
+    part("play-notice").textContent = "";
+    this.#drawStage([]);
+    part("play").setAttribute("aria-busy", "false");
+  }
+
   /** If a step is not possible with this code, the game ends before it.
    * @param {Game} game
    * @param {string} notice
@@ -237,8 +307,8 @@ export class Player {
     const scene = { ...game, steps: game.steps.slice(0, game.count) };
     this.#keep(game);
 
-    const play = await this.#ask("play", writeScene("-", scene, [["-", ""]]), chosen.join(" "));
-    if (play?.kind !== "play") {
+    const play = await this.#askToPlay(scene, chosen.join(" "));
+    if (play === undefined) {
       return;
     }
     if (play.notice !== "" && play.ends.length > 0) {
@@ -252,6 +322,7 @@ export class Player {
     // A message that an undone move has sent also goes without arriving.
     const lost = /deliver|repeat/.test(chosen[0]) ? [] : this.#messages.map(({ id }) => id);
     this.#play = play;
+    this.#answered = this.#game;
     this.#board.follow(play);
     this.#draw(notice || play.notice || (play.isBeyondLevel ? say("beyondLevel") : ""), lost);
   }
@@ -272,6 +343,7 @@ export class Player {
     const endings = describeMoves(play?.moves ?? [], (step) => this.#take(step));
     const hadFocus = part("table").contains(document.activeElement);
 
+    this.#past = null;
     allow("undo", count > 1);
     allow("rewind", count > 1 || play === null); // after an error, it begins a new game
     allow("redo", count < steps.length);
@@ -329,17 +401,21 @@ export class Player {
       return sketch("button", attributes, say(`${mode}Mode`));
     });
     patch(part("modes"), sketch("span", {}, say("aClick")), buttons);
-    part("play-round").textContent = say(`${this.#mode}Round`);
   }
 
   /** @param {string[]} lost */
   #drawStage(lost) {
     this.#drawModes();
-    const picture = this.#play
-      ? this.#board.describe(this.#play, this.#mode, this.#take.bind(this), this.#chooseGiven.bind(this))
+    const shown = this.#past ?? this.#play;
+    const board = this.#past ? this.#board.forPast(this.#past) : this.#board;
+    const picture = shown
+      ? board.describe(shown, this.#mode, this.#take.bind(this), this.#chooseGiven.bind(this))
       : { processes: [], messages: [] };
     this.#messages = picture.messages;
-    allow("play-round", picture.messages.length > 0);
+    const offersEnding = this.#offeredEnding() !== undefined;
+    part("past-notice").hidden = this.#past === null;
+    part("play-round").textContent = say(offersEnding ? "calm" : `${this.#mode}Round`);
+    allow("play-round", offersEnding || (this.#past === null && picture.messages.length > 0));
     this.stage.draw({ ...picture, run: this.#run, hasBundles: true, lost });
   }
 }
