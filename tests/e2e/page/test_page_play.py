@@ -238,6 +238,7 @@ def test_a_deadlock_is_called_stuck_and_offers_the_calm_ending():
     assert re.match(r"✗ node\d waits forever", page.text("#headline"))
 
 
+# Tier: submission
 def long_a_cited_step_shows_its_lines_and_its_stage():
     page = shared_page()
     page.play_figure_8()
