@@ -23,7 +23,7 @@ services:
     working_dir: /data
     network_mode: host # its processes find each other at 127.0.0.1
     init: true # as process 1, a client that still waits for a primary would ignore Ctrl-C
-    environment: {PART: parte5-short, NODE_ID: "${NODE_ID:-}", CHANNEL: "${CHANNEL:-}", LOG_FILE: ""}
+    environment: {PART: parte5-short, NODE_ID: null, CHANNEL: null, LOG_FILE: ""}
   compare: {<<: *tool, extends: {file: *shared, service: compare}}
   lab: {extends: {file: *shared, service: lab}, working_dir: *here}
   grade: {extends: {file: *shared, service: grade}, working_dir: *here}
