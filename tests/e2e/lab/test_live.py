@@ -11,15 +11,10 @@ from pathlib import Path
 
 from clone import lab_of_clone
 from live import FIRST, SCENES, Live, texts, with_scene
-from ordem import BUILD, ROOT, Skip, lab, wait_until
+from ordem import ROOT, lab, wait_until
 from proposed_bugs import broken_source
 from rabbitmq import shared_broker
 from tap import main
-
-
-def need_plain_build():
-    if BUILD != os.path.join(ROOT, "build"):
-        raise Skip("a rule is linked with the ordinary build")
 
 
 def read(path):
@@ -89,8 +84,8 @@ def test_all_mistakes_are_reported_with_their_lines():
     assert with_scene(from_windows, "--check") == (0, "", "")
 
 
+# No sanitizer: a rule is linked with the ordinary build.
 def test_a_scene_runs_a_students_rule():
-    need_plain_build()
     rule = read("parte3-sequencer/order.c")
     rule = rule.replace("is_next = message->seq == order->next_seq;", "is_next = true;")
     scene = """title t
@@ -112,7 +107,6 @@ def test_a_scene_runs_a_students_rule():
 
 def play_known_bug(part, path, actions):
     """Plays the actions with the bug that the head of this rule describes. Returns the output."""
-    need_plain_build()
     rule = broken_source(path)
     scene = f"title t\npart {part}\nrule rule.c\nreplaces {path}\nstep s\n" + actions.replace(";", "\n")
     status, out, errors = with_scene(scene, "--play", files={"rule.c": rule})
@@ -120,6 +114,7 @@ def play_known_bug(part, path, actions):
     return out
 
 
+# No sanitizer: a rule is linked with the ordinary build.
 def test_a_write_that_dies_with_the_primary_is_a_violation():
     actions = """ana login; ana create sala; hold copy
         ana pub sala oi; expect oi at server1; expect kept
@@ -128,6 +123,7 @@ def test_a_write_that_dies_with_the_primary_is_a_violation():
     assert "✗ nothing acknowledged lost" in out, out
 
 
+# No sanitizer: a rule is linked with the ordinary build.
 def test_a_forgotten_promise_is_a_violation():
     actions = """hold; time proposer-1; time proposer-2
         let prepare #1.2 to acceptor-1; expect 1.2 at acceptor-1
@@ -137,6 +133,7 @@ def test_a_forgotten_promise_is_a_violation():
     assert "✗ promises kept" in out, out
 
 
+# No sanitizer: a rule is linked with the ordinary build.
 def test_two_decisions_are_a_violation_before_a_learner_knows_them():
     actions = """hold; time proposer-1; let prepare; let promise
         proposer-1 SET x 1; let accept; expect x = 1 at acceptor-1; expect kept
@@ -225,7 +222,6 @@ def test_without_rabbitmq_the_next_scene_still_starts():
 
 def play_saved_scene(folder, task, name, code, guarantee, *options):
     """Lets `lab try` break a guarantee with this code, and plays the scene after the file is gone."""
-    need_plain_build()
     path = os.path.join(folder, name)
     with open(path, "w", encoding="utf-8") as file:
         file.write(code)
@@ -256,6 +252,7 @@ def play_saved_scene(folder, task, name, code, guarantee, *options):
     return text
 
 
+# No sanitizer: a rule is linked with the ordinary build.
 def test_a_saved_scene_of_a_part_carries_the_broken_rule():
     rule = read("parte3-sequencer/order.c").replace("out, ACTION_HOLD", "out, ACTION_DELIVER")
     with tempfile.TemporaryDirectory() as folder:
@@ -273,10 +270,12 @@ def play_saved_scene_of_paxos(path, guarantee):
         )
 
 
+# No sanitizer: a rule is linked with the ordinary build.
 def test_a_saved_scene_of_paxos_carries_the_broken_rule():
     play_saved_scene_of_paxos("paxos/rules/acceptor.c", "agreement")
 
 
+# No sanitizer: a rule is linked with the ordinary build.
 def long_saved_scenes_show_the_other_violations_of_paxos():
     play_saved_scene_of_paxos("paxos/rules/acceptor.c", "promises_kept")
     play_saved_scene_of_paxos("paxos/rules/learner.c", "agreement")
@@ -293,6 +292,7 @@ def long_saved_scenes_show_the_other_violations_of_paxos():
             )
 
 
+# No sanitizer: a rule is linked with the ordinary build.
 def long_a_saved_scene_of_the_chat_loses_the_post():
     path = "parte5-chat/rules/replication_primary.c"
     rule = broken_source(path)
@@ -303,6 +303,7 @@ def long_a_saved_scene_of_the_chat_loses_the_post():
         )
 
 
+# No sanitizer: a rule is linked with the ordinary build.
 def test_a_saved_scene_of_an_exercise_carries_the_program():
     program_of = {name: read(f"scenes/programs/{name}.py") for name in ("ricart_agrawala", "raft_election")}
     for task, code, line in (

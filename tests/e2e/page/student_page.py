@@ -106,8 +106,6 @@ def processor_seconds(browser):
 @functools.cache
 def make_once(path):
     """Only these tests need the page's tools, so they build it themselves, one file at a time."""
-    if BUILD != os.path.join(ROOT, "build"):
-        raise Skip("the page has only one variant")
     with open(os.path.join(BUILD, "page.lock"), "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         environment = environment_without("MAKE", "MFLAGS")

@@ -146,5 +146,6 @@ def long_a_handout_ends_at_its_level_and_a_crash_keeps_only_the_disk():
         assert "*1 → 2" in page.nodes("disk")["life"] and "*2" in page.nodes("variables")["life"]
 
 
+# No sanitizer: the page has only one variant.
 if __name__ == "__main__":
     main(sys.modules[__name__])

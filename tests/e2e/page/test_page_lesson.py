@@ -369,5 +369,6 @@ def long_a_task_has_all_words_of_its_page():
         page.speak("en")
 
 
+# No sanitizer: the page has only one variant.
 if __name__ == "__main__":
     main(sys.modules[__name__])

@@ -392,5 +392,6 @@ def long_what_the_page_of_1_4_0_has_stored_opens():
         shared_page.cache_clear()
 
 
+# No sanitizer: the page has only one variant.
 if __name__ == "__main__":
     main(sys.modules[__name__])

@@ -482,5 +482,6 @@ def long_a_static_host_and_a_browser_without_storage():
     assert requests == ["/site/"]
 
 
+# No sanitizer: the page has only one variant.
 if __name__ == "__main__":
     main(sys.modules[__name__])

@@ -275,5 +275,6 @@ def long_all_known_solutions():
     assert not differences, "\n".join(differences)
 
 
+# No sanitizer: the page has only one variant.
 if __name__ == "__main__":
     main(sys.modules[__name__])
