@@ -145,8 +145,7 @@ static int scan_source(struct file_scan *scan, const struct log_source *source, 
 /* A pipe's short lines have the sender's key. Those of a terminal shorten it, but keep ordem_local. */
 static bool has_short_lines(struct text text)
 {
-    return memmem(text.bytes, text.length, " sender_id=", strlen(" sender_id=")) != NULL ||
-           memmem(text.bytes, text.length, " ordem_local=", strlen(" ordem_local=")) != NULL;
+    return text_contains(text, text_of(" sender_id=")) || text_contains(text, text_of(" ordem_local="));
 }
 
 /* Reports a file without any record, with the cause that its beginning suggests. */
