@@ -1,4 +1,4 @@
-# What the images contain (common/Dockerfile, common/lab.Dockerfile): part of the Makefile.
+# Builds the programs for the images (common/Dockerfile, common/lab.Dockerfile): part of the Makefile.
 
 # The image of the service `lab` has everything that a lab command would otherwise build first.
 # tools/lab-in-container keeps it up to date.

@@ -61,7 +61,7 @@ enum event_kind {
     EVENT_KIND_COUNT
 };
 
-/* What a line about a connection or about the simulated network says. */
+/* The change that a process logs for one of its connections, or for the simulated network. */
 enum link_change { LINK_UNCHANGED, LINK_UP, LINK_DOWN, LINK_LEAVING /* the process begins to stop */ };
 
 struct event {

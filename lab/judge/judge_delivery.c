@@ -256,7 +256,7 @@ static void explain_missing(struct verdict *verdict, uint32_t process, uint32_t 
 
 /* ---- the check ---- */
 
-/* What the lines say about a command that a process lacks. */
+/* For a command that a process lacks: the logs prove no loss, a loss that it can recover, or a final one. */
 enum loss { LOSS_UNPROVEN, LOSS_RECOVERABLE, LOSS_FINAL };
 
 /* Returns the loss of each command at the process. The caller frees the array. */

@@ -34,7 +34,8 @@ static void on_refused(struct command_prompt *commands, const char *sentence)
     show_output(client);
 }
 
-/* What a proposer may answer (proposer_refusals.c). A longer pattern comes before its beginning. */
+/* A proposer refuses a request with one of these causes (proposer_refusals.c). If one pattern is a prefix of
+ * another, the longer one comes first. */
 static const char *const causes[] = {
     N_("no answer from %s, and a new cluster begins when all its acceptors have answered"),
     N_("no answer from %s within %s ms"),

@@ -23,7 +23,7 @@ function makeDice(seed) {
   };
 }
 
-/* What the visitor sees. */
+/* Returns the processes and messages that the page draws. */
 function look({ cluster }) {
   const { processes, messages } = describeCluster(cluster, () => ({}));
   const wordsOf = ({ tag, label, detail }) => [detail, tag, label].filter(Boolean).join(" ").replaceAll("\u00a0", " ");
