@@ -20,17 +20,6 @@ $(foreach part,$(parts) paxos,$(eval $(OUT)/$(part): $(call objects_of,$(part)))
 $(addprefix $(OUT)/,$(parts) paxos): common/modules.mk | $(catalogue)
 	$(link)
 
-# The lab and the tests link all of common/, as two libraries.
-core_sources := $(wildcard common/*.c)
-net_sources := $(call sources_in,common/loop common/net common/term common/replica)
-core_library := $(OUT)/libcore.a
-net_library := $(OUT)/libnet.a
-
-$(core_library): $(call objects,$(core_sources))
-$(net_library): $(call objects,$(net_sources)) $(llhttp_objects)
-$(core_library) $(net_library): Makefile
-	$(archive)
-
 $(OUT)/obj/%.o: %.c $(compiler) | ready
 	$(compile)
 

@@ -1,7 +1,7 @@
 #include "common/command.h"
 
-#include "common/typed.h"
-#include "common/words.h"
+#include "common/base/typed.h"
+#include "common/base/words.h"
 
 #include <string.h>
 

@@ -3,9 +3,9 @@
 #ifndef ORDEM_COMMAND_H
 #define ORDEM_COMMAND_H
 
-#include "common/error.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
 #include "common/message.h"
-#include "common/text.h"
 
 enum command_verb {
     VERB_NOTHING, /* an empty line */

@@ -1,8 +1,8 @@
 #include "common/config.h"
 
-#include "common/buffer.h"
-#include "common/uuid.h"
-#include "common/words.h"
+#include "common/base/buffer.h"
+#include "common/base/uuid.h"
+#include "common/base/words.h"
 
 #include <arpa/inet.h>
 #include <inttypes.h>

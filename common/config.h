@@ -3,8 +3,8 @@
 #ifndef ORDEM_CONFIG_H
 #define ORDEM_CONFIG_H
 
-#include "common/error.h"
-#include "common/text.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
 
 #include <stdbool.h>
 #include <stddef.h>

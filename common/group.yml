@@ -1,7 +1,7 @@
 # The services that the compositions of all parts share: RabbitMQ, and the tools. A part's tools.yml extends the
 # tools, and adds the part's names.
 #
-# Members and tools share the volume `group` (common/group_folder.h). The members log into it, and read the state of
+# Members and tools share the volume `group` (common/log/group_folder.h). The members log into it, and read the state of
 # the bad network from it. No service needs Docker's socket.
 #
 # No service here has `depends_on`: some versions of Compose refuse to extend such a service, and others drop it.

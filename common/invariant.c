@@ -1,6 +1,6 @@
 #include "common/invariant.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 #include "common/kv_store.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "common/memory.h"
 
 #include <assert.h>

@@ -5,10 +5,10 @@
 #ifndef ORDEM_KV_STORE_H
 #define ORDEM_KV_STORE_H
 
-#include "common/buffer.h"
-#include "common/error.h"
+#include "common/base/buffer.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
 #include "common/message.h"
-#include "common/text.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,11 +1,11 @@
 #include "common/log.h"
 
-#include "common/clock.h"
 #include "common/config.h"
-#include "common/file.h"
-#include "common/json.h"
-#include "common/log_steps.h"
+#include "common/json/json.h"
+#include "common/log/log_steps.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
+#include "common/system/file.h"
 
 #include <errno.h>
 #include <stdarg.h>

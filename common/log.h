@@ -22,12 +22,12 @@
 #ifndef ORDEM_LOG_H
 #define ORDEM_LOG_H
 
-#include "common/buffer.h"
-#include "common/error.h"
-#include "common/group_folder.h"
-#include "common/log_short.h"
-#include "common/log_sink.h"
-#include "common/text.h"
+#include "common/base/buffer.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
+#include "common/log/group_folder.h"
+#include "common/log/log_short.h"
+#include "common/log/log_sink.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 #include "common/memory.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 #include <stdint.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "common/stamp.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 
 struct message *stamp_put(const struct message *message, const int64_t *numbers, size_t count)
 {

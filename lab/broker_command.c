@@ -8,7 +8,7 @@
  *     resume [N]    SIGCONT                                 resumed N
  *     folder        names the folder with rabbitmqctl       folder PATH
  *     anything else                                         error SENTENCE */
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/options/options.h"
 #include "lab/run/run_host.h"
 

@@ -1,12 +1,12 @@
 /* `lab demo`: executes the planned runs as child processes, and adds each result to the matrix. */
 #include "lab/demo/demo.h"
 
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/directory.h"
-#include "common/file.h"
 #include "common/memory.h"
-#include "common/words.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "lab/plan/run_description.h"
 #include "lab/report/report_html.h"
 

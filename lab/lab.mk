@@ -1,7 +1,19 @@
 # The program `lab`, and the libraries from which `lab try` builds the simulation of a part.
 
+# The lab and the tests link all of common/, as two libraries. The first has no event loop, and includes lab/base.
+core_sources := $(wildcard common/*.c) $(call sources_in,common/base common/json common/log common/system lab/base)
+core_sources += common/net/faults/faults.c
+net_sources := $(filter-out $(core_sources),$(call sources_in,common/loop common/net common/term common/replica))
+core_library := $(OUT)/libcore.a
+net_library := $(OUT)/libnet.a
+
+$(core_library): $(call objects,$(core_sources))
+$(net_library): $(call objects,$(net_sources)) $(llhttp_objects)
+$(core_library) $(net_library): lab/lab.mk
+	$(archive)
+
 # The other folders of lab/rules are linked with a student's rule. Only a handout builds lab/engine/*.c.
-lab_sources := $(filter-out lab/engine/%,$(call sources_in,lab))
+lab_sources := $(filter-out lab/base/% lab/engine/%,$(call sources_in,lab))
 lab_sources += $(wildcard $(addsuffix /*.c,lab/engine/* lab/grade/* lab/live/* lab/rules/try lab/rules/adapter))
 lab_library := $(OUT)/liblab.a
 
@@ -21,7 +33,10 @@ $(lab_library): $(call objects,$(lab_sources)) $(filter $(OUT)/obj/lab/%,$(pages
 group_lab := $(OUT)/group/lab
 group_folders := compose diagram history judge logs options plan report
 group_sources := $(wildcard $(group_folders:%=lab/%/*.c)) lab/judge_commands.c lab/play/log_view.c
-group_sources += $(addprefix lab/run/,broker.c child.c keeper.c ports.c run_host.c) $(call modules_of,group)
+group_sources += $(addprefix lab/run/,broker.c child.c keeper.c ports.c run_host.c)
+group_sources += $(patsubst %,lab/base/%.c,arguments pipe program_image progress subprocess wrap)
+group_modules := $(member_modules) command json/document loop/closing system/clock_parse system/directory
+group_sources += $(call modules_of,group)
 
 $(group_lab): $(OUT)/obj/group/main.o $(OUT)/group/libgroup.a
 	$(link)

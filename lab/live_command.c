@@ -8,7 +8,7 @@
  *     board.c                     the cards that show these processes
  *     scene_list.c                finds the scenes
  *     scene.c, cue.c              parse a scene, and each of its actions */
-#include "common/directory.h"
+#include "common/system/directory.h"
 #include "lab/live/session.h"
 #include "lab/options/options.h"
 #include "lab/plan/run_folder.h"

@@ -1,7 +1,7 @@
 /* lab: runs the parts of Ordem, and judges logs. This file lists its commands, and starts one. */
-#include "common/arguments.h"
-#include "common/program.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/program.h"
+#include "lab/base/arguments.h"
 #include "lab/compose/guide.h"
 #include "lab/compose/node_prompt.h"
 #include "lab/compose/race.h"

@@ -3,11 +3,11 @@
  * The lab executes lines such as "kill node2" (play/failures.h) and "let x=2 to node3" (play/transit.h)
  * itself. It passes all other lines to the part's own client (play/seats.h). Answers and log lines
  * (play/log_view.h) appear above the prompt. */
-#include "common/arguments.h"
+#include "common/base/container_of.h"
+#include "common/base/typed.h"
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/typed.h"
-#include "common/words.h"
+#include "lab/base/arguments.h"
 #include "lab/options/options.h"
 #include "lab/play/experiment.h"
 #include "lab/play/failures.h"

@@ -1,6 +1,6 @@
 /* `lab run PART`: runs a part, and judges its logs. */
-#include "common/file.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/file.h"
 #include "lab/judge_commands.h"
 #include "lab/plan/old_program.h"
 #include "lab/plan/run_folder.h"

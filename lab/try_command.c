@@ -1,8 +1,8 @@
 #include "lab/try_command.h"
 
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/encoding.h"
-#include "common/words.h"
+#include "lab/base/encoding.h"
 #include "lab/engine/command/try_exercise.h"
 #include "lab/engine/exercise/exercise.h"
 #include "lab/engine/program/solution.h"

@@ -3,8 +3,8 @@
 #define ORDEM_SEQUENCER_H
 
 #include "common/actions.h"
+#include "common/base/recent.h"
 #include "common/message.h"
-#include "common/recent.h"
 
 #include <stdint.h>
 

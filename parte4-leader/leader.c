@@ -1,10 +1,10 @@
 /* The leader's duties. At the start it reads its log and asks the other nodes for a newer state. Then it
  * begins an epoch, writes each update to disk before sending it, and announces its last number. It steps down
  * when it sees a newer epoch. */
-#include "common/clock.h"
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/file.h"
+#include "common/system/clock.h"
+#include "common/system/file.h"
 #include "node.h"
 
 #include <signal.h>

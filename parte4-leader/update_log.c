@@ -1,6 +1,6 @@
 #include "update_log.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 #include <sqlite3.h>
 #include <stdio.h>

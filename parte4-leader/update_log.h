@@ -5,9 +5,9 @@
 #ifndef ORDEM_UPDATE_LOG_H
 #define ORDEM_UPDATE_LOG_H
 
+#include "common/base/recent.h"
 #include "common/kv_store.h"
 #include "common/loop/journal.h"
-#include "common/recent.h"
 
 #define UPDATE_LOG_KEPT 10000 /* updates that stay in the log after they were folded into the state */
 

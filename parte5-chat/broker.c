@@ -12,9 +12,9 @@
  * clients retry with the same request id. A REQ socket would wait for ever, so the broker itself refuses
  * requests that stay unanswered. Without any server the broker queues ZMQ_WAITING_MAX requests and refuses
  * further ones. */
-#include "common/clock.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
 #include "parte5-chat/client/session.h"
 #include "parte5-chat/wire/refusal.h"
 

@@ -3,10 +3,10 @@
  *
  * It first asks the named servers for the time, and stops if one answers. Then it asks the other servers to
  * give them up. The server that is taking over agrees; the rest refuse. */
-#include "common/clock.h"
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/words.h"
+#include "common/system/clock.h"
 #include "parte5-chat/process/members.h"
 #include "parte5-chat/process/process.h"
 #include "parte5-chat/wire/refusal.h"

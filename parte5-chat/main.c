@@ -1,7 +1,7 @@
 /* Parte 5: the chat. One program, whose role is its first argument. */
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/program.h"
-#include "common/words.h"
+#include "common/system/program.h"
 #include "parte5-chat/process/process.h"
 
 #include <stdio.h>

@@ -10,7 +10,7 @@
  * not affected. The slow one can fetch the missed messages with `history`.
  *
  * The proxy also remembers the id of a shared volume, for servers that start (server/server_volume.c). */
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "parte5-chat/process/process.h"
 #include "parte5-chat/rules/names.h"
 #include "parte5-chat/wire/volume_note.h"

@@ -7,12 +7,12 @@
  * DATA_DIR/ranks.txt has one name per line, in order of the first ranks. A new name is flushed before its
  * rank is sent. The ranks of RETURNING_RANK=new are not stored: after a restart, the first ranks apply again.
  */
-#include "common/clock.h"
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/directory.h"
-#include "common/file.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "parte5-chat/process/bad_network.h"
 #include "parte5-chat/process/members.h"
 #include "parte5-chat/rules/reference.h"

@@ -1,9 +1,9 @@
 /* paxos: a key-value store that survives the failure of any minority of its members.
  *
  * One program runs every role. The rules are in rules/; <role>/<role>_main.c is the process around each. */
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/program.h"
-#include "common/words.h"
+#include "common/system/program.h"
 #include "paxos/process/process.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* The error texts of strerrordesc_np, uv_strerror and sqlite3_errmsg, listed here so that error_because can
  * translate them. Only `make words` reads this file. A text that is not listed stays in English. */
-#include "common/words.h"
+#include "common/base/words.h"
 
 extern const char *const reasons[];
 const char *const reasons[] = {

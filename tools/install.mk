@@ -6,7 +6,7 @@
 
 PREFIX ?= /usr/local
 place = $(DESTDIR)$(PREFIX)
-version = $(shell sed -n 's/^.define ORDEM_VERSION "\(.*\)"$$/\1/p' common/version.h)
+version = $(shell sed -n 's/^.define ORDEM_VERSION "\(.*\)"$$/\1/p' common/base/version.h)
 # All installed files, in their layout below PREFIX.
 staged := $(OUT)/installed
 package = $(OUT)/ordem_$(version)_$(shell dpkg --print-architecture).deb
@@ -34,7 +34,7 @@ package: $(staged) ## a Debian package for this release of Debian or Ubuntu
 files_in = $(wildcard $(foreach folder,$(1),$(addprefix $(folder)/*.,$(2))))
 
 # The files with which `lab try` and `lab grade` compile a rule (lab/rules/kit/compile).
-try_files = $(wildcard common/*.h lab/rules/kit/*)
+try_files = $(wildcard common/*.h common/*/*.h common/net/faults/faults.h lab/base/*.h lab/rules/kit/*)
 try_files += $(call files_in,$(foreach part,$(try_parts),$(call folder_of,$(part))),c h)
 try_files += $(wildcard lab/rules/cluster/compile lab/rules/cluster/cluster.h lab/rules/try/try_cluster.h)
 try_files += $(wildcard paxos/rules/* paxos/wire/*.h parte5-chat/rules/* parte5-chat/wire/*.h)
@@ -67,7 +67,7 @@ manual += $(wildcard docs/lesson.html examples/real/*.* examples/real/*/* scenes
 # The folder gets its name last, so that make does not take the remains of an interrupted run for complete.
 $(staged): $(programs) $(catalogue) $(try_libraries) $(cluster_libraries)
 $(staged): $(try_files) $(exercise_files) $(handout_files) $(ready_files) $(manual)
-$(staged): tools/install.mk tools/old-paths tools/manual tools/completion common/version.h LICENSE
+$(staged): tools/install.mk tools/old-paths tools/manual tools/completion common/base/version.h LICENSE
 	$(call say,STAGE,$@)
 	$(Q)rm -rf $@ $@.new
 	$(Q)install -s -D -t $@.new/bin $(programs)

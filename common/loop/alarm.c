@@ -1,6 +1,6 @@
 #include "common/loop/alarm.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
 
 #include <assert.h>

@@ -1,7 +1,7 @@
 #include "common/loop/journal.h"
 
-#include "common/container_of.h"
-#include "common/words.h"
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 
 #include <sqlite3.h>
 

@@ -5,7 +5,7 @@
 #ifndef ORDEM_JOURNAL_H
 #define ORDEM_JOURNAL_H
 
-#include "common/database.h"
+#include "common/system/database.h"
 
 #include <uv.h>
 

@@ -1,8 +1,8 @@
 #include "common/loop/runtime.h"
 
-#include "common/clock.h"
-#include "common/container_of.h"
-#include "common/program.h"
+#include "common/base/container_of.h"
+#include "common/system/clock.h"
+#include "common/system/program.h"
 
 #include <signal.h>
 

@@ -1,7 +1,7 @@
 #include "common/net/multicast.h"
 
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

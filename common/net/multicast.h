@@ -4,9 +4,9 @@
 #ifndef ORDEM_MULTICAST_H
 #define ORDEM_MULTICAST_H
 
-#include "common/error.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
 #include "common/log.h"
-#include "common/text.h"
 
 #include <netinet/in.h>
 #include <uv.h>

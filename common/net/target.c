@@ -1,8 +1,8 @@
 #include "common/net/target.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/base/text.h"
 #include "common/memory.h"
-#include "common/text.h"
 
 #include <netdb.h>
 #include <pthread.h>

@@ -2,7 +2,7 @@
 #ifndef ORDEM_TARGET_H
 #define ORDEM_TARGET_H
 
-#include "common/error.h"
+#include "common/base/error.h"
 
 #include <stdint.h>
 #include <uv.h>

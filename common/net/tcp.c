@@ -1,9 +1,9 @@
 #include "common/net/tcp.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/base/min_max.h"
 #include "common/memory.h"
-#include "common/min_max.h"
-#include "common/program.h"
+#include "common/system/program.h"
 
 #include <inttypes.h>
 #include <netinet/tcp.h>

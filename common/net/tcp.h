@@ -10,7 +10,7 @@
 #define ORDEM_TCP_H
 
 #include "common/log.h"
-#include "common/log_limit.h"
+#include "common/log/log_limit.h"
 #include "common/loop/alarm.h"
 #include "common/loop/closing.h"
 

@@ -1,15 +1,15 @@
 #include "common/replica/kv_client.h"
 
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/container_of.h"
 #include "common/loop/runtime.h"
 #include "common/memory.h"
 #include "common/message.h"
 #include "common/net/grpc/grpc_client.h"
-#include "common/program.h"
 #include "common/replica/kv_service.h"
+#include "common/system/program.h"
 #include "common/term/command_prompt.h"
-#include "common/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>

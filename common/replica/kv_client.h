@@ -5,9 +5,9 @@
 #ifndef ORDEM_KV_CLIENT_H
 #define ORDEM_KV_CLIENT_H
 
+#include "common/base/uuid.h"
 #include "common/command.h"
-#include "common/json.h"
-#include "common/uuid.h"
+#include "common/json/json.h"
 
 /* Runs the client. `program` is its name in messages; argv[1] may be "client". Returns the exit status: 0, 1
  * if a command from a pipe or file failed, or 2 for bad arguments. */

@@ -1,8 +1,8 @@
 #include "common/replica/kv_service.h"
 
-#include "common/clock.h"
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
+#include "common/system/clock.h"
 
 #include <ctype.h>
 #include <limits.h>

@@ -12,7 +12,7 @@
 #ifndef ORDEM_KV_SERVICE_H
 #define ORDEM_KV_SERVICE_H
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "common/message.h"
 #include "common/net/grpc/grpc_server.h"
 

@@ -1,9 +1,9 @@
 #include "common/replica/recovery.h"
 
-#include "common/clock.h"
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
 
 #include <stdlib.h>
 #include <utlist.h>

@@ -13,11 +13,11 @@
 #ifndef ORDEM_RECOVERY_H
 #define ORDEM_RECOVERY_H
 
+#include "common/base/recent.h"
 #include "common/config.h"
-#include "common/faults.h"
-#include "common/json.h"
+#include "common/json/json.h"
 #include "common/net/amqp/amqp_link.h"
-#include "common/recent.h"
+#include "common/net/faults/faults.h"
 
 /* ---- large states ---- */
 

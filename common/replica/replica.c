@@ -1,10 +1,10 @@
 /* A replica's pending requests and its store. */
 #include "common/replica/replica.h"
 
-#include "common/clock.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
+#include "common/system/clock.h"
 
 #include <stdlib.h>
 #include <utlist.h>

@@ -5,12 +5,12 @@
 #ifndef ORDEM_REPLICA_H
 #define ORDEM_REPLICA_H
 
+#include "common/base/recent.h"
 #include "common/config.h"
-#include "common/event.h"
+#include "common/log/event.h"
 #include "common/loop/runtime.h"
 #include "common/net/amqp/amqp_link.h"
 #include "common/net/faults/fault_link.h"
-#include "common/recent.h"
 #include "common/replica/kv_service.h"
 #include "common/replica/recovery.h"
 

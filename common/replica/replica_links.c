@@ -1,9 +1,9 @@
 /* A replica's links to the broker, and the messages that cross them. */
 #include "common/replica/replica.h"
 
-#include "common/clock.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
 
 #include <string.h>
 

@@ -1,14 +1,14 @@
 /* A replica as a process: its arguments, its settings, its start and its shutdown. */
 #include "common/replica/replica.h"
 
-#include "common/clock.h"
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/command.h"
-#include "common/container_of.h"
 #include "common/memory.h"
-#include "common/program.h"
 #include "common/replica/kv_client.h"
-#include "common/stray_input.h"
-#include "common/words.h"
+#include "common/system/clock.h"
+#include "common/system/program.h"
+#include "common/system/stray_input.h"
 
 #include <stdio.h>
 #include <string.h>

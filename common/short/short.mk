@@ -3,7 +3,7 @@
 short_parts := $(foreach folder,$(patsubst %/short.c,%,$(wildcard parte*/short.c paxos/short.c)), \
 	$(firstword $(subst -, ,$(folder))))
 short_programs := $(short_parts:%=$(OUT)/%-short)
-short_sources := $(addprefix common/,short/command.c short/node.c short/language.c words.c words_locale.c)
+short_sources := $(addprefix common/,short/command.c short/node.c short/language.c base/words.c base/words_locale.c)
 
 # The network of each program. Parts 2 to 4, and a part of your own, may use both the broker and multicast.
 parte1_network := multicast

@@ -1,7 +1,7 @@
 #include "common/term/command_prompt.h"
 
-#include "common/container_of.h"
-#include "common/words.h"
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "common/term/line_fifo.h"
 
-#include "common/container_of.h"
-#include "common/file.h"
+#include "common/base/container_of.h"
+#include "common/system/file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,8 +2,8 @@
 #ifndef ORDEM_LINE_FIFO_H
 #define ORDEM_LINE_FIFO_H
 
-#include "common/buffer.h"
-#include "common/error.h"
+#include "common/base/buffer.h"
+#include "common/base/error.h"
 
 #include <uv.h>
 

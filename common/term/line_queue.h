@@ -2,7 +2,7 @@
 #ifndef ORDEM_LINE_QUEUE_H
 #define ORDEM_LINE_QUEUE_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 /* Initialise with zeros. */
 struct line_queue {

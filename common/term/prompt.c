@@ -1,11 +1,11 @@
 #include "common/term/prompt.h"
 
+#include "common/base/typed.h"
+#include "common/base/words.h"
 #include "common/config.h"
 #include "common/memory.h"
-#include "common/path.h"
+#include "common/system/path.h"
 #include "common/term/line_fifo.h"
-#include "common/typed.h"
-#include "common/words.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,9 +1,9 @@
 #include "lab/compose/excerpt.h"
 
-#include "common/clock.h"
-#include "common/file.h"
-#include "common/group_folder.h"
+#include "common/log/group_folder.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
+#include "common/system/file.h"
 #include "lab/compose/group_log.h"
 
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #ifndef ORDEM_EXCERPT_H
 #define ORDEM_EXCERPT_H
 
-#include "common/error.h"
+#include "common/base/error.h"
 
 #include <stdint.h>
 

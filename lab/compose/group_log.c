@@ -1,8 +1,8 @@
 #include "lab/compose/group_log.h"
 
 #include "common/config.h"
-#include "common/file.h"
-#include "common/group_folder.h"
+#include "common/log/group_folder.h"
+#include "common/system/file.h"
 
 #include <dirent.h>
 #include <errno.h>

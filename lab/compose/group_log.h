@@ -1,8 +1,8 @@
-/* Reads the log that the members of a composition share (common/group_folder.h). */
+/* Reads the log that the members of a composition share (common/log/group_folder.h). */
 #ifndef ORDEM_GROUP_LOG_H
 #define ORDEM_GROUP_LOG_H
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "lab/history/log_source.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 #include "lab/compose/guide.h"
 
-#include "common/clock.h"
-#include "common/group_folder.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/log/group_folder.h"
+#include "common/system/clock.h"
 #include "lab/compose/manifest.h"
 #include "lab/compose/readiness.h"
 #include "lab/report/report_page.h"

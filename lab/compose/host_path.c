@@ -1,7 +1,7 @@
 #include "lab/compose/host_path.h"
 
+#include "common/base/text.h"
 #include "common/config.h"
-#include "common/text.h"
 #include "lab/plan/run_programs.h"
 
 #include <ctype.h>

@@ -1,7 +1,7 @@
 #include "lab/compose/manifest.h"
 
 #include "common/config.h"
-#include "common/file.h"
+#include "common/system/file.h"
 #include "lab/plan/run_programs.h"
 
 #include <openssl/sha.h>

@@ -7,8 +7,8 @@
 #ifndef ORDEM_MANIFEST_H
 #define ORDEM_MANIFEST_H
 
-#include "common/arguments.h"
-#include "common/error.h"
+#include "common/base/error.h"
+#include "lab/base/arguments.h"
 
 /* ERROR_FILE. */
 int manifest_write(const char *folder, const struct arguments *members, struct error *error);

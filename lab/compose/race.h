@@ -2,7 +2,7 @@
  * writes, restores the network, and shows what each replica holds.
  *
  * The lab does not start the group, and cannot signal its members. It uses only the folder that they share
- * (common/group_folder.h) and the part's own client. */
+ * (common/log/group_folder.h) and the part's own client. */
 #ifndef ORDEM_RACE_H
 #define ORDEM_RACE_H
 

@@ -1,7 +1,7 @@
 #include "lab/compose/race_screen.h"
 
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/words.h"
 #include "lab/report/matrix.h"
 
 #include <unistd.h>

@@ -2,7 +2,7 @@
 #ifndef ORDEM_RACE_SCREEN_H
 #define ORDEM_RACE_SCREEN_H
 
-#include "common/faults.h"
+#include "common/net/faults/faults.h"
 #include "lab/compose/tally.h"
 #include "lab/plan/part_plan.h"
 #include "lab/report/report.h"

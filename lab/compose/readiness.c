@@ -1,8 +1,8 @@
 #include "lab/compose/readiness.h"
 
-#include "common/clock.h"
-#include "common/group_folder.h"
+#include "common/log/group_folder.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 #ifndef ORDEM_READINESS_H
 #define ORDEM_READINESS_H
 
-#include "common/arguments.h"
+#include "lab/base/arguments.h"
 #include "lab/compose/group_log.h"
 #include "lab/plan/part_plan.h"
 

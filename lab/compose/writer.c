@@ -1,9 +1,9 @@
 #include "lab/compose/writer.h"
 
+#include "common/base/container_of.h"
+#include "common/base/uuid.h"
 #include "common/config.h"
-#include "common/container_of.h"
 #include "common/term/line_fifo.h"
-#include "common/uuid.h"
 #include "lab/compose/tally.h"
 #include "lab/plan/run_programs.h"
 

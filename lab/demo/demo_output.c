@@ -1,9 +1,9 @@
 /* The output of `lab demo`: a table that is redrawn on a terminal, rows for a file or a pipe, or JSON. */
 #include "lab/demo/demo.h"
 
-#include "common/container_of.h"
-#include "common/program.h"
-#include "common/words.h"
+#include "common/base/container_of.h"
+#include "common/base/words.h"
+#include "common/system/program.h"
 
 #include <signal.h>
 #include <stdlib.h>

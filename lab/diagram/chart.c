@@ -1,6 +1,6 @@
 #include "lab/diagram/chart.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/diagram/diagram.h"
 
 #include <limits.h>

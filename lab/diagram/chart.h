@@ -3,7 +3,7 @@
 #ifndef ORDEM_CHART_H
 #define ORDEM_CHART_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 #define CHART_LINES_MAX 4
 

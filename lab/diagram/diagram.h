@@ -15,7 +15,7 @@
 #ifndef ORDEM_DIAGRAM_H
 #define ORDEM_DIAGRAM_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 enum diagram_mark {
     DIAGRAM_EVENT,   /* a dot: a request, a timer */

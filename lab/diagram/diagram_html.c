@@ -7,9 +7,9 @@
 #include "lab/diagram/label.h"
 #include "lab/diagram/layout.h"
 
+#include "common/base/min_max.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/min_max.h"
-#include "common/words.h"
 
 #include <stdlib.h>
 

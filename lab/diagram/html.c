@@ -1,6 +1,6 @@
 #include "lab/diagram/html.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/diagram/diagram.h"
 
 void html_add_head(struct buffer *out, const char *title, const char *style)

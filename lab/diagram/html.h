@@ -2,7 +2,7 @@
 #ifndef ORDEM_DIAGRAM_HTML_H
 #define ORDEM_DIAGRAM_HTML_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 /* Appends the head of a page in the current language. It has the CSS of `style`, and that of diagrams. */
 void html_add_head(struct buffer *out, const char *title, const char *style);

@@ -1,6 +1,6 @@
 #include "lab/diagram/label.h"
 
-#include "common/min_max.h"
+#include "common/base/min_max.h"
 #include "lab/diagram/diagram.h"
 
 #define PARTS_MAX     64 /* of one text */

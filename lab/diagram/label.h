@@ -10,7 +10,7 @@
 #ifndef ORDEM_DIAGRAM_LABEL_H
 #define ORDEM_DIAGRAM_LABEL_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 #define LABEL_NEIGHBOURS_MAX 32
 

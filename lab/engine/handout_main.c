@@ -3,8 +3,8 @@
  * It completes the student's command from the handout's settings: `try Raft.java` becomes
  * `lab try raft src/Raft.java`. `run` works alike. Outside a handout, it takes the arguments of these two
  * commands. */
-#include "common/encoding.h"
-#include "common/program.h"
+#include "common/system/program.h"
+#include "lab/base/encoding.h"
 #include "lab/engine/command/try_exercise.h"
 #include "lab/engine/exercise/exercise.h"
 #include "lab/engine/real/real_options.h"

@@ -1,9 +1,9 @@
 #include "lab/grade/calibration.h"
 
-#include "common/encoding.h"
-#include "common/random.h"
-#include "common/uuid.h"
-#include "common/words.h"
+#include "common/base/random.h"
+#include "common/base/uuid.h"
+#include "common/base/words.h"
+#include "lab/base/encoding.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/results/screen.h"
 #include "lab/grade/task/skeletons.h"

@@ -1,8 +1,8 @@
 /* `lab grade`: its arguments, and the order of its steps. */
 #include "lab/grade/grade.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/grade/base/dates.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/calibration.h"

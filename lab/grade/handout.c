@@ -1,7 +1,7 @@
 /* `lab handout`: a task without its solution, for students and for three grading services. */
 #include "lab/grade/grade.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/engine/system/system.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/calibration.h"

@@ -1,7 +1,7 @@
 #include "lab/grade/handout_terms.h"
 
-#include "common/encoding.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "lab/base/encoding.h"
 #include "lab/engine/exercise/algorithm.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/results/screen.h"

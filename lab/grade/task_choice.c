@@ -1,6 +1,6 @@
 #include "lab/grade/task_choice.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/engine/exercise/algorithm.h"
 #include "lab/grade/results/class_record.h"
 #include "lab/grade/results/screen.h"

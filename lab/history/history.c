@@ -1,8 +1,8 @@
 /* Queries on a history. history_add.c builds it, and history_complete.c finishes it. */
 #include "lab/history/history.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* Adds log records to a history, one at a time. */
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/history/history.h"
 
 #include <inttypes.h>

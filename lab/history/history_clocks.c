@@ -7,8 +7,8 @@
  *
  * `machine` in a start line names the clock. Logs without it share one clock until a message contradicts
  * that. */
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/history/history_steps.h"
 
 #include <stdio.h>

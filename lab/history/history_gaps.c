@@ -1,5 +1,5 @@
 /* Finds the logs that are cut or wrongly joined. history_add.c finds the gaps in the middle of a log. */
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/history/history_steps.h"
 
 #include <inttypes.h>

@@ -1,8 +1,8 @@
 /* Finds and opens the log files. log_source_read.c reads them into a history. */
 #include "lab/history/log_source.h"
 
-#include "common/file.h"
 #include "common/memory.h"
+#include "common/system/file.h"
 #include "lab/logs/log_pattern.h"
 #include "lab/logs/log_plain.h"
 

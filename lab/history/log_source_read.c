@@ -1,6 +1,6 @@
 /* Reads the lines of the log files into a history, and reports the files that are damaged or no logs. */
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/history/log_source.h"
 #include "lab/logs/log_pattern.h"
 #include "lab/logs/log_plain.h"

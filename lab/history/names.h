@@ -2,7 +2,7 @@
 #ifndef ORDEM_NAMES_H
 #define ORDEM_NAMES_H
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 #define NAMES_NONE UINT32_MAX
 

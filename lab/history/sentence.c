@@ -1,6 +1,6 @@
 #include "lab/history/sentence.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 #define VALUE_MAX 60 /* bytes; longer values are shortened */
 

@@ -2,8 +2,8 @@
 #ifndef ORDEM_JUDGE_PARTS_H
 #define ORDEM_JUDGE_PARTS_H
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/history/sentence.h"
 #include "lab/judge/judge.h"
 

@@ -1,9 +1,9 @@
 #include "lab/judge/linearizability.h"
 
+#include "common/base/random.h"
 #include "common/memory.h"
-#include "common/random.h"
 
-#include "common/min_max.h"
+#include "common/base/min_max.h"
 #include <stdlib.h>
 
 #define VALUE_INITIAL 0

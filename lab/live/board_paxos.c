@@ -1,7 +1,7 @@
 /* The ballots, promises and accepted values of Paxos on the board, and what follows from them. */
 #include "lab/live/board_logs.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 static bool is_promise(const struct board_item *fact)
 {

@@ -1,7 +1,7 @@
 #include "lab/live/board_world.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/world/world_request.h"
 

@@ -1,6 +1,6 @@
 #include "lab/live/cast.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 #define DIAGRAM_EVENTS 120 /* a longer scene shows its end */
 

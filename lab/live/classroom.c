@@ -1,5 +1,5 @@
 /* Plays the scenes for a class: the teacher's page gives the commands. */
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/live/server.h"
 
 #include <unistd.h>

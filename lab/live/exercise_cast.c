@@ -1,9 +1,9 @@
 /* The cast of an exercise: a student's program, in one process for each node. The lab is their network, their
  * clock and their disk (lab/engine/world/world.h), so every action has its effect at once. */
-#include "common/directory.h"
-#include "common/file.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/exercise/algorithm.h"
 #include "lab/engine/story/citation.h"

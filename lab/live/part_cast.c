@@ -1,10 +1,10 @@
 /* The cast of a part: its real processes. steering.h holds and releases their messages, and the board
  * follows their logs. */
-#include "common/clock.h"
-#include "common/container_of.h"
-#include "common/file.h"
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
+#include "common/system/clock.h"
+#include "common/system/file.h"
 #include "lab/live/board_logs.h"
 #include "lab/live/cast.h"
 #include "lab/live/steering.h"

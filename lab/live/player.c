@@ -1,6 +1,6 @@
 #include "lab/live/player.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
 
 #include <stdlib.h>

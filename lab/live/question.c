@@ -1,6 +1,6 @@
 #include "lab/live/question.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 
 #include <assert.h>
 

@@ -2,7 +2,7 @@
 #ifndef ORDEM_QUESTION_H
 #define ORDEM_QUESTION_H
 
-#include "common/uuid.h"
+#include "common/base/uuid.h"
 #include "lab/live/board.h"
 
 #define QUESTION_VOTERS_MAX 2000

@@ -3,7 +3,7 @@
 #ifndef ORDEM_RECORDING_H
 #define ORDEM_RECORDING_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 #define RECORDING_FRAMES_MAX 500 /* older frames are forgotten */
 

@@ -1,5 +1,5 @@
 /* `lab live --play`: plays the scenes without a class, and prints each step. */
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/live/session.h"
 
 static void print_item(const struct log_message *content)

@@ -1,6 +1,6 @@
 #include "lab/live/scene_run.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/world/calm.h"
 #include "lab/engine/world/lull.h"

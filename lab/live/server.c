@@ -1,10 +1,10 @@
 #include "lab/live/server.h"
 
-#include "common/clock.h"
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/container_of.h"
 #include "common/memory.h"
-#include "common/words.h"
+#include "common/system/clock.h"
 #include "lab/run/ports.h"
 
 #include <arpa/inet.h>

@@ -1,7 +1,7 @@
 #include "lab/live/session.h"
 
-#include "common/file.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/file.h"
 
 #include <unistd.h>
 

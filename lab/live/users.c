@@ -1,9 +1,9 @@
 #include "lab/live/users.h"
 
-#include "common/clock.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
 #include "common/net/http/http_status.h"
+#include "common/system/clock.h"
 #include "lab/live/board_logs.h"
 #include "parte5-chat/wire/refusal.h"
 

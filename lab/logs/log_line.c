@@ -1,7 +1,7 @@
 /* Parses one log line: JSON, the text form, or the formats of other languages. Ignores what terminals and
  * Compose add, such as "kv_node1 | ", colours and carriage returns. */
-#include "common/clock.h"
-#include "common/json_scan.h"
+#include "common/json/json_scan.h"
+#include "common/system/clock.h"
 #include "lab/logs/log_literal.h"
 #include "lab/logs/log_pattern.h"
 

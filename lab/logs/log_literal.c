@@ -1,6 +1,6 @@
 #include "lab/logs/log_literal.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 
 #include <ctype.h>
 

@@ -4,7 +4,7 @@
 #ifndef ORDEM_LOG_LITERAL_H
 #define ORDEM_LOG_LITERAL_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 /* Replaces the content of `json`, and returns it. The result is not valid JSON if the literal is damaged. */
 struct text log_literal_to_json(struct buffer *json, struct text literal);

@@ -1,7 +1,7 @@
 #include "lab/logs/log_pattern.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 
 #include <errno.h>
 #include <stdio.h>

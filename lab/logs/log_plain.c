@@ -1,9 +1,9 @@
 #include "lab/logs/log_plain.h"
 
-#include "common/json_scan.h"
+#include "common/base/uuid.h"
+#include "common/base/words.h"
+#include "common/json/json_scan.h"
 #include "common/memory.h"
-#include "common/uuid.h"
-#include "common/words.h"
 #include "lab/logs/log_record.h"
 
 #include <errno.h>

@@ -6,8 +6,8 @@
 #ifndef ORDEM_LOG_PLAIN_H
 #define ORDEM_LOG_PLAIN_H
 
-#include "common/error.h"
-#include "common/text.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
 
 /* If the log needs conversion, makes `descriptor` refer to a temporary file with the result. Errors:
  * ERROR_FILE. */

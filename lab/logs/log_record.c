@@ -1,8 +1,8 @@
 #include "lab/logs/log_record.h"
 
-#include "common/clock.h"
-#include "common/json_scan.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/json/json_scan.h"
+#include "common/system/clock.h"
 #include "lab/logs/log_time.h"
 
 #include <ctype.h>

@@ -3,7 +3,7 @@
 #ifndef ORDEM_LOG_RECORD_H
 #define ORDEM_LOG_RECORD_H
 
-#include "common/json.h"
+#include "common/json/json.h"
 
 #define LOG_RECORD_NO_NUMBER INT64_MIN
 

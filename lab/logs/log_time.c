@@ -2,7 +2,7 @@
  * order. The result is written in the form of RFC 3339, which clock_parse_any checks and converts. */
 #include "lab/logs/log_time.h"
 
-#include "common/clock.h"
+#include "common/system/clock.h"
 
 #include <ctype.h>
 #include <stdio.h>

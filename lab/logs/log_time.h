@@ -2,7 +2,7 @@
 #ifndef ORDEM_LOG_TIME_H
 #define ORDEM_LOG_TIME_H
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 enum log_time_kind {
     LOG_TIME_UNKNOWN,

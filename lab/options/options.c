@@ -1,8 +1,8 @@
 #include "lab/options/options.h"
 
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/group_folder.h"
-#include "common/words.h"
+#include "common/log/group_folder.h"
 #include "lab/plan/run_description.h"
 #include "lab/plan/run_folder.h"
 #include "lab/report/report_page.h"

@@ -1,7 +1,7 @@
 /* The page reads its files from elements with the attribute data-file, whose content is in Base64. */
 #include "lab/page/page.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/diagram/diagram.h"
 #include "lab/grade/base/files.h"
 

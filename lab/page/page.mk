@@ -23,8 +23,10 @@ $(page_tools): lab/page/package.json lab/page/package-lock.json | ready
 
 wasm_folders := $(addprefix lab/engine/,base command exercise program score search story system/catalogue nemesis world)
 wasm_folders += lab/diagram lab/page/port
-wasm_common := arguments buffer encoding error json json_scan memory path program_image random text words_locale wrap
-wasm_sources := $(wildcard $(wasm_folders:=/*.c)) $(wasm_common:%=common/%.c) lab/judge/linearizability.c
+wasm_common := common/memory common/json/json common/json/json_scan common/system/path
+wasm_common += $(addprefix common/base/,buffer error random text words_locale)
+wasm_common += $(addprefix lab/base/,arguments encoding program_image wrap)
+wasm_sources := $(wildcard $(wasm_folders:=/*.c)) $(wasm_common:=.c) lab/judge/linearizability.c
 wasm_sources += $(addprefix lab/live/,board.c board_world.c scene_run.c scene/scene.c scene/cue.c)
 wasm_sources += lab/plan/schedule.c lab/report/log_message.c common/config.c
 wasm_objects := $(wasm_sources:%.c=$(page_out)/obj/%.o)
@@ -57,8 +59,8 @@ $(page_out)/engine.wasm: $(wasm_objects)
 lesson_out := $(page_out)/lesson
 lesson_parts := parte1 parte2 parte3 parte4
 lesson_modules := $(patsubst %,$(lesson_out)/%.wasm,$(lesson_parts) paxos)
-lesson_common := actions hold_back message recent uuid $(wasm_common)
-lesson_objects := $(lesson_common:%=$(page_out)/obj/common/%.o)
+lesson_common := $(addprefix common/,actions hold_back message base/recent base/uuid) $(wasm_common)
+lesson_objects := $(lesson_common:%=$(page_out)/obj/%.o)
 lesson_objects += $(addprefix $(page_out)/obj/,lab/engine/system/catalogue/words.o lab/page/lesson/invariant.o)
 -include $(wildcard $(lesson_objects:.o=.d))
 

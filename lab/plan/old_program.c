@@ -1,7 +1,7 @@
 #include "lab/plan/old_program.h"
 
-#include "common/file.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/file.h"
 #include "lab/plan/run_programs.h"
 
 #include <glob.h>
@@ -62,9 +62,9 @@ void run_warn_of_old_program(const struct run_options *options)
     }
     /* Checks the objects of the part and of common/. It skips obj/parteN, because `make all` does not build
      * those. */
-    const char *pattern = PATH_OF(
-        "%s/obj/{%s%s{,/*},common,common/term,common/loop,common/replica,common/net,common/net/*}/*.d",
-        folder, program, strcmp(program, "paxos") == 0 ? "" : "-*");
+    const char *pattern =
+        PATH_OF("%s/obj/{%s%s{,/*},common{,/base,/json,/log,/loop,/net,/net/*,/replica,/system,/term}}/*.d",
+                folder, program, strcmp(program, "paxos") == 0 ? "" : "-*");
     (void)glob(pattern, GLOB_BRACE, NULL, &found);
     for (size_t i = 0; source == NULL && i < found.gl_pathc; i++) {
         if (file_read(found.gl_pathv[i], LIST_MAX, &list) == 0) {

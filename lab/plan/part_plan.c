@@ -1,6 +1,6 @@
 #include "lab/plan/part_plan.h"
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 #include <stdio.h>
 #include <stdlib.h>

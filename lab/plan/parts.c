@@ -1,5 +1,5 @@
 /* The table of parts. A new part needs its own folder and an entry here. */
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/plan/part_plan.h"
 
 #define KIND(kind)   (1U << MEMBER_##kind)

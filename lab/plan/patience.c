@@ -1,6 +1,6 @@
 #include "lab/plan/patience.h"
 
-#include "common/min_max.h"
+#include "common/base/min_max.h"
 
 #include <stdio.h>
 #include <stdlib.h>

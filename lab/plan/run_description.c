@@ -1,8 +1,8 @@
 #include "lab/plan/run_description.h"
 
-#include "common/document.h"
-#include "common/file.h"
-#include "common/json.h"
+#include "common/json/document.h"
+#include "common/json/json.h"
+#include "common/system/file.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -105,7 +105,7 @@ int run_write_description(const struct run_options *options, struct error *error
 
 /* ---- reading run.json ----
  *
- * This section uses common/json.h, because cJSON would round the 64-bit seed to a double. */
+ * This section uses common/json/json.h, because cJSON would round the 64-bit seed to a double. */
 
 static int read_events(const struct json_member *member, struct schedule *schedule, struct error *error)
 {

@@ -1,7 +1,7 @@
 #include "lab/plan/run_folder.h"
 
-#include "common/directory.h"
-#include "common/file.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "lab/plan/run_programs.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 #ifndef ORDEM_RUN_OPTIONS_H
 #define ORDEM_RUN_OPTIONS_H
 
-#include "common/faults.h"
+#include "common/net/faults/faults.h"
 #include "lab/plan/part_plan.h"
 
 #define RUN_PROGRAMS_MAX 16

@@ -1,8 +1,8 @@
 #include "lab/plan/run_programs.h"
 
 #include "common/config.h"
-#include "common/file.h"
-#include "common/subprocess.h"
+#include "common/system/file.h"
+#include "lab/base/subprocess.h"
 
 #include <errno.h>
 #include <stdio.h>

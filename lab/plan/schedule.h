@@ -3,8 +3,8 @@
 #ifndef ORDEM_SCHEDULE_H
 #define ORDEM_SCHEDULE_H
 
-#include "common/error.h"
-#include "common/text.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
 
 #define SCHEDULE_EVENTS_MAX 100
 #define SCHEDULE_LIMIT_MS   (24 * 3600 * 1000u)

@@ -1,6 +1,6 @@
 #include "lab/plan/workload.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
 #ifndef ORDEM_WORKLOAD_H
 #define ORDEM_WORKLOAD_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 struct workload {
     unsigned writers;

@@ -1,6 +1,6 @@
 #include "lab/play/experiment.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 #define STEPS_MAX    8
 #define LINE_COLUMNS 24 /* the remarks begin after them */

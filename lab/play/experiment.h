@@ -2,7 +2,7 @@
 #ifndef ORDEM_PLAY_EXPERIMENT_H
 #define ORDEM_PLAY_EXPERIMENT_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 #include "lab/run/group.h"
 
 /* Appends the aim and the lines to type. Appends nothing if the group is too small for the experiment. */

@@ -1,7 +1,7 @@
 #include "lab/play/failures.h"
 
-#include "common/typed.h"
-#include "common/words.h"
+#include "common/base/typed.h"
+#include "common/base/words.h"
 
 #define COLUMNS 80
 

@@ -1,7 +1,7 @@
 #include "lab/play/log_view.h"
 
 #include "common/config.h"
-#include "common/log_steps.h"
+#include "common/log/log_steps.h"
 #include "common/memory.h"
 #include "lab/report/report_page.h"
 

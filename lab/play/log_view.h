@@ -2,7 +2,7 @@
 #ifndef ORDEM_PLAY_LOG_VIEW_H
 #define ORDEM_PLAY_LOG_VIEW_H
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "common/term/prompt.h"
 
 struct log_view_line {

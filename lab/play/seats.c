@@ -1,6 +1,6 @@
 #include "lab/play/seats.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "lab/play/transit.h"
 
-#include "common/typed.h"
-#include "common/words.h"
+#include "common/base/typed.h"
+#include "common/base/words.h"
 #include "lab/live/board_logs.h"
 
 #define MOVE_ALL_MAX 2000 /* a student's rule may answer each message with another */

@@ -1,7 +1,7 @@
 #include "lab/report/drill.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/history/sentence.h"
 
 #include <inttypes.h>

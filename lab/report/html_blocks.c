@@ -12,8 +12,8 @@
  * …). Line, seq, epoch, ordem_local and place are differences from the same process's previous event. */
 #include "lab/report/drawn_run.h"
 
+#include "common/base/uuid.h"
 #include "common/memory.h"
-#include "common/uuid.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

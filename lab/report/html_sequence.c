@@ -1,6 +1,6 @@
 #include "lab/report/html_sequence.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/report/traffic.h"
 
 #include <sys/stat.h>

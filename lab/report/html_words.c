@@ -1,6 +1,6 @@
 #include "lab/report/html_words.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 static const struct {
     const char *name, *text;

@@ -2,7 +2,7 @@
 #ifndef ORDEM_HTML_WORDS_H
 #define ORDEM_HTML_WORDS_H
 
-#include "common/document.h"
+#include "common/json/document.h"
 
 /* Returns an object with all texts in the user's language. The caller owns it. */
 cJSON *html_translate_words(void);

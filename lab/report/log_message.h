@@ -3,7 +3,7 @@
 #ifndef ORDEM_LOG_MESSAGE_H
 #define ORDEM_LOG_MESSAGE_H
 
-#include "common/document.h"
+#include "common/json/document.h"
 
 #define MESSAGE_NAME_MAX 32 /* bytes, with the NUL */
 #define MESSAGE_TEXT_MAX 128

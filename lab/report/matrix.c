@@ -1,7 +1,7 @@
 #include "lab/report/matrix.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/plan/run_description.h"
 #include "lab/plan/run_folder.h"
 #include "lab/plan/run_programs.h"

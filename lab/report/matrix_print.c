@@ -1,5 +1,5 @@
 /* The matrix as a table and as JSON. */
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/report/matrix.h"
 
 #include <sys/param.h>

@@ -2,7 +2,7 @@
 #ifndef ORDEM_REPORT_H
 #define ORDEM_REPORT_H
 
-#include "common/document.h"
+#include "common/json/document.h"
 #include "lab/history/log_source.h"
 #include "lab/judge/judge.h"
 

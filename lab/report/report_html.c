@@ -1,6 +1,6 @@
 #include "lab/report/report_html.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/diagram/diagram.h"
 #include "lab/report/html_run.h"
 #include "lab/report/html_words.h"

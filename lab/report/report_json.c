@@ -1,7 +1,7 @@
 /* The document of --json. docs/judging.md lists its fields. */
 #include "lab/report/report.h"
 
-#include "common/clock.h"
+#include "common/system/clock.h"
 
 const char *outcome_name(enum outcome outcome)
 {

@@ -1,6 +1,6 @@
 #include "lab/report/report_page.h"
 
-#include "common/wrap.h"
+#include "lab/base/wrap.h"
 #include <sys/ioctl.h>
 
 #define LINE_WIDTH 100 /* if `out` is not a terminal */

@@ -4,7 +4,7 @@
  * without lines. Each event merges the vector clock of its cause (history_cause). */
 #include "lab/report/report.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "common/memory.h"
 #include "lab/history/sentence.h"
 

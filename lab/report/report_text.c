@@ -1,6 +1,6 @@
 /* A judgement as text: summary, verdicts, counterexamples, and tables of the differences. */
-#include "common/clock.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/clock.h"
 #include "lab/history/sentence.h"
 #include "lab/report/report_page.h"
 

@@ -1,8 +1,8 @@
 #include "lab/report/traffic.h"
 
-#include "common/clock.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
+#include "common/system/clock.h"
 #include "lab/report/log_message.h"
 
 #include <stdlib.h>

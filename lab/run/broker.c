@@ -1,12 +1,12 @@
 #include "lab/run/broker.h"
 
+#include "common/base/container_of.h"
+#include "common/base/uuid.h"
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/directory.h"
-#include "common/file.h"
-#include "common/program.h"
-#include "common/uuid.h"
-#include "common/words.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
+#include "common/system/program.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

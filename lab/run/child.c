@@ -1,8 +1,8 @@
 #include "lab/run/child.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -6,9 +6,9 @@
 #ifndef ORDEM_CHILD_H
 #define ORDEM_CHILD_H
 
-#include "common/error.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
 #include "common/loop/closing.h"
-#include "common/text.h"
 
 /* The variables that a child gets in addition to the lab's own. */
 struct environment {

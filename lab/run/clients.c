@@ -1,7 +1,7 @@
 #include "lab/run/clients.h"
 
-#include "common/file.h"
 #include "common/memory.h"
+#include "common/system/file.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -13,12 +13,12 @@
 #ifndef ORDEM_CLIENTS_H
 #define ORDEM_CLIENTS_H
 
-#include "common/json.h"
+#include "common/base/uuid.h"
+#include "common/json/json.h"
 #include "common/log.h"
 #include "common/net/grpc/grpc_client.h"
 #include "common/net/http/http_cluster.h"
 #include "common/net/zmq/zmq_socket.h"
-#include "common/uuid.h"
 #include "lab/plan/workload.h"
 #include "lab/run/group.h"
 

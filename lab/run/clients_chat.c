@@ -10,10 +10,10 @@
  *
  *   send, receive     message_id service clock
  *   deliver, discard  message_uuid sender_id command_type key value seq epoch ordem_local */
-#include "common/clock.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/base/random.h"
 #include "common/memory.h"
-#include "common/random.h"
+#include "common/system/clock.h"
 #include "lab/run/clients.h"
 #include "parte5-chat/rules/lamport.h"
 #include "parte5-chat/wire/chat_message.h"

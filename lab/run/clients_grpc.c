@@ -1,7 +1,7 @@
 /* Clients of parts 2 to 4. Each calls one node by gRPC, and never repeats a request. */
 #include "lab/run/clients.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/net/grpc/grpc_status.h"
 
 /* Returns the canonical form of JSON text that a reply carries in a string, or no text if it is invalid. */

@@ -2,10 +2,10 @@
  * or the time is up. */
 #include "lab/run/clients.h"
 
-#include "common/clock.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/message.h"
 #include "common/net/http/http_status.h"
+#include "common/system/clock.h"
 
 #define PAUSE_MS 20 /* the longest pause after a failed attempt */
 #define ATTEMPTS 4  /* each attempt gets this fraction of the timeout */

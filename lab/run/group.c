@@ -1,12 +1,12 @@
 #include "lab/run/group.h"
 
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/directory.h"
-#include "common/document.h"
-#include "common/file.h"
+#include "common/json/document.h"
 #include "common/log.h"
 #include "common/memory.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "lab/plan/run_folder.h"
 #include "lab/plan/run_programs.h"
 

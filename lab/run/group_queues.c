@@ -1,11 +1,11 @@
 /* Removes a run's queues and exchanges from the broker in AMQP_URL, which outlives the run. */
 #include "lab/run/group.h"
 
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/container_of.h"
 #include "common/memory.h"
 #include "common/net/amqp/amqp_link.h"
-#include "common/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>

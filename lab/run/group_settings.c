@@ -1,13 +1,13 @@
 /* The environment variables that the members of a group are started with. */
 #include "lab/run/group.h"
 
+#include "common/base/random.h"
+#include "common/base/uuid.h"
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/directory.h"
-#include "common/file.h"
-#include "common/random.h"
-#include "common/rule_program.h"
-#include "common/uuid.h"
-#include "common/words.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
+#include "lab/base/rule_program.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,9 +1,9 @@
 /* The state of a group's members, according to their logs. */
 #include "lab/run/group.h"
 
-#include "common/file.h"
-#include "common/json_scan.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/json/json_scan.h"
+#include "common/system/file.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 #include "lab/run/keeper.h"
 
+#include "common/base/container_of.h"
+#include "common/base/random.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/directory.h"
-#include "common/file.h"
 #include "common/memory.h"
-#include "common/random.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "lab/run/broker.h"
 
 #include <errno.h>

@@ -10,7 +10,7 @@
 #ifndef ORDEM_KEEPER_H
 #define ORDEM_KEEPER_H
 
-#include "common/error.h"
+#include "common/base/error.h"
 
 #include <stdbool.h>
 #include <uv.h>

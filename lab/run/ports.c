@@ -1,8 +1,8 @@
 #include "lab/run/ports.h"
 
+#include "common/base/random.h"
+#include "common/base/uuid.h"
 #include "common/memory.h"
-#include "common/random.h"
-#include "common/uuid.h"
 
 #include <errno.h>
 #include <stdio.h>

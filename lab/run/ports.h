@@ -2,7 +2,7 @@
 #ifndef ORDEM_PORTS_H
 #define ORDEM_PORTS_H
 
-#include "common/error.h"
+#include "common/base/error.h"
 
 #include <netinet/in.h>
 

@@ -1,6 +1,6 @@
 #include "lab/run/run.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/plan/run_description.h"
 #include "lab/run/drill_timing.h"
 

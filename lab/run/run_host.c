@@ -1,8 +1,8 @@
 #include "lab/run/run_host.h"
 
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/program.h"
-#include "common/words.h"
+#include "common/system/program.h"
 
 #include <signal.h>
 #include <sys/param.h>

@@ -5,7 +5,7 @@
 #ifndef ORDEM_RUN_HOST_H
 #define ORDEM_RUN_HOST_H
 
-#include "common/term/progress.h"
+#include "lab/base/progress.h"
 #include "lab/run/broker.h"
 #include "lab/run/keeper.h"
 

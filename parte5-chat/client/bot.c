@@ -1,10 +1,10 @@
 /* The bot logs in (and registers if necessary), chooses a channel (or creates `geral`), publishes ten
  * messages, and chooses again. After a refusal or a time-out it starts over, so it survives a change of
  * primary. It logs its messages and their outcomes for the judge. */
-#include "common/clock.h"
+#include "common/base/container_of.h"
+#include "common/base/random.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/random.h"
+#include "common/system/clock.h"
 #include "parte5-chat/client/session.h"
 #include "parte5-chat/wire/refusal.h"
 

@@ -1,14 +1,14 @@
 /* The chat client: turns typed lines into requests, and prints answers and publications above the prompt.
  *
  * Lines run one at a time. A script exits with status 1 if one of its lines failed. */
-#include "common/clock.h"
+#include "common/base/container_of.h"
+#include "common/base/typed.h"
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/container_of.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
 #include "common/term/line_queue.h"
 #include "common/term/prompt.h"
-#include "common/typed.h"
-#include "common/words.h"
 #include "parte5-chat/client/session.h"
 #include "parte5-chat/wire/chat_message_change.h"
 #include "parte5-chat/wire/refusal.h"

@@ -1,8 +1,8 @@
 #include "parte5-chat/client/session.h"
 
-#include "common/clock.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
 #include "parte5-chat/wire/refusal.h"
 
 #include <stdlib.h>

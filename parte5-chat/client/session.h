@@ -2,7 +2,7 @@
 #ifndef ORDEM_CHAT_SESSION_H
 #define ORDEM_CHAT_SESSION_H
 
-#include "common/uuid.h"
+#include "common/base/uuid.h"
 #include "parte5-chat/process/process.h"
 #include "parte5-chat/secrets/tokens.h"
 

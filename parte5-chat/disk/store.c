@@ -1,8 +1,8 @@
 #include "parte5-chat/disk/store.h"
 
-#include "common/directory.h"
-#include "common/file.h"
-#include "common/json.h"
+#include "common/json/json.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "parte5-chat/rules/coordination.h"
 #include "parte5-chat/wire/chat_message_change.h"
 

@@ -25,7 +25,7 @@
 #ifndef ORDEM_CHAT_STORE_H
 #define ORDEM_CHAT_STORE_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 #include "common/log.h"
 #include "parte5-chat/rules/chat.h"
 

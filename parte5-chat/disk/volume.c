@@ -1,9 +1,9 @@
 #include "parte5-chat/disk/volume.h"
 
-#include "common/clock.h"
-#include "common/directory.h"
-#include "common/file.h"
-#include "common/json.h"
+#include "common/json/json.h"
+#include "common/system/clock.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -24,7 +24,7 @@
 #ifndef ORDEM_CHAT_VOLUME_H
 #define ORDEM_CHAT_VOLUME_H
 
-#include "common/uuid.h"
+#include "common/base/uuid.h"
 #include "parte5-chat/disk/store.h"
 #include "parte5-chat/process/members.h"
 

@@ -1,10 +1,10 @@
 #include "parte5-chat/process/process.h"
 
-#include "common/clock.h"
+#include "common/base/container_of.h"
+#include "common/base/random.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/random.h"
-#include "common/stray_input.h"
+#include "common/system/clock.h"
+#include "common/system/stray_input.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #define ORDEM_CHAT_PROCESS_H
 
 #include "common/config.h"
-#include "common/event.h"
+#include "common/log/event.h"
 #include "common/loop/runtime.h"
 #include "common/net/target.h"
 #include "common/net/zmq/zmq_socket.h"

@@ -12,7 +12,7 @@
  * To break it: count only names that exist. The delay then reveals them. */
 #include "parte5-chat/rules/accounts.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 
 #include <sys/param.h>
 

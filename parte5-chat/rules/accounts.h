@@ -3,7 +3,7 @@
 #ifndef ORDEM_ACCOUNTS_H
 #define ORDEM_ACCOUNTS_H
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 #define ACCOUNTS_SLOTS       4096
 #define ACCOUNTS_FREE_TRIES  3

@@ -4,7 +4,7 @@
 #ifndef ORDEM_CHANGE_H
 #define ORDEM_CHANGE_H
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 #define CHANGE_NO_SEQ 0 /* sequence numbers start at 1 */
 

@@ -13,8 +13,8 @@
  * To break it: in chat_apply, leave recent_add out. A message that a client retries then appears twice. */
 #include "parte5-chat/rules/chat.h"
 
+#include "common/base/uuid.h"
 #include "common/invariant.h"
-#include "common/uuid.h"
 #include "parte5-chat/rules/names.h"
 
 #include <stdlib.h>

@@ -2,9 +2,9 @@
 #ifndef ORDEM_CHAT_H
 #define ORDEM_CHAT_H
 
-#include "common/error.h"
+#include "common/base/error.h"
+#include "common/base/recent.h"
 #include "common/memory.h"
-#include "common/recent.h"
 #include "parte5-chat/rules/change.h"
 
 #define uthash_fatal(message) memory_exhausted()

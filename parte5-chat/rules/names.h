@@ -3,8 +3,8 @@
 #ifndef ORDEM_CHAT_NAMES_H
 #define ORDEM_CHAT_NAMES_H
 
-#include "common/error.h"
-#include "common/text.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
 
 #define NAME_MAX_LENGTH 64        /* bytes */
 #define NAME_OF_SERVERS "servers" /* the topic on which servers announce their coordinator */

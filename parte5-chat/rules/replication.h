@@ -6,7 +6,7 @@
 #ifndef ORDEM_REPLICATION_H
 #define ORDEM_REPLICATION_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 #include "parte5-chat/rules/chat.h"
 #include "parte5-chat/rules/coordination.h"
 

@@ -1,6 +1,6 @@
 #include "parte5-chat/secrets/passwords.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 
 #include <sodium.h>
 #include <utlist.h>

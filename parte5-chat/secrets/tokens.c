@@ -1,10 +1,10 @@
 #include "parte5-chat/secrets/tokens.h"
 
-#include "common/directory.h"
-#include "common/file.h"
-#include "common/json.h"
-#include "common/uuid.h"
-#include "common/words.h"
+#include "common/base/uuid.h"
+#include "common/base/words.h"
+#include "common/json/json.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 #include "parte5-chat/server/server.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 
 #include <signal.h>
 #include <stdio.h>

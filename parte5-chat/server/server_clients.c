@@ -5,9 +5,9 @@
  * primary, it answers with possibly stale data, so reads continue while no server can write. */
 #include "parte5-chat/server/server.h"
 
-#include "common/clock.h"
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
+#include "common/system/clock.h"
 #include "parte5-chat/wire/refusal.h"
 
 #include <inttypes.h>

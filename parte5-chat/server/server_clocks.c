@@ -16,7 +16,7 @@
  * off by CLOCK_NOTABLE_MS, else debug. */
 #include "parte5-chat/server/server.h"
 
-#include "common/clock.h"
+#include "common/system/clock.h"
 #include "parte5-chat/wire/chat_message_table.h"
 
 #include <stdlib.h>

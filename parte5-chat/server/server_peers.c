@@ -8,7 +8,7 @@
  * directly. */
 #include "parte5-chat/server/server.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 
 static const char answer_frame[] = "answer";
 static const char pass_frame[] = "pass";

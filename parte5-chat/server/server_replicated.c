@@ -4,9 +4,9 @@
  * server_shared.c has the same functions in the same order. */
 #include "parte5-chat/server/server.h"
 
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/file.h"
+#include "common/system/file.h"
 
 #define HEARTBEATS_PER_TIMEOUT 6
 

@@ -4,8 +4,8 @@
  * server_replicated.c has the same functions in the same order. */
 #include "parte5-chat/server/server.h"
 
-#include "common/clock.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/system/clock.h"
 
 #define DRIFT_PPM 1000 /* tolerates a drift of 86 seconds a day */
 

@@ -12,10 +12,10 @@
  * one.
  *
  * The proxy keeps the id because all servers are connected to it. Only the leader connects to the broker. */
-#include "common/clock.h"
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/directory.h"
+#include "common/system/clock.h"
+#include "common/system/directory.h"
 #include "parte5-chat/server/server.h"
 #include "parte5-chat/wire/volume_note.h"
 

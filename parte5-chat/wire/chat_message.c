@@ -1,8 +1,8 @@
 #include "parte5-chat/wire/chat_message.h"
 
-#include "common/clock.h"
+#include "common/base/uuid.h"
 #include "common/memory.h"
-#include "common/uuid.h"
+#include "common/system/clock.h"
 #include "parte5-chat/rules/names.h"
 #include "parte5-chat/wire/chat_message_change.h"
 #include "parte5-chat/wire/chat_message_table.h"

@@ -13,8 +13,8 @@
 #ifndef ORDEM_CHAT_MESSAGE_H
 #define ORDEM_CHAT_MESSAGE_H
 
-#include "common/buffer.h"
-#include "common/error.h"
+#include "common/base/buffer.h"
+#include "common/base/error.h"
 #include "parte5-chat/rules/change.h"
 
 #define CHAT_MESSAGE_MAX  (1024 * 1024)     /* bytes, to and from clients */

@@ -1,9 +1,9 @@
 #include "parte5-chat/wire/pack.h"
 
-#include "common/json.h"
-#include "common/json_scan.h"
+#include "common/base/words.h"
+#include "common/json/json.h"
+#include "common/json/json_scan.h"
 #include "common/memory.h"
-#include "common/words.h"
 
 #include <stdlib.h>
 

@@ -10,8 +10,8 @@
 #ifndef ORDEM_CHAT_PACK_H
 #define ORDEM_CHAT_PACK_H
 
-#include "common/buffer.h"
-#include "common/error.h"
+#include "common/base/buffer.h"
+#include "common/base/error.h"
 
 #include <msgpack.h>
 

@@ -1,7 +1,7 @@
 #include "parte5-chat/wire/refusal.h"
 
-#include "common/sentence.h"
-#include "common/words.h"
+#include "common/base/sentence.h"
+#include "common/base/words.h"
 #include "parte5-chat/wire/chat_message_change.h"
 
 /* Reasons that concern the request itself. */

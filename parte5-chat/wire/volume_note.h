@@ -8,7 +8,7 @@
 #ifndef ORDEM_VOLUME_NOTE_H
 #define ORDEM_VOLUME_NOTE_H
 
-#include "common/uuid.h"
+#include "common/base/uuid.h"
 
 #define VOLUME_TOPIC        "/volume "
 #define VOLUME_SUBSCRIPTION "\1" VOLUME_TOPIC

@@ -1,8 +1,8 @@
 #include "paxos/acceptor/acceptor_log.h"
 
-#include "common/file.h"
-#include "common/json_scan.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/json/json_scan.h"
+#include "common/system/file.h"
 #include "paxos/wire/message_json.h"
 
 #include <inttypes.h>

@@ -3,7 +3,7 @@
 #ifndef ORDEM_PAXOS_ACCEPTOR_LOG_H
 #define ORDEM_PAXOS_ACCEPTOR_LOG_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 #include "common/loop/journal.h"
 #include "paxos/rules/acceptor.h"
 

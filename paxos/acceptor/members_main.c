@@ -1,9 +1,9 @@
 /* paxos members: replaces the acceptors of a stopped cluster. This file reads and writes their disks; the
  * rule is in paxos/rules/succession.c. */
-#include "common/directory.h"
-#include "common/file.h"
-#include "common/program.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
+#include "common/system/program.h"
 #include "paxos/acceptor/acceptor_log.h"
 #include "paxos/process/process.h"
 #include "paxos/rules/succession.h"

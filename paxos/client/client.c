@@ -1,6 +1,6 @@
 #include "paxos/client/client.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
 
 #include <inttypes.h>

@@ -3,9 +3,9 @@
 #ifndef ORDEM_PAXOS_CLIENT_H
 #define ORDEM_PAXOS_CLIENT_H
 
-#include "common/clock.h"
+#include "common/base/random.h"
 #include "common/net/http/http_cluster.h"
-#include "common/random.h"
+#include "common/system/clock.h"
 #include "common/term/command_prompt.h"
 #include "paxos/process/process.h"
 #include "paxos/wire/client_history.h"

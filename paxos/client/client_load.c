@@ -2,7 +2,7 @@
  * open loop). While LOAD_FLIGHT_MAX are under way, further ones are skipped and counted. */
 #include "paxos/client/client.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "paxos/wire/fields.h"
 
 #include <inttypes.h>

@@ -1,9 +1,9 @@
 /* paxos client: a prompt. With NODE_ID it is also a service: it accepts operations over HTTP, generates load,
  * and serves the page that shows the cluster. */
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/program.h"
-#include "common/words.h"
+#include "common/system/program.h"
 #include "paxos/client/client.h"
 
 #include <errno.h>

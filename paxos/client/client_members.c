@@ -1,6 +1,6 @@
 /* Polls the status and the important log lines of all members once a second, while at least one page is open.
  * Also forwards single requests to members. */
-#include "common/clock.h"
+#include "common/system/clock.h"
 #include "paxos/client/client.h"
 
 #define POLL_MS    1000

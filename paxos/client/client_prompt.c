@@ -1,10 +1,10 @@
 /* The prompt. It sends one command at a time, and prints one line for each answer. */
 #include "paxos/client/client.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/base/sentence.h"
+#include "common/base/words.h"
 #include "common/net/http/http_status.h"
-#include "common/sentence.h"
-#include "common/words.h"
 
 static const char *const help =
     N_("SET <key> <value>   write a value\n"

@@ -1,7 +1,7 @@
 /* Applies decided commands to the state, logs them, and notifies their clients. */
 #include "paxos/learner/learner_process.h"
 
-#include "common/event.h"
+#include "common/log/event.h"
 
 #include <inttypes.h>
 

@@ -1,8 +1,8 @@
 #include "paxos/learner/learner_disk.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 
 #include <endian.h>
 #include <inttypes.h>

@@ -5,7 +5,7 @@
 #ifndef ORDEM_PAXOS_LEARNER_DISK_H
 #define ORDEM_PAXOS_LEARNER_DISK_H
 
-#include "common/database.h"
+#include "common/system/database.h"
 #include "paxos/wire/state_json.h"
 
 #include <uv.h>

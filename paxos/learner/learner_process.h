@@ -2,7 +2,7 @@
 #ifndef ORDEM_PAXOS_LEARNER_PROCESS_H
 #define ORDEM_PAXOS_LEARNER_PROCESS_H
 
-#include "common/clock.h"
+#include "common/system/clock.h"
 #include "paxos/learner/learner_disk.h"
 #include "paxos/process/process.h"
 #include "paxos/rules/coordinator.h"

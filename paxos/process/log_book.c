@@ -1,8 +1,8 @@
 #include "paxos/process/log_book.h"
 
-#include "common/clock.h"
-#include "common/file.h"
-#include "common/json.h"
+#include "common/json/json.h"
+#include "common/system/clock.h"
+#include "common/system/file.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -2,9 +2,9 @@
 #ifndef ORDEM_LOG_BOOK_H
 #define ORDEM_LOG_BOOK_H
 
-#include "common/error.h"
-#include "common/log_sink.h"
-#include "common/text.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
+#include "common/log/log_sink.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 #include "paxos/process/peers.h"
 
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
 #include "common/memory.h"
 #include "paxos/wire/message_json.h"
 

@@ -6,10 +6,10 @@
  * The state is replaced atomically before its round is used. If it is damaged, or missing although
  * checkpoints exist, the proposer refuses to start: it might reuse a round. A thread writes checkpoints now
  * and then. They only spare a restarted proposer from asking for old instances. */
-#include "common/container_of.h"
-#include "common/directory.h"
-#include "common/file.h"
-#include "common/words.h"
+#include "common/base/container_of.h"
+#include "common/base/words.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "paxos/proposer/proposer_process.h"
 #include "paxos/wire/fields.h"
 

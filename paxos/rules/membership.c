@@ -1,7 +1,7 @@
 #include "paxos/rules/membership.h"
 
+#include "common/base/random.h"
 #include "common/invariant.h"
-#include "common/random.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #ifndef ORDEM_PAXOS_RESOURCES_H
 #define ORDEM_PAXOS_RESOURCES_H
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 #include <uthash.h>
 

@@ -1,7 +1,7 @@
 #include "paxos/store/store_backup.h"
 
-#include "common/container_of.h"
-#include "common/file.h"
+#include "common/base/container_of.h"
+#include "common/system/file.h"
 
 #include <inttypes.h>
 

@@ -2,7 +2,7 @@
  * learners to count it as live again. Only then does it serve reads. */
 #include "paxos/store/store_process.h"
 
-#include "common/clock.h"
+#include "common/system/clock.h"
 
 #include <inttypes.h>
 #include <sys/param.h>

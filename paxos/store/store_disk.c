@@ -1,7 +1,7 @@
 #include "paxos/store/store_disk.h"
 
-#include "common/clock.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/clock.h"
 #include "paxos/learner/learner_disk.h"
 
 #include <sqlite3.h>

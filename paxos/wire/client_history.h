@@ -2,8 +2,8 @@
 #ifndef ORDEM_PAXOS_CLIENT_HISTORY_H
 #define ORDEM_PAXOS_CLIENT_HISTORY_H
 
-#include "common/buffer.h"
-#include "common/document.h"
+#include "common/base/buffer.h"
+#include "common/json/document.h"
 
 #define HISTORY_MAX 512
 

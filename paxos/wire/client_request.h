@@ -2,8 +2,8 @@
 #ifndef ORDEM_PAXOS_CLIENT_REQUEST_H
 #define ORDEM_PAXOS_CLIENT_REQUEST_H
 
-#include "common/json.h"
-#include "common/uuid.h"
+#include "common/base/uuid.h"
+#include "common/json/json.h"
 
 #define CLIENT_LANES     1025 /* operations of one identity that may be under way at once */
 #define CLIENT_SHORT_MAX 240  /* bytes of a value in a history */

@@ -1,6 +1,6 @@
 #include "paxos/wire/command_json.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 
 #include <stdio.h>
 

@@ -14,7 +14,7 @@
 #ifndef ORDEM_PAXOS_COMMAND_JSON_H
 #define ORDEM_PAXOS_COMMAND_JSON_H
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "common/message.h"
 #include "paxos/rules/messages.h"
 
@@ -58,8 +58,8 @@ bool command_json_identify(struct text bytes, struct client_command *command);
 size_t command_json_read_plain(struct text text, struct paxos_operation *operation,
                                struct client_command *command);
 
-/* Converts the reader's command for the log (common/event.h). A missing message_uuid is derived from client
- * and timestamp, so it is the same in every process. The texts point into the reader. */
+/* Converts the reader's command for the log (common/log/event.h). A missing message_uuid is derived from
+ * client and timestamp, so it is the same in every process. The texts point into the reader. */
 struct message command_json_message(struct command_reader *reader);
 
 #endif

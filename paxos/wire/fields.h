@@ -2,8 +2,8 @@
 #ifndef ORDEM_PAXOS_FIELDS_H
 #define ORDEM_PAXOS_FIELDS_H
 
-#include "common/json.h"
-#include "common/json_scan.h"
+#include "common/json/json.h"
+#include "common/json/json_scan.h"
 
 /* Like json_object_read, but the arrays "writes", "sessions" and "values" may stay as they are in `text`,
  * which must outlive the object. Their items are parsed one by one afterwards, so a canonical copy would be

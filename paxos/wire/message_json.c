@@ -1,6 +1,6 @@
 #include "paxos/wire/message_json.h"
 
-#include "common/json_scan.h"
+#include "common/json/json_scan.h"
 #include "paxos/wire/command_json.h"
 
 #include <inttypes.h>

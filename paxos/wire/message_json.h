@@ -28,8 +28,8 @@
 #ifndef ORDEM_PAXOS_MESSAGE_JSON_H
 #define ORDEM_PAXOS_MESSAGE_JSON_H
 
-#include "common/buffer.h"
-#include "common/error.h"
+#include "common/base/buffer.h"
+#include "common/base/error.h"
 #include "paxos/rules/messages.h"
 
 /* A body of this size gets no more instances. Even if the last value has the largest size, the body stays

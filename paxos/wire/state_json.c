@@ -1,7 +1,7 @@
 #include "paxos/wire/state_json.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

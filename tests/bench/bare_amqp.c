@@ -14,8 +14,8 @@
  * of input the consumer then prints the age of each command at its arrival, in microseconds, one on each
  * line. Both exit at the end of their input. */
 #include "bench.h"
-#include "common/clock.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
 
 #if __has_include(<rabbitmq-c/amqp.h>) /* since rabbitmq-c 0.12 */
 #include <rabbitmq-c/amqp.h>

@@ -6,7 +6,7 @@
  * It does not parse the bodies. All requests of one turn of the loop share one fdatasync, as at an
  * acceptor. */
 #include "bench.h"
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 #include "common/memory.h"
 #include "common/net/http/http_server.h"
 

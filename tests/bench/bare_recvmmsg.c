@@ -7,7 +7,7 @@
  * sender it prints "done COUNT DROPS" (datagrams received, and dropped by the kernel). It exits at the end of
  * its input. */
 #include "bench.h"
-#include "common/text.h"
+#include "common/base/text.h"
 
 #include <arpa/inet.h>
 #include <limits.h>

@@ -12,11 +12,11 @@
  * first line of input. Then it prints "sent SECONDS WAITED": the total time, and the time spent waiting for
  * receivers. Each further line of input repeats the end marker. It exits at the end of its input. */
 #include "bench.h"
-#include "common/buffer.h"
-#include "common/clock.h"
+#include "common/base/buffer.h"
+#include "common/base/uuid.h"
 #include "common/memory.h"
 #include "common/message.h"
-#include "common/uuid.h"
+#include "common/system/clock.h"
 
 #include <arpa/inet.h>
 #include <limits.h>

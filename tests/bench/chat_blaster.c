@@ -12,10 +12,10 @@
  * input, warm up for WARM_MS, and measure for MILLISECONDS. They print "done ANSWERED SECONDS P50 P99", with
  * the percentiles in microseconds. */
 #include "bench.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/base/uuid.h"
 #include "common/memory.h"
 #include "common/net/zmq/zmq_socket.h"
-#include "common/uuid.h"
 #include "parte5-chat/wire/chat_message.h"
 
 #define SOCKETS_MAX  1000 /* libzmq allows 1023 in a process */

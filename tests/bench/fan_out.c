@@ -10,10 +10,10 @@
  * WARM_MS, measures for MILLISECONDS, and prints "done DELIVERED SECONDS". Publications are numbered, and a
  * gap or a wrong order ends the program. */
 #include "bench.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/base/uuid.h"
 #include "common/memory.h"
 #include "common/net/zmq/zmq_socket.h"
-#include "common/uuid.h"
 #include "parte5-chat/wire/chat_message.h"
 
 #define WARM_MS       300

@@ -19,11 +19,11 @@
  * SECONDS". A pace prints "sent UUID MICROSECONDS ANSWERED" for each Set: the time of the call since 1970,
  * and the microseconds until its answer. It exits at the end of its input. */
 #include "bench.h"
-#include "common/clock.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/base/uuid.h"
 #include "common/memory.h"
 #include "common/net/grpc/grpc_client.h"
-#include "common/uuid.h"
+#include "common/system/clock.h"
 
 #include <signal.h>
 #include <sys/param.h>

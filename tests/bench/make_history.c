@@ -4,7 +4,7 @@
  *
  * The files are written by the code with which a server writes them. */
 #include "bench.h"
-#include "common/uuid.h"
+#include "common/base/uuid.h"
 #include "parte5-chat/disk/store.h"
 #include "parte5-chat/rules/chat.h"
 

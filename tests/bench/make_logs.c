@@ -5,14 +5,14 @@
  * It uses parte1's own logging code, and writes DIRECTORY/node1.jsonl and so on. The nodes send in turn, and
  * each delivers a command a few commands after it was sent. */
 #include "bench.h"
-#include "common/clock.h"
-#include "common/error.h"
-#include "common/event.h"
+#include "common/base/error.h"
+#include "common/base/uuid.h"
 #include "common/kv_store.h"
 #include "common/log.h"
+#include "common/log/event.h"
 #include "common/memory.h"
 #include "common/message.h"
-#include "common/uuid.h"
+#include "common/system/clock.h"
 
 #include <stdint.h>
 #include <unistd.h>

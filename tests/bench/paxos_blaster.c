@@ -17,10 +17,10 @@
  * until MILLISECONDS have passed or COUNT requests are answered. It prints "done ANSWERED SECONDS P50 P99",
  * with the percentiles in microseconds. */
 #include "bench.h"
-#include "common/clock.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
 #include "common/net/grpc/grpc_client.h"
+#include "common/system/clock.h"
 #include "tests/bench/pipeline.h"
 
 #include <signal.h>

@@ -1,6 +1,6 @@
 #include "tests/bench/pipeline.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/net/target.h"
 #include "tests/bench/bench.h"
 

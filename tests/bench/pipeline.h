@@ -6,9 +6,9 @@
 #ifndef ORDEM_BENCH_PIPELINE_H
 #define ORDEM_BENCH_PIPELINE_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
+#include "common/base/text.h"
 #include "common/net/tcp.h"
-#include "common/text.h"
 
 #include <llhttp.h>
 #include <stdbool.h>

@@ -2,8 +2,8 @@
 #ifndef ORDEM_FUZZ_H
 #define ORDEM_FUZZ_H
 
-#include "common/error.h"
-#include "common/text.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
 
 #include <assert.h>
 #include <stdint.h>

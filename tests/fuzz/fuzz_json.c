@@ -1,8 +1,8 @@
 /* Parses any bytes as JSON. The canonical form of an accepted text must be valid JSON, and must be its own
  * canonical form. A reused parser must behave like a new one. The scanner must accept every canonical text,
  * and no text that the parser refuses. */
-#include "common/json.h"
-#include "common/json_scan.h"
+#include "common/json/json.h"
+#include "common/json/json_scan.h"
 #include "tests/fuzz/fuzz.h"
 
 static void write_object(struct buffer *out, const struct json_object *object)

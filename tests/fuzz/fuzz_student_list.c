@@ -1,6 +1,6 @@
 /* Any file is either a list of students or gets a message. Each student is then compared with a class whose
  * submissions have the students' own names: no row may get the submission of another student. */
-#include "common/encoding.h"
+#include "lab/base/encoding.h"
 #include "lab/grade/class/roster.h"
 #include "tests/fuzz/fuzz.h"
 

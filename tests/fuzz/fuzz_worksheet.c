@@ -1,6 +1,6 @@
 /* Any rows below the head of Moodle's grading worksheet: each student has a number, no date is ignored
  * silently, and the stored table gives the same students again. */
-#include "common/encoding.h"
+#include "lab/base/encoding.h"
 #include "lab/grade/class/student_list.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -1,8 +1,8 @@
 #include "tests/sim/log_edit.h"
 
-#include "common/buffer.h"
-#include "common/clock.h"
+#include "common/base/buffer.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
 #include "tests/unit/unit.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "tests/sim/made_logs.h"
 
-#include "common/clock.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
 
 #include <assert.h>
 #include <stdarg.h>

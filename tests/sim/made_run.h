@@ -3,7 +3,7 @@
 #ifndef ORDEM_MADE_RUN_H
 #define ORDEM_MADE_RUN_H
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "tests/sim/made_expect.h"
 
 #define RUN_COMMANDS 30

@@ -1,9 +1,9 @@
 #include "tests/sim/simulation.h"
 
-#include "common/clock.h"
-#include "common/json.h"
+#include "common/base/random.h"
+#include "common/json/json.h"
 #include "common/memory.h"
-#include "common/random.h"
+#include "common/system/clock.h"
 #include "lab/plan/workload.h"
 #include "parte1-multicast/order.h"
 #include "tests/sim/made_logs.h"

@@ -3,9 +3,9 @@
 #ifndef ORDEM_SIMULATION_H
 #define ORDEM_SIMULATION_H
 
-#include "common/buffer.h"
-#include "common/faults.h"
+#include "common/base/buffer.h"
 #include "common/kv_store.h"
+#include "common/net/faults/faults.h"
 #include "lab/history/history.h"
 #include "tests/sim/made_logs.h"
 

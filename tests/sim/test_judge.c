@@ -2,8 +2,8 @@
  * pair, and convergence must match the stores. */
 #include "tests/sim/simulation.h"
 
+#include "common/base/random.h"
 #include "common/memory.h"
-#include "common/random.h"
 #include "lab/judge/judge.h"
 #include "tests/unit/unit.h"
 

@@ -4,8 +4,8 @@
  * checkers.
  *
  * HISTORIES sets the number of runs, SEED the first seed. */
-#include "common/clock.h"
-#include "common/random.h"
+#include "common/base/random.h"
+#include "common/system/clock.h"
 #include "lab/judge/judge.h"
 #include "tests/unit/unit.h"
 

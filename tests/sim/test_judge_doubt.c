@@ -5,9 +5,9 @@
 #include "tests/sim/made_run.h"
 #include "tests/sim/simulation.h"
 
-#include "common/clock.h"
+#include "common/base/random.h"
 #include "common/memory.h"
-#include "common/random.h"
+#include "common/system/clock.h"
 #include "lab/judge/judge.h"
 #include "tests/unit/unit.h"
 

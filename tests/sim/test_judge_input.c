@@ -2,9 +2,9 @@
  * same judgement. */
 #include "tests/sim/made_logs.h"
 
-#include "common/directory.h"
-#include "common/file.h"
-#include "common/json.h"
+#include "common/json/json.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "lab/history/log_source.h"
 #include "tests/unit/unit.h"
 

@@ -2,8 +2,8 @@
  * the read that it names, and its reason. */
 #include "lab/judge/linearizability.c" // NOLINT(bugprone-suspicious-include): compares its methods
 
+#include "common/base/random.h"
 #include "common/memory.h"
-#include "common/random.h"
 #include "tests/unit/unit.h"
 
 #include <stdlib.h>

@@ -3,8 +3,8 @@
 #include "tests/sim/log_edit.h"
 #include "tests/sim/simulation.h"
 
+#include "common/base/random.h"
 #include "common/memory.h"
-#include "common/random.h"
 #include "lab/judge/judge.h"
 #include "tests/unit/unit.h"
 

@@ -4,7 +4,7 @@
 #include "lab/rules/paxos/paxos_world.h"
 #include "tests/unit/unit.h"
 
-#include "common/processors.h"
+#include "lab/base/processors.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>

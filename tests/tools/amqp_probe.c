@@ -17,11 +17,11 @@
  *
  * With quiet:COUNT it counts the deliveries, and prints only "counted COUNT MICROSECONDS". If FIRST_PORT is
  * set, the broker's name resolves to that port of this machine first, and then to its real addresses. */
-#include "common/clock.h"
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/loop/runtime.h"
 #include "common/memory.h"
 #include "common/net/amqp/amqp_link.h"
+#include "common/system/clock.h"
 #include "common/term/prompt.h"
 
 #include <dlfcn.h>

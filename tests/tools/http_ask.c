@@ -4,8 +4,8 @@
  *
  * It reads lines "METHOD PATH [BODY]", and makes all these calls at once. The line "wait" waits for the
  * pending calls, and "sleep MS" waits that long. It prints one JSON object for each call that ends. */
-#include "common/container_of.h"
-#include "common/json.h"
+#include "common/base/container_of.h"
+#include "common/json/json.h"
 #include "common/memory.h"
 #include "common/net/http/http_client.h"
 

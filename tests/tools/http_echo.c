@@ -5,9 +5,9 @@
  * GET /later answers after 50 ms, GET /late after 2.5 s, and GET /never not at all. GET /big returns 8 MiB,
  * and POST /echo returns the body. Any other request gets the header X-Path and a JSON object with its
  * "method", "path", "query" and "body". */
-#include "common/buffer.h"
-#include "common/container_of.h"
-#include "common/json.h"
+#include "common/base/buffer.h"
+#include "common/base/container_of.h"
+#include "common/json/json.h"
 #include "common/memory.h"
 #include "common/net/http/http_server.h"
 

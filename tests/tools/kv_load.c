@@ -6,7 +6,7 @@
  * It keeps AT_ONCE calls open until CALLS have ended. Then it prints one JSON object: the number of calls for
  * each status, the number of failed calls that were never sent, the bytes of all replies, and the elapsed and
  * the CPU seconds. */
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
 #include "common/net/grpc/grpc_client.h"
 

@@ -5,14 +5,14 @@
  *
  * REPLY_DELAY_MS delays every answer, as a broker would. REPLY_FAIL is the number of a gRPC status with which
  * the first attempt of every Set is refused. */
-#include "common/clock.h"
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
 #include "common/kv_store.h"
 #include "common/loop/runtime.h"
 #include "common/memory.h"
 #include "common/replica/kv_client.h"
 #include "common/replica/kv_service.h"
+#include "common/system/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

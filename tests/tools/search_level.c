@@ -5,7 +5,7 @@
  * It searches with one seed after the other, also at a gentle level, until it reaches one of the three
  * limits. The tactic is switched off. It prints the searches that found a failure, all searches, and their
  * work. */
-#include "common/program.h"
+#include "common/system/program.h"
 #include "lab/engine/nemesis/tactic.h"
 #include "lab/engine/search/shard.h"
 

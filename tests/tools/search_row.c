@@ -4,7 +4,7 @@
  *     search_row EXERCISE FILE… [--algorithm NAME] [--level NAME] [--seed N] [--without TACTIC]
  *
  * It prints the work, and then the level and the guarantee, "passes" or "no-verdict". */
-#include "common/program.h"
+#include "common/system/program.h"
 #include "lab/engine/exercise/algorithm.h"
 #include "lab/engine/nemesis/tactic.h"
 #include "lab/engine/search/evaluation.h"

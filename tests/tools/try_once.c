@@ -4,7 +4,7 @@
  *
  * After a failure at a gentle level, `lab try --json` searches the full levels in addition. Tests that try
  * hundreds of wrong programs need only the first failure and the points, and so save half of their time. */
-#include "common/program.h"
+#include "common/system/program.h"
 #include "lab/engine/command/answer_json.h"
 #include "lab/engine/command/try_exercise.h"
 

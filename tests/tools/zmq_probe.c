@@ -13,8 +13,8 @@
  *     counters               prints {"received":...,"sent":...,...}
  *
  * The end of its input closes the socket. */
-#include "common/container_of.h"
-#include "common/json.h"
+#include "common/base/container_of.h"
+#include "common/json/json.h"
 #include "common/memory.h"
 #include "common/net/zmq/zmq_socket.h"
 

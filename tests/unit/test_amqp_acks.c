@@ -1,7 +1,7 @@
 /* common/net/amqp/amqp_window: acknowledgements in any order are batched, and no batch covers an unhandled
  * delivery. */
+#include "common/base/random.h"
 #include "common/net/amqp/amqp_window.h"
-#include "common/random.h"
 
 #include "tests/unit/unit.h"
 

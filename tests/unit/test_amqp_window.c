@@ -1,8 +1,8 @@
 /* common/net/amqp/amqp_window: publishes keep their order, whatever the broker confirms, and whenever the
  * connection breaks. */
-#include "common/error.h"
+#include "common/base/error.h"
+#include "common/base/random.h"
 #include "common/net/amqp/amqp_window.h"
-#include "common/random.h"
 
 #include "tests/unit/unit.h"
 

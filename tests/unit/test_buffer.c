@@ -1,5 +1,5 @@
 /* common/buffer: a buffer grows as needed, and writes numbers as printf does. */
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 #include "tests/unit/unit.h"
 

@@ -2,7 +2,7 @@
  * the user's language. */
 #include "parte5-chat/wire/chat_message_change.h"
 
-#include "common/uuid.h"
+#include "common/base/uuid.h"
 #include "parte5-chat/rules/names.h"
 #include "parte5-chat/wire/refusal.h"
 #include "tests/unit/unit.h"

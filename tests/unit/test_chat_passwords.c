@@ -1,7 +1,7 @@
 /* parte5-chat/secrets/passwords: hashing and comparing passwords outside the event loop. */
 #include "parte5-chat/secrets/passwords.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "tests/unit/unit.h"
 
 #include <sodium.h>

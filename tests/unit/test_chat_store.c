@@ -1,7 +1,7 @@
 /* parte5-chat/disk/store: the files after a commit, a full disk, and a failed flush. */
 #include "parte5-chat/disk/store.h"
 
-#include "common/directory.h"
+#include "common/system/directory.h"
 #include "tests/unit/unit.h"
 
 #include <errno.h>

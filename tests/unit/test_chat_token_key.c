@@ -2,7 +2,7 @@
  * share. */
 #include "parte5-chat/secrets/tokens.h"
 
-#include "common/directory.h"
+#include "common/system/directory.h"
 #include "tests/unit/unit.h"
 
 #include <fcntl.h>

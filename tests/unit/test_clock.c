@@ -1,7 +1,7 @@
 /* common/clock: formatting and parsing times. */
-#include "common/clock.h"
+#include "common/system/clock.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "tests/unit/unit.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* common/command: valid commands of a user, and the error messages for invalid ones. */
 #include "common/command.h"
 
+#include "common/base/random.h"
 #include "common/message.h"
-#include "common/random.h"
 #include "tests/unit/unit.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* common/loop/alarm: the first deadline is the earliest, after any additions and removals. */
 #include "common/loop/alarm.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "tests/unit/unit.h"
 
 #define COUNT 500

@@ -1,5 +1,5 @@
 /* common/document: large numbers, NUL bytes and ready-made JSON are written exactly. */
-#include "common/document.h"
+#include "common/json/document.h"
 
 #include "tests/unit/unit.h"
 

@@ -1,5 +1,5 @@
 /* common/encoding, against the C library's iconv; and relative paths on all systems. */
-#include "common/encoding.h"
+#include "lab/base/encoding.h"
 
 #include "lab/engine/base/relative_path.h"
 #include "tests/unit/unit.h"

@@ -1,5 +1,5 @@
 /* lab/engine: the parts of the exercises' engine that need no student's program. */
-#include "common/random.h"
+#include "common/base/random.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/exercise/orders.h"
 #include "lab/engine/program/reaction.h"

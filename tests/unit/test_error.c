@@ -1,5 +1,5 @@
 /* common/error: an error is one sentence with its causes, in English and in the user's language. */
-#include "common/error.h"
+#include "common/base/error.h"
 
 #include "tests/unit/unit.h"
 

@@ -1,6 +1,6 @@
 /* common/event: all events about a command have the same fields in the same order, and discards are
  * rate-limited. */
-#include "common/event.h"
+#include "common/log/event.h"
 
 #include "tests/unit/unit_log.h"
 

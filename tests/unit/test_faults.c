@@ -1,8 +1,8 @@
 /* common/faults, decisions: each message's faults are repeatable, have the configured frequency, and respect
  * the partition. */
-#include "common/faults.h"
+#include "common/net/faults/faults.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "tests/unit/unit.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* common/file and common/directory: files replaced in one piece, and folders that cannot be flushed. */
-#include "common/file.h"
+#include "common/system/file.h"
 
-#include "common/directory.h"
+#include "common/system/directory.h"
 #include "tests/unit/unit_log.h"
 
 #include <errno.h>

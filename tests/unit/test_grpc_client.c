@@ -1,7 +1,7 @@
 /* common/net/grpc/grpc_client: connecting before the first call. */
 #include "common/net/grpc/grpc_client.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/net/grpc/grpc_server.h"
 #include "lab/run/ports.h"
 #include "tests/unit/unit_log.h"

@@ -1,7 +1,7 @@
 /* common/net/http/http_client: connect() fails at once, as it does without a route or a free socket. */
 #include "common/net/http/http_client.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "tests/unit/unit.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* common/json, reading: valid and invalid JSON, decoded values, and the canonical form of nested values. */
-#include "common/json.h"
+#include "common/json/json.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "tests/unit/unit.h"
 
 #include <stdlib.h>

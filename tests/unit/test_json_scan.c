@@ -1,5 +1,5 @@
 /* common/json_scan: the scanner accepts exactly valid JSON, and finds members and items. */
-#include "common/json_scan.h"
+#include "common/json/json_scan.h"
 #include "tests/unit/unit.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* common/json, writing: strings have no raw control characters, and doubles are read back exactly. */
-#include "common/json.h"
+#include "common/json/json.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "tests/unit/unit.h"
 
 #include <float.h>

@@ -1,8 +1,8 @@
 /* common/kv_store: equal sequences of commands give equal snapshots, for all kinds of values. */
 #include "common/kv_store.h"
 
-#include "common/json.h"
-#include "common/random.h"
+#include "common/base/random.h"
+#include "common/json/json.h"
 #include "tests/unit/unit.h"
 
 #include <string.h>

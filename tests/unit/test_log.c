@@ -1,7 +1,7 @@
 /* common/log: the formats of a line, and the values that its fields may have. */
 #include "common/log.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "tests/unit/unit_log.h"
 
 #include <float.h>

@@ -1,6 +1,6 @@
 /* paxos/process/log_book: the book returns the last lines, also those of an earlier run, and limits the size
  * of its file. */
-#include "common/json.h"
+#include "common/json/json.h"
 #include "paxos/process/log_book.h"
 #include "tests/unit/unit.h"
 

@@ -1,7 +1,7 @@
 /* common/log and its files: when lines are written, and what happens to them on a full disk. */
 #include "common/log.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "tests/unit/unit_log.h"
 
 #include <fcntl.h>

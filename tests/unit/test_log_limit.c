@@ -1,8 +1,8 @@
 /* common/log_limit: a flood of events becomes a few lines and a count, which includes each suppressed event
  * once. */
-#include "common/log_limit.h"
+#include "common/log/log_limit.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "tests/unit/unit.h"
 
 static void the_first_few_are_written_and_the_rest_counted(void **state)

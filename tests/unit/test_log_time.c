@@ -1,7 +1,7 @@
 /* lab/logs/log_time: the default time formats of other languages and of Brazil. */
 #include "lab/logs/log_time.h"
 
-#include "common/clock.h"
+#include "common/system/clock.h"
 #include "tests/unit/unit.h"
 
 static void each_form_gives_its_instant(void **state)

@@ -2,8 +2,8 @@
  * a part survives a kill only if the killed replica had something to lose. */
 #include "lab/report/matrix.h"
 
-#include "common/directory.h"
-#include "common/file.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "lab/plan/run_description.h"
 #include "tests/unit/unit.h"
 

@@ -1,8 +1,8 @@
 /* common/message, decoding: each field as valid, invalid, null, missing and just beyond its limit. */
 #include "common/message.h"
 
-#include "common/json.h"
-#include "common/random.h"
+#include "common/base/random.h"
+#include "common/json/json.h"
 #include "tests/unit/unit.h"
 
 #include <inttypes.h>

@@ -1,8 +1,8 @@
 /* common/message: encoding, size limits, damaged input, and reference counts. */
 #include "common/message.h"
 
-#include "common/json.h"
-#include "common/random.h"
+#include "common/base/random.h"
+#include "common/json/json.h"
 #include "tests/unit/unit.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
  * A failed invariant aborts this program. */
 #include "tests/unit/unit_paxos_rules.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "paxos/rules/acceptor.h"
 #include "paxos/rules/coordinator.h"
 #include "paxos/rules/learner.h"

@@ -1,5 +1,5 @@
 /* paxos/rules/proposal_map: a ring stores proposals by instance, and advances as instances are forgotten. */
-#include "common/random.h"
+#include "common/base/random.h"
 #include "paxos/rules/limits.h"
 #include "paxos/rules/proposal_map.h"
 #include "tests/unit/unit.h"

@@ -1,5 +1,5 @@
 /* common/random: the generator gives the published reference values, and its draws are uniform. */
-#include "common/random.h"
+#include "common/base/random.h"
 
 #include "tests/unit/unit.h"
 

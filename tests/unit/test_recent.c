@@ -1,7 +1,7 @@
 /* common/recent: the last RECENT_MAX commands by UUID, the oldest forgotten for the newest. */
-#include "common/recent.h"
+#include "common/base/recent.h"
 
-#include "common/uuid.h"
+#include "common/base/uuid.h"
 #include "tests/unit/unit.h"
 
 static struct uuid uuid_of(uint64_t number)

@@ -1,7 +1,7 @@
 /* common/subprocess: arguments reach the program unchanged, and the caller learns how the program ended. */
 #include "tests/unit/unit.h"
 
-#include "common/subprocess.h"
+#include "lab/base/subprocess.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 /* common/text: valid and invalid UTF-8, control characters, and text that is safe for a terminal. */
-#include "common/text.h"
+#include "common/base/text.h"
 
 #include "tests/unit/unit.h"
 

@@ -1,5 +1,5 @@
 /* common/uuid: UUIDs of version 4, as RFC 9562 defines them. */
-#include "common/uuid.h"
+#include "common/base/uuid.h"
 
 #include "tests/unit/unit.h"
 

@@ -3,7 +3,7 @@
 #ifndef ORDEM_UNIT_H
 #define ORDEM_UNIT_H
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,9 +2,9 @@
 #ifndef ORDEM_UNIT_LOG_H
 #define ORDEM_UNIT_LOG_H
 
-#include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
+#include "common/system/clock.h"
 #include "tests/unit/unit.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
 
 #include "parte5-chat/disk/volume.h"
 
-#include "common/directory.h"
+#include "common/system/directory.h"
 #include "tests/unit/unit.h"
 
 #include <fcntl.h>

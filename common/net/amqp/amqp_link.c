@@ -2,16 +2,16 @@
  * the steps (amqp_setup.c). Then it publishes and delivers until the session fails. */
 #include "common/net/amqp/amqp_link.h"
 
+#include "common/base/container_of.h"
+#include "common/base/random.h"
+#include "common/base/uuid.h"
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/container_of.h"
 #include "common/loop/closing.h"
 #include "common/memory.h"
 #include "common/net/amqp/amqp_setup.h"
 #include "common/net/amqp/amqp_window.h"
 #include "common/net/target.h"
-#include "common/random.h"
-#include "common/uuid.h"
-#include "common/words.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -13,9 +13,9 @@
 #ifndef ORDEM_AMQP_LINK_H
 #define ORDEM_AMQP_LINK_H
 
-#include "common/error.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
 #include "common/log.h"
-#include "common/text.h"
 
 #include <stdbool.h>
 #include <stddef.h>

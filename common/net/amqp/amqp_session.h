@@ -7,7 +7,7 @@
 #ifndef ORDEM_AMQP_SESSION_H
 #define ORDEM_AMQP_SESSION_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 #include "common/net/amqp/amqp_link.h"
 #include "common/net/amqp/amqp_url.h"
 

@@ -1,8 +1,8 @@
 #include "common/net/amqp/amqp_url.h"
 
+#include "common/base/text.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/text.h"
-#include "common/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>

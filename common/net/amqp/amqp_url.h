@@ -4,7 +4,7 @@
 #ifndef ORDEM_AMQP_URL_H
 #define ORDEM_AMQP_URL_H
 
-#include "common/error.h"
+#include "common/base/error.h"
 
 #include <stdbool.h>
 #include <stddef.h>

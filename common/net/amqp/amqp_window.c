@@ -1,6 +1,6 @@
 #include "common/net/amqp/amqp_window.h"
 
-#include "common/error.h"
+#include "common/base/error.h"
 #include "common/memory.h"
 
 #include <stdlib.h>

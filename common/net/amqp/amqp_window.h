@@ -2,7 +2,7 @@
 #ifndef ORDEM_AMQP_WINDOW_H
 #define ORDEM_AMQP_WINDOW_H
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,9 +1,9 @@
 #include "common/net/faults/fault_watch.h"
 
-#include "common/clock.h"
+#include "common/base/container_of.h"
 #include "common/config.h"
-#include "common/container_of.h"
-#include "common/file.h"
+#include "common/system/clock.h"
+#include "common/system/file.h"
 
 #include <errno.h>
 #include <stdio.h>

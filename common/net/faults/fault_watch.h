@@ -12,8 +12,8 @@
 #ifndef ORDEM_FAULT_WATCH_H
 #define ORDEM_FAULT_WATCH_H
 
-#include "common/faults.h"
 #include "common/log.h"
+#include "common/net/faults/faults.h"
 
 #include <sys/stat.h>
 #include <uv.h>

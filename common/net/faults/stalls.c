@@ -1,6 +1,6 @@
 #include "common/net/faults/stalls.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
 
 #include <stdlib.h>

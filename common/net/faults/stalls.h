@@ -6,7 +6,7 @@
 #ifndef ORDEM_STALLS_H
 #define ORDEM_STALLS_H
 
-#include "common/faults.h"
+#include "common/net/faults/faults.h"
 
 #include <uv.h>
 

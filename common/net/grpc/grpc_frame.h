@@ -6,8 +6,8 @@
 #ifndef ORDEM_GRPC_FRAME_H
 #define ORDEM_GRPC_FRAME_H
 
-#include "common/buffer.h"
-#include "common/error.h"
+#include "common/base/buffer.h"
+#include "common/base/error.h"
 #include "common/net/grpc/grpc_status.h"
 
 #define GRPC_PREFIX_LENGTH  5

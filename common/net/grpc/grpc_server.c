@@ -1,7 +1,7 @@
 /* A call lives until both its stream and its owner have released it. */
 #include "common/net/grpc/grpc_server.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
 #include "common/net/grpc/grpc_frame.h"
 #include "common/net/grpc/http2.h"

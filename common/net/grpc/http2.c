@@ -1,6 +1,6 @@
 #include "common/net/grpc/http2.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
 
 #include <sys/param.h>

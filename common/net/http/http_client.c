@@ -1,6 +1,6 @@
 #include "common/net/http/http_client.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/net/http/http_header.h"
 
 #include <netdb.h>

@@ -1,7 +1,7 @@
 #include "common/net/http/http_cluster.h"
 
-#include "common/container_of.h"
-#include "common/json.h"
+#include "common/base/container_of.h"
+#include "common/json/json.h"
 #include "common/net/http/http_status.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "common/net/http/http_header.h"
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 #include <strings.h>
 

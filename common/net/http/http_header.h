@@ -2,7 +2,7 @@
 #ifndef ORDEM_HTTP_HEADER_H
 #define ORDEM_HTTP_HEADER_H
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 #include <llhttp.h>
 

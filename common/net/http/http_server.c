@@ -1,8 +1,8 @@
 /* An exchange lives until both its connection and its owner have released it. */
 #include "common/net/http/http_server.h"
 
-#include "common/container_of.h"
-#include "common/json.h"
+#include "common/base/container_of.h"
+#include "common/json/json.h"
 #include "common/memory.h"
 #include "common/net/http/http_header.h"
 

@@ -1,9 +1,9 @@
 #include "common/net/zmq/zmq_peers.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
+#include "common/base/text.h"
+#include "common/base/uuid.h"
 #include "common/memory.h"
-#include "common/text.h"
-#include "common/uuid.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

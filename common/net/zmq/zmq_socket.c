@@ -1,8 +1,8 @@
 #include "common/net/zmq/zmq_socket.h"
 
-#include "common/container_of.h"
+#include "common/base/container_of.h"
 #include "common/memory.h"
-#include "common/program.h"
+#include "common/system/program.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -10,10 +10,10 @@
 #ifndef ORDEM_ZMQ_SOCKET_H
 #define ORDEM_ZMQ_SOCKET_H
 
-#include "common/error.h"
+#include "common/base/error.h"
+#include "common/base/text.h"
 #include "common/loop/closing.h"
 #include "common/net/zmq/zmq_peers.h"
-#include "common/text.h"
 
 #include <uv.h>
 #include <zmq.h>

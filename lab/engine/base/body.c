@@ -1,6 +1,6 @@
 #include "lab/engine/base/body.h"
 
-#include "common/json_scan.h"
+#include "common/json/json_scan.h"
 
 struct text body_member(struct text json, const char *name)
 {

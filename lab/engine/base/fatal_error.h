@@ -2,8 +2,8 @@
 #ifndef ORDEM_ENGINE_FATAL_ERROR_H
 #define ORDEM_ENGINE_FATAL_ERROR_H
 
-#include "common/buffer.h"
-#include "common/error.h"
+#include "common/base/buffer.h"
+#include "common/base/error.h"
 
 enum blame {
     BLAME_NONE,

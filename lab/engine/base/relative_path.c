@@ -1,6 +1,6 @@
 #include "lab/engine/base/relative_path.h"
 
-#include "common/path.h"
+#include "common/system/path.h"
 #include "lab/engine/base/symbol.h"
 
 /* The number of slashes up to the end of the path's root: "/", "C:/", or "//server/share/". */

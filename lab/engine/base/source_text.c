@@ -1,7 +1,7 @@
 #include "lab/engine/base/source_text.h"
 
-#include "common/encoding.h"
-#include "common/file.h"
+#include "common/system/file.h"
+#include "lab/base/encoding.h"
 
 #include <stdlib.h>
 

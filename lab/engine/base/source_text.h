@@ -2,9 +2,9 @@
 #ifndef ORDEM_ENGINE_SOURCE_TEXT_H
 #define ORDEM_ENGINE_SOURCE_TEXT_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
-/* As file_read, but converts the content to UTF-8 (common/encoding.h), with LF at the ends of lines. */
+/* As file_read, but converts the content to UTF-8 (lab/base/encoding.h), with LF at the ends of lines. */
 int source_read(const char *path, size_t most, struct buffer *out);
 
 /* Takes the next word, and the spaces and tabs around it. It is empty at the end. */

@@ -1,7 +1,7 @@
 #include "lab/engine/base/symbol.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/engine/base/table.h"
 
 #include <stdatomic.h>

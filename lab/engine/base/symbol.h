@@ -3,7 +3,7 @@
 #ifndef ORDEM_ENGINE_SYMBOL_H
 #define ORDEM_ENGINE_SYMBOL_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 struct symbol {
     uint64_t hash; /* of the bytes, so it is the same in every process */
@@ -43,7 +43,7 @@ struct wording {
     const char *english, *portuguese;
 };
 
-/* The one in the user's language (common/words.h). */
+/* The one in the user's language (common/base/words.h). */
 const char *wording_choose(struct wording wording);
 
 #endif

@@ -1,7 +1,7 @@
 #include "lab/engine/base/terminal.h"
 
-#include "common/buffer.h"
-#include "common/wrap.h"
+#include "common/base/buffer.h"
+#include "lab/base/wrap.h"
 
 #include <stdlib.h>
 

@@ -9,7 +9,7 @@
 
 void terminal_print(FILE *stream, const char *text);
 
-/* The same for standard output, after wrap_paragraph (common/wrap.h). */
+/* The same for standard output, after wrap_paragraph (lab/base/wrap.h). */
 void terminal_print_paragraph(const char *head, const char *text);
 
 #endif

@@ -1,7 +1,7 @@
 #include "lab/engine/command/answer.h"
 
-#include "common/program.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/program.h"
 #include "lab/engine/base/terminal.h"
 
 #include <stdio.h>

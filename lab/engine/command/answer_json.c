@@ -1,6 +1,6 @@
 #include "lab/engine/command/answer_json.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 
 #include <stdio.h>
 

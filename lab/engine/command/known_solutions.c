@@ -1,8 +1,8 @@
 #include "lab/engine/command/known_solutions.h"
 
-#include "common/file.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
+#include "common/system/file.h"
 #include "lab/engine/base/source_text.h"
 #include "lab/engine/base/terminal.h"
 #include "lab/engine/command/answer.h"

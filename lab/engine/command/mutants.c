@@ -2,8 +2,8 @@
  * solution. */
 #include "lab/engine/command/mutants.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/engine/base/source_text.h"
 #include "lab/engine/command/answer.h"
 #include "lab/engine/system/cache.h"

@@ -1,8 +1,8 @@
 #include "lab/engine/command/saved_scene.h"
 
-#include "common/directory.h"
-#include "common/file.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "lab/engine/command/scene_text.h"
 #include "lab/engine/world/replay.h"
 

@@ -1,6 +1,6 @@
 #include "lab/engine/command/scene_text.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/base/relative_path.h"
 #include "lab/engine/system/system.h"

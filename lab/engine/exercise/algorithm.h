@@ -3,7 +3,7 @@
 #ifndef ORDEM_ENGINE_ALGORITHM_H
 #define ORDEM_ENGINE_ALGORITHM_H
 
-#include "common/arguments.h"
+#include "lab/base/arguments.h"
 #include "lab/engine/exercise/exercise.h"
 
 #define ALGORITHM_SETTINGS "algorithms/%s.txt"

@@ -1,9 +1,9 @@
 #include "lab/engine/exercise/checker.h"
 
-#include "common/file.h"
-#include "common/json.h"
+#include "common/json/json.h"
 #include "common/memory.h"
-#include "common/subprocess.h"
+#include "common/system/file.h"
+#include "lab/base/subprocess.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/exercise/installation.h"
 #include "lab/engine/exercise/orders.h"

@@ -3,7 +3,7 @@
 #ifndef ORDEM_ENGINE_CHECKER_H
 #define ORDEM_ENGINE_CHECKER_H
 
-#include "common/dialogue.h"
+#include "lab/base/dialogue.h"
 #include "lab/engine/base/fatal_error.h"
 #include "lab/engine/base/table.h"
 #include "lab/engine/exercise/observations.h"

@@ -1,7 +1,7 @@
 /* Finds exercises, and answers questions about them. settings.c reads exercise.txt. */
 #include "lab/engine/exercise/exercise.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "lab/engine/base/source_text.h"
 
 #include "lab/engine/system/system.h"

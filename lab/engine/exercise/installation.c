@@ -1,6 +1,6 @@
 #include "lab/engine/exercise/installation.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 #include <stdio.h>
 #include <string.h>

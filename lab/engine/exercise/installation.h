@@ -2,7 +2,7 @@
 #ifndef ORDEM_ENGINE_INSTALLATION_H
 #define ORDEM_ENGINE_INSTALLATION_H
 
-#include "common/error.h"
+#include "common/base/error.h"
 #include "lab/engine/system/platform.h"
 
 /* Appends advice to the error's sentence. `command` is one of PLATFORM_INSTALL_…. `error` may be NULL. */

@@ -1,7 +1,7 @@
 #include "lab/engine/exercise/orders.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/engine/base/body.h"
 #include "lab/judge/linearizability.h"
 

@@ -1,6 +1,6 @@
 #include "lab/engine/exercise/settings_reader.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 
 #define KEY_MAX 40
 

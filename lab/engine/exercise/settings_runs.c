@@ -1,6 +1,6 @@
 #include "lab/engine/exercise/settings_runs.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "lab/engine/base/source_text.h"
 #include "lab/engine/exercise/settings_request.h"
 

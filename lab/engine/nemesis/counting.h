@@ -6,7 +6,7 @@
 #ifndef ORDEM_ENGINE_COUNTING_H
 #define ORDEM_ENGINE_COUNTING_H
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "lab/engine/world/world.h"
 
 /* All lengths are numbers of events. */

@@ -2,7 +2,7 @@
 #ifndef ORDEM_ENGINE_MOMENT_H
 #define ORDEM_ENGINE_MOMENT_H
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "lab/engine/world/world.h"
 
 /* Takes a lull of at most `reach` steps, which count as in a calm ending. Returns a lull that begins alike,

@@ -6,7 +6,7 @@
 #ifndef ORDEM_ENGINE_TACTIC_H
 #define ORDEM_ENGINE_TACTIC_H
 
-#include "common/random.h"
+#include "common/base/random.h"
 
 #include <stdbool.h>
 

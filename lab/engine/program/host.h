@@ -12,7 +12,7 @@
 #ifndef ORDEM_ENGINE_HOST_H
 #define ORDEM_ENGINE_HOST_H
 
-#include "common/dialogue.h"
+#include "lab/base/dialogue.h"
 #include "lab/engine/base/table.h"
 #include "lab/engine/exercise/exercise.h"
 #include "lab/engine/program/reaction.h"

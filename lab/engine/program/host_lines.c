@@ -1,8 +1,8 @@
 #include "lab/engine/program/host_lines.h"
 
-#include "common/json.h"
-#include "common/subprocess.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/json/json.h"
+#include "lab/base/subprocess.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/system/system.h"
 

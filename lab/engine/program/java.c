@@ -1,6 +1,6 @@
 #include "lab/engine/program/java.h"
 
-#include "common/subprocess.h"
+#include "lab/base/subprocess.h"
 #include "lab/engine/base/relative_path.h"
 #include "lab/engine/exercise/installation.h"
 #include "lab/engine/system/platform.h"

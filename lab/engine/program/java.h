@@ -2,7 +2,7 @@
 #ifndef ORDEM_ENGINE_JAVA_H
 #define ORDEM_ENGINE_JAVA_H
 
-#include "common/arguments.h"
+#include "lab/base/arguments.h"
 #include "lab/engine/base/fatal_error.h"
 
 /* Adds javac and its options. It writes into the folder `classes`. */

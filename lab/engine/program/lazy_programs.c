@@ -1,8 +1,8 @@
 #include "lab/engine/program/lazy_programs.h"
 
-#include "common/file.h"
-#include "common/json.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/json/json.h"
+#include "common/system/file.h"
 #include "lab/engine/base/table.h"
 #include "lab/engine/system/cache.h"
 

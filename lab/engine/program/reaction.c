@@ -1,6 +1,6 @@
 #include "lab/engine/program/reaction.h"
 
-#include "common/json_scan.h"
+#include "common/json/json_scan.h"
 #include "common/memory.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/base/table.h"

@@ -2,7 +2,7 @@
 #ifndef ORDEM_ENGINE_SOLUTION_H
 #define ORDEM_ENGINE_SOLUTION_H
 
-#include "common/arguments.h"
+#include "lab/base/arguments.h"
 #include "lab/engine/base/fatal_error.h"
 #include "lab/engine/program/language.h"
 

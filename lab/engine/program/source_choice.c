@@ -1,7 +1,7 @@
 #include "lab/engine/program/source_choice.h"
 
 #include "common/memory.h"
-#include "common/path.h"
+#include "common/system/path.h"
 #include "lab/engine/base/symbol.h"
 
 #include <ctype.h>

@@ -1,7 +1,7 @@
 #include "lab/engine/program/source_code.h"
 
 #include "common/memory.h"
-#include "common/path.h"
+#include "common/system/path.h"
 
 #include <ctype.h>
 #include <stdlib.h>

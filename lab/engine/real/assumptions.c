@@ -1,6 +1,6 @@
 #include "lab/engine/real/assumptions.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 struct conditions conditions_of(const struct real_options *options, int size)
 {

@@ -1,7 +1,7 @@
 #include "lab/engine/real/by_hand.h"
 
-#include "common/words.h"
-#include "common/wrap.h"
+#include "common/base/words.h"
+#include "lab/base/wrap.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/system/system.h"
 

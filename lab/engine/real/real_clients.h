@@ -6,7 +6,7 @@
 #ifndef ORDEM_ENGINE_REAL_CLIENTS_H
 #define ORDEM_ENGINE_REAL_CLIENTS_H
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "lab/engine/real/real_options.h"
 #include "lab/engine/real/stage.h"
 

@@ -2,8 +2,8 @@
 #ifndef ORDEM_ENGINE_REAL_OPTIONS_H
 #define ORDEM_ENGINE_REAL_OPTIONS_H
 
-#include "common/arguments.h"
-#include "common/faults.h"
+#include "common/net/faults/faults.h"
+#include "lab/base/arguments.h"
 #include "lab/engine/exercise/exercise.h"
 #include "lab/plan/schedule.h"
 

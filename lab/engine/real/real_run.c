@@ -1,7 +1,7 @@
 #include "lab/engine/real/real_run.h"
 
-#include "common/json.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/json/json.h"
 #include "lab/engine/real/real_clients.h"
 #include "lab/engine/real/real_view.h"
 

@@ -1,6 +1,6 @@
 #include "lab/engine/real/real_verdicts.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/real/other_orders.h"
 #include "lab/engine/real/real_clients.h"

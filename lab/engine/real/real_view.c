@@ -1,8 +1,8 @@
 #include "lab/engine/real/real_view.h"
 
-#include "common/json.h"
+#include "common/base/words.h"
+#include "common/json/json.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/program/reaction.h"
 

@@ -1,9 +1,9 @@
 #include "lab/engine/real/stage.h"
 
-#include "common/json.h"
-#include "common/json_scan.h"
+#include "common/json/json.h"
+#include "common/json/json_scan.h"
 #include "common/memory.h"
-#include "common/subprocess.h"
+#include "lab/base/subprocess.h"
 #include "lab/engine/base/body.h"
 
 #include <stdlib.h>

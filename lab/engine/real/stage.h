@@ -3,7 +3,7 @@
 #ifndef ORDEM_ENGINE_STAGE_H
 #define ORDEM_ENGINE_STAGE_H
 
-#include "common/dialogue.h"
+#include "lab/base/dialogue.h"
 #include "lab/engine/base/fatal_error.h"
 #include "lab/engine/exercise/exercise.h"
 

@@ -1,8 +1,8 @@
 #include "lab/engine/real_command/real_command.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
-#include "common/wrap.h"
+#include "lab/base/wrap.h"
 #include "lab/engine/base/terminal.h"
 #include "lab/engine/command/answer_json.h"
 #include "lab/engine/command/try_exercise.h"

@@ -2,8 +2,8 @@
 
 #include "lab/engine/real_command/real_words.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 
 #include <stdlib.h>
 

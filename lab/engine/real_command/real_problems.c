@@ -1,6 +1,6 @@
 #include "lab/engine/real_command/real_problems.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/real/real_view.h"
 #include "lab/engine/real_command/real_words.h"

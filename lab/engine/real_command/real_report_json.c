@@ -3,7 +3,7 @@
 
 #include "lab/engine/real_command/real_words.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 
 static void add_verdict(struct buffer *out, const struct judged_run *judged, int guarantee)
 {

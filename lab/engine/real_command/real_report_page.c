@@ -2,8 +2,8 @@
  * the diagram of some runs. */
 #include "lab/engine/real_command/real_report.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/diagram/chart.h"
 #include "lab/diagram/diagram.h"
 #include "lab/diagram/html.h"

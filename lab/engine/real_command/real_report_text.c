@@ -1,7 +1,7 @@
 #include "lab/engine/real_command/real_report.h"
 
-#include "common/words.h"
-#include "common/wrap.h"
+#include "common/base/words.h"
+#include "lab/base/wrap.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/real_command/real_figures.h"
 #include "lab/engine/real_command/real_words.h"

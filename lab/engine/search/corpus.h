@@ -4,7 +4,7 @@
 #ifndef ORDEM_ENGINE_CORPUS_H
 #define ORDEM_ENGINE_CORPUS_H
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "lab/engine/search/situation.h"
 
 /* Initialise it with zeros. */

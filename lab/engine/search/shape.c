@@ -1,6 +1,6 @@
 #include "lab/engine/search/shape.h"
 
-#include "common/json_scan.h"
+#include "common/json/json_scan.h"
 #include "common/memory.h"
 #include "lab/engine/exercise/exercise.h"
 

@@ -2,7 +2,7 @@
  * same guarantee and weighs less (delta debugging; Zeller and Hildebrandt 2002). */
 #include "lab/engine/search/shrink.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "lab/engine/world/lull.h"
 #include "lab/engine/world/replay.h"
 #include "lab/engine/world/ticks.h"

@@ -1,6 +1,6 @@
 #include "lab/engine/search/situation.h"
 
-#include "common/json_scan.h"
+#include "common/json/json_scan.h"
 
 /* ---- facts ---- */
 

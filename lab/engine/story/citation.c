@@ -4,10 +4,10 @@
  * itself judges may a ruling have a proof, which names the observations. */
 #include "lab/engine/story/citation.h"
 
-#include "common/json_scan.h"
+#include "common/base/min_max.h"
+#include "common/base/words.h"
+#include "common/json/json_scan.h"
 #include "common/memory.h"
-#include "common/min_max.h"
-#include "common/words.h"
 #include "lab/engine/base/body.h"
 
 #include <stdlib.h>

@@ -2,15 +2,15 @@
  * routine of a calm stretch, or a loss. */
 #include "lab/engine/story/story.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/story/citation.h"
 #include "lab/engine/story/story_diagram.h"
 #include "lab/engine/world/replay.h"
 #include "lab/engine/world/timetable.h"
 
-#include "common/wrap.h"
+#include "lab/base/wrap.h"
 #include <inttypes.h>
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 #include "lab/engine/story/story_diagram.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/story/citation.h"
 

@@ -1,7 +1,7 @@
 /* A worker is a child process, which writes its result into a pipe. */
-#include "common/coprocess.h"
-#include "common/file.h"
-#include "common/pipe.h"
+#include "common/system/file.h"
+#include "lab/base/coprocess.h"
+#include "lab/base/pipe.h"
 #include "lab/engine/system/worker.h"
 
 #include <errno.h>

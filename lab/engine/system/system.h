@@ -13,9 +13,9 @@
 #ifndef ORDEM_ENGINE_SYSTEM_H
 #define ORDEM_ENGINE_SYSTEM_H
 
-#include "common/arguments.h"
-#include "common/directory.h"
-#include "common/file.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
+#include "lab/base/arguments.h"
 
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
 #ifndef ORDEM_ENGINE_WORKER_H
 #define ORDEM_ENGINE_WORKER_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 #include <signal.h>
 

@@ -1,7 +1,7 @@
 /* The guarantees that a run has broken, and the words for a node's faults. */
 #include "lab/engine/world/world.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/world/world_clock.h"
 

@@ -1,7 +1,7 @@
 #include "lab/grade/base/bundle.h"
 
-#include "common/encoding.h"
 #include "common/memory.h"
+#include "lab/base/encoding.h"
 #include "lab/grade/base/files.h"
 
 #include <archive.h>

@@ -5,8 +5,8 @@
 #ifndef ORDEM_BUNDLE_H
 #define ORDEM_BUNDLE_H
 
-#include "common/error.h"
-#include "common/file.h"
+#include "common/base/error.h"
+#include "common/system/file.h"
 
 struct bundle_file {
     char *path;        /* inside the bundle, in UTF-8; an unpacked archive counts as a folder */

@@ -6,8 +6,8 @@
 #ifndef ORDEM_CSV_H
 #define ORDEM_CSV_H
 
-#include "common/document.h"
-#include "common/error.h"
+#include "common/base/error.h"
+#include "common/json/document.h"
 
 /* Skips empty lines. With the separator '\0', each line is one cell. The caller deletes the table. */
 cJSON *csv_parse(const char *text, char separator);

@@ -1,6 +1,6 @@
 #include "lab/grade/base/dates.h"
 
-#include "common/text.h"
+#include "common/base/text.h"
 #include "lab/grade/base/spelling.h"
 
 #include <ctype.h>

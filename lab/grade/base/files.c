@@ -1,6 +1,6 @@
 #include "lab/grade/base/files.h"
 
-#include "common/directory.h"
+#include "common/system/directory.h"
 
 #include <errno.h>
 #include <fnmatch.h>

@@ -2,8 +2,8 @@
 #ifndef ORDEM_GRADE_FILES_H
 #define ORDEM_GRADE_FILES_H
 
-#include "common/error.h"
-#include "common/file.h"
+#include "common/base/error.h"
+#include "common/system/file.h"
 #include <sys/types.h>
 
 /* True if the path matches one of the patterns, which are separated by spaces: "*.c *.h". Letter case is

@@ -3,8 +3,8 @@
 #ifndef ORDEM_SANDBOX_H
 #define ORDEM_SANDBOX_H
 
-#include "common/arguments.h"
-#include "common/error.h"
+#include "common/base/error.h"
+#include "lab/base/arguments.h"
 
 #include <signal.h>
 

@@ -1,6 +1,6 @@
 #include "lab/grade/base/spelling.h"
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 #include <ctype.h>
 

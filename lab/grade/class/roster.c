@@ -1,7 +1,7 @@
 #include "lab/grade/class/roster.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/class/matching.h"
 

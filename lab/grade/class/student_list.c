@@ -1,7 +1,7 @@
 #include "lab/grade/class/student_list.h"
 
-#include "common/encoding.h"
 #include "common/memory.h"
+#include "lab/base/encoding.h"
 #include "lab/grade/base/dates.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/base/spelling.h"

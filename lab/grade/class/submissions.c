@@ -1,8 +1,8 @@
 #include "lab/grade/class/submissions.h"
 
-#include "common/encoding.h"
+#include "common/base/text.h"
 #include "common/memory.h"
-#include "common/text.h"
+#include "lab/base/encoding.h"
 #include "lab/grade/base/dates.h"
 #include "lab/grade/base/files.h"
 

@@ -1,7 +1,7 @@
 #include "lab/grade/handout/handout_comments.h"
 
-#include "common/encoding.h"
-#include "common/path.h"
+#include "common/system/path.h"
+#include "lab/base/encoding.h"
 
 #include <stdlib.h>
 

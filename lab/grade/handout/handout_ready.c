@@ -1,8 +1,8 @@
 #include "lab/grade/handout/handout_ready.h"
 
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/words.h"
-#include "common/wrap.h"
+#include "lab/base/wrap.h"
 #include "lab/grade/handout/handout_templates.h"
 #include "lab/page/page.h"
 

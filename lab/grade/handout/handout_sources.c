@@ -1,7 +1,7 @@
 #include "lab/grade/handout/handout_sources.h"
 
-#include "common/encoding.h"
 #include "common/memory.h"
+#include "lab/base/encoding.h"
 #include "lab/engine/exercise/algorithm.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/handout/handout_comments.h"

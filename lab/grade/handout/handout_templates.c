@@ -1,6 +1,6 @@
 #include "lab/grade/handout/handout_templates.h"
 
-#include "common/encoding.h"
+#include "lab/base/encoding.h"
 #include "lab/diagram/html.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/handout/markdown.h"

@@ -6,7 +6,7 @@
 #ifndef ORDEM_MARKDOWN_H
 #define ORDEM_MARKDOWN_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 /* Appends the elements of the page. A link to NAME.md in the same folder leads to NAME.html. */
 void markdown_add_html(struct buffer *out, struct text markdown);

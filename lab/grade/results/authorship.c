@@ -1,8 +1,8 @@
 #include "lab/grade/results/authorship.h"
 
-#include "common/directory.h"
-#include "common/encoding.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/directory.h"
+#include "lab/base/encoding.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/base/html.h"
 #include "lab/grade/task/skeletons.h"

@@ -1,7 +1,7 @@
 #include "lab/grade/results/class_page.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
 #include "lab/diagram/diagram.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/base/html.h"

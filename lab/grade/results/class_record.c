@@ -1,6 +1,6 @@
 #include "lab/grade/results/class_record.h"
 
-#include "common/encoding.h"
+#include "lab/base/encoding.h"
 #include "lab/grade/base/files.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 #include "lab/grade/results/copies.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 #include <stdio.h>
 

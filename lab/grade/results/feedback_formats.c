@@ -1,6 +1,6 @@
 #include "lab/grade/results/feedback_formats.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/grade/base/html.h"
 #include "lab/grade/results/level_table.h"
 

@@ -1,7 +1,7 @@
 #include "lab/grade/results/gradebook.h"
 
-#include "common/encoding.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "lab/base/encoding.h"
 #include "lab/grade/base/spelling.h"
 #include "lab/grade/task/solution_list.h"
 

@@ -1,8 +1,8 @@
 #include "lab/grade/results/ledger.h"
 
-#include "common/directory.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
+#include "common/system/directory.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/results/authorship.h"
 #include "lab/grade/results/class_page.h"

@@ -1,6 +1,6 @@
 #include "lab/grade/results/level_table.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/grade/base/html.h"
 
 void level_table_add(struct buffer *out, const struct grading *grading, cell_writer *add_cell,

@@ -1,6 +1,6 @@
 #include "lab/grade/results/moodle_export.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/results/gradebook.h"
 

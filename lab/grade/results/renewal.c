@@ -1,6 +1,6 @@
 #include "lab/grade/results/renewal.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/engine/base/symbol.h"
 #include "lab/grade/results/gradebook.h"
 

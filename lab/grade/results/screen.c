@@ -1,9 +1,9 @@
 #include "lab/grade/results/screen.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/grade/base/dates.h"
 
-#include "common/wrap.h"
+#include "lab/base/wrap.h"
 #include <stdio.h>
 
 #define LINE_WIDTH 79

@@ -2,8 +2,8 @@
  * but not `x = y + y`. */
 #include "lab/grade/task/code_structure.h"
 
+#include "common/base/random.h"
 #include "common/memory.h"
-#include "common/random.h"
 #include "lab/engine/base/table.h"
 #include "lab/grade/task/code_functions.h"
 

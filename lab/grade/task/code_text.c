@@ -1,8 +1,8 @@
 #include "lab/grade/task/code_text.h"
 
-#include "common/encoding.h"
+#include "common/base/random.h"
 #include "common/memory.h"
-#include "common/random.h"
+#include "lab/base/encoding.h"
 #include "lab/engine/base/symbol.h"
 #include "lab/grade/base/files.h"
 

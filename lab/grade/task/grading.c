@@ -1,7 +1,7 @@
 #include "lab/grade/task/grading.h"
 
-#include "common/directory.h"
-#include "common/processors.h"
+#include "common/system/directory.h"
+#include "lab/base/processors.h"
 #include "lab/grade/base/files.h"
 
 #include <errno.h>

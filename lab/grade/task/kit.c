@@ -1,6 +1,6 @@
 #include "lab/grade/task/kit.h"
 
-#include "common/directory.h"
+#include "common/system/directory.h"
 #include "lab/grade/base/files.h"
 
 #include <glob.h>

@@ -1,6 +1,6 @@
 #include "lab/grade/task/points.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 
 #include <math.h>
 

@@ -1,7 +1,7 @@
 #include "lab/grade/task/rubric.h"
 
-#include "common/encoding.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "lab/base/encoding.h"
 #include "lab/engine/base/source_text.h"
 #include "lab/engine/exercise/ladder.h"
 #include "lab/engine/exercise/level_limit.h"

@@ -1,6 +1,6 @@
 #include "lab/grade/task/solution_list.h"
 
-#include "common/encoding.h"
+#include "lab/base/encoding.h"
 #include "lab/engine/base/source_text.h"
 #include "lab/engine/exercise/algorithm.h"
 #include "lab/grade/base/files.h"

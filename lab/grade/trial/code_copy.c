@@ -1,6 +1,6 @@
 #include "lab/grade/trial/code_copy.h"
 
-#include "common/encoding.h"
+#include "lab/base/encoding.h"
 #include "lab/engine/base/symbol.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/task/code_structure.h"

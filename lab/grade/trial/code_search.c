@@ -1,6 +1,6 @@
 #include "lab/grade/trial/code_search.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/trial/code_copy.h"
 #include "lab/grade/trial/submission_time.h"

@@ -1,8 +1,8 @@
 #include "lab/grade/trial/defence.h"
 
-#include "common/encoding.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/words.h"
+#include "lab/base/encoding.h"
 #include "lab/engine/base/body.h"
 #include "lab/grade/base/html.h"
 #include "lab/grade/trial/defence_runs.h"

@@ -4,9 +4,9 @@
  * step. */
 #include "lab/grade/trial/defence_runs.h"
 
+#include "common/base/min_max.h"
+#include "common/base/random.h"
 #include "common/memory.h"
-#include "common/min_max.h"
-#include "common/random.h"
 #include "lab/engine/world/replay.h"
 #include "lab/engine/world/ticks.h"
 

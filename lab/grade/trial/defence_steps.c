@@ -1,6 +1,6 @@
 #include "lab/grade/trial/defence_steps.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/program/source_code.h"
 

@@ -1,7 +1,7 @@
 #include "lab/grade/trial/probes.h"
 
-#include "common/encoding.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "lab/base/encoding.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/task/skeletons.h"
 

@@ -1,11 +1,11 @@
 #include "lab/grade/trial/trial_rule.h"
 
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/directory.h"
-#include "common/document.h"
-#include "common/encoding.h"
-#include "common/rule_program.h"
-#include "common/words.h"
+#include "common/json/document.h"
+#include "common/system/directory.h"
+#include "lab/base/encoding.h"
+#include "lab/base/rule_program.h"
 #include "lab/grade/base/files.h"
 #include "lab/grade/task/kit.h"
 #include "lab/grade/trial/code_copy.h"
@@ -17,7 +17,7 @@
 #define OUTPUT_MAX      (2 * 1024 * 1024) /* bytes of a compiler's messages, or of the findings */
 #define EXIT_NO_VERDICT 2                 /* of the simulation */
 
-#define KIT_FILES    "common/*.h lab/rules/kit/* build/libcore.a"
+#define KIT_FILES    "common/*.h common/*/*.h common/*/*/*.h lab/base/*.h lab/rules/kit/* build/libcore.a"
 #define KIT_OF_PARTS "parte[1-4]-*/*.h"
 #define KIT_OF_PAXOS                                                                                         \
     "common/invariant.c paxos/rules/*.h lab/rules/cluster/c* lab/rules/try/try_cluster.h "                   \
@@ -116,7 +116,7 @@ static void add_program(const struct result *result, const char *folder, struct 
 
 /* ---- simulating ---- */
 
-/* The simulation starts the rule with a command of the shell (common/rule_program.h). The file WORK/slow
+/* The simulation starts the rule with a command of the shell (lab/base/rule_program.h). The file WORK/slow
  * shows that the rule has used up its processor time. */
 static void add_rule_variable(const struct grading *grading, const struct result *result, struct buffer *out)
 {

@@ -1,8 +1,8 @@
 #include "lab/grade/trial/workers.h"
 
 #include "common/memory.h"
-#include "common/program.h"
-#include "common/rule_program.h"
+#include "common/system/program.h"
+#include "lab/base/rule_program.h"
 #include "lab/grade/trial/code_search.h"
 #include "lab/grade/trial/trial_node.h"
 #include "lab/grade/trial/trial_rule.h"

@@ -2,7 +2,7 @@
 #include "lab/live/scene/cue.h"
 
 #include "common/config.h"
-#include "common/faults.h"
+#include "common/net/faults/faults.h"
 #include "lab/judge/judge.h"
 
 #include <stdio.h>

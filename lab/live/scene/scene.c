@@ -2,10 +2,10 @@
 #include "lab/engine/world/trace.h"
 #include "lab/live/scene/cue.h"
 
-#include "common/file.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/path.h"
-#include "common/words.h"
+#include "common/system/file.h"
+#include "common/system/path.h"
 
 #include <stdlib.h>
 

@@ -3,9 +3,9 @@
 #ifndef ORDEM_SCENE_H
 #define ORDEM_SCENE_H
 
-#include "common/buffer.h"
-#include "common/document.h"
-#include "common/error.h"
+#include "common/base/buffer.h"
+#include "common/base/error.h"
+#include "common/json/document.h"
 #include "lab/plan/part_plan.h"
 
 #include <limits.h>

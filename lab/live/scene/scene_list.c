@@ -1,7 +1,7 @@
 #include "lab/live/scene/scene_list.h"
 
-#include "common/file.h"
 #include "common/memory.h"
+#include "common/system/file.h"
 #include "lab/engine/exercise/exercise.h"
 #include "lab/plan/run_programs.h"
 

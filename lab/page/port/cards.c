@@ -1,6 +1,6 @@
 #include "lab/page/port/cards.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "lab/diagram/label.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/command/scene_text.h"

@@ -1,5 +1,5 @@
 /* dialogue.h in a browser. A program is a function of the page, which answers all questions in one call. */
-#include "common/dialogue.h"
+#include "lab/base/dialogue.h"
 
 #include "lab/page/port/imports.h"
 

@@ -2,7 +2,7 @@
 #ifndef ORDEM_PAGE_IMPORTS_H
 #define ORDEM_PAGE_IMPORTS_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 #include "lab/engine/system/worker.h"
 #include "lab/page/port/linkage.h"
 

@@ -1,7 +1,7 @@
 #include "lab/page/port/news.h"
 
-#include "common/json.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/json/json.h"
 #include "lab/engine/base/symbol.h"
 #include "lab/page/port/imports.h"
 

@@ -2,8 +2,8 @@
 #ifndef ORDEM_PAGE_NEWS_H
 #define ORDEM_PAGE_NEWS_H
 
-#include "common/arguments.h"
-#include "common/buffer.h"
+#include "common/base/buffer.h"
+#include "lab/base/arguments.h"
 
 /* Sets the language, and appends the job's words. */
 void news_begin_job(bool is_portuguese, struct arguments *words);

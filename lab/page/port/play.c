@@ -1,6 +1,6 @@
 /* Plays a scene with the student's code, as `lab live` does, and tells the user interface what may follow.
  * The page keeps only the scene. For each move it adds a step, and has the whole scene played again. */
-#include "common/json.h"
+#include "common/json/json.h"
 #include "common/memory.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/base/source_text.h"

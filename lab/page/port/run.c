@@ -1,5 +1,5 @@
 /* Runs `lab try`, and sends its result to the user interface as the messages of messages.d.ts. */
-#include "common/json.h"
+#include "common/json/json.h"
 #include "lab/engine/command/answer.h"
 #include "lab/engine/command/try_exercise.h"
 #include "lab/engine/world/calm.h"

@@ -2,7 +2,7 @@
  * for each node, and asks the page for their variables after each line of the story. */
 #include "lab/page/port/stepping.h"
 
-#include "common/json.h"
+#include "common/json/json.h"
 #include "common/memory.h"
 #include "lab/engine/base/body.h"
 #include "lab/page/port/imports.h"

@@ -1,8 +1,8 @@
 /* system.h, cache.h and the files of common/, in a browser. A folder exists as long as it has a file. */
 #include "lab/engine/system/system.h"
 
-#include "common/processors.h"
-#include "common/subprocess.h"
+#include "lab/base/processors.h"
+#include "lab/base/subprocess.h"
 #include "lab/engine/base/symbol.h"
 #include "lab/engine/system/cache.h"
 #include "lab/page/port/imports.h"

@@ -1,6 +1,6 @@
 #include "lab/page/port/take_over.h"
 
-#include "common/min_max.h"
+#include "common/base/min_max.h"
 #include "lab/engine/command/scene_text.h"
 #include "lab/engine/world/replay.h"
 

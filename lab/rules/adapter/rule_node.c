@@ -1,9 +1,9 @@
 #include "lab/rules/adapter/rule_node.h"
 
-#include "common/json.h"
-#include "common/rule_program.h"
-#include "common/uuid.h"
-#include "common/words.h"
+#include "common/base/uuid.h"
+#include "common/base/words.h"
+#include "common/json/json.h"
+#include "lab/base/rule_program.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/exercise/exercise.h"
 

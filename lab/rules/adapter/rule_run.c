@@ -1,8 +1,8 @@
 #include "lab/rules/adapter/rule_run.h"
 
-#include "common/clock.h"
-#include "common/directory.h"
-#include "common/file.h"
+#include "common/system/clock.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "lab/engine/base/body.h"
 #include "lab/engine/world/replay.h"
 #include "lab/rules/adapter/rule_node.h"

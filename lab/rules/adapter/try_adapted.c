@@ -2,11 +2,11 @@
  * are beside the task's order.c. The answer has the form that try_answer.c gives for all other rules. */
 #include "lab/rules/kit/exercise_main.h"
 
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/file.h"
-#include "common/rule_program.h"
-#include "common/subprocess.h"
-#include "common/words.h"
+#include "common/system/file.h"
+#include "lab/base/rule_program.h"
+#include "lab/base/subprocess.h"
 #include "lab/engine/command/answer.h"
 #include "lab/engine/world/calm.h"
 #include "lab/rules/adapter/rule_node.h"

@@ -4,7 +4,7 @@
 #ifndef ORDEM_CHAT_WORLD_H
 #define ORDEM_CHAT_WORLD_H
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "lab/rules/cluster/cluster.h"
 #include "parte5-chat/rules/bully.h"
 #include "parte5-chat/rules/lamport.h"

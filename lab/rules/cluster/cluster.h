@@ -6,7 +6,7 @@
 #ifndef ORDEM_CLUSTER_H
 #define ORDEM_CLUSTER_H
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/rules/try/try_cluster.h"
 
 #include <stdio.h>

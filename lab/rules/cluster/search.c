@@ -6,9 +6,9 @@
 #include "lab/rules/cluster/search.h"
 
 #include "common/config.h"
-#include "common/directory.h"
-#include "common/file.h"
-#include "common/subprocess.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
+#include "lab/base/subprocess.h"
 
 #include <fcntl.h>
 #include <signal.h>

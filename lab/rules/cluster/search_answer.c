@@ -2,8 +2,8 @@
 #include "lab/rules/cluster/search.h"
 
 #include "common/config.h"
-#include "common/file.h"
-#include "common/program.h"
+#include "common/system/file.h"
+#include "common/system/program.h"
 
 #include <inttypes.h>
 

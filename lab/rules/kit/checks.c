@@ -2,8 +2,8 @@
  * without PARTE, and get only the report of crashes. */
 #include "lab/rules/kit/checks.h"
 
-#include "common/text.h"
-#include "common/words.h"
+#include "common/base/text.h"
+#include "common/base/words.h"
 #ifdef PARTE
 #include "order.h"
 #endif

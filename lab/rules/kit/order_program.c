@@ -2,8 +2,8 @@
  * once for each part; PARTE is its number. */
 #include "order.h"
 
-#include "common/json.h"
-#include "common/rule_program.h"
+#include "common/json/json.h"
+#include "lab/base/rule_program.h"
 
 static struct buffer fields; /* of the next event, as JSON members */
 static struct order *mirror; /* the node's copy of the rule's state */

@@ -1,11 +1,11 @@
-/* Runs a rule in C as a separate program (common/rule_program.h), so that `lab grade` can isolate it from the
- * judge. Compiled with the submission's order.h; PARTE is the part's number. */
+/* Runs a rule in C as a separate program (lab/base/rule_program.h), so that `lab grade` can isolate it from
+ * the judge. Compiled with the submission's order.h; PARTE is the part's number. */
 #include "order.h"
 
 #include "common/config.h"
-#include "common/json.h"
-#include "common/json_scan.h"
-#include "common/rule_program.h"
+#include "common/json/json.h"
+#include "common/json/json_scan.h"
+#include "lab/base/rule_program.h"
 #include "lab/rules/kit/checks.h"
 
 #include <malloc.h>

@@ -2,7 +2,7 @@
  *
  * All blocks are freed together after a run, so a killed process leaks nothing. No block is reused within a
  * run, so each access to freed memory is detected. A granule in front of each block holds its size. */
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/rules/kit/checks.h"
 #include "lab/rules/parts/simulation.h"
 

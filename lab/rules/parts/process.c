@@ -2,10 +2,10 @@
  *
  * In the simulated program, the linker redirects each call of NAME to __wrap_NAME. The simulation itself uses
  * the real library. */
-#include "common/clock.h"
+#include "common/base/words.h"
 #include "common/loop/runtime.h"
-#include "common/rule_program.h"
-#include "common/words.h"
+#include "common/system/clock.h"
+#include "lab/base/rule_program.h"
 #include "lab/rules/parts/simulation.h"
 
 #include <setjmp.h>

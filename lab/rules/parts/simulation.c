@@ -5,8 +5,8 @@
  * Only the steps of the chaos are recorded. The other phases always take the first possible step. */
 #include "lab/rules/parts/simulation.h"
 
+#include "common/base/words.h"
 #include "common/loop/runtime.h"
-#include "common/words.h"
 
 #define STEPS_MAX 20000 /* a longer run counts as endless */
 

@@ -15,7 +15,7 @@
 #ifndef ORDEM_LAB_SIMULATION_H
 #define ORDEM_LAB_SIMULATION_H
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "lab/rules/try/try.h"
 
 #define SIM_NODES         3

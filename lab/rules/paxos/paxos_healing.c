@@ -4,7 +4,7 @@
 #include "lab/rules/paxos/paxos_network.h"
 #include "lab/rules/paxos/paxos_requests.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 
 #include <sys/param.h>
 

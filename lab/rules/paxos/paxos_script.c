@@ -8,7 +8,7 @@
 #include "lab/rules/paxos/paxos_replacement.h"
 #include "lab/rules/paxos/paxos_requests.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 
 #include <sys/param.h>
 

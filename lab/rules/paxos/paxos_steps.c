@@ -6,7 +6,7 @@
 #include "lab/rules/paxos/paxos_requests.h"
 #include "lab/rules/paxos/paxos_stores.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 
 #include <sys/param.h>
 

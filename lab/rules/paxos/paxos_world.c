@@ -7,7 +7,7 @@
 #include "lab/rules/paxos/paxos_steps.h"
 #include "lab/rules/paxos/paxos_stores.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Implements try_cluster.h. Both the lab and the simulations link this file. */
 #include "lab/rules/try/try_cluster.h"
 
-#include "common/file.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/file.h"
 
 #define SOURCE_MAX (256 * 1024)
 

@@ -1,9 +1,9 @@
 #include "lab/rules/try/log_story.h"
 
-#include "common/clock.h"
+#include "common/base/words.h"
 #include "common/memory.h"
-#include "common/rule_program.h"
-#include "common/words.h"
+#include "common/system/clock.h"
+#include "lab/base/rule_program.h"
 
 #include <stdlib.h>
 

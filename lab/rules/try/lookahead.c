@@ -1,6 +1,6 @@
 #include "lab/rules/try/lookahead.h"
 
-#include "common/processors.h"
+#include "lab/base/processors.h"
 #include <fcntl.h>
 #include <signal.h>
 #include <stdatomic.h>

@@ -1,6 +1,6 @@
 #include "lab/rules/try/rule_copy.h"
 
-#include "common/directory.h"
+#include "common/system/directory.h"
 #include "lab/rules/try/try.h"
 
 #include <stdlib.h>

@@ -4,10 +4,10 @@
  * memory, so that the parent can show its last steps. */
 #include "lab/rules/try/try.h"
 
+#include "common/base/words.h"
 #include "common/config.h"
-#include "common/file.h"
-#include "common/rule_program.h"
-#include "common/words.h"
+#include "common/system/file.h"
+#include "lab/base/rule_program.h"
 #include "lab/report/matrix.h"
 #include "lab/rules/try/log_story.h"
 #include "lab/rules/try/try_answer.h"

@@ -6,7 +6,7 @@
 #ifndef ORDEM_TRY_H
 #define ORDEM_TRY_H
 
-#include "common/document.h"
+#include "common/json/document.h"
 #include "lab/judge/judge.h"
 
 #define TRY_COPY_VARIABLE "ORDEM_RULE_COPY" /* the folder of rule_copy.h; unset without one */

@@ -1,8 +1,8 @@
 #include "lab/rules/try/try_answer.h"
 
-#include "common/file.h"
-#include "common/program.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/file.h"
+#include "common/system/program.h"
 #include "lab/rules/kit/checks.h"
 #include "lab/rules/try/log_story.h"
 #include "lab/rules/try/try_saved.h"

@@ -1,8 +1,8 @@
 #include "lab/rules/try/try_build.h"
 
-#include "common/program.h"
-#include "common/subprocess.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/program.h"
+#include "lab/base/subprocess.h"
 #include "lab/plan/run_options.h"
 #include "lab/plan/run_programs.h"
 #include "lab/rules/kit/exercise_main.h"

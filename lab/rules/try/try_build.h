@@ -2,8 +2,8 @@
 #ifndef ORDEM_TRY_BUILD_H
 #define ORDEM_TRY_BUILD_H
 
-#include "common/error.h"
-#include "common/file.h"
+#include "common/base/error.h"
+#include "common/system/file.h"
 #include "lab/rules/try/try_cluster.h"
 
 /* A part or an exercise. */

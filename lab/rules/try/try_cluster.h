@@ -3,7 +3,7 @@
 #ifndef ORDEM_TRY_CLUSTER_H
 #define ORDEM_TRY_CLUSTER_H
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 enum paxos_property {
     PAXOS_AGREEMENT,

@@ -1,9 +1,9 @@
 #include "lab/rules/try/try_program.h"
 
-#include "common/directory.h"
-#include "common/encoding.h"
-#include "common/rule_program.h"
-#include "common/words.h"
+#include "common/base/words.h"
+#include "common/system/directory.h"
+#include "lab/base/encoding.h"
+#include "lab/base/rule_program.h"
 #include "lab/rules/try/rule_copy.h"
 #include "lab/rules/try/try.h"
 

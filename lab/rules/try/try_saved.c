@@ -1,7 +1,7 @@
 #include "lab/rules/try/try_saved.h"
 
-#include "common/directory.h"
-#include "common/file.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 #include "lab/rules/try/log_story.h"
 #include "lab/rules/try/rule_copy.h"
 

@@ -1,6 +1,6 @@
 #include "lab/rules/try/try_search.h"
 
-#include "common/random.h"
+#include "common/base/random.h"
 #include "lab/rules/kit/checks.h"
 #include "lab/rules/try/lookahead.h"
 #include "lab/rules/try/try_saved.h"

@@ -1,6 +1,6 @@
 #include "lab/rules/try/try_state.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/rules/kit/checks.h"
 
 #include <sys/time.h>

@@ -17,7 +17,7 @@ from tap import main
 
 # Translates texts that each end with a NUL; a second text after a tab is the plural.
 TRANSLATOR = r"""
-#include "common/words.h"
+#include "common/base/words.h"
 #include <stdio.h>
 #include <string.h>
 int main(void)
@@ -47,9 +47,8 @@ def test_the_reader_of_the_catalogue_agrees_with_gettext():
 
     with tempfile.TemporaryDirectory() as folder:
         sources = ["lab/engine/system/catalogue/words.c", "lab/engine/system/posix.c"]
-        sources += [
-            f"common/{name}.c" for name in "arguments buffer file memory path text words_locale".split()
-        ]
+        sources += [f"common/base/{name}.c" for name in ("buffer", "text", "words_locale")]
+        sources += ["common/memory.c", "common/system/file.c", "common/system/path.c", "lab/base/arguments.c"]
         command = ["cc", "-I.", "-D_GNU_SOURCE", "-o", f"{folder}/translate", *sources, "-x", "c", "-"]
         subprocess.run(command, cwd=ROOT, input=TRANSLATOR.encode(), check=True)
         shutil.copytree(f"{BUILD}/locale", f"{folder}/.ordem/locale")

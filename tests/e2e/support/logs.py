@@ -55,7 +55,7 @@ def read_log(path, kind=None, offset=0):
     """Returns the events in a log from that byte on, or those of one kind. A missing file has no events.
 
     A process that is killed during a write leaves a torn line. Its next start begins a new line below it
-    (common/log_sink.c). All other lines must be complete."""
+    (common/log/log_sink.c). All other lines must be complete."""
     if not os.path.exists(path):
         return []
     with GrowingFile.lock:

@@ -1,8 +1,8 @@
 /* words.h for macOS and Windows, whose C libraries have no gettext. It reads the same catalogue, a file in
  * the format MO of GNU gettext: a header, a sorted table of English texts, and a table of translations. */
-#include "common/words.h"
+#include "common/base/words.h"
 
-#include "common/words_locale.h"
+#include "common/base/words_locale.h"
 #include "lab/engine/system/system.h"
 
 #ifdef _WIN32

@@ -1,5 +1,5 @@
 /* activity.h on macOS, which has no /proc. */
-#include "common/activity.h"
+#include "lab/base/activity.h"
 
 #include <libproc.h>
 #include <mach/mach_time.h>

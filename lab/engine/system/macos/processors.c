@@ -1,7 +1,7 @@
 /* processors.h on macOS, where a process may use all processors. */
-#include "common/processors.h"
+#include "lab/base/processors.h"
 
-#include "common/min_max.h"
+#include "common/base/min_max.h"
 
 #include <unistd.h>
 

@@ -1,7 +1,7 @@
 /* activity.h on Windows. Only the system's list of all processes has the states of threads. */
-#include "common/activity.h"
+#include "lab/base/activity.h"
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 
 #include <windows.h>
 #include <winternl.h>

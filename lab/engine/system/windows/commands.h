@@ -2,7 +2,7 @@
 #ifndef ORDEM_WINDOWS_COMMANDS_H
 #define ORDEM_WINDOWS_COMMANDS_H
 
-#include "common/path.h"
+#include "common/system/path.h"
 
 #include <stdbool.h>
 

@@ -1,9 +1,9 @@
 /* coprocess.h on Windows. Windows cannot poll a pipe. Instead, the lab begins a read or a write on each pipe
  * ("overlapped" I/O), and waits until one of them is complete. Only named pipes allow that. */
-#include "common/coprocess.h"
+#include "lab/base/coprocess.h"
 
-#include "common/arguments.h"
 #include "common/memory.h"
+#include "lab/base/arguments.h"
 #include "lab/engine/system/windows/last_error.h"
 #include "lab/engine/system/windows/process.h"
 

@@ -1,6 +1,6 @@
 #include "lab/engine/system/windows/process.h"
 
-#include "common/buffer.h"
+#include "common/base/buffer.h"
 #include "common/memory.h"
 #include "lab/engine/system/windows/commands.h"
 #include "lab/engine/system/windows/last_error.h"

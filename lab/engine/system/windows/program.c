@@ -1,7 +1,7 @@
 /* program_start, and the questions of system.h about this program, on Windows. */
-#include "common/program.h"
+#include "common/system/program.h"
 
-#include "common/words.h"
+#include "common/base/words.h"
 #include "lab/engine/base/terminal.h"
 #include "lab/engine/system/system.h"
 

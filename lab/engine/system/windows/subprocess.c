@@ -1,5 +1,5 @@
 /* subprocess.h on Windows. */
-#include "common/subprocess.h"
+#include "lab/base/subprocess.h"
 
 #include "lab/engine/system/windows/last_error.h"
 #include "lab/engine/system/windows/process.h"

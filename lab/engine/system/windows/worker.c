@@ -3,7 +3,7 @@
 #include "lab/engine/system/worker.h"
 
 #include "common/memory.h"
-#include "common/processors.h"
+#include "lab/base/processors.h"
 
 #include <errno.h>
 #include <process.h>

@@ -1,0 +1,170 @@
+#include "common/base/recent.h"
+
+#include "common/memory.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A chained hash table with small entries: every command is looked up here, and most look-ups miss. Entries
+ * are identified by their position in the ring, from 1; 0 means none. */
+#define FIRST_SIZE 256
+
+struct recent_entry {
+    uint8_t uuid[16];
+    int64_t number;
+    uint32_t next; /* the next entry of the same bucket */
+};
+
+static size_t bucket_of(const struct recent *recent, const uint8_t uuid[16])
+{
+    uint64_t halves[2];
+
+    /* An attacker could choose UUIDs that share a bucket. Mixing in the address of the ring prevents that. */
+    memcpy(halves, uuid, sizeof halves);
+    uint64_t mixed = (halves[0] ^ (uintptr_t)recent->ring) * 0x9E3779B97F4A7C15 + halves[1];
+    mixed = (mixed ^ mixed >> 32) * 0x9E3779B97F4A7C15;
+    return (size_t)(mixed >> 40) % (2 * recent->size);
+}
+
+/* Returns the link to the entry of that UUID, or the link that ends its bucket. */
+static uint32_t *find_link(const struct recent *recent, const uint8_t uuid[16])
+{
+    uint32_t *link = &recent->buckets[bucket_of(recent, uuid)];
+
+    while (*link != 0 && memcmp(recent->ring[*link - 1].uuid, uuid, 16) != 0) {
+        link = &recent->ring[*link - 1].next;
+    }
+    return link;
+}
+
+static void link_entry(struct recent *recent, uint32_t place)
+{
+    struct recent_entry *entry = &recent->ring[place - 1];
+    uint32_t *bucket = &recent->buckets[bucket_of(recent, entry->uuid)];
+
+    entry->next = *bucket;
+    *bucket = place;
+}
+
+/* Doubles the ring. Valid only before the ring has wrapped around. */
+static void grow(struct recent *recent)
+{
+    recent->size = recent->size == 0 ? FIRST_SIZE : 2 * recent->size;
+    recent->ring = memory_resize(recent->ring, recent->size * sizeof *recent->ring);
+    free(recent->buckets);
+    recent->buckets = memory_new_zeroed(2 * (size_t)recent->size, sizeof *recent->buckets);
+    for (uint32_t place = 1; place <= recent->added; place++) {
+        link_entry(recent, place);
+    }
+}
+
+void recent_add(struct recent *recent, struct text uuid, int64_t number)
+{
+    uint8_t bytes[16];
+
+    if (recent->added == recent->size && recent->size < RECENT_MAX) {
+        grow(recent);
+    }
+    uuid_to_bytes(uuid, bytes);
+    uint32_t known = *find_link(recent, bytes);
+    if (known != 0) {
+        recent->ring[known - 1].number = number;
+        return;
+    }
+    uint32_t place = (uint32_t)(recent->added % recent->size) + 1;
+    struct recent_entry *entry = &recent->ring[place - 1];
+    if (recent->added >= recent->size) { /* the ring is full: unlink its oldest entry */
+        *find_link(recent, entry->uuid) = entry->next;
+    }
+    recent->added++;
+    memcpy(entry->uuid, bytes, sizeof bytes);
+    entry->number = number;
+    link_entry(recent, place);
+}
+
+bool recent_find(const struct recent *recent, struct text uuid, int64_t *number)
+{
+    uint8_t bytes[16];
+
+    if (recent->ring == NULL) {
+        return false;
+    }
+    uuid_to_bytes(uuid, bytes);
+    uint32_t known = *find_link(recent, bytes);
+    if (known != 0 && number != NULL) {
+        *number = recent->ring[known - 1].number;
+    }
+    return known != 0;
+}
+
+size_t recent_count(const struct recent *recent)
+{
+    return recent->added < recent->size ? (size_t)recent->added : recent->size;
+}
+
+struct uuid recent_at(const struct recent *recent, size_t index, int64_t *number)
+{
+    assert(index < recent_count(recent));
+    uint64_t forgotten = recent->added - recent_count(recent);
+    const struct recent_entry *entry = &recent->ring[(forgotten + index) % recent->size];
+
+    *number = entry->number;
+    return uuid_format(entry->uuid);
+}
+
+void recent_write(const struct recent *recent, struct buffer *out)
+{
+    for (size_t i = 0; i < recent_count(recent); i++) {
+        int64_t number;
+        struct uuid uuid = recent_at(recent, i, &number);
+        if (i > 0) {
+            buffer_add_char(out, ' ');
+        }
+        buffer_add_string(out, uuid.text);
+        buffer_add_char(out, ':');
+        buffer_add_int(out, number);
+    }
+}
+
+/* Removes the first entry from `list`. Returns false if that entry is invalid, or the list is empty. */
+static bool take_entry(struct text *list, struct text *uuid, int64_t *number)
+{
+    struct text entry = text_take(list, ' ');
+
+    *uuid = text_take(&entry, ':');
+    return uuid_is_valid(*uuid) && text_to_int(entry, 0, INT64_MAX, number);
+}
+
+bool recent_is_list(struct text list)
+{
+    struct text uuid;
+    int64_t number;
+
+    while (list.length > 0) {
+        if (!take_entry(&list, &uuid, &number)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void recent_restore(struct recent *recent, struct text list)
+{
+    struct recent restored = {0};
+    struct text uuid;
+    int64_t number;
+
+    while (list.length > 0 && take_entry(&list, &uuid, &number)) {
+        recent_add(&restored, uuid, number);
+    }
+    recent_free(recent);
+    *recent = restored;
+}
+
+void recent_free(struct recent *recent)
+{
+    free(recent->ring);
+    free(recent->buckets);
+    *recent = (struct recent){0};
+}

@@ -1,0 +1,48 @@
+/* The UUIDs of recent commands, each with a number. Nodes use it to detect the duplicates of at-least-once
+ * delivery. When it is full, a new entry replaces the oldest. */
+#ifndef ORDEM_RECENT_H
+#define ORDEM_RECENT_H
+
+#include "common/base/buffer.h"
+#include "common/base/text.h"
+#include "common/base/uuid.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define RECENT_MAX 65536 /* commands remembered, in about 2.5 MiB */
+
+struct recent_entry;
+
+/* Initialise with zeros. */
+struct recent {
+    struct recent_entry *ring; /* in order of insertion; owned */
+    uint32_t *buckets;         /* a hash table with 2 * size buckets; owned */
+    uint32_t size;             /* the ring grows up to RECENT_MAX entries */
+    uint64_t added;
+};
+
+/* Stores a valid UUID with a number. If the UUID is known, only its number changes. */
+void recent_add(struct recent *recent, struct text uuid, int64_t number);
+
+/* True if the UUID is known; stores its number unless `number` is NULL. */
+bool recent_find(const struct recent *recent, struct text uuid, int64_t *number);
+
+size_t recent_count(const struct recent *recent);
+
+/* Returns the UUID at `index`, and stores its number. The oldest entry has index 0. */
+struct uuid recent_at(const struct recent *recent, size_t index, int64_t *number);
+
+/* Appends all entries as a list, oldest first: "UUID:NUMBER UUID:NUMBER". No number may be negative. */
+void recent_write(const struct recent *recent, struct buffer *out);
+
+/* True if the text is such a list. An empty text is an empty list. */
+bool recent_is_list(struct text list);
+
+/* Replaces all entries by those of a valid list. */
+void recent_restore(struct recent *recent, struct text list);
+
+/* Frees the memory and leaves the table empty. */
+void recent_free(struct recent *recent);
+
+#endif

@@ -1,0 +1,60 @@
+#include "common/base/words_locale.h"
+
+#include "common/base/text.h"
+#include "common/base/words.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* "pt", "pt_BR", "pt_BR.UTF-8" and "pt@x" are Portuguese, "ptx" is not. */
+static bool is_language(const char *name, const char *language)
+{
+    size_t length = strlen(language);
+    return strncmp(name, language, length) == 0 && strchr("_.@:", name[length]) != NULL;
+}
+
+/* The first of these variables that is set and not empty names the locale of messages. */
+static const char *find_locale(const char *usual)
+{
+    static const char *const variables[] = {"LC_ALL", "LC_MESSAGES", "LANG"};
+
+    for (size_t i = 0; i < COUNT_OF(variables); i++) {
+        const char *locale = getenv(variables[i]);
+        if (locale != NULL && locale[0] != '\0') {
+            return locale;
+        }
+    }
+    return usual;
+}
+
+/* LANGUAGE is a list in order of preference. As in gettext, the locale C overrides it. */
+bool words_want_portuguese(const char *usual)
+{
+    const char *locale = find_locale(usual);
+    const char *languages = getenv("LANGUAGE");
+
+    if (is_language(locale, "C") || is_language(locale, "POSIX")) {
+        return false;
+    }
+    while (languages != NULL && *languages != '\0') {
+        if (is_language(languages, "pt")) {
+            return true;
+        }
+        if (is_language(languages, "en")) {
+            return false;
+        }
+        const char *colon = strchr(languages, ':');
+        languages = colon != NULL ? colon + 1 : NULL;
+    }
+    return is_language(locale, "pt");
+}
+
+const char *words_number(char room[WORDS_NUMBER_MAX], double value, int decimals)
+{
+    snprintf(room, WORDS_NUMBER_MAX, "%.*f", decimals, value);
+    char *point = strchr(room, '.');
+    if (point != NULL && words_are_portuguese()) {
+        *point = ',';
+    }
+    return room;
+}

@@ -1,0 +1,64 @@
+/* The log events that all parts share, with the same fields in the same order:
+ *
+ *     start    the first line of a process
+ *     submit   a client passed a command to this process, and another process will send it
+ *     send     this node sent the command
+ *     receive  this node received it (level debug)
+ *     hold     it arrived before its turn, and waits in the hold-back queue
+ *     deliver  this node applied it, as its ordem_local-th command
+ *     discard  the input was invalid, or a duplicate (reason "repeated")
+ *     state    the store after a recovery (level debug)
+ *     fault    the simulated bad network affected a message */
+#ifndef ORDEM_EVENT_H
+#define ORDEM_EVENT_H
+
+#include "common/base/error.h"
+#include "common/kv_store.h"
+#include "common/log.h"
+#include "common/log/log_limit.h"
+#include "common/message.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* `role` is NULL for a part that has only one role. The field `machine` identifies the clock of the log: all
+ * processes and containers of a computer share it until the next boot. */
+void event_start(struct log *log, const char *part, const char *role);
+
+/* Adds the fields of a command to an event that the caller has begun. */
+void event_add_command(struct log *log, const struct message *message);
+
+/* Log a command as the event of that name. event_repeat logs `discard` with the reason "repeated". */
+void event_submit(struct log *log, const struct message *message);
+void event_send(struct log *log, const struct message *message);
+void event_receive(struct log *log, const struct message *message);
+void event_hold(struct log *log, const struct message *message);
+void event_repeat(struct log *log, const struct message *message);
+
+#define EVENT_SNAPSHOT_MAX (1024 * 1024) /* bytes; above it, only the size is logged */
+
+/* `snapshot` is the store as JSON for a PRINT, and has NULL bytes for other commands. */
+void event_deliver(struct log *log, const struct message *message, uint64_t ordem_local,
+                   struct text snapshot);
+
+#define EVENT_STATE_KEYS 64 /* a larger store is not logged */
+
+/* Logs the store at level debug, after it was read from disk or installed from another node. */
+void event_state(struct log *log, struct kv_store *store);
+
+/* `fault` is "loss", "delay", "duplicate", "reorder" or "partition". A negative `delay_ms` is left out. */
+void event_fault(struct log *log, const struct message *message, const char *fault, int64_t delay_ms);
+
+/* Limits the rate of `discard` events for each reason. Initialise with zeros. */
+struct discards {
+    struct log_limit limits[ERROR_COUNT];
+};
+
+/* Logs invalid input from the address `from`. */
+void event_discard(struct log *log, struct discards *discards, const struct error *error, const char *from,
+                   uint64_t now_ms);
+
+/* Logs the number of suppressed `discard` events. Call it periodically, and with `at_once` before exit. */
+void event_discard_summary(struct log *log, struct discards *discards, uint64_t now_ms, bool at_once);
+
+#endif

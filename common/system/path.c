@@ -1,0 +1,38 @@
+#include "common/system/path.h"
+
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+char *path_format(char path[PATH_MAX], const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    bool is_cut = vsnprintf(path, PATH_MAX, format, arguments) >= PATH_MAX;
+    va_end(arguments);
+    if (is_cut) {
+        for (char *slash = strchr(path, '/'); slash != NULL; slash = strchr(slash, '/')) {
+            *slash = '_';
+        }
+    }
+    return path;
+}
+
+const char *path_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    return slash != NULL ? slash + 1 : path;
+}
+
+char *path_folder(char folder[PATH_MAX], const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    if (slash == NULL) {
+        return path_format(folder, ".");
+    }
+    return path_format(folder, "%.*s", slash > path ? (int)(slash - path) : 1, path);
+}

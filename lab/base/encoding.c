@@ -1,0 +1,162 @@
+/* This file converts by hand, because Windows and browsers have no iconv. */
+#include "lab/base/encoding.h"
+
+#include "common/system/file.h"
+
+#include <errno.h>
+
+#define FILE_MAX (4 * 1024 * 1024)
+
+#define BYTE_ORDER_MARK 0xFEFF
+
+static void add_character(struct buffer *out, uint32_t code)
+{
+    static const unsigned char first_bits[] = {0x00, 0xC0, 0xE0, 0xF0};
+    int following = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
+
+    buffer_add_char(out, (char)(first_bits[following] | code >> 6 * following));
+    while (following-- > 0) {
+        buffer_add_char(out, (char)(0x80 | (code >> 6 * following & 0x3F)));
+    }
+}
+
+/* ---- CP1252 ---- */
+
+/* CP1252 has the codes of Unicode, except in the 32 bytes from 0x80. Five of these are unassigned. */
+static uint32_t cp1252_code(unsigned char byte)
+{
+    static const uint16_t codes[32] = {0x20AC, '?',    0x201A, 0x0192, 0x201E, 0x2026, 0x2020, 0x2021,
+                                       0x02C6, 0x2030, 0x0160, 0x2039, 0x0152, '?',    0x017D, '?',
+                                       '?',    0x2018, 0x2019, 0x201C, 0x201D, 0x2022, 0x2013, 0x2014,
+                                       0x02DC, 0x2122, 0x0161, 0x203A, 0x0153, '?',    0x017E, 0x0178};
+
+    return byte >= 0x80 && byte < 0xA0 ? codes[byte - 0x80] : byte;
+}
+
+/* ---- UTF-16 ---- */
+
+enum byte_order { NOT_UTF16, LOW_BYTE_FIRST, HIGH_BYTE_FIRST };
+
+/* Without a byte-order mark, two ASCII characters reveal UTF-16. */
+static enum byte_order utf16_order(struct text text)
+{
+    const char *bytes = text.bytes;
+    bool has_two = text.length >= 4;
+
+    if (text_skip(&text, "\xFF\xFE")) {
+        return LOW_BYTE_FIRST;
+    }
+    if (text_skip(&text, "\xFE\xFF")) {
+        return HIGH_BYTE_FIRST;
+    }
+    if (has_two && bytes[0] != 0 && bytes[1] == 0 && bytes[2] != 0 && bytes[3] == 0) {
+        return LOW_BYTE_FIRST;
+    }
+    if (has_two && bytes[0] == 0 && bytes[1] != 0 && bytes[2] == 0 && bytes[3] != 0) {
+        return HIGH_BYTE_FIRST;
+    }
+    return NOT_UTF16;
+}
+
+bool encoding_is_utf16(struct text bytes)
+{
+    return utf16_order(bytes) != NOT_UTF16;
+}
+
+static bool take_unit(struct text *rest, enum byte_order order, uint32_t *unit)
+{
+    const unsigned char *bytes = (const unsigned char *)rest->bytes;
+
+    if (rest->length < 2) {
+        return false;
+    }
+    *unit = order == LOW_BYTE_FIRST ? bytes[1] << 8 | bytes[0] : bytes[0] << 8 | bytes[1];
+    *rest = (struct text){rest->bytes + 2, rest->length - 2};
+    return true;
+}
+
+/* Takes one unit, or a pair of surrogates. Returns false if the text is invalid there. */
+static bool take_character(struct text *rest, enum byte_order order, uint32_t *code)
+{
+    enum { HIGH = 0xD800, LOW = 0xDC00, BITS = 0x3FF };
+    uint32_t second;
+
+    if (!take_unit(rest, order, code) || (*code & ~BITS) == LOW) {
+        return false;
+    }
+    if ((*code & ~BITS) != HIGH) {
+        return true;
+    }
+    if (!take_unit(rest, order, &second) || (second & ~BITS) != LOW) {
+        return false;
+    }
+    *code = 0x10000 + ((*code & BITS) << 10 | (second & BITS));
+    return true;
+}
+
+/* One "?" replaces the rest after an invalid character. */
+static void add_utf16(struct buffer *out, struct text rest, enum byte_order order)
+{
+    for (bool is_first = true; rest.length > 0; is_first = false) {
+        uint32_t code;
+        if (!take_character(&rest, order, &code)) {
+            buffer_add_char(out, '?');
+            return;
+        }
+        if (code != 0 && !(is_first && code == BYTE_ORDER_MARK)) {
+            add_character(out, code);
+        }
+    }
+}
+
+/* ---- any encoding ---- */
+
+/* The length of the UTF-8 sequence that this byte would begin. */
+static size_t sequence_length(unsigned char first)
+{
+    if (first >= 0xF0) {
+        return 4;
+    }
+    if (first >= 0xE0) {
+        return 3;
+    }
+    return first >= 0xC0 ? 2 : 1;
+}
+
+/* Chooses the encoding for each character: a compiler quotes lines in CP1252 inside messages in UTF-8. */
+char *utf8_from(struct text bytes)
+{
+    struct buffer out = {0};
+    struct text rest = bytes;
+
+    if (encoding_is_utf16(bytes)) {
+        add_utf16(&out, bytes, utf16_order(bytes));
+        return buffer_string(&out);
+    }
+    text_skip(&rest, "\xEF\xBB\xBF");
+    while (rest.length > 0) {
+        unsigned char first = (unsigned char)rest.bytes[0];
+        struct text character = {rest.bytes, sequence_length(first)};
+        if (first == '\0') { /* it would end the string */
+            character.length = 1;
+        } else if (character.length <= rest.length && text_is_utf8(character)) {
+            buffer_add_text(&out, character);
+        } else {
+            character.length = 1;
+            add_character(&out, cp1252_code(first));
+        }
+        rest = (struct text){rest.bytes + character.length, rest.length - character.length};
+    }
+    return buffer_string(&out);
+}
+
+char *utf8_from_file(const char *path)
+{
+    struct buffer bytes = {0};
+    int number = file_read(path, FILE_MAX, &bytes);
+    char *text = number == 0 ? utf8_from(buffer_text(&bytes)) : NULL;
+
+    buffer_free(&bytes);
+    errno = number;
+    return text;
+}
