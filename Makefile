@@ -23,6 +23,16 @@ $(addprefix $(OUT)/,$(parts) paxos): common/modules.mk | $(catalogue)
 $(OUT)/obj/%.o: %.c $(compiler) | ready
 	$(compile)
 
+# A student's rule for a version up to 1.5.0 may include common/text.h, which is now common/base/text.h. Each such
+# header gets a namesake in build/include that includes it.
+old_headers := build/include/common
+moved_headers := $(wildcard $(addsuffix /*.h,common/base common/json common/log common/system lab/base))
+ready: $(old_headers)
+$(old_headers):
+	$(Q)mkdir -p $@.new && for header in $(moved_headers) common/net/faults/faults.h; do \
+		echo "#include \"$$header\"" >$@.new/$${header##*/}; \
+	done && mv -T $@.new $@
+
 # The Portuguese translations. The programs find them in the folder `locale` beside them.
 $(catalogue): po/pt_BR.po | ready
 	$(call say,MSGFMT,$@)

@@ -47,7 +47,7 @@ $(compiler):
 # Initializers omit fields on purpose: these are zero.
 warnings := -std=c11 -Wall -Wextra -Wno-missing-field-initializers -Wpedantic -Wshadow -Wstrict-prototypes \
 	-Wmissing-prototypes
-CPPFLAGS += -I. -D_GNU_SOURCE $(library_cflags) $(if $(llhttp),,-isystem /usr/share/include/llhttp)
+CPPFLAGS += -I. -Ibuild/include -D_GNU_SOURCE $(library_cflags) $(if $(llhttp),,-isystem /usr/share/include/llhttp)
 ALL_CFLAGS = $(warnings) $(WERROR) $(CFLAGS) \
 	$(if $(SANITIZE),-fsanitize=$(SANITIZE) -fno-omit-frame-pointer -fno-sanitize-recover=all)
 ALL_LDFLAGS = $(LDFLAGS) $(if $(SANITIZE),-fsanitize=$(SANITIZE)) -Wl,--as-needed

@@ -73,7 +73,7 @@ $(staged): tools/install.mk tools/old-paths tools/manual tools/completion common
 	$(Q)install -s -D -t $@.new/bin $(programs)
 	$(Q)install -D -m 644 $(catalogue) $@.new/share/locale/pt_BR/LC_MESSAGES/ordem.mo
 	$(Q)mkdir -p $@.new/lib/ordem/build $@.new/lib/ordem/sources
-	$(Q)cp --parents $(try_files) $(exercise_files) $(ready_files) $@.new/lib/ordem
+	$(Q)cp --parents $(try_files) $(old_headers)/* $(exercise_files) $(ready_files) $@.new/lib/ordem
 	$(Q)cp $(try_archives) $@.new/lib/ordem/build
 	$(Q)strip --strip-debug $@.new/lib/ordem/build/*.a
 	$(Q)cp --parents $(handout_files) $@.new/lib/ordem/sources

@@ -1,5 +1,6 @@
 #include "common/system/program.h"
 
+#include "common/base/error.h"
 #include "common/base/text.h"
 #include "common/base/version.h"
 #include "common/base/words.h"

@@ -2,8 +2,6 @@
 #ifndef ORDEM_PROGRAM_H
 #define ORDEM_PROGRAM_H
 
-#include "common/base/error.h"
-
 #include <stdbool.h>
 
 /* Repairs closed standard streams and unexpanded variables, and selects the user's language. */
@@ -21,14 +19,6 @@ int program_print_version(const char *name);
  * that a small screen shows the cause. `valued` lists the options that take a value, separated by spaces. */
 int program_refuse_argument(const char *name, const char *argument, const char *valued);
 int program_refuse_role(const char *name, const char *role);
-
-/* In one of Ordem's images, advice to install a package would not help. There this function sets an
- * ERROR_PROCESS that names the missing program and the remedy (ORDEM_IMAGE), and returns true. */
-bool program_is_missing_in_image(const char *name, struct error *error);
-
-/* The command that the user types for `lab`, when the next word is "live". A container needs another one than
- * for other commands (ORDEM_LAB_FOR_LIVE), which publishes the page's port. Elsewhere it is `usual`. */
-const char *program_lab_for_live(const char *usual);
 
 /* False for a signal that the parent has set to be ignored, as nohup does with SIGHUP.
  * Always true for SIGINT: a shell script starts its background jobs with SIGINT ignored, but may use it to

@@ -1,5 +1,4 @@
-/* The functions of program.h that know about Ordem's images. They are ISO C, so each port can use them. */
-#include "common/system/program.h"
+#include "lab/base/program_image.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
 
 #include "common/base/container_of.h"
 #include "common/base/words.h"
-#include "common/system/program.h"
+#include "lab/base/program_image.h"
 
 #include <signal.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #include "common/config.h"
 #include "common/system/directory.h"
 #include "common/system/file.h"
-#include "common/system/program.h"
+#include "lab/base/program_image.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

@@ -1,7 +1,7 @@
 #include "lab/engine/command/answer.h"
 
 #include "common/base/words.h"
-#include "common/system/program.h"
+#include "lab/base/program_image.h"
 #include "lab/engine/base/terminal.h"
 
 #include <stdio.h>

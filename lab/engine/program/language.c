@@ -1,6 +1,6 @@
 #include "lab/engine/program/language.h"
 
-#include "common/system/program.h"
+#include "lab/base/program_image.h"
 #include "lab/engine/exercise/installation.h"
 #include "lab/engine/system/platform.h"
 #include "lab/engine/system/system.h"

@@ -17,7 +17,7 @@
 #define OUTPUT_MAX      (2 * 1024 * 1024) /* bytes of a compiler's messages, or of the findings */
 #define EXIT_NO_VERDICT 2                 /* of the simulation */
 
-#define KIT_FILES    "common/*.h common/*/*.h common/*/*/*.h lab/base/*.h lab/rules/kit/* build/libcore.a"
+#define KIT_FILES    "common/*.h common/*/*.h common/*/*/*.h lab/base/*.h lab/rules/kit/* build/include build/libcore.a"
 #define KIT_OF_PARTS "parte[1-4]-*/*.h"
 #define KIT_OF_PAXOS                                                                                         \
     "common/invariant.c paxos/rules/*.h lab/rules/cluster/c* lab/rules/try/try_cluster.h "                   \

@@ -3,7 +3,7 @@
 
 #include "common/config.h"
 #include "common/system/file.h"
-#include "common/system/program.h"
+#include "lab/base/program_image.h"
 
 #include <inttypes.h>
 

@@ -2,7 +2,7 @@
 
 #include "common/base/words.h"
 #include "common/system/file.h"
-#include "common/system/program.h"
+#include "lab/base/program_image.h"
 #include "lab/rules/kit/checks.h"
 #include "lab/rules/try/log_story.h"
 #include "lab/rules/try/try_saved.h"

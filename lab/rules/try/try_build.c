@@ -1,7 +1,7 @@
 #include "lab/rules/try/try_build.h"
 
 #include "common/base/words.h"
-#include "common/system/program.h"
+#include "lab/base/program_image.h"
 #include "lab/base/subprocess.h"
 #include "lab/plan/run_options.h"
 #include "lab/plan/run_programs.h"

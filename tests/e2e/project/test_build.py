@@ -63,13 +63,13 @@ def test_a_part_needs_only_its_own_folders_and_protocols():
             assert re.search(rf"tools/setup +{name} *$", commands, re.M), commands[:500]
 
 
-def test_the_page_of_common_names_every_file():
+def test_the_page_of_common_names_every_module_or_its_folder():
     common = pathlib.Path(ROOT, "common")
     for page in common.glob("README*.md"):
         named = set(re.findall(r"`([\w/]+)(?:\.h)?`", page.read_text()))
         for source in common.rglob("*.c"):
             module = source.relative_to(common).with_suffix("")
-            assert {str(module), f"{module.parent}/"} & named, f"{page.name} does not name {module}"
+            assert {str(module), f"{module.parts[0]}/"} & named, f"{page.name} does not name {module}"
 
 
 def test_several_goals_install_the_packages_of_all():

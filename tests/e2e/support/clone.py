@@ -16,7 +16,7 @@ def lab_of_clone(folder):
     Run that lab with TRY_MAKE=true: the libraries are built, and make would write through the links."""
     clone = Path(folder, "clone")
     (clone / "build").mkdir(parents=True)
-    for source in (*Path(ROOT).glob("*"), *Path(BUILD).glob("*.a")):
+    for source in (*Path(ROOT).glob("*"), *Path(BUILD).glob("*.a"), Path(BUILD, "include")):
         if source.name != "build":
             (clone / source.relative_to(ROOT)).symlink_to(source)
     return shutil.copy(program("lab"), clone / "build")

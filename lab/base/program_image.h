@@ -1,0 +1,17 @@
+/* The advice that the lab gives inside one of Ordem's images. It is ISO C, so each port can use it. */
+#ifndef ORDEM_PROGRAM_IMAGE_H
+#define ORDEM_PROGRAM_IMAGE_H
+
+#include "common/base/error.h"
+
+#include <stdbool.h>
+
+/* In one of Ordem's images, advice to install a package would not help. There this function sets an
+ * ERROR_PROCESS that names the missing program and the remedy (ORDEM_IMAGE), and returns true. */
+bool program_is_missing_in_image(const char *name, struct error *error);
+
+/* The command that the user types for `lab`, when the next word is "live". A container needs another one than
+ * for other commands (ORDEM_LAB_FOR_LIVE), which publishes the page's port. Elsewhere it is `usual`. */
+const char *program_lab_for_live(const char *usual);
+
+#endif
