@@ -12,9 +12,9 @@ $(net_library): $(call objects,$(net_sources)) $(llhttp_objects)
 $(core_library) $(net_library): lab/lab.mk
 	$(archive)
 
-# The other folders of lab/rules are linked with a student's rule. Only a handout builds lab/engine/*.c.
-lab_sources := $(filter-out lab/base/% lab/engine/%,$(call sources_in,lab))
-lab_sources += $(wildcard $(addsuffix /*.c,lab/engine/* lab/grade/* lab/live/* lab/rules/try lab/rules/adapter))
+# The other folders of lab/rules are linked with a student's rule. Only a handout builds course/engine/*.c.
+lab_sources := $(filter-out lab/base/% course/engine/%,$(call sources_in,lab))
+lab_sources += $(wildcard $(addsuffix /*.c,course/engine/* course/grade/* lab/live/* lab/rules/try course/adapter))
 lab_library := $(OUT)/liblab.a
 
 # The code of the chat that needs no network. The lab's clients use it to speak the chat's protocol.

@@ -2,10 +2,10 @@
 
 #include "common/base/words.h"
 #include "common/config.h"
+#include "course/engine/command/try_exercise.h"
+#include "course/engine/exercise/exercise.h"
+#include "course/engine/program/solution.h"
 #include "lab/base/encoding.h"
-#include "lab/engine/command/try_exercise.h"
-#include "lab/engine/exercise/exercise.h"
-#include "lab/engine/program/solution.h"
 #include "lab/rules/try/try.h"
 #include "lab/rules/try/try_program.h"
 

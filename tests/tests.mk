@@ -63,7 +63,7 @@ test-docker: $(OUT)/lab ## the compositions, in real containers, one at a time (
 test-ports: setup_groups = build test languages windows wine
 test-ports: build/lab build/windows/lab.exe build/ports/windows/python.exe build/ports/zig/bin/zig
 test-ports: ## lab.exe under Wine, and a handout's lab compiled for macOS (needs micromamba)
-	@JOBS=1 tests/run tests/e2e/ports/wine_lab.py tests/e2e/ports/macos_lab.py
+	@JOBS=1 tests/run course/tests/e2e/ports/wine_lab.py course/tests/e2e/ports/macos_lab.py
 
 # Debian has neither these programs for Windows, nor a compiler for macOS.
 build/ports/windows/python.exe:
@@ -79,19 +79,19 @@ test-seeds: ## 100 seeds for each part and exercise, 100 kills for Paxos and the
 test-mutants: setup_groups = build test languages
 test-mutants: $(OUT)/lab ## small changes of a right solution that still pass; ONLY=exercise selects (minutes)
 	@status=0; for each in $(or $(ONLY),$(patsubst exercises/%/exercise.txt,%,$(wildcard exercises/*/exercise.txt))); do \
-		echo "$$each"; $(OUT)/lab try $$each --solutions tests/exercises/$$each/solutions.txt --mutants || status=1; \
+		echo "$$each"; $(OUT)/lab try $$each --solutions course/tests/exercises/$$each/solutions.txt --mutants || status=1; \
 	done; exit $$status
 
 .PHONY: test-search test-tactics
 test-search test-tactics: setup_groups = build run test languages
 test-search test-tactics: $(OUT)/tests/tools/search_row $(OUT)/tests/tools/search_level
 test-search: ## which wrong programs the search finds, and how soon; ONLY=text selects (half an hour)
-	@BUILD=$(OUT) PYTHONPATH=tests/e2e/support tests/e2e/engine/search_table.py
+	@BUILD=$(OUT) PYTHONPATH=tests/e2e/support course/tests/e2e/engine/search_table.py
 test-tactics: ## the mistake that needs each tactic of the search, with it and without (half an hour)
-	@BUILD=$(OUT) PYTHONPATH=tests/e2e/support tests/e2e/engine/test_tactics.py --prove
+	@BUILD=$(OUT) PYTHONPATH=tests/e2e/support course/tests/e2e/engine/test_tactics.py --prove
 
 test-real: ## RUNS=20 real runs of each right solution, beside a busy loop on each core (half an hour)
-	@BUILD=$(OUT) PYTHONPATH=tests/e2e/support tests/e2e/real/sweep.py
+	@BUILD=$(OUT) PYTHONPATH=tests/e2e/support course/tests/e2e/real/sweep.py
 
 fuzz: setup_groups = build fuzz
 fuzz: $(fuzzers) ## libFuzzer on everything that parses bytes from outside, FUZZ_SECONDS=60 each

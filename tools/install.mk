@@ -49,17 +49,17 @@ exercise_files = $(shell test -d exercises && find exercises -type f ! -path '*/
 ready_files = $(wildcard build/page/template.html build/windows/lab.exe)
 
 # The sources from which `lab handout` chooses.
-source_folders = common common/* common/*/* lab lab/* lab/*/* lab/engine/system/* parte*-* parte*-*/* paxos paxos/*
+source_folders = common common/* common/*/* lab lab/* lab/*/* course/engine/system/* parte*-* parte*-*/* paxos paxos/*
 handout_patterns = po/*.po scenes/*.* examples/languages/[Oo]rdem.*
 handout_patterns += exercises/*/rule/*.* docs/exercises/node*.md docs/exercises/real*.md
-handout_patterns += docs/exercises/laptops*.md examples/real/*.* examples/real/*/*
-handout_patterns += lab/live/compile lab/rules/*/compile lab/engine/sources* lab/grade/handout/templates/*
+handout_patterns += docs/exercises/laptops*.md course/examples/*.* course/examples/*/*
+handout_patterns += lab/live/compile lab/rules/*/compile course/engine/sources* course/grade/handout/templates/*
 handout_files = Makefile LICENSE tools/setup \
 	$(sort $(wildcard $(handout_patterns)) $(call files_in,$(source_folders),c h S mk js css html))
 
 # The pages, with their pictures and scenes.
 manual = $(call files_in,. common parte*-* paxos docs docs/exercises docs/pictures exercises/*/rule scenes,md svg webp scene)
-manual += $(wildcard docs/lesson.html examples/real/*.* examples/real/*/* scenes/order.txt scenes/programs/*.py)
+manual += $(wildcard docs/lesson.html course/examples/*.* course/examples/*/* scenes/order.txt course/scenes/programs/*.py)
 
 # ---- their layout ----
 

@@ -57,7 +57,7 @@ jobs:
       - run: tools/setup build test languages windows
       - run: make lab
       - run: make windows
-      - run: tests/e2e/ports/comparison.py prepare build/handout.zip
+      - run: course/tests/e2e/ports/comparison.py prepare build/handout.zip
       - uses: actions/upload-artifact@v6
         with:
           name: handout
@@ -90,4 +90,4 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: "20"
-      - run: python tests/e2e/ports/comparison.py check handout.zip ${{ matrix.lab }}
+      - run: python course/tests/e2e/ports/comparison.py check handout.zip ${{ matrix.lab }}

@@ -1,4 +1,4 @@
-# Publishes the exercises' page (docs/browser.md), if the repository's variable PUBLISH_PAGE is "yes".
+# Publishes the exercises' page (course/docs/browser.md), if the repository's variable PUBLISH_PAGE is "yes".
 name: Page
 
 on:

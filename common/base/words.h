@@ -10,7 +10,7 @@
 
 #if __has_include(<libintl.h>)
 #include <libintl.h>
-#else /* a port of the engine defines them (lab/engine/system/system.h) */
+#else /* a port of the engine defines them (course/engine/system/system.h) */
 char *gettext(const char *text) __attribute__((format_arg(1)));
 char *ngettext(const char *one, const char *many, unsigned long count)
     __attribute__((format_arg(1), format_arg(2)));

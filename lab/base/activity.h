@@ -1,4 +1,5 @@
-/* How busy another process is. activity.c is for Linux; lab/engine/system has the files for other systems. */
+/* How busy another process is. activity.c is for Linux; course/engine/system has the files for other systems.
+ */
 #ifndef ORDEM_ACTIVITY_H
 #define ORDEM_ACTIVITY_H
 

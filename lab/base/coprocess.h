@@ -1,5 +1,5 @@
 /* The child process behind a dialogue, with a pipe for each of its standard streams. coprocess.c is for POSIX
- * systems; lab/engine/system has the file for Windows. */
+ * systems; course/engine/system has the file for Windows. */
 #ifndef ORDEM_COPROCESS_H
 #define ORDEM_COPROCESS_H
 

@@ -1,7 +1,7 @@
 /* common/encoding, against the C library's iconv; and relative paths on all systems. */
 #include "lab/base/encoding.h"
 
-#include "lab/engine/base/relative_path.h"
+#include "course/engine/base/relative_path.h"
 #include "tests/unit/unit.h"
 
 #include <iconv.h>

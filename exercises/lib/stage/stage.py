@@ -2,7 +2,7 @@
 
 The lab's first line has the settings. Each later line is a list of commands, such as
 [["kill","node1"],["wait",20]]. The answer to each line has the time, and the events since the last answer.
-When its input ends, the program kills all nodes. lab/engine/real/stage.h is the other side.
+When its input ends, the program kills all nodes. course/engine/real/stage.h is the other side.
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
 /* Parses a scene file: its head, and the order of its steps. cue.c parses each action. */
-#include "lab/engine/world/trace.h"
+#include "course/engine/world/trace.h"
 #include "lab/live/scene/cue.h"
 
 #include "common/base/words.h"

@@ -2,7 +2,7 @@
 
 #include "common/memory.h"
 #include "common/system/file.h"
-#include "lab/engine/exercise/exercise.h"
+#include "course/engine/exercise/exercise.h"
 #include "lab/plan/run_programs.h"
 
 #include <dirent.h>

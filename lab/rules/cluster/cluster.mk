@@ -14,4 +14,4 @@ $(cluster_libraries): $(call objects,lab/rules/try/cluster_tasks.c \
 tested-programs: $(cluster_libraries)
 
 # The rule that an exercise completes declares its functions.
-build/lint/exercises/paxos-%.ok build/lint/tests/exercises/paxos-%.ok: warnings += -Wno-missing-prototypes
+build/lint/exercises/paxos-%.ok build/lint/course/tests/exercises/paxos-%.ok: warnings += -Wno-missing-prototypes

@@ -1,11 +1,11 @@
 #include "lab/rules/try/try_build.h"
 
 #include "common/base/words.h"
+#include "course/adapter/exercise_main.h"
 #include "lab/base/program_image.h"
 #include "lab/base/subprocess.h"
 #include "lab/plan/run_options.h"
 #include "lab/plan/run_programs.h"
-#include "lab/rules/kit/exercise_main.h"
 
 #include <stdio.h>
 #include <stdlib.h>

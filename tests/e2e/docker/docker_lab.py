@@ -26,7 +26,7 @@ from containers import (
 )
 
 SOLUTIONS = [
-    f"tests/exercises/mutual-exclusion/{name}"
+    f"course/tests/exercises/mutual-exclusion/{name}"
     for name in (
         "ricart_agrawala.py",
         "java/RicartAgrawala.java",

@@ -256,7 +256,7 @@ class Student:
             elif span == "bool is_next = true;":
                 break_parte3(self.clone)
             elif span == "submissions":
-                solution = ROOT / "tests/exercises/mutual-exclusion/ricart_agrawala.py"
+                solution = ROOT / "course/tests/exercises/mutual-exclusion/ricart_agrawala.py"
                 self.save(self.folder / "submissions/ana/mutex.py", solution.read_text())
             elif COMMAND.fullmatch(span):
                 self.type(span)

@@ -305,7 +305,7 @@ def long_a_saved_scene_of_the_chat_loses_the_post():
 
 # No sanitizer: a rule is linked with the ordinary build.
 def test_a_saved_scene_of_an_exercise_carries_the_program():
-    program_of = {name: read(f"scenes/programs/{name}.py") for name in ("ricart_agrawala", "raft_election")}
+    program_of = {name: read(f"course/scenes/programs/{name}.py") for name in ("ricart_agrawala", "raft_election")}
     for task, code, line in (
         ("mutual-exclusion", program_of["ricart_agrawala"].replace(" or is_first", ""), "node1 acquire"),
         ("mutual-exclusion", program_of["ricart_agrawala"].replace(" < (body", " != (body"), "calm"),
@@ -341,7 +341,7 @@ def test_free_play_runs_a_students_program():
 
 def test_mistakes_in_a_scene_of_an_exercise_are_named():
     head = "title t\nexercise two-phase-commit\n"
-    files = {"a.py": read("scenes/programs/two_phase_commit.py"), "b.py": "def"}
+    files = {"a.py": read("course/scenes/programs/two_phase_commit.py"), "b.py": "def"}
     for text, reason in (
         ("step s", "program raft.py"),
         ("program a.py\nstep s\nflow", "unknown action"),

@@ -54,7 +54,7 @@ def long_the_list_of_scenes_has_each_once_in_the_order_of_the_semester():
     with open(f"{SCENES}/order.txt", encoding="utf-8") as file:
         order = [line.strip() for line in file if not line.startswith("#")]
     assert sorted(order) == [os.path.basename(path) for path in PATHS]
-    with open(f"{ROOT}/docs/semester.md", encoding="utf-8") as file:
+    with open(f"{ROOT}/course/docs/semester.md", encoding="utf-8") as file:
         taught = list(dict.fromkeys(re.findall(r"scenes/([\w-]+\.scene)", file.read())))
     assert taught == [name for name in order if name in taught]
 

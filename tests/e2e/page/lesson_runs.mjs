@@ -2,10 +2,10 @@
  * browser. FOLDER has the modules. It prints, for each run, a list of all its states as one line of JSON. */
 import assert from "node:assert";
 import fs from "node:fs";
-import { judge } from "../../../lab/page/ui/lesson/outcome.js";
-import { describeCluster } from "../../../lab/page/ui/lesson/picture.js";
-import { Run } from "../../../lab/page/ui/lesson/run.js";
-import { STEPS, makeCluster } from "../../../lab/page/ui/lesson/steps.js";
+import { judge } from "../../../lab/lesson/ui/lesson/outcome.js";
+import { describeCluster } from "../../../lab/lesson/ui/lesson/picture.js";
+import { Run } from "../../../lab/lesson/ui/lesson/run.js";
+import { STEPS, makeCluster } from "../../../lab/lesson/ui/lesson/steps.js";
 
 const MOVES_MAX = 500;
 

@@ -90,7 +90,7 @@ def check_handout(prefix):
     with user_folder() as folder:
         status, output = as_user(folder, *command, "with")
         written = files(f"{folder}/with/mutual-exclusion")
-        assert status == 0 and {"lab.exe", ".ordem/lab/engine/system/macos/activity.c"} <= set(
+        assert status == 0 and {"lab.exe", ".ordem/course/engine/system/macos/activity.c"} <= set(
             written
         ), output
         assert "make windows" not in output and ("make page" in output) != (

@@ -14,9 +14,9 @@ from tap import main
 # A path below docs/, and the same file today.
 MOVED = {
     "scenes/1-two-writers.scene": "scenes/1-two-writers.scene",
-    "scenes/programs/bully.py": "scenes/programs/bully.py",
+    "course/scenes/programs/bully.py": "course/scenes/programs/bully.py",
     "languages/sequencer.py": "examples/languages/sequencer.py",
-    "real/barrier/exercise.txt": "examples/real/barrier/exercise.txt",
+    "real/barrier/exercise.txt": "course/examples/barrier/exercise.txt",
     "exercises/causal-order/order.c": "exercises/causal-order/rule/order.c",
     "exercises/total-order/order.c": "exercises/total-order/rule/order.c",
     "exercises/election/order.c": "exercises/election/rule/order.c",

@@ -516,7 +516,7 @@ def long_a_points_file_of_1_4_pays_for_economy_at_each_full_level():
     with scratch_folder() as folder:
         os.mkdir(f"{folder}/submissions")
         for name, file in ("ana", "ricart_agrawala.py"), ("bia", "repeated_requests.py"):
-            shutil.copy(f"{ROOT}/tests/exercises/mutual-exclusion/{file}", f"{folder}/submissions/{name}.py")
+            shutil.copy(f"{ROOT}/course/tests/exercises/mutual-exclusion/{file}", f"{folder}/submissions/{name}.py")
         Path(folder, "points.txt").write_text(
             "algorithm ricart-agrawala\ndefault 10\n*.economy 2\nfifo.economy 2\n"
         )

@@ -14,8 +14,8 @@ from ordem import ROOT, program
 from proposed_bugs import CHAT_RULES, PAXOS_RULES, broken_source
 from tap import main
 
-ACCEPTOR = "tests/exercises/paxos-acceptor/textbook.c"
-PROPOSER = "tests/exercises/paxos-proposer/highest_ballot.c"
+ACCEPTOR = "course/tests/exercises/paxos-acceptor/textbook.c"
+PROPOSER = "course/tests/exercises/paxos-proposer/highest_ballot.c"
 
 # Common mistakes in the exercises, and rules that avoid the work. Each is an edit of a solution.
 MISTAKES = {

@@ -1,0 +1,39 @@
+# lab.exe, the lab of a handout for Windows, cross-compiled with mingw-w64: part of the Makefile.
+
+MINGW ?= x86_64-w64-mingw32
+windows_lab := build/windows/lab.exe
+windows_port := course/engine/system/windows
+windows_sources := $(if $(wildcard course/engine/sources),$(shell sh course/engine/sources windows))
+windows_objects := $(windows_sources:%.c=build/windows/obj/%.o)
+windows_flags := -I. -include $(windows_port)/prelude.h
+
+##@ Building
+.PHONY: windows
+windows: setup_groups = build windows
+windows: $(windows_lab) $(catalogue) ## lab.exe, which lab handout adds for students on Windows
+
+# Once it is built, it follows the sources: a handout's lab.exe must match the handout's libraries.
+ifneq ($(and $(wildcard $(windows_lab)),$(shell command -v $(MINGW)-gcc)),)
+all lab: $(windows_lab)
+endif
+
+# Linux gives a program 8 MiB of stack. Without a time stamp, the same sources give the same file.
+$(windows_lab): $(windows_objects) build/windows/obj/lab.res
+	$(call say,LINK,$@)
+	$(Q)$(MINGW)-gcc -s -static -Wl,--stack,8388608,--no-insert-timestamp -o $@ $^ -lntdll
+
+# gcc would check formats against the printf of Windows, but lab.exe has that of mingw-w64. clang-tidy and the
+# build for Linux check them.
+build/windows/obj/%.o: %.c | ready
+	$(call say,MINGW,$<)
+	$(Q)mkdir -p $(@D) && $(MINGW)-gcc $(windows_flags) $(warnings) -Wno-format $(WERROR) -O1 -MMD -MP -c -o $@ $<
+
+build/windows/obj/lab.res: $(windows_port)/lab.rc $(windows_port)/lab.manifest | ready
+	$(call say,WINDRES,$<)
+	$(Q)mkdir -p $(@D) && $(MINGW)-windres -O coff -o $@ $<
+
+-include $(wildcard $(windows_objects:.o=.d))
+
+build/lint/$(windows_port)/%.ok: CC = $(MINGW)-gcc
+build/lint/$(windows_port)/%.ok: CPPFLAGS = $(windows_flags)
+build/lint/$(windows_port)/%.ok: tidy_flags = --target=$(MINGW) --sysroot=/usr/$(MINGW)

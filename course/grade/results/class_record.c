@@ -1,0 +1,174 @@
+#include "course/grade/results/class_record.h"
+
+#include "course/grade/base/files.h"
+#include "lab/base/encoding.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+static const char *string_in(const cJSON *object, const char *name)
+{
+    return cJSON_GetStringValue(cJSON_GetObjectItem(object, name));
+}
+
+/* Versions before 1.2.0 graded only rules. */
+static enum interface interface_in(const cJSON *json)
+{
+    bool is_node = text_is(text_of(string_in(json, "interface")), interface_name(INTERFACE_NODE));
+
+    return is_node ? INTERFACE_NODE : INTERFACE_RULE;
+}
+
+enum interface class_record_interface(const char *out, const char *task)
+{
+    char *text = utf8_from_file(PATH_OF("%s/class.json", out));
+    cJSON *json = cJSON_Parse(text);
+    bool is_same_task = text_is(text_of(string_in(json, "task")), task);
+    enum interface interface = is_same_task ? interface_in(json) : INTERFACES;
+
+    cJSON_Delete(json);
+    free(text);
+    return interface;
+}
+
+static const char *describe_ladder(const struct grading *grading)
+{
+    struct buffer text = {0};
+
+    for (int i = 0; grading->interface == INTERFACE_NODE && i < grading->exercise.level_count; i++) {
+        const struct exercise_level *level = &grading->exercise.levels[i];
+        buffer_add_format(&text, "%s%s %d %u", i > 0 ? ", " : "", level->key, level->points, level->needed);
+    }
+    return symbol_take(&text)->string;
+}
+
+void class_record_compare_ladders(struct class_record *record, const struct grading *grading)
+{
+    record->ladder = describe_ladder(grading);
+    record->has_other_ladder =
+        record->earlier_ladder != NULL && strcmp(record->earlier_ladder, record->ladder) != 0;
+}
+
+void class_record_load(struct class_record *record, const struct grading *grading)
+{
+    char *text = utf8_from_file(PATH_OF("%s/class.json", grading->out));
+
+    *record = (struct class_record){.json = cJSON_Parse(text)};
+    free(text);
+    bool is_named = string_in(record->json, "task") != NULL;
+    bool is_same_task = text_is(text_of(string_in(record->json, "task")), grading->task.name) &&
+                        interface_in(record->json) == grading->interface;
+    if (record->json != NULL && !is_same_task) {
+        snprintf(record->other_task, sizeof record->other_task, "%.60s (%s)",
+                 is_named ? string_in(record->json, "task") : "?",
+                 interface_name(interface_in(record->json)));
+    }
+    if (is_same_task) {
+        record->earlier_ladder = symbol_of(text_of(string_in(record->json, "ladder")))->string;
+    }
+    if (!is_same_task || string_in(record->json, "submissions") == NULL) {
+        class_record_free(record);
+    }
+    record->submissions = string_in(record->json, "submissions");
+    record->files_were_copied = cJSON_IsTrue(cJSON_GetObjectItem(record->json, "copied"));
+    path_format(record->points, "%s/class-points.txt", grading->out);
+}
+
+void class_record_free(struct class_record *record)
+{
+    cJSON_Delete(record->json);
+    record->json = NULL;
+}
+
+bool class_record_is_outdated(const struct class_record *record, const struct grading *grading)
+{
+    struct rubric rubric = grading->rubric;
+
+    return record->json != NULL && record->has_other_ladder &&
+           rubric_read(&rubric, record->points, NULL) == 0 && rubric.default_points > 0;
+}
+
+void class_record_inherit(const struct class_record *record, struct grade_options *options)
+{
+    if (options->points == NULL) {
+        options->points = record->points;
+    }
+    if (options->due == NULL) {
+        options->due = string_in(record->json, "due");
+    }
+    if (options->solution == NULL) { /* it was checked with the class */
+        options->solution = "none";
+    }
+    if (options->skeleton == NULL) {
+        options->skeleton = string_in(record->json, "skeleton");
+    }
+    if (options->seed == 0) {
+        text_to_int(text_of(string_in(record->json, "seed")), 1, INT64_MAX, &options->seed);
+    }
+}
+
+int class_record_students(const struct class_record *record, struct student_list *list, struct error *error)
+{
+    const cJSON *table = cJSON_GetObjectItem(record->json, "students");
+
+    if (!cJSON_IsArray(table)) {
+        return 0;
+    }
+    return student_list_load(list, "class.json", cJSON_Duplicate(table, true), error);
+}
+
+static cJSON *start_record(const struct class_record *record, const struct grading *grading)
+{
+    cJSON *json = cJSON_CreateObject();
+
+    cJSON_AddStringToObject(json, "task", grading->task.name);
+    cJSON_AddStringToObject(json, "interface", interface_name(grading->interface));
+    if (record->ladder[0] != '\0') {
+        cJSON_AddStringToObject(json, "ladder", record->ladder);
+    }
+    return json;
+}
+
+/* Deletes `json`. Only the teacher may read class.json, because it contains the seed. */
+static int write_record(const struct grading *grading, cJSON *json, struct error *error)
+{
+    struct buffer text = {0};
+
+    document_write(&text, json);
+    int code = path_replace(PATH_OF("%s/class.json", grading->out), buffer_text(&text), 0600, error);
+    buffer_free(&text);
+    return code;
+}
+
+int class_record_claim(const struct class_record *record, const struct grading *grading, struct error *error)
+{
+    if (path_exists(PATH_OF("%s/class.json", grading->out))) {
+        return 0;
+    }
+    return write_record(grading, start_record(record, grading), error);
+}
+
+int class_record_save(const struct class_record *record, const struct grading *grading,
+                      const struct student_list *list, struct error *error)
+{
+    const struct grade_options *options = &grading->options;
+    cJSON *json = start_record(record, grading);
+    char skeleton[PATH_MAX];
+
+    cJSON_AddStringToObject(json, "submissions", grading->submissions);
+    cJSON_AddStringToObject(json, "seed", STRING_OF("%" PRId64, options->seed));
+    cJSON_AddBoolToObject(json, "copied", record->files_were_copied);
+    if (options->due != NULL) {
+        cJSON_AddStringToObject(json, "due", options->due);
+    }
+    if (options->skeleton != NULL && realpath(options->skeleton, skeleton) != NULL) {
+        cJSON_AddStringToObject(json, "skeleton", skeleton);
+    }
+    if (list->table != NULL) {
+        cJSON_AddItemReferenceToObject(json, "students", list->table);
+    }
+    if (write_record(grading, json, error) != 0 || grading_save_seed(grading, error) != 0) {
+        return ERROR_FILE;
+    }
+    return rubric_write(&grading->rubric, record->points, error);
+}

@@ -1,0 +1,49 @@
+/* OUT/class.json: the options of a class, stored for grading one submission again. */
+#ifndef ORDEM_CLASS_RECORD_H
+#define ORDEM_CLASS_RECORD_H
+
+#include "course/grade/class/student_list.h"
+#include "course/grade/task/grading.h"
+
+struct class_record {
+    cJSON *json;             /* NULL unless a whole class was graded for this task */
+    char other_task[80];     /* to which the results in OUT belong; "" if it is this one, or none */
+    const char *submissions; /* the folder or archive of the class; NULL for none */
+    bool files_were_copied;  /* their times are those of a copy, not those of the submissions */
+    char points[PATH_MAX];   /* the file with the points of the class */
+
+    /* The points and needs of the exercise's levels; "" for a rule. Default points of different ladders must
+     * not share a table. Version 1.3.0 had default points without a ladder. */
+    const char *ladder;
+    const char
+        *earlier_ladder;   /* of the results in OUT; "" if they name none, NULL without any of this task */
+    bool has_other_ladder; /* the results in OUT are of this task, but were graded with another, or none */
+};
+
+/* The interface with which this task was graded into `out`; INTERFACES if it was not. */
+enum interface class_record_interface(const char *out, const char *task);
+
+void class_record_load(struct class_record *record, const struct grading *grading);
+
+/* Sets `ladder` and `has_other_ladder`. Call it once the exercise's algorithm is chosen. */
+void class_record_compare_ladders(struct class_record *record, const struct grading *grading);
+void class_record_free(struct class_record *record);
+
+/* True if the class has default points, which this version would count differently. */
+bool class_record_is_outdated(const struct class_record *record, const struct grading *grading);
+
+/* Fills in the options that the command line lacks. They point into the record. */
+void class_record_inherit(const struct class_record *record, struct grade_options *options);
+
+/* Loads the stored list, if there is one. ERROR_FILE. */
+int class_record_students(const struct class_record *record, struct student_list *list, struct error *error);
+
+/* Notes the task in a folder that has no record, so that the grades of another task cannot get into its
+ * table. ERROR_FILE. */
+int class_record_claim(const struct class_record *record, const struct grading *grading, struct error *error);
+
+/* Writes class.json, the seed and the file with the points. ERROR_FILE. */
+int class_record_save(const struct class_record *record, const struct grading *grading,
+                      const struct student_list *list, struct error *error);
+
+#endif

@@ -1,0 +1,66 @@
+#include "course/grade/task/kit.h"
+
+#include "common/system/directory.h"
+#include "course/grade/base/files.h"
+
+#include <glob.h>
+#include <sys/stat.h>
+
+/* Appends the matching paths, relative to `top`. */
+static void add_matches(struct arguments *out, const char *top, struct text pattern)
+{
+    struct buffer escaped = {0};
+    glob_t found = {0};
+
+    for (const char *at = top; *at != '\0'; at++) {
+        if (strchr("*?[\\", *at) != NULL) {
+            buffer_add_char(&escaped, '\\');
+        }
+        buffer_add_char(&escaped, *at);
+    }
+    buffer_add_format(&escaped, "/%.*s", (int)pattern.length, pattern.bytes);
+    glob(buffer_string(&escaped), 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        arguments_add(out, LIST_OF(found.gl_pathv[i] + strlen(top) + 1));
+    }
+    globfree(&found);
+    buffer_free(&escaped);
+}
+
+int kit_add(const struct grading *grading, const char *top, const char *patterns, const char *place,
+            struct error *error)
+{
+    const char *target = PATH_OF("%s/%s", KIT_OF(grading), place);
+    struct arguments copy = {0};
+
+    arguments_add(&copy,
+                  LIST_OF("cp", "--recursive", "--dereference", "--parents", "--target-directory", target));
+    for (struct text rest = text_of(patterns); rest.length > 0;) {
+        add_matches(&copy, top, text_take(&rest, ' '));
+    }
+    struct subprocess cp = {copy.items, .folder = top, .errors = STREAM_DISCARDED};
+    struct subprocess make_readable = {LIST_OF("chmod", "-R", "a+rX", KIT_OF(grading))};
+    bool is_copied = directory_make(target, "--out", NULL) == 0 && subprocess_run(&cp) == 0 &&
+                     subprocess_run(&make_readable) == 0;
+
+    arguments_free(&copy);
+    if (!is_copied) {
+        return error_set(error, ERROR_PROCESS, "the simulation could not be built");
+    }
+    return 0;
+}
+
+void kit_share_folder(const struct grading *grading, const struct result *result, const char *folder)
+{
+    if (grading->sandbox.as_other_user) {
+        chmod(result->work, 0711);
+        subprocess_run(&(struct subprocess){LIST_OF("chmod", "-R", "a+rwX", folder)});
+    }
+}
+
+bool kit_blames_machine(const char *messages)
+{
+    return messages[0] == '\0' ||
+           path_matches(messages, "bwrap:* prlimit:* setpriv:* *No?space?left?on?device* *Killed?signal* "
+                                  "*Resource?temporarily?unavailable* *Cannot?fork*");
+}

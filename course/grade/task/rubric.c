@@ -1,0 +1,214 @@
+#include "course/grade/task/rubric.h"
+
+#include "common/base/words.h"
+#include "course/engine/base/source_text.h"
+#include "course/engine/exercise/ladder.h"
+#include "course/engine/exercise/level_limit.h"
+#include "course/grade/base/files.h"
+#include "lab/base/encoding.h"
+#include "lab/judge/judge.h"
+
+#include <errno.h>
+#include <fnmatch.h>
+#include <math.h>
+#include <stdlib.h>
+
+bool rubric_has_own_points(const struct rubric *rubric)
+{
+    for (size_t c = 0; c < rubric->count; c++) {
+        if (rubric->criteria[c].points > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int rubric_init(struct rubric *rubric, const struct task *task, struct error *error)
+{
+    if (task->folder == NULL || task->rule_file == NULL) {
+        return error_set(
+            error, ERROR_CONFIG,
+            "unknown task \"%.60s\": use parte1 to parte4, an exercise, or the path of an exercise's folder",
+            task->name);
+    }
+    *rubric = (struct rubric){.count = task->cluster != NULL ? CLUSTER_PROPERTIES : GUARANTEE_STORE_END};
+    for (unsigned c = 0; c < rubric->count; c++) {
+        struct criterion *criterion = &rubric->criteria[c];
+        if (task->cluster != NULL) {
+            criterion->name = task->cluster->properties[c].name;
+            criterion->title = _(task->cluster->properties[c].title);
+            criterion->is_progress = c == PAXOS_LIVENESS;
+        } else {
+            criterion->name = guarantee_name(c);
+            criterion->title = guarantee_title(c);
+            criterion->is_progress =
+                c == GUARANTEE_DELIVERY || c == GUARANTEE_ENTRY || c == GUARANTEE_SAME_LEADER;
+        }
+    }
+    return 0;
+}
+
+void rubric_init_exercise(struct rubric *rubric, const struct exercise *exercise)
+{
+    *rubric = (struct rubric){.has_levels = true,
+                              .default_points = LADDER_POINTS,
+                              .algorithm = exercise->algorithm};
+    for (int l = 0; l < exercise->level_count; l++) {
+        const struct exercise_level *level = &exercise->levels[l];
+        for (int g = 0; !level->is_gentle && g < exercise->guarantee_count; g++) {
+            const struct exercise_guarantee *guarantee = &exercise->guarantees[g];
+            if (g != NO_ERROR && !level_judges(level, g)) {
+                continue;
+            }
+            const char *name = STRING_OF("%s.%s", level->key, guarantee->key);
+            const char *title = STRING_OF("%s: %s", level->key, wording_choose(guarantee->title));
+            rubric->criteria[rubric->count++] = (struct criterion){.name = symbol_of_string(name)->string,
+                                                                   .title = symbol_of_string(title)->string,
+                                                                   .is_required = !level->is_challenge,
+                                                                   .is_progress = guarantee->is_progress,
+                                                                   .level = l,
+                                                                   .guarantee = g};
+        }
+    }
+}
+
+int rubric_limit_levels(struct rubric *rubric, struct exercise *exercise, struct error *error)
+{
+    if (!rubric->has_levels) {
+        return error_set(error, ERROR_CONFIG, "--up-to needs an exercise with nodes: a rule has no levels");
+    }
+    if (exercise_limit_levels(exercise, rubric->last_level, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    while (rubric->count > 0 && rubric->criteria[rubric->count - 1].level >= exercise->level_count) {
+        rubric->count--;
+    }
+    for (size_t c = 0; c < rubric->count; c++) {
+        rubric->criteria[c].is_required = true;
+    }
+    return 0;
+}
+
+/* ---- the file of --points ---- */
+
+static bool is_named(const struct criterion *criterion, struct text name)
+{
+    enum guarantee known = guarantee_find(name);
+    char pattern[128];
+
+    text_copy(pattern, sizeof pattern, name);
+    return fnmatch(pattern, criterion->name, 0) == 0 || text_is(name, criterion->title) ||
+           (known < GUARANTEE_COUNT && strcmp(guarantee_name(known), criterion->name) == 0);
+}
+
+/* The number is the last word; the name before it may contain spaces. */
+static bool read_points_line(struct rubric *rubric, struct text line)
+{
+    size_t start = line.length;
+    char *end;
+
+    while (start > 0 && strchr(" \t", line.bytes[start - 1]) == NULL) {
+        start--;
+    }
+    double points = strtod(line.bytes + start, &end);
+    struct text name = text_trim((struct text){line.bytes, start});
+    if (rubric->has_levels && text_is(name, "algorithm")) {
+        return true;
+    }
+    if (rubric->has_levels && text_is(name, "up-to")) {
+        rubric->last_level = symbol_of((struct text){line.bytes + start, line.length - start})->string;
+        return true;
+    }
+    if (start == 0 || end != line.bytes + line.length || !isfinite(points)) {
+        return false;
+    }
+    if (text_is(name, "late")) {
+        rubric->late_penalty = fabs(points);
+        return true;
+    }
+    if (rubric->has_levels && text_is(name, "default")) {
+        rubric->default_points = points;
+        return points >= 0;
+    }
+    bool is_known = false;
+    for (size_t c = 0; c < rubric->count && points >= 0; c++) {
+        if (is_named(&rubric->criteria[c], name)) {
+            rubric->criteria[c].points = points;
+            is_known = true;
+        }
+    }
+    return is_known;
+}
+
+int rubric_read(struct rubric *rubric, const char *path, struct error *error)
+{
+    char *lines = utf8_from_file(path);
+    int code = 0;
+    struct text rest = text_of(lines);
+
+    if (lines == NULL) {
+        return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", path);
+    }
+    rubric->default_points = 0;
+    for (size_t c = 0; c < rubric->count; c++) {
+        rubric->criteria[c].points = 0;
+    }
+    for (unsigned number = 1; code == 0 && rest.length > 0; number++) {
+        struct text line = text_take(&rest, '\n');
+        line = text_trim(text_take(&line, '#'));
+        if (line.length > 0 && !read_points_line(rubric, line)) {
+            code = error_set(error, ERROR_CONFIG,
+                             "%s, line %u: expected a guarantee and its points, such as %s 2.5, or late -2",
+                             path, number, rubric->count > 1 ? rubric->criteria[1].name : "default");
+        }
+    }
+    free(lines);
+    return code;
+}
+
+const char *rubric_find_algorithm(const char *path)
+{
+    char *lines = utf8_from_file(path);
+    const char *name = NULL;
+
+    for (struct text rest = text_of(lines); rest.length > 0;) {
+        struct text line = text_take(&rest, '\n');
+        line = text_trim(text_take(&line, '#'));
+        if (source_take_if(&line, "algorithm")) {
+            name = symbol_of(line)->string;
+        }
+    }
+    free(lines);
+    return name;
+}
+
+void rubric_format(const struct rubric *rubric, struct buffer *out)
+{
+    if (rubric->algorithm != NULL) {
+        buffer_add_format(out, "algorithm %s\n", rubric->algorithm);
+    }
+    if (rubric->last_level != NULL) {
+        buffer_add_format(out, "up-to %s\n", rubric->last_level);
+    }
+    if (rubric->default_points > 0) {
+        buffer_add_format(out, "default %.15g\n", rubric->default_points);
+    }
+    for (size_t c = 0; c < rubric->count; c++) {
+        if (rubric->criteria[c].points > 0) {
+            buffer_add_format(out, "%s %.15g\n", rubric->criteria[c].name, rubric->criteria[c].points);
+        }
+    }
+    if (rubric->late_penalty > 0) {
+        buffer_add_format(out, "late -%.15g\n", rubric->late_penalty);
+    }
+}
+
+int rubric_write(const struct rubric *rubric, const char *path, struct error *error)
+{
+    struct buffer lines = {0};
+
+    rubric_format(rubric, &lines);
+    int code = path_replace(path, buffer_text(&lines), 0666, error);
+    buffer_free(&lines);
+    return code;
+}

@@ -1,0 +1,82 @@
+#include "course/grade/task/skeletons.h"
+
+static const char *const plain_names[INTERFACES][LANGUAGE_UNKNOWN] = {
+    [INTERFACE_RULE] = {[LANGUAGE_PYTHON] = "order.py", [LANGUAGE_JAVA] = "Order.java"},
+    [INTERFACE_NODE] = {[LANGUAGE_PYTHON] = "solution.py",
+                        [LANGUAGE_JAVA] = "MyNode.java",
+                        [LANGUAGE_JAVASCRIPT] = "solution.js",
+                        [LANGUAGE_C] = "solution.c"}};
+
+const char *skeleton_source_path(const struct task *task, const char *file)
+{
+    static char path[PATH_MAX];
+
+    return path_format(path, "%s/%s%s", task->top, task->is_installed ? "sources/" : "", file);
+}
+
+const struct bundle_file *skeleton_in(const struct bundle *skeletons, enum language language)
+{
+    for (size_t i = 0; i < skeletons->count; i++) {
+        if (language_of(skeletons->files[i].path) == language) {
+            return &skeletons->files[i];
+        }
+    }
+    return NULL;
+}
+
+const char *skeleton_name(const struct grading *grading, enum language language)
+{
+    const struct bundle_file *skeleton = skeleton_in(&grading->skeletons, language);
+
+    return skeleton != NULL ? skeleton->path : plain_names[INTERFACE_NODE][language];
+}
+
+void skeletons_add_plain(struct bundle *out, const struct grading *grading, enum language language)
+{
+    const struct task *task = &grading->task;
+    const char *name = plain_names[grading->interface][language];
+
+    if (grading->interface == INTERFACE_RULE && language == LANGUAGE_C) {
+        struct buffer code = {0};
+        task_read_skeleton(task, &code);
+        bundle_add(out, task->rule_file, buffer_text(&code));
+        buffer_free(&code);
+    } else if (name != NULL && task->cluster == NULL) {
+        bundle_read(out, skeleton_source_path(task, PATH_OF(TEMPLATES "/%s.in", name)), name, 0);
+    }
+}
+
+static void add_own_skeletons(struct grading *grading)
+{
+    struct bundle files = {0};
+
+    bundle_read(&files, PATH_OF("%s/skeleton", grading->exercise.folder), "", 0);
+    for (size_t i = 0; i < files.count; i++) {
+        const struct bundle_file *file = &files.files[i];
+        if (file->bytes.bytes != NULL && language_of(file->path) != LANGUAGE_UNKNOWN) {
+            bundle_add(&grading->skeletons, basename(file->path), file->bytes);
+        }
+    }
+    bundle_free(&files);
+}
+
+void skeletons_load(struct grading *grading)
+{
+    if (grading->interface == INTERFACE_NODE) {
+        add_own_skeletons(grading);
+    }
+    for (enum language language = 0; language < LANGUAGE_UNKNOWN; language++) {
+        if (skeleton_in(&grading->skeletons, language) == NULL) {
+            skeletons_add_plain(&grading->skeletons, grading, language);
+        }
+    }
+    struct codes codes = codes_read(&grading->skeletons);
+    for (size_t i = 0; i < codes.count; i++) {
+        const struct code *code = &codes.items[i];
+        uint64_t *fingerprint = &grading->skeleton_fingerprints[code->source.language];
+        if (*fingerprint == 0 || code_implements(code, grading->interface)) {
+            *fingerprint = code_fingerprint(&code->source);
+        }
+    }
+    codes_free(&codes);
+}

@@ -1,0 +1,161 @@
+#include "course/grade/task_choice.h"
+
+#include "common/base/words.h"
+#include "course/engine/exercise/algorithm.h"
+#include "course/grade/results/class_record.h"
+#include "course/grade/results/screen.h"
+#include "course/grade/task/skeletons.h"
+
+#define ARCHIVE_DEPTH 5
+
+/* Marks the interfaces that the code in a file, a folder or an archive implements. */
+static void find_interfaces(const char *path, bool found[INTERFACES])
+{
+    struct bundle files = {0};
+
+    if (path == NULL || path[0] == '\0') {
+        return;
+    }
+    bundle_read(&files, path, basename(path), ARCHIVE_DEPTH);
+    struct codes codes = codes_read(&files);
+    for (size_t i = 0; i < codes.count; i++) {
+        for (enum interface interface = 0; interface < INTERFACES; interface++) {
+            found[interface] = found[interface] || code_implements(&codes.items[i], interface);
+        }
+    }
+    codes_free(&codes);
+    bundle_free(&files);
+}
+
+/* The two forms of a task have different names for their guarantees. */
+static bool has_points_of_rule(const struct grading *grading)
+{
+    struct rubric rubric;
+
+    return grading->options.points != NULL && rubric_init(&rubric, &grading->task, NULL) == 0 &&
+           rubric_read(&rubric, grading->options.points, NULL) == 0;
+}
+
+static const char *choose_algorithm(const struct grade_options *options)
+{
+    bool asks_points_file = options->algorithm == NULL && options->points != NULL;
+
+    return asks_points_file ? rubric_find_algorithm(options->points) : options->algorithm;
+}
+
+/* Returns INTERFACES if the submissions have both. */
+static enum interface infer_interface(const struct grading *grading)
+{
+    const struct grade_options *options = &grading->options;
+    bool given[INTERFACES] = {0};
+    bool submitted[INTERFACES] = {0};
+
+    if (options->up_to != NULL || choose_algorithm(options) != NULL) {
+        return INTERFACE_NODE;
+    }
+    find_interfaces(options->solution, given);
+    find_interfaces(options->skeleton, given);
+    if (given[INTERFACE_RULE] != given[INTERFACE_NODE]) {
+        return given[INTERFACE_RULE] ? INTERFACE_RULE : INTERFACE_NODE;
+    }
+    find_interfaces(grading->submissions, submitted);
+    if (submitted[INTERFACE_RULE] != submitted[INTERFACE_NODE]) {
+        return submitted[INTERFACE_RULE] ? INTERFACE_RULE : INTERFACE_NODE;
+    }
+    if (options->out != NULL) {
+        enum interface earlier = class_record_interface(options->out, grading->task.name);
+        if (earlier != INTERFACES) {
+            return earlier;
+        }
+    }
+    if (has_points_of_rule(grading)) {
+        return INTERFACE_RULE;
+    }
+    return submitted[INTERFACE_RULE] ? INTERFACES : INTERFACE_NODE;
+}
+
+static int choose_interface(struct grading *grading, const char *name, struct error *error)
+{
+    bool is_rule = grading->task.folder != NULL;
+    bool is_node = exercise_exists(name) && (!is_rule || grading->task.is_exercise);
+    enum interface wanted = grading->options.interface;
+
+    grading->has_both_interfaces = is_rule && is_node;
+    if (!grading->has_both_interfaces) {
+        grading->interface = is_node ? INTERFACE_NODE : INTERFACE_RULE;
+        if (wanted != INTERFACES && wanted != grading->interface && (is_rule || is_node)) {
+            return error_set(error, ERROR_CONFIG, "%.60s has only the interface \"%s\"", name,
+                             interface_name(grading->interface));
+        }
+        return 0;
+    }
+    grading->interface = wanted != INTERFACES ? wanted : infer_interface(grading);
+    if (grading->interface == INTERFACES) {
+        return error_set(error, ERROR_CONFIG,
+                         "the submissions have both nodes and rules for order.h: add --interface node or "
+                         "--interface rule");
+    }
+    if (wanted == INTERFACES && grading->interface == INTERFACE_RULE) {
+        screen_print_note(
+            _("This is the task for order.c. For the exercise with nodes, add --interface node."));
+    } else if (wanted == INTERFACES) {
+        screen_print_note(
+            _("This is the exercise with nodes. For the older task with order.c, add --interface rule."));
+    }
+    return 0;
+}
+
+bool task_is_solved_in(const struct grading *grading, const char *path)
+{
+    bool found[INTERFACES] = {0};
+
+    find_interfaces(path, found);
+    return found[grading->interface];
+}
+
+int task_inherit_algorithm(struct grading *grading, const char *points, struct error *error)
+{
+    const char *own = grading->rubric.algorithm;
+    const char *inherited = grading->interface == INTERFACE_NODE ? rubric_find_algorithm(points) : NULL;
+
+    if (own != NULL && !text_is(text_of(inherited), own)) {
+        return error_set(error, ERROR_CONFIG,
+                         "the class was not graded with the algorithm %.40s: grade the whole class again, or "
+                         "choose another --out",
+                         own);
+    }
+    if (own == NULL && inherited != NULL) {
+        if (algorithm_apply(&grading->exercise, inherited, error) != 0) {
+            return ERROR_CONFIG;
+        }
+        rubric_init_exercise(&grading->rubric, &grading->exercise);
+    }
+    return 0;
+}
+
+int task_choose(struct grading *grading, const char *name, struct error *error)
+{
+    struct task *task = &grading->task;
+
+    if (task_find(task, name, error) != 0 || choose_interface(grading, name, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    if (grading->interface == INTERFACE_RULE && grading->options.algorithm != NULL) {
+        return error_set(error, ERROR_CONFIG, "--algorithm needs an exercise with nodes");
+    }
+    if (grading->interface == INTERFACE_RULE) {
+        if (rubric_init(&grading->rubric, task, error) != 0) {
+            return ERROR_CONFIG;
+        }
+    } else {
+        if (exercise_open(&grading->exercise, name, error) != 0 ||
+            algorithm_apply(&grading->exercise, choose_algorithm(&grading->options), error) != 0) {
+            return ERROR_CONFIG;
+        }
+        task->name = grading->exercise.name;
+        task->is_exercise = true;
+        rubric_init_exercise(&grading->rubric, &grading->exercise);
+    }
+    skeletons_load(grading);
+    return 0;
+}

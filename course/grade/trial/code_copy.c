@@ -1,0 +1,135 @@
+#include "course/grade/trial/code_copy.h"
+
+#include "course/engine/base/symbol.h"
+#include "course/grade/base/files.h"
+#include "course/grade/task/code_structure.h"
+#include "course/grade/task/skeletons.h"
+#include "lab/base/encoding.h"
+
+#include <stdlib.h>
+
+/* The lab starts a rule in Java by the name of its file, so that must be the name of a class. */
+static const char *name_java_rule(const struct chosen_source *main)
+{
+    const char *name = basename(main->name);
+    struct text class = {name, strcspn(name, ".")};
+
+    if (source_find_definition(main->source, class) == NULL && main->source->definition_count > 0) {
+        class = main->source->definitions[0].name;
+    }
+    const char *path =
+        PATH_OF("%.*s%.*s.java", (int)(name - main->name), main->name, (int)class.length, class.bytes);
+    return symbol_of_string(path)->string;
+}
+
+static const char *name_main(const struct grading *grading, const struct code *code,
+                             const struct chosen_source *main)
+{
+    enum language language = code->source.language;
+    bool is_rule = grading->interface == INTERFACE_RULE;
+
+    if (language == LANGUAGE_JAVA) {
+        return is_rule ? name_java_rule(main) : main->name;
+    }
+    if (language == LANGUAGE_C && is_rule) {
+        return grading->task.rule_file;
+    }
+    bool is_named_after_author = strchr(code->file->path, '/') == NULL;
+    return code->has_ending && !is_named_after_author ? main->name : skeleton_name(grading, language);
+}
+
+/* A rule in C is one file, with the headers below its folder. */
+static void keep_own_headers(struct source_choice *choice)
+{
+    const char *main = choice->items[0].source->path;
+    size_t folder_length = (size_t)(basename(main) - main);
+    size_t count = 1;
+
+    for (size_t i = 1; i < choice->count; i++) {
+        const struct source *source = choice->items[i].source;
+        bool is_below = strncmp(source->path, main, folder_length) == 0 &&
+                        strstr(source->path + folder_length, "../") == NULL;
+        if (is_below && path_matches(source->path, "*.h")) {
+            choice->items[count++] = (struct chosen_source){source, source->path + folder_length};
+        }
+    }
+    choice->count = count;
+}
+
+/* A rule in Python or Java gets the lab's helper, whatever the student's copy has become. In Java it joins
+ * the rule's package, because a package cannot use a class without one. */
+static bool write_helper(const struct grading *grading, const struct source *main, const char *folder)
+{
+    const char *name = main->language == LANGUAGE_JAVA ? "Ordem.java" : "ordem.py";
+    char *helper = utf8_from_file(skeleton_source_path(&grading->task, PATH_OF(RULE_HELPERS "/%s", name)));
+    struct buffer text = {0};
+
+    if (main->package.length > 0) {
+        buffer_add_format(&text, "package %.*s; ", (int)main->package.length, main->package.bytes);
+    }
+    buffer_add_text(&text, text_of(helper));
+    bool written =
+        helper != NULL && path_write(PATH_OF("%s/%s", folder, name), buffer_text(&text), NULL) == 0;
+    buffer_free(&text);
+    free(helper);
+    return written;
+}
+
+static bool write_choice(const struct grading *grading, const struct source_choice *choice,
+                         struct result *result)
+{
+    const char *folder = PATH_OF("%s/rule", result->work);
+    const struct chosen_source *main = &choice->items[0];
+
+    for (size_t i = choice->count; i-- > 0;) { /* the main file last, so that no other replaces it */
+        const struct chosen_source *file = &choice->items[i];
+        if (path_write(PATH_OF("%s/%s", folder, file->name), buffer_text(&file->source->content), NULL) !=
+            0) {
+            return false;
+        }
+        if (!path_matches(file->name, "*.h")) {
+            result->fingerprint += code_fingerprint(file->source);
+        }
+        result->structure += code_structure(file->source);
+    }
+    text_copy(result->main, sizeof result->main, text_of(main->name));
+    if (grading->interface == INTERFACE_RULE && main->source->language != LANGUAGE_C) {
+        return write_helper(grading, main->source, folder);
+    }
+    return true;
+}
+
+void code_copy(const struct grading *grading, struct codes *codes, const struct code *main,
+               struct result *result)
+{
+    struct source_choice choice = {0};
+
+    source_choice_add(&choice, &main->source);
+    source_choice_complete(&choice, &codes->pool);
+    if (grading->interface == INTERFACE_RULE && main->source.language == LANGUAGE_C) {
+        keep_own_headers(&choice);
+    }
+    choice.items[0].name = name_main(grading, main, &choice.items[0]);
+    result->language = main->source.language;
+    if (write_choice(grading, &choice, result)) {
+        text_copy(result->file, sizeof result->file,
+                  text_cut(text_of(main->file->path), sizeof result->file - 1));
+        text_make_printable(result->file);
+    }
+}
+
+void code_copy_list(const struct result *result, const char *folder, struct arguments *out)
+{
+    const char *main = PATH_OF("%s/%s", folder, result->main);
+    struct bundle files = {0};
+
+    bundle_read(&files, PATH_OF("%s/rule", result->work), folder, 0);
+    arguments_add(out, LIST_OF(main));
+    for (size_t i = 0; i < files.count; i++) {
+        const struct bundle_file *file = &files.files[i];
+        if (language_of(file->path) == result->language && strcmp(file->path, main) != 0) {
+            arguments_add(out, LIST_OF(file->path));
+        }
+    }
+    bundle_free(&files);
+}

@@ -1,0 +1,279 @@
+#include "course/grade/trial/trial_rule.h"
+
+#include "common/base/words.h"
+#include "common/config.h"
+#include "common/json/document.h"
+#include "common/system/directory.h"
+#include "course/grade/base/files.h"
+#include "course/grade/task/kit.h"
+#include "course/grade/trial/code_copy.h"
+#include "lab/base/encoding.h"
+#include "lab/base/rule_program.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define OUTPUT_MAX      (2 * 1024 * 1024) /* bytes of a compiler's messages, or of the findings */
+#define EXIT_NO_VERDICT 2                 /* of the simulation */
+
+#define KIT_FILES                                                                                            \
+    "common/*.h common/*/*.h common/*/*/*.h lab/base/*.h lab/rules/kit/* build/include build/libcore.a"
+#define KIT_OF_PARTS "parte[1-4]-*/*.h"
+#define KIT_OF_PAXOS                                                                                         \
+    "common/invariant.c paxos/rules/*.h lab/rules/cluster/c* lab/rules/try/try_cluster.h "                   \
+    "build/librules-paxos.a"
+
+/* A virtual machine that starts fast, and fits into the sandbox's address space. */
+#define JAVA_FLAGS(prefix)                                                                                   \
+    prefix "-XX:+UseSerialGC", prefix "-XX:TieredStopAtLevel=1", prefix "-XX:-UsePerfData",                  \
+        prefix "-Xmx128m", prefix "-XX:CompressedClassSpaceSize=32m", prefix "-XX:ReservedCodeCacheSize=32m"
+
+int trial_rule_prepare(const struct grading *grading, struct error *error)
+{
+    const struct task *task = &grading->task;
+
+    if (task->cluster == NULL) {
+        int code = task_compile_for_program(task, PATH_OF("%s/try", grading->scratch), error);
+        if (code != 0) {
+            return code;
+        }
+        return kit_add(grading, task->top, KIT_FILES " " KIT_OF_PARTS, "", error);
+    }
+    int code = task_make(task, error);
+    if (code != 0) {
+        return code;
+    }
+    /* Without the translations, the stories of Paxos would be in English. */
+    kit_add(grading, bindtextdomain("ordem", NULL), "pt_BR/*/ordem.mo", "locale", NULL);
+    return kit_add(grading, task->top, KIT_FILES " " KIT_OF_PAXOS, "", error);
+}
+
+/* ---- compiling ---- */
+
+static void add_c_compiler(const struct grading *grading, const char *folder, struct arguments *out)
+{
+    const struct task *task = &grading->task;
+    struct buffer source = {0};
+
+    if (task->cluster == NULL) {
+        arguments_add(out, LIST_OF("sh", PATH_OF("%s/lab/rules/kit/compile", KIT_OF(grading))));
+        arguments_add(out, LIST_OF("pipe", task->folder, task->rule_file, "rule"));
+        return;
+    }
+    cluster_task_source(task->cluster, task->top, task->rule_file, &source);
+    unlink(PATH_OF("%s/rule.c", folder));
+    path_write(PATH_OF("%s/rule.c", folder), buffer_text(&source), NULL);
+    buffer_free(&source);
+    arguments_add(out, LIST_OF("sh", PATH_OF("%s/lab/rules/cluster/compile", KIT_OF(grading))));
+    arguments_add(out, LIST_OF(task->folder, "rule", task->rule_file, task->rule_file));
+}
+
+static void add_compiler(const struct grading *grading, const struct result *result, struct arguments *out)
+{
+    if (result->language == LANGUAGE_C) {
+        add_c_compiler(grading, PATH_OF("%s/rule", result->work), out);
+    } else if (result->language == LANGUAGE_PYTHON) { /* only checks the syntax */
+        arguments_add(out, LIST_OF("python3", "-S", "-m", "py_compile", PATH_OF("./%s", result->main)));
+    } else {
+        arguments_add(out, LIST_OF("javac", JAVA_FLAGS("-J"), "-encoding", "UTF-8", "-proc:none", "-nowarn"));
+        arguments_add(out, LIST_OF("-Xmaxerrs", "5", "-d", "classes"));
+        code_copy_list(result, ".", out);
+    }
+}
+
+static bool compile(const struct grading *grading, const struct result *result, struct buffer *messages)
+{
+    const char *folder = PATH_OF("%s/rule", result->work);
+    struct arguments arguments = {0};
+
+    add_compiler(grading, result, &arguments);
+    kit_share_folder(grading, result, folder);
+    struct subprocess compiler = {.arguments = arguments.items,
+                                  .folder = folder,
+                                  .output = STREAM_CAPTURED,
+                                  .errors = STREAM_CAPTURED,
+                                  .captured = messages,
+                                  .captured_max = OUTPUT_MAX};
+    int status =
+        sandbox_run(&grading->sandbox, (struct sandbox_access){LIST_OF(KIT_OF(grading)), folder}, compiler);
+    arguments_free(&arguments);
+    return status == 0;
+}
+
+/* A Java file lies in the folders of its package, so its path is the name of its class. */
+static void add_program(const struct result *result, const char *folder, struct arguments *out)
+{
+    if (result->language == LANGUAGE_C) {
+        arguments_add(out, LIST_OF(PATH_OF("%s/rule", folder)));
+    } else if (result->language == LANGUAGE_PYTHON) {
+        arguments_add(out,
+                      LIST_OF("env", "-C", folder, "python3", "-S", "-B", PATH_OF("./%s", result->main)));
+    } else {
+        const char *class = STRING_OF("%.*s", (int)strcspn(result->main, "."), result->main);
+        arguments_add(out, LIST_OF("java", JAVA_FLAGS(""), "-cp", PATH_OF("%s/classes", folder), class));
+    }
+}
+
+/* ---- simulating ---- */
+
+/* The simulation starts the rule with a command of the shell (lab/base/rule_program.h). The file WORK/slow
+ * shows that the rule has used up its processor time. */
+static void add_rule_variable(const struct grading *grading, const struct result *result, struct buffer *out)
+{
+    const char *folder = PATH_OF("%s/rule", result->work);
+    struct arguments command = {0};
+
+    sandbox_add_prefix(&grading->sandbox, (struct sandbox_access){LIST_OF(folder)}, &command);
+    add_program(result, folder, &command);
+    buffer_add_string(out, RULE_PROGRAM_VARIABLE "=");
+    arguments_quote(&command, out);
+    buffer_add_format(out, "; [ $? != %d ] || : >%s/slow", SANDBOX_OUT_OF_TIME, result->work);
+    arguments_free(&command);
+}
+
+/* The simulation starts through a link. The name of the link selects the exercise and the folder for the
+ * findings. */
+static int simulate_outside(const struct grading *grading, const struct result *result,
+                            struct buffer *findings)
+{
+    const char *link = PATH_OF("%s/try-%s", result->work, grading->task.name);
+    struct buffer variable = {0};
+
+    unlink(link);
+    directory_remove(PATH_OF("%s.found", link), NULL);
+    if (symlink("../try", link) != 0) {
+        return EXIT_FAILURE;
+    }
+    add_rule_variable(grading, result, &variable);
+    int status = subprocess_run(
+        &(struct subprocess){LIST_OF(link, "--json", "order.c", STRING_OF("%" PRId64, grading->options.seed)),
+                             .environment = LIST_OF(buffer_string(&variable)), .folder = result->work,
+                             .output = STREAM_CAPTURED, .errors = STREAM_DISCARDED, .captured = findings,
+                             .captured_max = OUTPUT_MAX});
+    buffer_free(&variable);
+    return status;
+}
+
+/* The submission can write to its folder here, so the rest of the grader must not follow links in it. */
+static int simulate_inside(const struct grading *grading, const struct result *result,
+                           struct buffer *findings)
+{
+    const char *kit = KIT_OF(grading);
+    const char *folder = PATH_OF("%s/rule", result->work);
+    bool is_portuguese = strcmp(textdomain(NULL), "ordem") == 0;
+    const char *language = is_portuguese ? "LANG=pt_BR" : "LANG=C";
+    const char *runs = STRING_OF("TRY_RUNS=%s", config_text("TRY_RUNS", "2000"));
+    const char *catalogue = STRING_OF(WORDS_PROGRAM_VARIABLE "=%s/common", kit);
+    const char *program = PATH_OF("%s/rule", folder);
+    const char *seed = STRING_OF("%" PRId64, grading->options.seed);
+    struct subprocess simulation = {.arguments =
+                                        LIST_OF("env", language, runs, catalogue, program, grading->task.name,
+                                                "--json", grading->task.rule_file, seed),
+                                    .folder = folder,
+                                    .output = STREAM_CAPTURED,
+                                    .errors = STREAM_DISCARDED,
+                                    .captured = findings,
+                                    .captured_max = OUTPUT_MAX};
+
+    return sandbox_run(&grading->sandbox, (struct sandbox_access){LIST_OF(kit), folder}, simulation);
+}
+
+/* ---- the findings ---- */
+
+static uint64_t number_in(const cJSON *object, const char *name)
+{
+    const cJSON *number = cJSON_GetObjectItem(object, name);
+
+    return cJSON_IsNumber(number) ? (uint64_t)number->valueint : 0;
+}
+
+static bool read_findings(const struct grading *grading, struct result *result, const char *text)
+{
+    const struct cluster_task *cluster = grading->task.cluster;
+    cJSON *findings = cJSON_Parse(text);
+    const cJSON *guarantees = cJSON_GetObjectItem(findings, "guarantees");
+    bool complete = guarantees != NULL;
+
+    for (size_t c = 0; c < grading->rubric.count; c++) {
+        const struct criterion *criterion = &grading->rubric.criteria[c];
+        const cJSON *found = cJSON_GetObjectItem(guarantees, criterion->name);
+        struct check *check = &result->checks[c];
+        check->promised = cJSON_IsTrue(cJSON_GetObjectItem(found, "promised"));
+        check->broken = number_in(found, "broken");
+        /* A run that has a problem, such as an endless one, does not finish its work. */
+        if (criterion->is_progress && (found != NULL || criterion->points > 0)) {
+            check->broken += number_in(findings, "restless_runs");
+        }
+        check->runs = number_in(findings, "runs");
+        if (cluster != NULL) { /* not every run checks every property */
+            check->runs = check->broken + number_in(found, "held");
+            check->promised = (cluster->graded & 1U << c) != 0;
+        }
+        check->holds = check->broken == 0 && number_in(found, "held") > 0;
+    }
+    cJSON_Delete(findings);
+    return complete;
+}
+
+/* Writes the simulation's explanation of a failure to WORK/details, without the lines about scratch files. */
+static bool save_explanation(const struct result *result, struct text output)
+{
+    struct buffer details = {0};
+
+    while (output.length > 0) {
+        struct text line = text_take(&output, '\n');
+        if (memmem(line.bytes, line.length, result->work, strlen(result->work)) == NULL) {
+            buffer_add_text(&details, line);
+            buffer_add_char(&details, '\n');
+        }
+    }
+    bool is_saved = details.length > 0 &&
+                    path_write(PATH_OF("%s/details", result->work), buffer_text(&details), NULL) == 0;
+    buffer_free(&details);
+    return is_saved;
+}
+
+static enum grade_state simulate(const struct grading *grading, struct result *result, struct buffer *output)
+{
+    const char *slow = PATH_OF("%s/slow", result->work);
+    int status;
+
+    unlink(slow);
+    if (grading->task.cluster != NULL) {
+        status = simulate_inside(grading, result, output);
+    } else {
+        status = simulate_outside(grading, result, output);
+    }
+    if (status == RULE_PROGRAM_LATE || status == SANDBOX_OUT_OF_TIME || path_exists(slow)) {
+        return GRADE_SLOW;
+    }
+    if (read_findings(grading, result, buffer_string(output))) {
+        bool is_saved = path_write(PATH_OF("%s/found", result->work), buffer_text(output), NULL) == 0;
+        return is_saved ? GRADE_TRIED : GRADE_PENDING;
+    }
+    if (status != EXIT_NO_VERDICT) {
+        return GRADE_PENDING;
+    }
+    bool is_explained = save_explanation(result, buffer_text(output));
+    return is_explained ? GRADE_STOPPED : GRADE_PENDING;
+}
+
+void trial_rule_run(const struct grading *grading, struct result *result)
+{
+    const char *details = PATH_OF("%s/details", result->work);
+    struct buffer output = {0};
+
+    unlink(details);
+    if (result->is_probe) {
+        setenv("TRY_RUNS", "1", 1);
+    }
+    if (compile(grading, result, &output)) {
+        buffer_clear(&output);
+        result->state = simulate(grading, result, &output);
+    } else {
+        path_write(details, buffer_text(&output), NULL);
+        result->state = kit_blames_machine(buffer_string(&output)) ? GRADE_PENDING : GRADE_NO_PROGRAM;
+    }
+    buffer_free(&output);
+}
