@@ -51,7 +51,7 @@ $(OUT)/paxos: $(OUT)/obj/paxos/page/page.o
 programs := $(addprefix $(OUT)/,$(parts) paxos lab)
 
 ##@ Building
-.PHONY: help all $(parts) paxos lab
+.PHONY: help all parts $(parts) paxos lab
 .DEFAULT_GOAL := help
 help: ## this list
 	@printf '\nOne part\n'
@@ -63,15 +63,17 @@ help: ## this list
 
 # Packagers call `all`, so it installs nothing. It prints the command that installs what is missing.
 all: setup_options = --print
-all lab: setup_groups = build
+all lab: setup_groups = $(if $(lab_has_course),build,demo)
+parts: setup_groups = demo
 $(parts) paxos: setup_groups = $(groups_of_goals)
-all: $(programs) $(catalogue) ## all programs
+all: $(programs) $(catalogue) ## all programs, with the course
+parts: $(programs) $(catalogue) ## the six programs and the lab, without the course
 $(parts) paxos: %: $(OUT)/%
-lab: $(OUT)/lab ## runs a part, judges logs, tries rules
+lab: $(OUT)/lab ## the lab with the course: runs a part, judges logs, tries rules and exercises
 
 # Links from the paths of earlier versions. A handout or an image lacks the script, and a clone may be read-only.
 .PHONY: old-paths
-$(programs): | old-paths
+$(OUT)/lab: | old-paths
 old-paths:
 	@sh tools/old-paths 2>/dev/null || :
 
@@ -84,10 +86,10 @@ clean: ## removes build/
 
 ##@ Running
 .PHONY: demo lessons
-demo: setup_groups = build
+demo: setup_groups = demo
 demo: | ready ## one table: what each part guarantees on a bad network
 	@tools/setup run || : # without RabbitMQ, the demo runs the parts that need no broker
-	@tools/progress $(MAKE) --no-print-directory all
+	@tools/progress $(MAKE) --no-print-directory parts
 	@$(OUT)/lab demo --allow-slow
 
 lessons: ## the rule's changes from part to part; PART=parte3: one of them
@@ -95,7 +97,8 @@ lessons: ## the rule's changes from part to part; PART=parte3: one of them
 
 # The rules of the other folders. A handout or a Docker image has only some of these files.
 -include common/short/short.mk
--include lab/lab.mk tests/tests.mk $(wildcard lab/*/*.mk lab/rules/*/*.mk tools/*.mk)
+-include lab/lab.mk tests/tests.mk $(wildcard lab/*/*.mk lab/rules/*/*.mk) course/course.mk
+-include course/tests/tests.mk $(wildcard tools/*.mk)
 
 # The headers that each object was compiled from. Another make may be writing the files of other goals.
 dependency_folders := $(OUT)/obj

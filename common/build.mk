@@ -6,7 +6,7 @@ MAKEFLAGS += --no-builtin-rules
 
 # make starts one job for each core, unless the user gives -j or a parent make shares its jobs. Goals such as
 # "clean all" or "test lint" must run one after the other, so they get a single job.
-other_goals := $(filter-out all lab paxos short parte% build/%,$(MAKECMDGOALS))
+other_goals := $(filter-out all lab parts paxos short parte% build/%,$(MAKECMDGOALS))
 goals_have_order := $(and $(other_goals),$(word 2,$(MAKECMDGOALS)))
 jobs_are_given := $(or $(filter -j%,$(MAKEFLAGS)),$(filter-out 0,$(MAKELEVEL)))
 ifeq ($(goals_have_order)$(jobs_are_given),)
@@ -73,7 +73,8 @@ endef
 
 define link
 $(call say,LINK,$@)
-$(Q)mkdir -p $(@D) && $(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(library_libs) $(LDLIBS) -lm
+$(Q)mkdir -p $(@D) && $(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) \
+	-Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(library_libs) $(LDLIBS) -lm
 endef
 
 # ---- the system's libraries ----
@@ -105,7 +106,8 @@ $(llhttp_objects): $(OUT)/obj/llhttp/%.o: $(compiler) | ready
 
 # tools/setup has a group for each part. `ready` runs once, so the first goal installs for the others, too.
 own_groups := $(filter parte% paxos short,$(MAKECMDGOALS))
-groups_of_goals := $(own_groups) $(if $(filter-out $(own_groups) clean,$(MAKECMDGOALS)),build)
+groups_of_goals := $(own_groups) $(if $(filter-out $(own_groups) clean parts,$(MAKECMDGOALS)),build)
+groups_of_goals += $(if $(filter parts,$(MAKECMDGOALS)),demo)
 
 # Runs before the first compilation, and installs the missing packages of the goal's `setup_groups`.
 .PHONY: ready

@@ -17,11 +17,17 @@ RUN apt-get update -q \
         rabbitmq-server python3 nodejs default-jdk-headless bubblewrap curl git jq less
 ENV LANG=C.UTF-8
 
+# A clone may lack the course, and COPY refuses a missing folder.
+FROM docker.io/library/debian:trixie-slim AS clone
+COPY . /clone
+RUN mkdir -p /clone/course
+
 FROM toolchain AS everything
 COPY Makefile ./
 COPY tools/container.mk tools/
 COPY common common
 COPY lab lab
+COPY --from=clone /clone/course course
 COPY po po
 COPY parte5-chat parte5-chat
 # The build keeps these CFLAGS. Without -g it is faster.

@@ -12,9 +12,9 @@ $(net_library): $(call objects,$(net_sources)) $(llhttp_objects)
 $(core_library) $(net_library): lab/lab.mk
 	$(archive)
 
-# The other folders of lab/rules are linked with a student's rule. Only a handout builds course/engine/*.c.
-lab_sources := $(filter-out lab/base/% course/engine/%,$(call sources_in,lab))
-lab_sources += $(wildcard $(addsuffix /*.c,course/engine/* course/grade/* lab/live/* lab/rules/try course/adapter))
+# The other folders of lab/rules are linked with a student's rule.
+lab_sources := $(filter-out lab/base/% lab/seam/%,$(call sources_in,lab))
+lab_sources += $(wildcard lab/live/scene/*.c lab/rules/try/*.c)
 lab_library := $(OUT)/liblab.a
 
 # The code of the chat that needs no network. The lab's clients use it to speak the chat's protocol.
@@ -27,9 +27,20 @@ $(OUT)/lab: $(lab_library) $(net_library) $(core_library) | $(catalogue)
 $(lab_library): $(call objects,$(lab_sources)) $(filter $(OUT)/obj/lab/%,$(pages)) $(chat_objects) lab/lab.mk
 	$(archive)
 
+# The lab has the course, if the sources have it (course/course.mk). After `make parts`, it has the course only if it
+# had it before, and otherwise builds it when a command needs it (lab/seam/course.h).
+wants_only_parts := $(and $(filter parts,$(MAKECMDGOALS)),$(if $(filter all lab,$(MAKECMDGOALS)),,yes))
+is_course_postponed := $(and $(wants_only_parts),$(if $(wildcard $(OUT)/obj/with-course),,yes))
+lab_has_course := $(if $(is_course_postponed),,$(wildcard course/course.mk))
+$(OUT)/lab: $(if $(lab_has_course),$(OUT)/obj/with-course,$(OUT)/obj/without-course $(OUT)/obj/lab/seam/no_course.o)
+
+# Only one of these files exists, so a change of the choice links the lab again.
+$(OUT)/obj/with-course $(OUT)/obj/without-course:
+	$(Q)mkdir -p $(@D) && rm -f $(@D)/with*-course && touch $@
+
 # ---- the lab of a part's image ----
 
-# It has only the commands that a running group uses. It needs neither the engine nor the grader.
+# It has only the commands that a running group uses.
 group_lab := $(OUT)/group/lab
 group_folders := compose diagram history judge logs options plan report
 group_sources := $(wildcard $(group_folders:%=lab/%/*.c)) lab/judge_commands.c lab/play/log_view.c
@@ -58,7 +69,7 @@ $(model_library): $(call objects,$(model_sources)) lab/lab.mk
 
 # libtry-PART.a is a part's real program without its rule and its I/O. The script lab/rules/kit/compile links it
 # with a rule and the simulation.
-try_parts := parte1 parte2 parte3 parte4
+try_parts := $(patsubst ABILITIES_%,%,$(filter ABILITIES_parte%,$(file <lab/plan/abilities.h)))
 try_libraries := $(foreach part,$(try_parts),$(OUT)/libtry-$(part).a)
 simulated_sources = $(filter-out %/order.c %/update_log.c common/replica/kv_client%, \
 	$(call sources_of,$(1)) $(wildcard common/replica/*.c) $(core_sources))
@@ -76,7 +87,7 @@ $(OUT)/$(1)-program: $(call objects,$(filter-out %/order.c,$(call sources_of,$(1
 	$$(link)
 
 # These files of lab/rules include "order.h", so they are compiled once for each part.
-$(OUT)/obj/$(1)/%.o: CPPFLAGS += -iquote $(call folder_of,$(1)) -DPARTE=$(1:parte%=%)
+$(OUT)/obj/$(1)/%.o: CPPFLAGS += -iquote $(call folder_of,$(1)) -DPART=$(1)
 $(OUT)/obj/$(1)/%.o: lab/rules/%.c $(compiler) | ready
 	$$(compile)
 endef

@@ -4,7 +4,7 @@
  *     server.c, page/             the web server, and the page
  *     session.c, recording.c      keep the logs of each scene, and save it as a page
  *     player.c, question.c        play the script of one scene, and ask its questions
- *     cast.c                      its processes: part_cast.c with users.c, or exercise_cast.c
+ *     cast.c                      its processes: part_cast.c with users.c, or the course's
  *     board.c                     the cards that show these processes
  *     scene_list.c                finds the scenes
  *     scene.c, cue.c              parse a scene, and each of its actions */
@@ -12,9 +12,23 @@
 #include "lab/live/session.h"
 #include "lab/options/options.h"
 #include "lab/plan/run_folder.h"
+#include "lab/seam/course.h"
+
+static bool has_exercise(const struct scene_list *scenes)
+{
+    for (size_t i = 0; i < scenes->count; i++) {
+        if (scene_is_exercise(&scenes->items[i])) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static int play_scenes(struct session *session, const struct lab_options *arguments, struct error *error)
 {
+    if (has_exercise(&session->scenes) && course_provide(arguments->argv, error) != 0) {
+        return error->code;
+    }
     session->arguments = (struct session_arguments){.plays = arguments->plays,
                                                     .has_out = lab_options_has(arguments, "out"),
                                                     .has_port = lab_options_has(arguments, "port"),

@@ -1,8 +1,6 @@
 /* lab: runs the parts of Ordem, and judges logs. This file lists its commands, and starts one. */
 #include "common/base/words.h"
 #include "common/system/program.h"
-#include "course/engine/real_command/real_command.h"
-#include "course/grade/grade.h"
 #include "lab/base/arguments.h"
 #include "lab/compose/guide.h"
 #include "lab/compose/node_prompt.h"
@@ -10,6 +8,7 @@
 #include "lab/options/options.h"
 #include "lab/run/child.h"
 #include "lab/run/keeper.h"
+#include "lab/seam/course.h"
 #include "lab/try_command.h"
 
 #include <stdio.h>
@@ -54,7 +53,7 @@ static const struct lab_command commands[] = {
      IF_COMPLETE(live_command),
      N_("A class controls real processes from a web page. Each argument is a scene, or a part for free play. "
         "An exercise and a solution, such as raft raft.py, are free play too. Without arguments, lists the "
-        "scenes in scenes/ and starts the first. See docs/live.md."),
+        "scenes that come with Ordem, and starts the first. See docs/live.md."),
      N_("Exit status: 0 done, 1 a scene did not go as written, 2 it could not start, 130 stopped with "
         "Ctrl-C.")},
     {"play", "PART", N_("start a part, with a prompt for commands and failures"), NULL,
@@ -73,8 +72,8 @@ static const struct lab_command commands[] = {
     {"report", "DIR…", N_("draw runs on one HTML page"), NULL, report_command,
      N_("Writes one HTML page with the diagrams and verdicts of these runs."), PLAIN_STATUSES},
     {"try", "TASK", N_("test a rule, and show the smallest run that breaks it"), IF_COMPLETE(try_command)},
-    {"handout", "TASK", N_("write a task without its solution, for students"), IF_COMPLETE(handout_command)},
-    {"grade", "TASK DIR", N_("grade the rules that a class handed in"), IF_COMPLETE(grade_command)},
+    {"handout", "TASK", N_("write a task without its solution, for students"), IF_COMPLETE(course_command)},
+    {"grade", "TASK DIR", N_("grade the rules that a class handed in"), IF_COMPLETE(course_command)},
     {"broker", "", N_("run a private RabbitMQ until Ctrl-C"), NULL, IF_COMPLETE(broker_command),
      N_("Runs a private RabbitMQ until Ctrl-C, and prints its AMQP_URL. Other commands start one "
         "by themselves, and keep it for LAB_BROKER_IDLE seconds (300; 0 if CI is set). "
@@ -161,16 +160,16 @@ static int run_command_line(const struct lab_command *command, int argc, char **
 {
     struct lab_options options;
     struct error error;
+    bool takes_exercises = IS_COMPLETE && text_is_one_of(text_of(command->name), "try run");
 
+    if (takes_exercises && course_takes(argc, argv)) {
+        return course_command(argc, argv);
+    }
     if (command->main != NULL) {
         return command->main(argc, argv);
     }
     if (command->run == NULL) {
         return refer_to_large_image(argc, argv);
-    }
-    bool takes_exercises = IS_COMPLETE && command->run == run_command;
-    if (takes_exercises && real_command_applies(argc, argv)) {
-        return real_command(argc, argv);
     }
     if (lab_options_read(&options, argc, argv, &error) != 0) {
         return lab_refuse(&error);
@@ -179,7 +178,7 @@ static int run_command_line(const struct lab_command *command, int argc, char **
         print_help(command);
         if (takes_exercises) {
             putchar('\n');
-            real_command_print_help();
+            course_print_help(command->name);
         }
         return 0;
     }

@@ -2,15 +2,14 @@
 
 #include "common/base/words.h"
 #include "common/config.h"
-#include "course/engine/command/try_exercise.h"
-#include "course/engine/exercise/exercise.h"
-#include "course/engine/program/solution.h"
-#include "lab/base/encoding.h"
 #include "lab/rules/try/try.h"
 #include "lab/rules/try/try_program.h"
+#include "lab/seam/course.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <getopt.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -39,6 +38,11 @@ struct try_options {
     const char *rule, *program, *again; /* NULL if not given */
     bool json, help;
 };
+
+static bool is_c_file(const char *path)
+{
+    return fnmatch("*.[ch]", path, FNM_CASEFOLD) == 0;
+}
 
 static bool read_arguments(struct try_options *options, int argc, char **argv)
 {
@@ -69,7 +73,7 @@ static bool read_arguments(struct try_options *options, int argc, char **argv)
     }
     options->task = argv[optind];
     int operands = argc - optind;
-    if (operands == 2 && options->rule == NULL && language_of(argv[argc - 1]) == LANGUAGE_C) {
+    if (operands == 2 && options->rule == NULL && is_c_file(argv[argc - 1])) {
         options->rule = argv[argc - 1]; /* "lab try TASK FILE.c" */
         operands--;
     }
@@ -123,78 +127,16 @@ static int run_task(struct try_options options, struct error *error)
     return exec_search(&task, &options, program, error);
 }
 
-/* ---- a rule or a node ---- */
-
-/* getopt accepts the beginning of an option, too. */
-static bool is_option(const char *word, const char *option)
-{
-    size_t length = strcspn(word, "=");
-
-    return length > strlen("--") && strncmp(word, option, length) == 0;
-}
-
-static bool may_be_file(const char *word)
-{
-    return access(word, F_OK) == 0 || language_of(word) != LANGUAGE_UNKNOWN;
-}
-
-static bool is_rule_file(const char *path)
-{
-    char *source = language_of(path) == LANGUAGE_C ? utf8_from_file(path) : NULL;
-    bool is_rule = source != NULL && strstr(source, "\"order.h\"") != NULL;
-
-    free(source);
-    return is_rule;
-}
-
-#define NODE_OPTIONS "--seed --level --guarantee --all --solutions --mutants --up-to --algorithm"
-
-/* Four names are both a task for rules and an exercise for nodes. The arguments mean the exercise if they
- * have a file that is no rule, or an option that only exercises have. */
-static bool is_for_node(int argc, char **argv)
-{
-    const char *words[2] = {NULL, NULL}; /* the name and the first file */
-    bool has_node_option = false;
-    size_t count = 0;
-    struct task task;
-
-    for (int i = 1; i < argc; i++) {
-        if (is_option(argv[i], "--rule") || is_option(argv[i], "--program")) {
-            return false;
-        }
-        if (is_option(argv[i], "--again")) { /* for a rule, a guarantee follows */
-            if (strchr(argv[i], '=') == NULL && i + 1 < argc && !may_be_file(argv[i + 1])) {
-                i++;
-            }
-        } else if (text_is_one_of(text_of(argv[i]), NODE_OPTIONS)) {
-            has_node_option = true;
-        } else if (argv[i][0] != '-' && count < COUNT_OF(words)) {
-            words[count++] = argv[i];
-        }
-    }
-    if (count == 0 || (count == 2 && is_rule_file(words[1]))) {
-        return false;
-    }
-    bool is_task = task_find(&task, words[0], NULL) == 0 && task.folder != NULL;
-    if (exercise_exists(words[0])) {
-        return !is_task || count == 2 || has_node_option;
-    }
-    return !is_task && (count == 2 || has_node_option);
-}
-
 int try_command(int argc, char **argv)
 {
     struct try_options options = {0};
     struct error error;
 
-    if (is_for_node(argc, argv)) {
-        return exercise_command(argc, argv);
-    }
     if (!read_arguments(&options, argc, argv)) {
         error_set(&error, ERROR_CONFIG,
                   "lab try takes one task, and either --rule or --program; see lab try --help");
     } else if (options.help) {
-        exercise_print_help();
+        course_print_help("try");
         printf("\n%s", _(help));
         return EXIT_SUCCESS;
     } else {

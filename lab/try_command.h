@@ -1,5 +1,4 @@
-/* `lab try`: reads the arguments, and starts the program that tries the rule (try_program.h).
- * It passes an exercise for nodes on to exercise_command.h. */
+/* `lab try`: reads the arguments, and starts the program that tries the rule (try_program.h). */
 #ifndef ORDEM_TRY_COMMAND_H
 #define ORDEM_TRY_COMMAND_H
 

@@ -15,7 +15,7 @@ import os
 import re
 from collections.abc import Callable
 
-from ordem import BUILD, ROOT
+from ordem import BUILD, ROOT, TEST_FOLDERS
 
 PYTHON_TEST = re.compile(r"^((?:[#@].*\n)*)def ((?:test|long)_\w+)", re.M)
 C_TEST = re.compile(r"^static void (\w+)\(void \*\*", re.M)
@@ -53,8 +53,8 @@ SUITES: dict[str, Callable[[Test], bool]] = {
 
 def source_of(program: str) -> str:
     """Returns the text of a Python test, or of the C file from which a test program was built."""
-    c_file = os.path.join(ROOT, "tests", *program.split("/")[-2:]) + ".c"
-    for path in (c_file, program):
+    c_files = [os.path.join(ROOT, folder, *program.split("/")[-2:]) + ".c" for folder in TEST_FOLDERS]
+    for path in (*c_files, program):
         if os.path.isfile(path):
             with open(path, encoding="utf-8", errors="replace") as file:
                 return file.read()

@@ -1,16 +1,24 @@
 # The test programs, and the targets that run them.
 
-unit_tests := $(patsubst %.c,$(OUT)/%,$(wildcard tests/unit/test_*.c))
+# The course has a folder of the same layout. course/tests/tests.mk adds what only its tests need.
+test_folders := $(wildcard tests course/tests)
+in_test_folders = $(wildcard $(addsuffix /$(1),$(test_folders)))
+
+unit_tests := $(patsubst %.c,$(OUT)/%,$(call in_test_folders,unit/test_*.c))
 sim_tests := $(patsubst %.c,$(OUT)/%,$(wildcard tests/sim/test_*.c))
-script_tests := $(wildcard tests/e2e/*/test_*.py tests/interop/test_*.py)
+script_tests := $(call in_test_folders,e2e/*/test_*.py) $(wildcard tests/interop/test_*.py)
 paxos_sims := $(filter %/test_paxos,$(sim_tests))
 chat_sims := $(filter $(OUT)/tests/sim/test_chat_%,$(sim_tests))
-tool_programs := $(patsubst %.c,$(OUT)/%,$(wildcard tests/tools/*.c))
+tool_programs := $(patsubst %.c,$(OUT)/%,$(call in_test_folders,tools/*.c))
 bench_programs := $(patsubst %.c,$(OUT)/%,$(filter-out %/pipeline.c,$(wildcard tests/bench/*.c)))
-fuzzers := $(patsubst tests/fuzz/%.c,build/fuzz/%,$(wildcard tests/fuzz/fuzz_*.c))
+fuzzer_sources := $(call in_test_folders,fuzz/fuzz_*.c)
+fuzzers := $(patsubst %.c,build/fuzz/%,$(notdir $(fuzzer_sources)))
 
 # Scripts mostly wait, and C tests only compute. Scripts start first, so that no core is idle at the end.
 tests := $(script_tests) $(sim_tests) $(unit_tests)
+ifdef TESTS_OF
+tests := $(filter $(TESTS_OF)/% $(OUT)/$(TESTS_OF)/%,$(tests))
+endif
 
 # With ONLY or a sanitizer, make builds only the C tests that tests/run will select.
 selected = $(shell BUILD=$(OUT) ONLY='$(ONLY)' tests/run --list --suite quick $(1))
@@ -27,12 +35,12 @@ all_groups := $(edit_groups) languages browser
 
 ##@ Testing
 .PHONY: tested-programs test-programs test test-quick test-plain test-sample test-long
-.PHONY: sim test-docker test-seeds test-real fuzz bench
+.PHONY: sim test-docker test-seeds fuzz bench
 tested-programs: $(programs) $(group_lab) $(tool_programs) $(try_libraries)
-test-programs test test-quick test-plain test-sample test-long test-seeds test-real: tested-programs
+test-programs test test-quick test-plain test-sample test-long test-seeds: tested-programs
 test-programs test test-quick: $(c_tests)
 test-programs: setup_groups = $(edit_groups)
-test-quick test-plain test-sample test-long test-seeds test-real: setup_groups = $(all_groups)
+test-quick test-plain test-sample test-long test-seeds: setup_groups = $(all_groups)
 
 test: setup_groups = $(if $(and $(ONLY),$(call selected,$(script_tests))),$(all_groups),$(edit_groups))
 test: ## after an edit: unit tests, simulations, each program once; ONLY=text selects among all quick tests
@@ -45,8 +53,7 @@ test-quick: ## all quick tests, also those with a browser or a JDK
 test-plain test-sample: test-%:
 	@$(call run_suite,$*)
 
-test-long: setup_groups += windows
-test-long: $(OUT)/tests/sim/test_judge_differential build/windows/lab.exe
+test-long: $(OUT)/tests/sim/test_judge_differential
 test-long: ## the slower tests: whole searches, classes, clusters of brokers, the page
 	@$(call run_suite,long)
 
@@ -57,48 +64,18 @@ sim: ## Paxos under N=100000 random schedules; PART=parte5: the chat
 
 test-docker: setup_groups = build test
 test-docker: $(OUT)/lab ## the compositions, in real containers, one at a time (needs Docker and Compose)
-	@JOBS=1 tests/run $(wildcard tests/e2e/docker/docker_*.py)
-
-.PHONY: test-ports
-test-ports: setup_groups = build test languages windows wine
-test-ports: build/lab build/windows/lab.exe build/ports/windows/python.exe build/ports/zig/bin/zig
-test-ports: ## lab.exe under Wine, and a handout's lab compiled for macOS (needs micromamba)
-	@JOBS=1 tests/run course/tests/e2e/ports/wine_lab.py course/tests/e2e/ports/macos_lab.py
-
-# Debian has neither these programs for Windows, nor a compiler for macOS.
-build/ports/windows/python.exe:
-	micromamba create -qy -p $(CURDIR)/$(@D) --platform win-64 -c conda-forge python=3.12 openjdk=17 nodejs=20
-build/ports/zig/bin/zig:
-	micromamba create -qy -p $(CURDIR)/build/ports/zig -c conda-forge zig
+	@JOBS=1 tests/run $(call in_test_folders,e2e/docker/docker_*.py)
 
 test-seeds: ## 100 seeds for each part and exercise, 100 kills for Paxos and the chat (two hours)
 	@BUILD=$(OUT) tests/run tests/e2e/parts/seeds.py tests/e2e/paxos/paxos_kills.py tests/e2e/chat/chat_kills.py
 	@BUILD=$(OUT) SEEDS=100 tests/run --suite long $(shell grep -lw SEEDS $(script_tests))
-
-.PHONY: test-mutants
-test-mutants: setup_groups = build test languages
-test-mutants: $(OUT)/lab ## small changes of a right solution that still pass; ONLY=exercise selects (minutes)
-	@status=0; for each in $(or $(ONLY),$(patsubst exercises/%/exercise.txt,%,$(wildcard exercises/*/exercise.txt))); do \
-		echo "$$each"; $(OUT)/lab try $$each --solutions course/tests/exercises/$$each/solutions.txt --mutants || status=1; \
-	done; exit $$status
-
-.PHONY: test-search test-tactics
-test-search test-tactics: setup_groups = build run test languages
-test-search test-tactics: $(OUT)/tests/tools/search_row $(OUT)/tests/tools/search_level
-test-search: ## which wrong programs the search finds, and how soon; ONLY=text selects (half an hour)
-	@BUILD=$(OUT) PYTHONPATH=tests/e2e/support course/tests/e2e/engine/search_table.py
-test-tactics: ## the mistake that needs each tactic of the search, with it and without (half an hour)
-	@BUILD=$(OUT) PYTHONPATH=tests/e2e/support course/tests/e2e/engine/test_tactics.py --prove
-
-test-real: ## RUNS=20 real runs of each right solution, beside a busy loop on each core (half an hour)
-	@BUILD=$(OUT) PYTHONPATH=tests/e2e/support course/tests/e2e/real/sweep.py
 
 fuzz: setup_groups = build fuzz
 fuzz: $(fuzzers) ## libFuzzer on everything that parses bytes from outside, FUZZ_SECONDS=60 each
 	@tests/fuzz/run $(fuzzers)
 
 bench: setup_groups = build run bench
-bench: $(programs) $(bench_programs) $(OUT)/tests/tools/kv_single $(OUT)/tests/tools/try_once
+bench: $(programs) $(bench_programs) $(OUT)/tests/tools/kv_single
 bench: ## ratios against reference programs, in one run
 	@BUILD=$(OUT) tests/bench/bench.py
 
@@ -117,7 +94,7 @@ $(OUT)/libpaxos.a: $(call objects,$(paxos_sources)) tests/tests.mk
 	$(archive)
 
 $(test_programs): $(lab_library) $(net_library) $(core_library)
-$(test_programs): $(OUT)/tests/%: $(OUT)/obj/tests/%.o
+$(test_programs): $(OUT)/%: $(OUT)/obj/%.o
 	$(link)
 
 $(unit_tests) $(sim_tests): private LDLIBS += $$(pkg-config --libs cmocka)
@@ -128,7 +105,7 @@ sim_sources := $(filter-out tests/sim/test_%,$(wildcard tests/sim/*.c)) parte1-m
 $(filter-out $(chat_sims) $(paxos_sims),$(sim_tests)): $(call objects,$(sim_sources))
 
 # -O0 compiles three times faster. Simulations run long enough to need optimisation.
-$(call objects,$(wildcard tests/unit/*.c tests/tools/*.c)): CFLAGS += -O0
+$(call objects,$(call in_test_folders,unit/*.c) $(call in_test_folders,tools/*.c)): CFLAGS += -O0
 
 # ---- the fuzzers ----
 
@@ -137,7 +114,7 @@ fuzz_flags := -std=c11 -gline-tables-only -O1 -fno-sanitize-recover=all
 fuzzed_sources := $(core_sources) $(net_sources) $(lab_sources) $(paxos_sources) $(chat_sources)
 
 # No fuzzer links these parts of the lab.
-not_fuzzed := compose demo play rules run engine/command engine/score engine/search grade/handout grade/results grade/trial
+not_fuzzed := compose demo play rules run
 fuzzed_sources := $(filter-out $(not_fuzzed:%=lab/%/%) $(wildcard lab/*.c lab/live/*.c),$(fuzzed_sources))
 
 build/fuzz/libfuzzed.a: $(patsubst %.c,build/fuzz/obj/%.o,$(fuzzed_sources))
@@ -149,6 +126,8 @@ build/fuzz/obj/%.o: %.c | ready
 	$(Q)mkdir -p $(@D) && \
 		clang $(CPPFLAGS) $(fuzz_flags) -fsanitize=fuzzer-no-link,address,undefined -MMD -MP -c -o $@ $<
 
-build/fuzz/%: build/fuzz/obj/tests/fuzz/%.o build/fuzz/libfuzzed.a $(llhttp_objects)
+$(foreach source,$(fuzzer_sources),$(eval build/fuzz/$(basename $(notdir $(source))): build/fuzz/obj/$(source:.c=.o)))
+$(fuzzers): build/fuzz/libfuzzed.a $(llhttp_objects)
 	$(call say,FUZZ,$@)
-	$(Q)clang $(fuzz_flags) -fsanitize=fuzzer,address,undefined -o $@ $^ $(library_libs) -lm
+	$(Q)clang $(fuzz_flags) -fsanitize=fuzzer,address,undefined -o $@ $(filter %.o,$^) \
+		-Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(library_libs) -lm

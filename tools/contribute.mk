@@ -32,11 +32,6 @@ build/lint/%.ok: %.c .clang-tidy
 	$(Q)clang-tidy --quiet $< -- $(CPPFLAGS) $(tidy_flags) -std=c11 2>/dev/null
 	$(Q)touch $@
 
-# These files include the "order.h" of a part. The exercises in C are rules for Parte 2.
-build/lint/exercises/%/rule/order.ok build/lint/course/tests/exercises/%.ok: CPPFLAGS += -iquote parte2-multipub
-build/lint/lab/rules/kit/%.ok build/lint/lab/rules/parts/inside.ok: CPPFLAGS += -iquote parte4-leader -DPARTE=4
-build/lint/lab/lesson/nodes/%.ok: CPPFLAGS += -iquote parte3-sequencer -DPARTE=3
-
-# Skeletons and solutions include the library for C. They need not use each parameter of an event.
-build/lint/exercises/%.ok build/lint/course/tests/exercises/%.ok: CPPFLAGS += -iquote exercises/lib/c
-build/lint/exercises/%.ok build/lint/course/tests/exercises/%.ok: warnings += -Wno-unused-parameter
+# These files include the "order.h" of a part.
+build/lint/lab/rules/kit/%.ok build/lint/lab/rules/parts/inside.ok: CPPFLAGS += -iquote parte4-leader -DPART=parte4
+build/lint/lab/lesson/nodes/%.ok: CPPFLAGS += -iquote parte3-sequencer -DPART=parte3

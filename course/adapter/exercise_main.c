@@ -1,4 +1,4 @@
-/* The main function that the script `compile` links with the lab's library, for the kind "engine". */
+/* The main function that the script `compile` links with the course's library. */
 #include "course/adapter/exercise_main.h"
 
 int main(int argc, char **argv)

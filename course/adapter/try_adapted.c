@@ -12,6 +12,7 @@
 #include "lab/base/rule_program.h"
 #include "lab/base/subprocess.h"
 #include "lab/rules/try/try.h"
+#include "lab/seam/course.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -130,11 +130,11 @@ static void add_node_task(struct bundle *out, const struct grading *grading, str
     }
     add_pictures(out, &grading->exercise);
     handout_add_pages(out, grading, PATH_OF("%s/README", grading->exercise.folder), HANDOUT_PAGES "TASK");
-    handout_add_pages(out, grading, skeleton_source_path(&grading->task, "docs/exercises/node"),
+    handout_add_pages(out, grading, skeleton_source_path(&grading->task, "course/docs/node"),
                       HANDOUT_PAGES "NODE");
-    handout_add_pages(out, grading, skeleton_source_path(&grading->task, "docs/exercises/real"),
+    handout_add_pages(out, grading, skeleton_source_path(&grading->task, "course/docs/real"),
                       HANDOUT_PAGES "REAL");
-    handout_add_pages(out, grading, skeleton_source_path(&grading->task, "docs/exercises/laptops"),
+    handout_add_pages(out, grading, skeleton_source_path(&grading->task, "course/docs/laptops"),
                       HANDOUT_PAGES "LAPTOPS");
     handout_add_ready_files(out, grading, remarks);
 

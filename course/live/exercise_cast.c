@@ -1,5 +1,5 @@
-/* The cast of an exercise: a student's program, in one process for each node. The lab is their network, their
- * clock and their disk (course/engine/world/world.h), so every action has its effect at once. */
+#include "course/live/exercise_cast.h"
+
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/directory.h"
@@ -9,7 +9,6 @@
 #include "course/engine/story/citation.h"
 #include "course/live/board_world.h"
 #include "course/live/scene_run.h"
-#include "lab/live/cast.h"
 
 #include <stdlib.h>
 

@@ -6,6 +6,9 @@
 #include "course/engine/world/lull.h"
 #include "course/live/board_world.h"
 
+_Static_assert(SCENE_LEAD_MS_MAX == CLOCK_LEAD_MS_MAX && SCENE_DRIFT_PPM_MAX == CLOCK_DRIFT_PPM_MAX,
+               "a scene can give every clock that an exercise allows, and no other");
+
 /* Shows the effect of an action. Returns false if the program has failed in a way that has no verdict. */
 static bool show_world(struct scene_run *run)
 {

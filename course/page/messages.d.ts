@@ -220,15 +220,6 @@ interface Program {
   stop(): void;
 }
 
-/** From common/web/elements.js, which precedes the user interface's script. */
-declare function make<Tag extends keyof HTMLElementTagNameMap>(
-  tag: Tag,
-  properties?: Record<string, unknown>,
-  ...children: (Node | string)[]
-): HTMLElementTagNameMap[Tag];
-
-declare function svg(tag: string, properties?: Record<string, string>): SVGElement;
-
 declare module "*.py" {
   const source: string;
   export default source;

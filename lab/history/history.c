@@ -3,6 +3,7 @@
 
 #include "common/base/words.h"
 #include "common/memory.h"
+#include "lab/plan/part_plan.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -61,6 +62,16 @@ bool history_is_of(const struct history *history, const char *name)
 
     for (size_t p = 0; part != NAMES_NONE && p < history->process_count; p++) {
         if (history->processes[p].part == part) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool history_has_datagrams(const struct history *history)
+{
+    for (const struct part_plan *plan = part_plans; plan->name != NULL; plan++) {
+        if ((plan->abilities & HAS_DATAGRAMS) != 0 && history_is_of(history, plan->name)) {
             return true;
         }
     }

@@ -333,13 +333,16 @@ void history_free(struct history *history);
 
 /* ---- processes ---- */
 
-#define PART_MULTICAST "parte1" /* no lost message is repeated, and none is kept for a node that is down */
 #define PART_CHAT      "parte5"
 #define PART_EXCLUSION "mutual-exclusion"
 #define PART_ELECTION  "election"
 
 /* Returns true if some process of that part has started. */
 bool history_is_of(const struct history *history, const char *part);
+
+/* Returns true if some process belongs to a part with datagrams, such as Parte 1. Such a part repeats no lost
+ * message, and keeps none for a node that is down. */
+bool history_has_datagrams(const struct history *history);
 
 static inline struct text history_text(const struct history *history, uint32_t text)
 {

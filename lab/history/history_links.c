@@ -70,7 +70,7 @@ static void find_lost_links(struct history *history, struct process *process)
 
 void history_find_cut_off(struct history *history)
 {
-    if (history_is_of(history, PART_MULTICAST)) {
+    if (history_has_datagrams(history)) {
         return; /* no message waits for a node there */
     }
     for (size_t p = 0; p < history->process_count; p++) {

@@ -1,6 +1,7 @@
 /* Clauses that explain why a command came late or not at all. Each names a cause only if a log line proves
  * it. */
 #include "lab/judge/judge_parts.h"
+#include "lab/plan/part_plan.h"
 
 void explain_order_at(struct verdict *verdict, const struct life *life, uint32_t earlier, uint32_t later)
 {
@@ -40,7 +41,7 @@ static uint32_t find_delay(const struct history *history, const struct life *lif
     uint32_t of_by = history_find_fault(history, life->process, by, "delay");
     int64_t due_us = of_by != HISTORY_NONE ? end_of_delay(&history->events[of_by])
                                            : history_time(history, life_delivery(life, by));
-    bool ordered = !history_is_of(history, PART_MULTICAST);
+    bool ordered = !history_has_datagrams(history);
 
     due_us -= 1000; /* delays are logged in whole milliseconds */
     for (uint32_t number = 0; number < history->event_count; number++) {
@@ -125,7 +126,8 @@ bool is_lost_before_order(const struct history *history, uint32_t event)
     }
     const struct process *receiver = &history->processes[line->process];
     const struct command_record *command = &history->commands[line->command];
-    return receiver->role == ROLE_COORDINATOR && text_is(history_text(history, receiver->part), "parte3") &&
+    return receiver->role == ROLE_COORDINATOR &&
+           part_has(history_text(history, receiver->part), HAS_SEQUENCER) &&
            command->number_event == HISTORY_NONE && command->delivery == HISTORY_NONE;
 }
 

@@ -1,6 +1,9 @@
 /* Delivery: every correct process delivers every command that is owed to it. judge.h defines these terms. */
 #include "lab/judge/judge_parts.h"
 
+#include "common/system/path.h"
+#include "lab/plan/part_plan.h"
+
 /* ---- which commands are owed ---- */
 
 /* The range of send_index that one life delivered from one sender; zeros if it delivered none. */
@@ -259,13 +262,20 @@ static void explain_missing(struct verdict *verdict, uint32_t process, uint32_t 
 /* For a command that a process lacks: the logs prove no loss, a loss that it can recover, or a final one. */
 enum loss { LOSS_UNPROVEN, LOSS_RECOVERABLE, LOSS_FINAL };
 
+/* An order.c recovers only a command that has a number. Any other program may recover every command. */
+static bool may_recover(struct text part)
+{
+    const struct part_plan *plan = part_plan_find(PATH_OF("%.*s", (int)part.length, part.bytes));
+
+    return plan == NULL || plan->folder == NULL || (plan->abilities & HAS_NUMBERS) != 0;
+}
+
 /* Returns the loss of each command at the process. The caller frees the array. */
 static enum loss *find_losses(const struct history *history, uint32_t process)
 {
     enum loss *losses = memory_new_zeroed(history->command_count, sizeof *losses);
-    bool multicast = history_is_of(history, PART_MULTICAST);
-    /* Parts 3 and 4 recover a command that has a number. */
-    bool recovers = !multicast && !text_is(history_text(history, history->processes[process].part), "parte2");
+    bool multicast = history_has_datagrams(history);
+    bool recovers = !multicast && may_recover(history_text(history, history->processes[process].part));
 
     for (uint32_t i = 0; i < history->event_count; i++) {
         const struct event *event = &history->events[i];

@@ -1,6 +1,7 @@
 #include "lab/live/cast.h"
 
 #include "common/base/words.h"
+#include "lab/seam/course.h"
 
 #define DIAGRAM_EVENTS 120 /* a longer scene shows its end */
 
@@ -100,7 +101,7 @@ bool cast_settle(struct cast *cast)
 
 bool cast_open(struct cast *cast)
 {
-    cast->kind = scene_is_exercise(cast->scene) ? &exercise_cast : &part_cast;
+    cast->kind = scene_is_exercise(cast->scene) ? course_cast() : &part_cast;
     cast->board.scene = cast->scene;
     cast_turn(cast); /* the page shows that the scene is starting */
     cast_begin(cast);

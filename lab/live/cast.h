@@ -1,5 +1,5 @@
 /* The cast of a scene: the processes that play it. They are those of a part (part_cast.c), or the nodes of an
- * exercise with a student's program (exercise_cast.c). The cast shows them on its board, and judges them.
+ * exercise with a student's program (course/live/). The cast shows them on its board, and judges them.
  *
  * Its functions block. They run the event loop until an action has had its effect, so they must not be called
  * from a callback of the loop. They return false on an interrupt, after the deadline, and on a failure, whose
@@ -47,7 +47,7 @@ struct cast_kind {
     void (*describe)(struct cast *, cJSON *state);
 };
 
-extern const struct cast_kind part_cast, exercise_cast;
+extern const struct cast_kind part_cast;
 
 /* The caller sets the first five fields, and zeroes the others. */
 struct cast {

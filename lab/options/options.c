@@ -508,7 +508,7 @@ static int read_arguments(struct lab_options *options, struct error *error)
 
 int lab_options_read(struct lab_options *options, int argc, char **argv, struct error *error)
 {
-    *options = (struct lab_options){.command = argv[0], .run = run_options_default("parte1")};
+    *options = (struct lab_options){.command = argv[0], .argv = argv, .run = run_options_default("parte1")};
     options->colour = isatty(STDOUT_FILENO) && config_text("NO_COLOR", NULL) == NULL;
     set_defaults(options);
     int code = read_options(options, argc, argv, error);

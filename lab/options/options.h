@@ -16,6 +16,7 @@
 
 struct lab_options {
     const char *command;
+    char **argv; /* the whole command line, from the command's name on */
     bool help, json, colour;
     const char *shiviz, *lines, *again; /* NULL if not given */
     bool expected[GUARANTEE_COUNT];     /* --expect */

@@ -31,6 +31,16 @@ const struct part_plan *part_plan_find(const char *name)
     return NULL;
 }
 
+bool part_has(struct text name, unsigned abilities)
+{
+    for (const struct part_plan *plan = part_plans; plan->name != NULL; plan++) {
+        if (text_is(name, plan->name)) {
+            return (plan->abilities & abilities) != 0;
+        }
+    }
+    return false;
+}
+
 const char *part_plan_names(void)
 {
     static char names[200];

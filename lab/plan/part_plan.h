@@ -2,6 +2,7 @@
 #ifndef ORDEM_PART_PLAN_H
 #define ORDEM_PART_PLAN_H
 
+#include "lab/plan/abilities.h"
 #include "lab/plan/schedule.h"
 
 /* The columns of the guarantee matrix. */
@@ -52,6 +53,8 @@ struct part_queue {
 
 struct part_plan {
     const char *name;
+    const char *folder;                  /* of its order.c; NULL if it has none */
+    unsigned abilities;                  /* of such a part: its line in abilities.h */
     const char *title;                   /* of its row in the demo's table; NULL if it has none */
     unsigned keeps;                      /* its promises, as bits: 1 << PROMISE_… */
     unsigned breaks;                     /* the promises that the demo must show violated */
@@ -109,6 +112,9 @@ extern const struct part_plan part_plans[];
 
 /* NULL if there is no such part. */
 const struct part_plan *part_plan_find(const char *name);
+
+/* True if the part with this name has one of these abilities (abilities.h). False for an unknown name. */
+bool part_has(struct text name, unsigned abilities);
 
 static inline bool part_plan_keeps(const struct part_plan *plan, enum promise promise)
 {

@@ -1,4 +1,4 @@
-/* The table of parts. A new part needs its own folder and an entry here. */
+/* The table of parts. docs/architecture.md says how to add one. */
 #include "common/base/words.h"
 #include "lab/plan/part_plan.h"
 
@@ -11,12 +11,16 @@
 
 const struct part_plan part_plans[] = {
     {.name = "parte1",
+     .folder = "parte1-multicast",
+     .abilities = ABILITIES_parte1,
      .title = N_("UDP multicast"),
      .keeps = BIT(NO_CREATION),
      .breaks = BIT(DELIVERY) | BIT(TOTAL) | BIT(NODE),
      .kinds = KIND(NODE),
      .drill_node = "node2"},
     {.name = "parte2",
+     .folder = "parte2-multipub",
+     .abilities = ABILITIES_parte2,
      .title = N_("many publishers"),
      .keeps = STREAM,
      .breaks = BIT(TOTAL) | BIT(NODE) | BIT(COORDINATOR),
@@ -28,6 +32,8 @@ const struct part_plan part_plans[] = {
      .queue_ending = "",
      .queues = {{"EXCHANGE_NAME", "kv_commands", .is_exchange = true}}},
     {.name = "parte3",
+     .folder = "parte3-sequencer",
+     .abilities = ABILITIES_parte3,
      .title = N_("a sequencer"),
      .keeps = ORDER,
      .breaks = BIT(COORDINATOR),
@@ -43,6 +49,8 @@ const struct part_plan part_plans[] = {
                 {"ORDERED_EXCHANGE", "kv3_ordered", .is_exchange = true},
                 {"CONTROL_EXCHANGE", "kv3_control", .is_exchange = true}}},
     {.name = "parte4",
+     .folder = "parte4-leader",
+     .abilities = ABILITIES_parte4,
      .title = N_("a leader"),
      .keeps = ORDER,
      .breaks = BIT(COORDINATOR),

@@ -3,6 +3,7 @@
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
+#include "lab/plan/part_plan.h"
 #include "lab/report/log_message.h"
 
 #include <stdlib.h>
@@ -186,7 +187,8 @@ static void read_line(struct traffic *traffic, const cJSON *line)
 {
     struct traffic_event event = {.type = type_of(traffic, line)};
 
-    traffic->has_datagrams |= logged_is(line, "event", "start") && logged_is(line, "part", "parte1");
+    traffic->has_datagrams |=
+        logged_is(line, "event", "start") && part_has(text_of(logged_string(line, "part")), HAS_DATAGRAMS);
     if (event.type == TRAFFIC_IGNORED || !clock_parse(text_of(logged_string(line, "ts")), &event.wall_us)) {
         return;
     }

@@ -6,11 +6,14 @@
 Our program and the reference run in turn, and the table shows the median of the rounds. No time is asserted:
 the exit status is 0 unless something could not run. The sections are in multicast.py (Parte 1), broker.py
 (parts 2 to 4), paxos.py, rpc.py (the gRPC server), compare.py (the program lab), chat.py (Parte 5),
-exercises.py (lab try), page.py (the exercises in Chromium) and first_start.py (builds, and the first demo).
+and first_start.py (builds, and the first demo). The course adds exercises.py (lab try) and page.py (the
+exercises in Chromium).
 """
 
 import argparse
+import importlib
 import json
+import os
 import signal
 import subprocess
 import sys
@@ -18,13 +21,20 @@ import sys
 import broker
 import chat
 import compare
-import exercises
 import first_start
 import multicast
-import page
 import paxos
 import rpc
-from harness import Failure, say, show_table
+from harness import ROOT, Failure, say, show_table
+
+
+def sections_of_the_course():
+    folder = os.path.join(ROOT, "course/tests/bench")
+    if not os.path.isdir(folder):
+        return {}
+    sys.path.append(folder)
+    return importlib.import_module("exercises").SECTIONS | importlib.import_module("page").SECTIONS
+
 
 SECTIONS = (
     multicast.SECTIONS
@@ -33,8 +43,7 @@ SECTIONS = (
     | paxos.SECTIONS
     | rpc.SECTIONS
     | chat.SECTIONS
-    | exercises.SECTIONS
-    | page.SECTIONS
+    | sections_of_the_course()
     | first_start.SECTIONS
 )
 LONG = broker.LONG_SECTIONS | paxos.LONG_SECTIONS  # only when they are named

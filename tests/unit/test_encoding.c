@@ -1,7 +1,6 @@
-/* common/encoding, against the C library's iconv; and relative paths on all systems. */
+/* lab/base/encoding, against the C library's iconv. */
 #include "lab/base/encoding.h"
 
-#include "course/engine/base/relative_path.h"
 #include "tests/unit/unit.h"
 
 #include <iconv.h>
@@ -55,16 +54,5 @@ static void utf16_is_converted_in_both_byte_orders(void **state)
     assert_converts(TEXT("\xFF\xFEz\0\0\xDCz\0"), TEXT("z?"));
 }
 
-static void a_relative_path_stays_on_its_drive(void **state)
-{
-    (void)state;
-    assert_string_equal(relative_path("/a/bc", "/a/b/c"), "../b/c");
-    assert_string_equal(relative_path("C:/a", "C:/a/b"), "b");
-    assert_string_equal(relative_path("C:/a", "D:/a/b"), "D:/a/b");
-    assert_string_equal(relative_path("//server/home/a", "//server/home/b"), "../b");
-    assert_string_equal(relative_path("//server/home/a", "//server/other/b"), "//server/other/b");
-}
-
 UNIT_MAIN(cmocka_unit_test(each_byte_of_cp1252_is_converted),
-          cmocka_unit_test(utf16_is_converted_in_both_byte_orders),
-          cmocka_unit_test(a_relative_path_stays_on_its_drive))
+          cmocka_unit_test(utf16_is_converted_in_both_byte_orders))

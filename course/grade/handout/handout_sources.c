@@ -17,7 +17,7 @@
 #define CATALOGUE   "locale/pt_BR/LC_MESSAGES/ordem.mo"
 
 /* Only known kinds of files are copied: an editor's backup file may contain the solution. */
-#define SOURCE_FILES   "*.[chS] *.mk *.js *.css *.html *.po Makefile LICENSE tools/setup lab/*/compile"
+#define SOURCE_FILES   "*.[chS] *.mk *.js *.css *.html *.po Makefile LICENSE tools/setup */compile"
 #define SKELETON_FILES TEMPLATES "/order.*.in " TEMPLATES "/solution.*.in " TEMPLATES "/MyNode.java.in"
 #define HELPER_FILES   RULE_HELPERS "/ordem.py " RULE_HELPERS "/Ordem.java"
 #define LAB_FILES      SOURCE_FILES " " SKELETON_FILES " " HELPER_FILES
@@ -34,7 +34,8 @@ static bool has_file(const struct bundle *files, const char *path)
     return false;
 }
 
-/* Adds the files at `origin` that match the patterns, as .ordem/PATH. Skips files that `out` has already. */
+/* Adds the files at `origin` that match the patterns, as .ordem/PATH. Skips links, and files that `out` has
+ * already. */
 static void add_files(struct bundle *out, const char *origin, const char *path, const char *patterns)
 {
     struct bundle files = {0};
@@ -43,7 +44,7 @@ static void add_files(struct bundle *out, const char *origin, const char *path, 
     for (size_t i = 0; i < files.count; i++) {
         const struct bundle_file *file = &files.files[i];
         const char *target = PATH_OF(".ordem/%s", file->path);
-        if (path_matches(file->path, patterns) && !has_file(out, target)) {
+        if (path_matches(file->path, patterns) && file->bytes.bytes != NULL && !has_file(out, target)) {
             bundle_add(out, target, file->bytes)->executable = file->executable;
         }
     }
@@ -87,7 +88,14 @@ static void add_rule_task(struct bundle *out, const struct grading *grading)
 
 void handout_add_lab(struct bundle *out, const struct grading *grading)
 {
-    static const char *const roots[] = {"Makefile", "LICENSE", "tools", "po", "common", "lab", RULE_HELPERS};
+    /* The other folders of course/ have solutions. */
+    static const char *const roots[] = {"Makefile",      "LICENSE",
+                                        "tools",         "po",
+                                        "common",        "lab",
+                                        RULE_HELPERS,    "course/course.mk",
+                                        "course/seam.c", "course/adapter",
+                                        "course/engine", "course/grade",
+                                        "course/live",   "course/page"};
 
     if (grading->interface == INTERFACE_RULE) {
         add_rule_task(out, grading);

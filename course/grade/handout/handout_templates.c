@@ -185,18 +185,18 @@ void handout_add_templates(struct bundle *out, const struct grading *grading, co
  * false if the handout lacks that file. */
 static bool find_target(const struct bundle *files, const char *top, const char *target, char found[PATH_MAX])
 {
-    static const struct replacement pages[] = {{"README.md", "TASK.md"},
-                                               {"README.pt-BR.md", "TASK.pt-BR.md"},
-                                               {"../README.md */exercises/README.md", "README.md"},
-                                               {"../README.pt-BR.md */exercises/README.pt-BR.md",
-                                                "README.pt-BR.md"},
-                                               {"node.md */node.md", "NODE.md"},
-                                               {"node.pt-BR.md */node.pt-BR.md", "NODE.pt-BR.md"},
-                                               {"real.md */real.md", "REAL.md"},
-                                               {"real.pt-BR.md */real.pt-BR.md", "REAL.pt-BR.md"},
-                                               {"laptops.md */laptops.md", "LAPTOPS.md"},
-                                               {"laptops.pt-BR.md */laptops.pt-BR.md", "LAPTOPS.pt-BR.md"},
-                                               {"skeleton skeleton/", "./"}};
+    static const struct replacement pages[] = {
+        {"README.md", "TASK.md"},
+        {"README.pt-BR.md", "TASK.pt-BR.md"},
+        {"../README.md */exercises/README.md */course/README.md", "README.md"},
+        {"../README.pt-BR.md */exercises/README.pt-BR.md */course/README.pt-BR.md", "README.pt-BR.md"},
+        {"node.md */node.md", "NODE.md"},
+        {"node.pt-BR.md */node.pt-BR.md", "NODE.pt-BR.md"},
+        {"real.md */real.md", "REAL.md"},
+        {"real.pt-BR.md */real.pt-BR.md", "REAL.pt-BR.md"},
+        {"laptops.md */laptops.md", "LAPTOPS.md"},
+        {"laptops.pt-BR.md */laptops.pt-BR.md", "LAPTOPS.pt-BR.md"},
+        {"skeleton skeleton/", "./"}};
     const char *path = PATH_OF("%.*s", (int)strcspn(target, "#"), target);
     const char *anchor = target + strlen(path);
 
@@ -211,7 +211,10 @@ static bool find_target(const struct bundle *files, const char *top, const char 
     if (path[0] == '\0' || strchr(path, ':') != NULL || has_path(files, PATH_OF(HANDOUT_PAGES "%s", path))) {
         return true;
     }
-    const char *inner = has_path(files, path) ? path : PATH_OF(".ordem/%s", path + strspn(path, "./"));
+    const char *from_top = path + strspn(path, "./");
+    const char *in_course = PATH_OF(".ordem/course/%s", from_top); /* a link in a page of course/docs */
+    const char *in_sources = has_path(files, in_course) ? in_course : PATH_OF(".ordem/%s", from_top);
+    const char *inner = has_path(files, path) ? path : in_sources;
     path_format(found, "%s%s%s", top, inner, anchor);
     return has_path(files, inner);
 }
@@ -240,12 +243,12 @@ static void add_with_links(struct buffer *out, const struct bundle *files, const
     buffer_add_string(out, page);
 }
 
-/* Finds the next "build/lab try TASK" or "build/lab run TASK", except for those in examples/. */
+/* Finds the next "build/lab try TASK" or "build/lab run TASK", except for those in course/examples. */
 static const char *find_command(const char *page)
 {
     for (; (page = strstr(page, "build/lab ")) != NULL; page++) {
         struct text rest = text_of(page + strlen("build/lab "));
-        if (text_skip(&rest, "try ") || (text_skip(&rest, "run ") && !text_skip(&rest, "examples/") &&
+        if (text_skip(&rest, "try ") || (text_skip(&rest, "run ") && !text_skip(&rest, "course/") &&
                                          !text_skip(&rest, "parte") && !text_skip(&rest, "paxos "))) {
             return page;
         }

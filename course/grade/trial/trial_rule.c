@@ -18,8 +18,9 @@
 #define EXIT_NO_VERDICT 2                 /* of the simulation */
 
 #define KIT_FILES                                                                                            \
-    "common/*.h common/*/*.h common/*/*/*.h lab/base/*.h lab/rules/kit/* build/include build/libcore.a"
-#define KIT_OF_PARTS "parte[1-4]-*/*.h"
+    "common/*.h common/*/*.h common/*/*/*.h lab/base/*.h lab/plan/abilities.h "                              \
+    "lab/rules/kit/* build/include build/libcore.a"
+#define KIT_OF_PARTS "parte*-*/*.h"
 #define KIT_OF_PAXOS                                                                                         \
     "common/invariant.c paxos/rules/*.h lab/rules/cluster/c* lab/rules/try/try_cluster.h "                   \
     "build/librules-paxos.a"

@@ -4,13 +4,14 @@
 import fs from "node:fs";
 import { Assembler } from "../../../lab/lesson/builder/assembler.js";
 import { embed, embedFiles, filesBelow, hashOf, inBothLanguages, replaceFile } from "../../../lab/lesson/builder/embedding.js";
-import { collectLicences, describePyodide } from "../../../lab/lesson/builder/licences.js";
+import { collectLicences } from "../../../lab/lesson/builder/licences.js";
+import { describePyodide } from "./pyodide_licences.js";
 
 const [out, catalogue] = process.argv.slice(2);
 const assembler = new Assembler(out);
 const { modules } = assembler;
 
-const STYLES = ["page", "course", "stage/stage", "stage/bundles", "lesson/lesson", "play/play"];
+const STYLES = ["lab/lesson/ui/base.css", "course/page/ui/page.css", "course/page/ui/course.css", "lab/lesson/ui/stage/stage.css", "lab/lesson/ui/stage/bundles.css", "lab/lesson/ui/lesson/lesson.css", "course/page/ui/play/play.css"];
 const LIBRARY_FILES = /^exercises\/lib\/(python|javascript|checker)\/(?!ordem_real)[^/]*\.(py|js)$/;
 
 /** The page and its web workers, with the student's code, can reach no server.
@@ -36,7 +37,7 @@ function makeTemplate() {
   );
   const scripts = [
     embedFiles(filesBelow("exercises/lib").filter((each) => LIBRARY_FILES.test(each))),
-    embedFiles(["exercises/lib/comments.txt", ...inBothLanguages("docs/exercises/node")]),
+    embedFiles(["exercises/lib/comments.txt", ...inBothLanguages("course/docs/node")]),
     embed("file", "licences.json", JSON.stringify(licences)),
     `<script>${script}</script>\n`,
     embed("asset", "worker.js", worker.code),

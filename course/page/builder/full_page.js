@@ -1,5 +1,6 @@
 /* node full_page.js FOLDER, in Ordem's top folder. It adds the lesson, the course, the tutorial and all
  * exercises to FOLDER/template.html, and writes ordem.html, and site/ for a static host. */
+import fs from "node:fs";
 import {
   embed,
   embedFiles,
@@ -20,19 +21,20 @@ const recordingOf = (/** @type {string} */ scene) => `${out}/scenes/${scene}.htm
 
 /** The scenes of the exercises, in the order of `lab live`. The other scenes need real processes. */
 function readScenes() {
-  const names = read("scenes/order.txt").match(/^[\w-]+(?=\.scene$)/gm) ?? [];
-  return names.flatMap((name) => {
-    const text = read(`scenes/${name}.scene`);
-    const exercise = text.match(/^exercise\s+(\S+)/m)?.[1];
-    const line = String(text.match(/^title\s+(.*)/m)?.[1]);
-    const [english, portuguese = english] = line.split("|").map((title) => title.trim());
-    return exercise === undefined ? [] : [{ name, exercise, title: [english, portuguese] }];
-  });
+  const names = read("course/scenes/order.txt").match(/^[\w-]+(?=\.scene$)/gm) ?? [];
+  return names
+    .filter((name) => fs.existsSync(`course/scenes/${name}.scene`))
+    .map((name) => {
+      const text = read(`course/scenes/${name}.scene`);
+      const line = String(text.match(/^title\s+(.*)/m)?.[1]);
+      const [english, portuguese = english] = line.split("|").map((title) => title.trim());
+      return { name, exercise: text.match(/^exercise\s+(\S+)/m)?.[1], title: [english, portuguese] };
+    });
 }
 
 /** The rows of the semester's table whose task is an exercise. */
 function readTopics() {
-  const rows = read("course/docs/semester.md").matchAll(/^\|.*\(\.\.\/exercises\/([\w-]+)\/README\.md\)/gm);
+  const rows = read("course/docs/semester.md").matchAll(/^\|.*\(\.\.\/\.\.\/exercises\/([\w-]+)\/README\.md\)/gm);
   return [...rows].map(([, exercise]) => exercise);
 }
 
@@ -41,9 +43,9 @@ const course = { topics: readTopics(), scenes };
 const recordings = scenes.map(({ name }) => read(recordingOf(name)));
 const files = [
   embedFiles(filesBelow("exercises").filter((each) => EXERCISE_FILES.test(each))),
-  embedFiles(inBothLanguages("docs/tutorial")),
+  embedFiles(inBothLanguages("course/docs/tutorial")),
   embed("file", "course.json", JSON.stringify(course)),
-  embedLesson(out),
+  embedLesson(),
 ];
 
 // The frame of a scene inherits the page's policy, which must therefore allow its script.

@@ -9,7 +9,7 @@ const toCamelCase = (text) => text.replace(/_(\w)/g, (_, letter) => letter.toUpp
 /** @param {boolean} isPython
  * @returns {import("@codemirror/autocomplete").Completion[]} */
 function readInterface(isPython) {
-  const [introduction] = String(readPage("/docs/exercises/node")).split("\n## ");
+  const [introduction] = String(readPage("/course/docs/node")).split("\n## ");
   return [...introduction.matchAll(ROW)].flatMap(([, names, help]) => {
     const spelled = isPython ? names : toCamelCase(names);
     return [...spelled.matchAll(/`(\w+)([^`]*)`/g)].map(([, label, detail]) => ({

@@ -1,7 +1,7 @@
-/* The files in the page, which build.js and page.c have put there, and the exercises among them. */
-import { fromBase64 } from "../../../lab/lesson/ui/packing.js";
+/* The exercises and the pages among the files that build.js and page.c have put into the page. */
+import { files, readText, scriptsWith } from "../../../lab/lesson/ui/files.js";
 import { load } from "../../../lab/lesson/ui/storage.js";
-import { language } from "./words.js";
+import { language } from "../../../lab/lesson/ui/words.js";
 
 /** @typedef {"python" | "javascript"} Language */
 
@@ -11,39 +11,11 @@ export const LANGUAGES = {
   javascript: { title: "JavaScript", ending: ".js", files: /\.[mc]?js$/ },
 };
 
-/** @param {string} attribute */
-function scriptsWith(attribute) {
-  const scripts = [...document.querySelectorAll(`script[${attribute}]`)];
-  return scripts.map((script) => [String(script.getAttribute(attribute)), String(script.textContent)]);
-}
-
-/** @type {FileMap} */
-export const files = new Map(scriptsWith("data-file").map(([path, text]) => [`/${path}`, fromBase64(text)]));
-
 /** The large parts end the page, so that the task appears before they have arrived.
  * @type {Promise<Record<string, string>>} */
 export const assets = new Promise((resolve) =>
   addEventListener("DOMContentLoaded", () => resolve(Object.fromEntries(scriptsWith("data-asset")))),
 );
-
-/** Reads a file as editors save it: in UTF-8, UTF-16 or CP1252.
- * @param {Uint8Array} bytes */
-export function decodeText(bytes) {
-  const marked = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2).join()];
-  let text;
-  try {
-    text = new TextDecoder(marked ?? "utf-8", { fatal: true }).decode(bytes);
-  } catch {
-    text = new TextDecoder("windows-1252").decode(bytes);
-  }
-  return text.replace(/\r\n?/g, "\n");
-}
-
-/** @param {string} path */
-export function readText(path) {
-  const bytes = files.get(path);
-  return bytes && decodeText(bytes);
-}
 
 /** PATH.md in the reader's language.
  * @param {string} path */

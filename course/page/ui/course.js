@@ -1,9 +1,11 @@
 /* The course: the exercises in the order of course/docs/semester.md, with their scenes and the student's points. */
 import { recordAddress } from "../../../lab/lesson/ui/address.js";
-import { assets, exercises, readText } from "./contents.js";
+import { readText } from "../../../lab/lesson/ui/files.js";
 import { unpack } from "../../../lab/lesson/ui/packing.js";
 import { part } from "../../../lab/lesson/ui/parts.js";
-import { language, say } from "./words.js";
+import { language } from "../../../lab/lesson/ui/words.js";
+import { assets, exercises } from "./contents.js";
+import { say } from "./words.js";
 import { workspaceOf } from "./workspace.js";
 
 /** @typedef {{name: string, exercise: string, title: [string, string]}} Scene */

@@ -2,8 +2,8 @@
 import { isolateHistory } from "@codemirror/commands";
 import { ChangeSet } from "@codemirror/state";
 import { Decoration, EditorView } from "@codemirror/view";
-import { makeState, setMarks, translation } from "./code_view.js";
 import { part } from "../../../lab/lesson/ui/parts.js";
+import { makeState, setMarks, translation } from "./code_view.js";
 
 /** @typedef {{file: string, line: number, style: "in-handler" | "has-run" | "has-error"}} Mark */
 

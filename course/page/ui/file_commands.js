@@ -1,7 +1,8 @@
 /* The buttons that add, replace, remove and download files. None discards a student's code without asking. */
-import { LANGUAGES, decodeText } from "./contents.js";
-import { definesNode, findRivals } from "./node_files.js";
+import { decodeText } from "../../../lab/lesson/ui/files.js";
 import { field, part } from "../../../lab/lesson/ui/parts.js";
+import { LANGUAGES } from "./contents.js";
+import { definesNode, findRivals } from "./node_files.js";
 import { download, isFileName, readFiles } from "./transfer.js";
 import { say } from "./words.js";
 

@@ -1,24 +1,25 @@
 /* Starts the page, and connects its controls. */
 import { followAddress, recordAddress } from "../../../lab/lesson/ui/address.js";
+import { restoreLanguage, switchLanguage } from "../../../lab/lesson/ui/language.js";
+import { Lesson, hasLesson } from "../../../lab/lesson/ui/lesson/lesson.js";
+import { field, part } from "../../../lab/lesson/ui/parts.js";
+import { load, save, watchOtherTabs } from "../../../lab/lesson/ui/storage.js";
+import { translatePage } from "../../../lab/lesson/ui/words.js";
 import { makeBorderMovable } from "./border.js";
 import { LANGUAGES, exercises } from "./contents.js";
 import { drawCourse, showScene, shownScene } from "./course.js";
 import { Editor } from "./editor.js";
 import { FileCommands, announce } from "./file_commands.js";
 import { prepare } from "./lab.js";
-import { restoreLanguage, switchLanguage } from "../../../lab/lesson/ui/language.js";
-import { Lesson, hasLesson } from "../../../lab/lesson/ui/lesson/lesson.js";
-import { field, part } from "../../../lab/lesson/ui/parts.js";
 import { Player } from "./play/play.js";
 import { parseScene } from "./play/scene_file.js";
 import { drawTask, drawTexts, hasTutorial } from "./reading.js";
 import { showError, showNothing, showOutdated } from "./result.js";
 import { Stepper } from "./stepper.js";
-import { load, save, watchOtherTabs } from "../../../lab/lesson/ui/storage.js";
 import { isTabShown, makeTabs, showTab } from "./tabs.js";
 import { Trial, showPhase } from "./trial.js";
 import { VIEWS, isEditorShown, showEditor, showView, shownView } from "./views.js";
-import { say, translatePage } from "./words.js";
+import { say } from "./words.js";
 import { chooseAlgorithm, workspaceOf } from "./workspace.js";
 
 const FIRST_EXERCISE = "mutual-exclusion";

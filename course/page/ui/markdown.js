@@ -1,6 +1,6 @@
 /* Shows a page of the docs. Commands for the terminal become buttons, and links stay inside this page. */
 import { Marked } from "marked";
-import { files } from "./contents.js";
+import { files } from "../../../lab/lesson/ui/files.js";
 import { say } from "./words.js";
 
 const PLAIN_RUN = /^\S*lab try( [\w-]+)? [\w./-]+\.\w+\n?$/; // without options

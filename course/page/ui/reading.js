@@ -1,12 +1,13 @@
 /* The texts beside the editor: the task, the guide, the tutorial and the licences. */
-import { exercises, readPage, readText } from "./contents.js";
-import { drawMarkdown, findHeading } from "./markdown.js";
+import { readText } from "../../../lab/lesson/ui/files.js";
 import { part } from "../../../lab/lesson/ui/parts.js";
+import { exercises, readPage } from "./contents.js";
+import { drawMarkdown, findHeading } from "./markdown.js";
 import { showTab } from "./tabs.js";
 import { say } from "./words.js";
 
 const TUTORIAL = {
-  page: "/docs/tutorial",
+  page: "/course/docs/tutorial",
   exercise: "mutual-exclusion",
   file: "mutex.py",
   start: /^## 3\. /m,
@@ -139,7 +140,7 @@ function drawLicences() {
 /** Draws all but the task.
  * @param {Commands} commands */
 export function drawTexts(commands) {
-  drawPage("guide", String(readPage("/docs/exercises/node")), "/docs/exercises", commands);
+  drawPage("guide", String(readPage("/course/docs/node")), "/course/docs", commands);
   if (hasTutorial) {
     drawTutorial(commands);
   }

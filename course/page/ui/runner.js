@@ -1,6 +1,7 @@
 /* One web worker of worker/main.js. It performs one request at a time, and is replaced if it fails. */
-import { assets, files } from "./contents.js";
+import { files } from "../../../lab/lesson/ui/files.js";
 import { unpack } from "../../../lab/lesson/ui/packing.js";
+import { assets } from "./contents.js";
 
 export const SILENCE_SECONDS = 20;
 const CANCEL_PATIENCE_MS = 2000; // a worker in an endless loop reads no message

@@ -1,7 +1,7 @@
 /* The run that is shown: that of the result, or the one that is being played. The chosen step is marked in
  * the timeline and in the editor, and shows the nodes. */
-import { chooseTarget, marksOfError, marksOfStep } from "./code_marks.js";
 import { part, reveal } from "../../../lab/lesson/ui/parts.js";
+import { chooseTarget, marksOfError, marksOfStep } from "./code_marks.js";
 import { drawStates, followStory } from "./states.js";
 import { isTabShown } from "./tabs.js";
 import { drawTimeline } from "./timeline.js";

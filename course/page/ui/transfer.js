@@ -1,6 +1,6 @@
 /* Takes files from the student's disk, and gives them back in a form that `lab grade` accepts. */
 import { strToU8, unzipSync, zipSync } from "fflate";
-import { decodeText } from "./contents.js";
+import { decodeText } from "../../../lab/lesson/ui/files.js";
 
 const FILE_MAX = 1024 * 1024; // SOLUTION_FILE_MAX of the engine
 const NO_PART_OF_A_SOLUTION = /(^|\/)(\.|__MACOSX\/|__pycache__\/|node_modules\/|ordem\.(py|js)$)/;

@@ -1,9 +1,10 @@
 /* What "Run" does: it repeats the last failing run, and searches. */
 import { strFromU8, strToU8 } from "fflate";
-import { describeFailure, prepare, studentFiles, tryJob } from "./lab.js";
 import { field, part } from "../../../lab/lesson/ui/parts.js";
+import { language } from "../../../lab/lesson/ui/words.js";
+import { describeFailure, prepare, studentFiles, tryJob } from "./lab.js";
 import * as result from "./result.js";
-import { language, say } from "./words.js";
+import { say } from "./words.js";
 
 /** @param {"idle" | "running"} phase */
 export function showPhase(phase) {

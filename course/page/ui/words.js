@@ -1,5 +1,5 @@
 /* The page's own texts: [English, Portuguese]. The engine and the tasks bring theirs in both languages. */
-import { LESSON_WORDS } from "../../../lab/lesson/ui/lesson/words.js";
+import { addWords, language } from "../../../lab/lesson/ui/words.js";
 
 const WORDS = {
   // The header
@@ -11,7 +11,6 @@ const WORDS = {
   language: ["Programming language", "Linguagem de programação"],
   open: ["Open", "Abrir"],
   download: ["Download", "Baixar"],
-  otherLanguage: ["Português", "English"],
   seed: ["Seed", "Semente"],
   seedHelp: ["Another seed tries other runs.", "Outra semente testa outras execuções."],
   run: ["▶ Run", "▶ Executar"],
@@ -21,18 +20,6 @@ const WORDS = {
     "Este navegador não consegue guardar o seu código. Use “Baixar” antes de fechar ou recarregar a página.",
   ],
 
-  // The stage
-  noMessage: ["No message", "Nenhuma mensagem"],
-  listMessages: ["List the {0} messages from {1} to {2}", "Listar as {0} mensagens de {1} para {2}"],
-  oldestFirst: ["From {0} to {1}, oldest first", "De {0} para {1}, a mais antiga primeiro"],
-  allFrom: ["All {0} from {1}", "Todas as {0} de {1}"],
-  allTo: ["All {0} to {1}", "Todas as {0} para {1}"],
-  all: ["all {0}", "todas: {0}"],
-  showCode: ["Show the code", "Mostrar o código"],
-  hideCode: ["Hide the code", "Ocultar o código"],
-
-  ...LESSON_WORDS,
-
   // The course
   course: ["Course", "Curso"],
   courseTitle: ["The exercises of a semester", "Os exercícios de um semestre"],
@@ -41,7 +28,6 @@ const WORDS = {
     "Assista à cena e depois escreva o algoritmo. Os pontos são os da sua última execução neste navegador.",
   ],
   notTried: ["not tried yet", "ainda sem tentativa"],
-  close: ["Close", "Fechar"],
 
   // The texts
   task: ["Task", "Enunciado"],
@@ -176,7 +162,6 @@ const WORDS = {
   disk: ["Disk", "Disco"],
   timers: ["Timers", "Temporizadores"],
   none: ["{0}: none", "{0}: nada"],
-  down: ["down", "fora do ar"],
   notStarted: ["not started", "não iniciou"],
   setAgain: ["set again", "rearmado"],
 
@@ -220,7 +205,6 @@ const WORDS = {
   crash: ["Crash", "Derrubar"],
   restart: ["Restart", "Reiniciar"],
   cutOff: ["Cut off", "Isolar"],
-  isCutOff: ["cut off", "isolado"],
   reconnect: ["Reconnect", "Religar"],
   wait: ["Let time pass", "Deixar o tempo passar"],
   lull: ["{0} calm steps", "{0} passos sem falhas"],
@@ -294,38 +278,9 @@ const WORDS = {
   ],
 };
 
-/** @typedef {keyof typeof WORDS} Word */
+/** @typedef {keyof typeof WORDS | import("../../../lab/lesson/ui/words.js").Word} Word */
 
-export const language = { isPortuguese: false };
-
-/** A text in the reader's language. Numbers get that language's separators.
- * @param {Word} word
- * @param {(string | number)[]} values */
-export function say(word, ...values) {
-  const locale = language.isPortuguese ? "pt-BR" : "en";
-  return WORDS[word][Number(language.isPortuguese)].replace(/\{(\d)\}/g, (_, index) =>
-    values[index].toLocaleString(locale),
-  );
-}
-
-/** Fills in the texts, labels and titles that page.html names. */
-export function translatePage() {
-  document.documentElement.lang = language.isPortuguese ? "pt-BR" : "en";
-  for (const element of document.querySelectorAll("[data-word], [data-label], [data-title]")) {
-    const { word, label, title } = /** @type {Record<string, Word>} */ (
-      /** @type {HTMLElement} */ (element).dataset
-    );
-    if (word) {
-      element.textContent = say(word);
-    }
-    if (label) {
-      element.setAttribute("aria-label", say(label));
-    }
-    if (title) {
-      element.setAttribute("title", say(title));
-    }
-  }
-}
+export const say = addWords(WORDS);
 
 /** The editor's search panel. */
 export function editorPhrases() {

@@ -14,7 +14,7 @@ import time
 
 from harness import LIMIT, ROOT, Failure, Lab, Row, median, program, ratio_row, say
 
-sys.path.append(os.path.join(ROOT, "tests/e2e/support"))
+sys.path += [os.path.join(ROOT, folder, "e2e/support") for folder in ("tests", "course/tests")]
 from node_solutions import EXERCISES, folder_of, mistakes  # noqa: E402
 
 RIGHT = [
@@ -47,7 +47,7 @@ def try_solution(folder, exercise, path, lab=None):
     """Returns the answer as JSON, the processor time, and the most memory.
 
     try_once leaves out the second search of --json, for which a student at a terminal does not wait."""
-    command = [lab, "try", "--json"] if lab else [program("tests/tools/try_once")]
+    command = [lab, "try", "--json"] if lab else [program("course/tests/tools/try_once")]
     command += [exercise, path]
     options = {"cwd": folder, "env": os.environ | {"XDG_CACHE_HOME": folder}}
     if path.endswith(".java"):  # --again compiles, and takes no time besides

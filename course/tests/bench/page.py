@@ -11,11 +11,14 @@ import time
 from exercises import try_solution
 from harness import ROOT, Failure, Lab, Row, median, say
 
-sys.path += [os.path.join(ROOT, "tests/e2e/support"), os.path.join(ROOT, "tests/e2e/page")]
+sys.path += [
+    f"{ROOT}/{wing}/e2e/{name}" for wing in ("tests", "course/tests") for name in ("support", "page")
+]
 from browser import Browser  # noqa: E402
 from node_solutions import EXERCISES, folder_of, mistakes, read  # noqa: E402
-from ordem import Skip  # noqa: E402
 from student_page import Page, built_page, process_tree, processor_seconds  # noqa: E402
+
+from ordem import Skip  # noqa: E402
 
 PASSES = [("mutual-exclusion", "ricart_agrawala.py"), ("raft", "raft.py"), ("raft", "javascript/raft.js")]
 RUNS = 100  # before the memory is measured

@@ -1,4 +1,4 @@
-/* Assembles a page from the scripts, the styles and the markup of ui/. */
+/* Assembles a page from its scripts, its styles and its markup. */
 import fs from "node:fs";
 import { createRequire } from "node:module";
 import path from "node:path";
@@ -39,12 +39,12 @@ export class Assembler {
 
   /** @param {string} markup the file with the page's skeleton
    * @param {string} policy its Content-Security-Policy
-   * @param {string[]} styles names of files in ui/
+   * @param {string[]} styles the paths of its style sheets
    * @param {string[]} scripts whole elements */
   fill(markup, policy, styles, scripts) {
     const source = `url(data:font/woff2;base64,${fs.readFileSync(this.font).toString("base64")})`;
     const font = `@font-face { font-family: Inter; font-weight: 100 900; src: ${source} }\n`;
-    const sheets = ["common/web/colours.css", ...styles.map((name) => `course/page/ui/${name}.css`)];
+    const sheets = ["common/web/colours.css", ...styles];
 
     return read(markup)
       .replace("@POLICY@", policy)

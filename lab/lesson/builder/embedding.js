@@ -1,4 +1,4 @@
-/* Puts files into a page. ui/contents.js and ui/course.js read these elements. */
+/* Puts files into a page. ui/files.js, and the course's page, read these elements. */
 import { createHash } from "node:crypto";
 import fs from "node:fs";
 import path from "node:path";
@@ -24,13 +24,13 @@ export function embed(kind, name, content) {
 /** @param {string[]} paths */
 export const embedFiles = (paths) => paths.map((each) => embed("file", each, fs.readFileSync(each))).join("");
 
-/** The lesson's modules, and the code that it shows.
- * @param {string} out the page's build folder */
-export function embedLesson(out) {
-  const names = fs.readdirSync(`${out}/lesson`).filter((name) => /\.(wasm|json)$/.test(name));
+/** The lesson's modules, and the code that it shows. */
+export function embedLesson() {
+  const folder = "build/lesson";
+  const names = fs.readdirSync(folder).filter((name) => /\.wasm$|^code\.json$/.test(name));
   return names
     .sort()
-    .map((name) => embed("file", `lesson/${name}`, fs.readFileSync(`${out}/lesson/${name}`)))
+    .map((name) => embed("file", `lesson/${name}`, fs.readFileSync(`${folder}/${name}`)))
     .join("");
 }
 

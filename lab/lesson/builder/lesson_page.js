@@ -7,7 +7,7 @@ import { collectLicences } from "./licences.js";
 const [out] = process.argv.slice(2);
 const assembler = new Assembler(out);
 
-const STYLES = ["page", "stage/stage", "lesson/lesson"];
+const STYLES = ["base", "stage/stage", "lesson/lesson"].map((name) => `lab/lesson/ui/${name}.css`);
 
 const { script, inputs } = assembler.bundleScript("lab/lesson/ui/lesson/alone.js");
 const licences = collectLicences(assembler.modules, [...inputs, assembler.font], []);
@@ -16,7 +16,7 @@ const policy =
   `default-src 'none'; script-src ${hashOf(script)} 'wasm-unsafe-eval'; style-src 'unsafe-inline'; ` +
   "img-src data:; font-src data:; base-uri 'none'; form-action 'none'";
 const scripts = [
-  embedLesson(out),
+  embedLesson(),
   `<script>${script}</script>\n`,
   `<script type="text/plain" id="licences">${notices}</script>\n`,
 ];

@@ -1,15 +1,16 @@
-/* The first four steps of the page's lesson. page.mk links this file with the order.c of each of the parts 1
- * to 4, and sets PARTE. It carries out the actions of the rules, as the part's main.c does. */
+/* The first four steps of the page's lesson. lesson.mk links this file with the order.c of each of the parts
+ * 1 to 4, and sets PART. It carries out the actions of the rules, as the part's main.c does. */
 #include "order.h"
 
 #include "lab/lesson/nodes/module.h"
+#include "lab/plan/abilities.h"
 
-#if PARTE == 3
+#if PART_HAS(SEQUENCER)
 #include "sequencer.h"
 #endif
 
 #define HUB         LESSON_NODES /* the broker of Parte 2, or the sequencer of Parte 3 */
-#define HAS_HUB     (PARTE == 2 || PARTE == 3)
+#define HAS_HUB     (!PART_HAS(DATAGRAMS) && !PART_HAS(LEADER))
 #define LEADER      0
 #define FIRST_EPOCH 1
 
@@ -17,7 +18,7 @@ static const struct text members[LESSON_NODES] = {{"node1", 5}, {"node2", 5}, {"
 static struct order orders[LESSON_NODES];
 static struct actions actions;
 
-#if PARTE == 3
+#if PART_HAS(SEQUENCER)
 static struct sequencer sequencer;
 #endif
 
@@ -47,7 +48,7 @@ static void send_to_group(int from, struct message *message)
         note(HUB, LESSON_APPLIES, message);
     }
     for (int node = 0; node < LESSON_NODES; node++) {
-        if (PARTE != 4 || node != from) { /* the leader has applied it already */
+        if (!PART_HAS(LEADER) || node != from) { /* the leader has applied it already */
             send_to(from, node, LESSON_UPDATE, message);
         }
     }
@@ -74,9 +75,9 @@ void lesson_start(void)
     for (int node = 0; node < LESSON_NODES; node++) {
         order_init(&orders[node], &(struct order_options){members[node], members, LESSON_NODES});
     }
-#if PARTE == 3
+#if PART_HAS(SEQUENCER)
     sequencer_init(&sequencer);
-#elif PARTE == 4
+#elif PART_HAS(LEADER)
     order_lead(&orders[LEADER], FIRST_EPOCH);
     lesson_note(LEADER, LESSON_LEADS, 0, 0);
     for (int node = LEADER + 1; node < LESSON_NODES; node++) {
@@ -108,7 +109,7 @@ void lesson_receive(int process, void *message)
     if (process != HUB) {
         order_receive(&orders[process], message, &actions);
     } else {
-#if PARTE == 3
+#if PART_HAS(SEQUENCER)
         sequencer_receive(&sequencer, message, &actions);
 #else
         actions_add(&actions, ACTION_SEND, message); /* a broker only copies */

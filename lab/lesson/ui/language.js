@@ -1,6 +1,6 @@
 /* The reader's choice between English and Portuguese. */
 import { load, save } from "./storage.js";
-import { language, translatePage } from "../../../course/page/ui/words.js";
+import { language, translatePage } from "./words.js";
 
 /** Takes the last choice, or else the browser's language. */
 export function restoreLanguage() {

@@ -1,4 +1,4 @@
-/* The elements of page.html. */
+/* The elements of the page. */
 
 /** @param {string} id */
 export const part = (id) => /** @type {HTMLElement} */ (document.getElementById(id));

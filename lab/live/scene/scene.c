@@ -1,5 +1,4 @@
 /* Parses a scene file: its head, and the order of its steps. cue.c parses each action. */
-#include "course/engine/world/trace.h"
 #include "lab/live/scene/cue.h"
 
 #include "common/base/words.h"
@@ -157,10 +156,10 @@ static int read_clock(struct scene *scene, struct text rest, struct error *error
     if (cue_read_card(scene, cue_take_word(&rest), &card, error) != 0) {
         return error->code;
     }
-    bool has_lead = text_to_int(cue_take_word(&rest), -CLOCK_LEAD_MS_MAX, CLOCK_LEAD_MS_MAX, &lead_ms);
+    bool has_lead = text_to_int(cue_take_word(&rest), -SCENE_LEAD_MS_MAX, SCENE_LEAD_MS_MAX, &lead_ms);
     bool ends_well =
         rest.length == 0 || (text_skip(&rest, "drift=") &&
-                             text_to_int(rest, -CLOCK_DRIFT_PPM_MAX, CLOCK_DRIFT_PPM_MAX, &drift_ppm));
+                             text_to_int(rest, -SCENE_DRIFT_PPM_MAX, SCENE_DRIFT_PPM_MAX, &drift_ppm));
     if (!has_lead || !ends_well) {
         return error_set(error, ERROR_CONFIG, "this line must look like: %s", "clock node2 100 [drift=50]");
     }
@@ -173,7 +172,7 @@ static int read_later(struct scene *scene, struct text rest, struct error *error
 {
     int64_t start_ms;
 
-    if (!text_to_int(rest, 0, CLOCK_LEAD_MS_MAX, &start_ms)) {
+    if (!text_to_int(rest, 0, SCENE_LEAD_MS_MAX, &start_ms)) {
         return error_set(error, ERROR_CONFIG, "this line must look like: %s", "later 2500");
     }
     scene->start_ms = (int)start_ms;

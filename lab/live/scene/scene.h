@@ -18,6 +18,10 @@
 #define SCENE_TEXT_MAX     128 /* bytes of a command as the page shows it: "x = 1" */
 #define SCENE_NO_CARD      (-1)
 
+/* How far a node's clock may be from the true time, and how fast it may drift (parts per million). */
+#define SCENE_LEAD_MS_MAX   (24 * 3600 * 1000)
+#define SCENE_DRIFT_PPM_MAX 500000
+
 /* A text in both languages. */
 struct phrase {
     char english[400], portuguese[400];

@@ -2,8 +2,8 @@
 
 #include "common/memory.h"
 #include "common/system/file.h"
-#include "course/engine/exercise/exercise.h"
 #include "lab/plan/run_programs.h"
+#include "lab/seam/course.h"
 
 #include <dirent.h>
 #include <fnmatch.h>
@@ -11,17 +11,6 @@
 #include <unistd.h>
 
 #define SCENE_FILE_MAX (1024 * 1024)
-
-/* The folder scenes/, in the sources or in the installed manual. */
-static void find_bundled_folder(char folder[PATH_MAX])
-{
-    char top[PATH_MAX] = "";
-    struct error error;
-    bool is_installed =
-        !run_find_sources(top, sizeof top) && run_program_folder(top, sizeof top, &error) == 0;
-
-    path_format(folder, "%s%s/scenes", top, is_installed ? "/../share/doc/ordem" : "");
-}
 
 static void add_mistake(struct scene_list *list, const struct error *error)
 {
@@ -108,61 +97,88 @@ static bool add_exercise(struct scene_list *list, const char *name, char *const 
 
 /* ---- the scenes that come with Ordem ---- */
 
-/* A handout lacks the programs of the scenes about exercises, because they are solutions. */
-static bool has_programs(const struct scene *scene)
+/* In the sources, or in the installed manual. The course's folder comes first, because its order.txt also
+ * names the scenes of the parts. */
+static const char *const bundled_folders[] = {COURSE_SCENES, "scenes"};
+
+static void find_top(char top[PATH_MAX])
+{
+    char programs[PATH_MAX] = "";
+
+    if (!run_find_sources(top, PATH_MAX)) {
+        run_program_folder(programs, sizeof programs, NULL);
+        path_format(top, "%s/../share/doc/ordem", programs);
+    }
+}
+
+/* Finds a file in the first of these folders that has it. */
+static bool find_bundled(const char *name, char path[PATH_MAX])
+{
+    char top[PATH_MAX];
+
+    find_top(top);
+    for (size_t i = 0; i < COUNT_OF(bundled_folders); i++) {
+        if (access(path_format(path, "%s/%s/%s", top, bundled_folders[i], name), F_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Does nothing if no scene has that name, or if the list has it already. */
+static bool add_bundled_scene(struct scene_list *list, const char *name)
 {
     char path[PATH_MAX];
 
-    return scene->program_count == 0 || scene->programs[0].is_contained ||
-           access(scene_locate(scene, scene->programs[0].name, path), F_OK) == 0;
-}
-
-static bool add_bundled_file(struct scene_list *list, const char *path)
-{
-    bool is_valid = add_file(list, path);
-
-    if (is_valid && !has_programs(&list->items[list->count - 1])) {
-        scene_free(&list->items[--list->count]);
+    if (fnmatch("*.scene", name, FNM_PERIOD) != 0 || !find_bundled(name, path)) {
+        return true;
     }
-    return is_valid;
+    for (size_t i = 0; i < list->count; i++) {
+        if (strcmp(list->items[i].path, path) == 0) {
+            return true;
+        }
+    }
+    return add_file(list, path);
 }
 
-static int is_scene_file(const struct dirent *entry)
+static bool add_rest_of_folder(struct scene_list *list, const char *folder)
 {
-    return fnmatch("*.scene", entry->d_name, FNM_PERIOD) == 0;
+    struct dirent **entries = NULL;
+    int count = scandir(folder, &entries, NULL, alphasort);
+    bool is_valid = true;
+
+    for (int i = 0; i < count; i++) {
+        is_valid &= add_bundled_scene(list, entries[i]->d_name);
+        free(entries[i]);
+    }
+    free(entries);
+    return is_valid;
 }
 
 /* The scenes that order.txt names come first. Any others follow by their names. */
 static bool add_bundled_scenes(struct scene_list *list)
 {
-    char folder[PATH_MAX];
+    char top[PATH_MAX];
+    char path[PATH_MAX];
     struct buffer order = {0};
-    struct dirent **entries = NULL;
     bool is_valid = true;
 
-    find_bundled_folder(folder);
-    int count = scandir(folder, &entries, is_scene_file, alphasort);
-    file_read(PATH_OF("%s/order.txt", folder), SCENE_FILE_MAX, &order);
+    if (find_bundled("order.txt", path)) {
+        file_read(path, SCENE_FILE_MAX, &order);
+    }
     for (struct text names = buffer_text(&order); names.length > 0;) {
         struct text name = text_trim(text_take(&names, '\n'));
-        for (int i = 0; i < count && name.length > 0; i++) {
-            if (text_is(name, entries[i]->d_name)) {
-                is_valid &= add_bundled_file(list, PATH_OF("%s/%s", folder, entries[i]->d_name));
-                entries[i]->d_name[0] = '\0'; /* the next loop skips it */
-            }
-        }
+        is_valid &= add_bundled_scene(list, PATH_OF("%.*s", (int)name.length, name.bytes));
     }
-    for (int i = 0; i < count; i++) {
-        if (entries[i]->d_name[0] != '\0') {
-            is_valid &= add_bundled_file(list, PATH_OF("%s/%s", folder, entries[i]->d_name));
-        }
-        free(entries[i]);
-    }
-    free(entries);
     buffer_free(&order);
+
+    find_top(top);
+    for (size_t i = 0; i < COUNT_OF(bundled_folders); i++) {
+        is_valid &= add_rest_of_folder(list, PATH_OF("%s/%s", top, bundled_folders[i]));
+    }
     if (is_valid && list->count == 0) {
         struct error error;
-        error_set(&error, ERROR_FILE, "there are no scenes in %.200s", folder);
+        error_set(&error, ERROR_FILE, "there are no scenes in %.200s", PATH_OF("%s/scenes", top));
         add_mistake(list, &error);
     }
     return is_valid && list->count > 0;
@@ -174,16 +190,14 @@ static bool add_bundled_scenes(struct scene_list *list)
 static bool add_argument(struct scene_list *list, const char *name)
 {
     const struct part_plan *plan = part_plan_find(name);
-    char folder[PATH_MAX];
     char bundled[PATH_MAX];
 
     if (plan != NULL) {
         return add_part(list, plan);
     }
-    find_bundled_folder(folder);
     bool has_extension = fnmatch("*.scene", name, 0) == 0;
-    path_format(bundled, "%s/%s%s", folder, basename(name), has_extension ? "" : ".scene");
-    bool is_bundled = access(name, F_OK) != 0 && access(bundled, F_OK) == 0;
+    const char *file = PATH_OF("%s%s", basename(name), has_extension ? "" : ".scene");
+    bool is_bundled = access(name, F_OK) != 0 && find_bundled(file, bundled);
     return add_file(list, is_bundled ? bundled : name);
 }
 
@@ -194,7 +208,7 @@ bool scene_list_read(struct scene_list *list, char *const *arguments, int count)
     if (count == 0) {
         return add_bundled_scenes(list);
     }
-    if (part_plan_find(arguments[0]) == NULL && exercise_exists(arguments[0])) {
+    if (part_plan_find(arguments[0]) == NULL && course_names_exercise(arguments, count)) {
         return add_exercise(list, arguments[0], arguments + 1, count - 1);
     }
     for (int i = 0; i < count; i++) {

@@ -12,6 +12,3 @@ $(cluster_libraries): $(call objects,lab/rules/try/cluster_tasks.c \
 	$(Q)rm -f $@ && ar rcs $@ $^
 
 tested-programs: $(cluster_libraries)
-
-# The rule that an exercise completes declares its functions.
-build/lint/exercises/paxos-%.ok build/lint/course/tests/exercises/paxos-%.ok: warnings += -Wno-missing-prototypes

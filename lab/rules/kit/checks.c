@@ -1,10 +1,11 @@
-/* Implements checks.h. Compiled once for each part; PARTE is its number. Paxos and the chat compile it
- * without PARTE, and get only the report of crashes. */
+/* Implements checks.h. Compiled once for each part, which PART names. Paxos and the chat compile it
+ * without PART, and get only the report of crashes. */
 #include "lab/rules/kit/checks.h"
 
 #include "common/base/text.h"
 #include "common/base/words.h"
-#ifdef PARTE
+#ifdef PART
+#include "lab/plan/abilities.h"
 #include "order.h"
 #endif
 
@@ -133,7 +134,7 @@ void __ubsan_handle_out_of_bounds(void *array, void *index)
     abort();
 }
 
-#ifdef PARTE
+#ifdef PART
 
 /* ---- repeatable runs ---- */
 
@@ -227,10 +228,19 @@ void __wrap_order_receive(struct order *order, struct message *message, struct a
     loan = (struct loan){0};
 }
 
-#if PARTE == 3
+#if PART_HAS(NUMBERS)
+__typeof__(order_give_up) __real_order_give_up;
+
+void __wrap_order_give_up(struct order *order, struct actions *out)
+{
+    checks_called |= 1U << RULE_GIVE_UP;
+    __real_order_give_up(order, out);
+}
+#endif
+
+#if PART_HAS(SEQUENCER)
 __typeof__(order_hear) __real_order_hear;
 __typeof__(order_install) __real_order_install;
-__typeof__(order_give_up) __real_order_give_up;
 
 void __wrap_order_hear(struct order *order, int64_t seq)
 {
@@ -243,13 +253,7 @@ bool __wrap_order_install(struct order *order, int64_t seq, struct actions *out)
     checks_called |= 1U << RULE_INSTALL;
     return __real_order_install(order, seq, out);
 }
-
-void __wrap_order_give_up(struct order *order, struct actions *out)
-{
-    checks_called |= 1U << RULE_GIVE_UP;
-    __real_order_give_up(order, out);
-}
-#elif PARTE == 4
+#elif PART_HAS(LEADER)
 __typeof__(order_hear) __real_order_hear;
 __typeof__(order_install) __real_order_install;
 __typeof__(order_lead) __real_order_lead;

@@ -1,9 +1,10 @@
 /* Replaces order.c for a rule in another language: each function passes its event to that program. Compiled
- * once for each part; PARTE is its number. */
+ * once for each part, which PART names. */
 #include "order.h"
 
 #include "common/json/json.h"
 #include "lab/base/rule_program.h"
+#include "lab/plan/abilities.h"
 
 static struct buffer fields; /* of the next event, as JSON members */
 static struct order *mirror; /* the node's copy of the rule's state */
@@ -13,13 +14,13 @@ static void set_state(struct text name, int64_t value)
 {
     if (text_is(name, "installed")) {
         installed = value != 0;
-#if PARTE >= 3
+#if PART_HAS(NUMBERS)
     } else if (text_is(name, "next_seq")) {
         mirror->next_seq = value;
     } else if (text_is(name, "known_seq")) {
         mirror->known_seq = value;
 #endif
-#if PARTE == 4
+#if PART_HAS(LEADER)
     } else if (text_is(name, "leading")) {
         mirror->leading = value != 0;
     } else if (text_is(name, "epoch")) {
@@ -53,7 +54,7 @@ static bool ask(struct order *order, const char *name, struct actions *out)
 void order_init(struct order *order, const struct order_options *options)
 {
     *order = (struct order){.options = *options};
-#if PARTE >= 3
+#if PART_HAS(NUMBERS)
     order->next_seq = 1;
 #endif
     json_add_string(&fields, ",\"node_id\":", options->node_id);
@@ -90,7 +91,7 @@ void order_free(struct order *order)
     (void)order;
 }
 
-#if PARTE >= 3
+#if PART_HAS(NUMBERS)
 /* The leader repeats its position every second. The program gets only the changes. */
 static bool is_new_position(int64_t epoch, int64_t seq)
 {
@@ -108,7 +109,7 @@ void order_give_up(struct order *order, struct actions *out)
 }
 #endif
 
-#if PARTE == 3
+#if PART_HAS(SEQUENCER)
 void order_hear(struct order *order, int64_t seq)
 {
     if (is_new_position(MESSAGE_NO_EPOCH, seq)) {
@@ -122,7 +123,7 @@ bool order_install(struct order *order, int64_t seq, struct actions *out)
     json_add_int(&fields, ",\"seq\":", seq);
     return ask(order, "install", out);
 }
-#elif PARTE == 4
+#elif PART_HAS(LEADER)
 void order_lead(struct order *order, int64_t epoch)
 {
     json_add_int(&fields, ",\"epoch\":", epoch);

@@ -1,11 +1,12 @@
 /* Runs a rule in C as a separate program (lab/base/rule_program.h), so that `lab grade` can isolate it from
- * the judge. Compiled with the submission's order.h; PARTE is the part's number. */
+ * the judge. Compiled with the submission's order.h; PART names the part. */
 #include "order.h"
 
 #include "common/config.h"
 #include "common/json/json.h"
 #include "common/json/json_scan.h"
 #include "lab/base/rule_program.h"
+#include "lab/plan/abilities.h"
 #include "lab/rules/kit/checks.h"
 
 #include <malloc.h>
@@ -85,12 +86,12 @@ static bool pass_event(struct text name, const struct json_object *event, struct
         pass_message(event, out, order_receive);
     } else if (text_is(name, "tick")) {
         order_tick(&order, (uint64_t)number_in(event, "now_ms"), out);
-#if PARTE == 3
+#if PART_HAS(SEQUENCER)
     } else if (text_is(name, "hear")) {
         order_hear(&order, number_in(event, "seq"));
     } else if (text_is(name, "install")) {
         return order_install(&order, number_in(event, "seq"), out);
-#elif PARTE == 4
+#elif PART_HAS(LEADER)
     } else if (text_is(name, "lead")) {
         order_lead(&order, number_in(event, "epoch"));
     } else if (text_is(name, "hear")) {
@@ -98,7 +99,7 @@ static bool pass_event(struct text name, const struct json_object *event, struct
     } else if (text_is(name, "install")) {
         return order_install(&order, number_in(event, "epoch"), number_in(event, "seq"), out);
 #endif
-#if PARTE >= 3
+#if PART_HAS(NUMBERS)
     } else if (text_is(name, "give_up")) {
         order_give_up(&order, out);
 #endif
@@ -117,11 +118,11 @@ static void answer(FILE *out, const struct actions *actions, bool installed)
         buffer_add_char(&line, ',');
     }
     buffer_add_format(&line, "{\"action\":\"state\",\"installed\":%s", installed ? "true" : "false");
-#if PARTE >= 3
+#if PART_HAS(NUMBERS)
     json_add_int(&line, ",\"next_seq\":", order.next_seq);
     json_add_int(&line, ",\"known_seq\":", order.known_seq);
 #endif
-#if PARTE == 4
+#if PART_HAS(LEADER)
     buffer_add_format(&line, ",\"leading\":%s", order.leading ? "true" : "false");
     json_add_int(&line, ",\"epoch\":", order.epoch);
     json_add_int(&line, ",\"known_epoch\":", order.known_epoch);

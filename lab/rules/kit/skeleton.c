@@ -1,5 +1,7 @@
-/* An order.c whose functions do nothing. `lab grade` compares submissions with it. PARTE is the part's
- * number. */
+/* An order.c whose functions do nothing. Students get the lines of their part, from the second #include on
+ * (task_read_skeleton). */
+#include "lab/plan/abilities.h"
+
 #include "order.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
@@ -25,7 +27,7 @@ void order_free(struct order *order)
 {
 }
 
-#if PARTE == 3
+#if PART_HAS(SEQUENCER)
 void order_hear(struct order *order, int64_t seq)
 {
 }
@@ -34,7 +36,7 @@ bool order_install(struct order *order, int64_t seq, struct actions *out)
 {
     return false;
 }
-#elif PARTE == 4
+#elif PART_HAS(LEADER)
 void order_lead(struct order *order, int64_t epoch)
 {
 }
@@ -49,7 +51,7 @@ bool order_install(struct order *order, int64_t epoch, int64_t seq, struct actio
 }
 #endif
 
-#if PARTE >= 3
+#if PART_HAS(NUMBERS)
 void order_give_up(struct order *order, struct actions *out)
 {
 }

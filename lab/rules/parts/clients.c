@@ -82,7 +82,7 @@ int kv_client_main(const char *program, int argc, char **argv)
 
 static void call_set(struct grpc_call *call)
 {
-    bool wait = sim.task == SIM_PARTE3 && clients_log() && random_below(&sim.step_random, 2) == 0;
+    bool wait = sim_has(HAS_SEQUENCER) && clients_log() && random_below(&sim.step_random, 2) == 0;
     char request[sizeof call->fields + 32];
 
     snprintf(request, sizeof request, "{%s,\"wait\":%s}", call->fields, wait ? "true" : "false");

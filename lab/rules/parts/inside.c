@@ -1,5 +1,6 @@
-/* The part of the simulation that is linked into each copy of the program. Compiled once for each part; PARTE
- * is its number. */
+/* The part of the simulation that is linked into each copy of the program. Compiled once for each part, which
+ * PART names. */
+#include "lab/plan/abilities.h"
 #include "lab/rules/kit/checks.h"
 #include "lab/rules/parts/simulation.h"
 
@@ -7,13 +8,13 @@ int main(int argc, char **argv); /* of the real program */
 
 __attribute__((constructor)) void inside_register(void)
 {
-    sim.task = PARTE;
+    sim.part_name = PART_NAME;
     process_register(main, checks_reset_statics);
 }
 
 /* ---- update_log.h: a disk that survives a crash. A write is a step of its own. ---- */
 
-#if PARTE == 4
+#if PART_HAS(LEADER)
 #include "common/actions.h"
 #include "update_log.h"
 

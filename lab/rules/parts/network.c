@@ -497,9 +497,8 @@ static bool is_slow(unsigned sender, unsigned receiver)
 static void offer_packets(const struct sim_process *process, unsigned inbox)
 {
     const struct sim_queue *queue = network.inboxes[process->number][inbox];
-    bool numbered =
-        (sim.task == SIM_PARTE3 || sim.task == SIM_PARTE4) && process->number < SIM_NODES && inbox == 0;
-    unsigned most = numbered || sim.task == SIM_PARTE1 ? OVERTAKE_MAX : 1;
+    bool numbered = sim_has(HAS_NUMBERS) && process->number < SIM_NODES && inbox == 0;
+    unsigned most = numbered || sim_has(HAS_DATAGRAMS) ? OVERTAKE_MAX : 1;
     unsigned seen[SIM_PROCESSES_MAX] = {0};
     const struct packet *packet = consumes(process, queue) ? queue->waiting : NULL;
 
@@ -568,7 +567,7 @@ void network_offer_faults(const struct sim_process *process)
         if (queue->received != NULL) {
             sim_offer(WEIGHT_FAULT, STEP_REPEAT, process, 0);
         }
-        if (queue->waiting != NULL && sim.task == SIM_PARTE1) {
+        if (queue->waiting != NULL && sim_has(HAS_DATAGRAMS)) {
             sim_offer(WEIGHT_LOSS, STEP_LOSE, process, 0);
         }
     }

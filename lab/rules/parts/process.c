@@ -135,7 +135,7 @@ static int64_t epoch_in(struct text line)
 {
     static const char field[] = "\"epoch\":";
 
-    if (sim.task != SIM_PARTE4) {
+    if (!sim_has(HAS_LEADER)) {
         return MESSAGE_NO_EPOCH;
     }
     const char *found = memmem(line.bytes, line.length, field, strlen(field));

@@ -224,17 +224,12 @@ static void wait_without_repairs(unsigned ms)
 
 /* ---- the phases of a run ---- */
 
-static bool has_numbers(void)
-{
-    return sim.task == SIM_PARTE3 || sim.task == SIM_PARTE4;
-}
-
 static const char *role_of(unsigned process, unsigned leaders)
 {
     if (process >= SIM_NODES) {
         return "sequencer";
     }
-    if (sim.task != SIM_PARTE4) {
+    if (!sim_has(HAS_LEADER)) {
         return "node";
     }
     return process < leaders ? "leader" : "follower";
@@ -246,7 +241,7 @@ static bool starts_late(unsigned process, enum try_faults faults)
     if (process > SIM_NODES) {
         return true;
     }
-    return has_numbers() && faults >= TRY_CRASHES && random_below(&scheduler.random, 4) == 0;
+    return sim_has(HAS_NUMBERS) && faults >= TRY_CRASHES && random_below(&scheduler.random, 4) == 0;
 }
 
 static void begin(struct try_trial *trial)
@@ -256,8 +251,12 @@ static void begin(struct try_trial *trial)
     bool calm = faults == TRY_DELAYS || faults == TRY_GAP;
     unsigned leaders = faults == TRY_TWO_LEADERS ? 2 : 1;
 
-    sim = (struct simulation){
-        .task = sim.task, .is_exercise = sim.is_exercise, .trial = trial, .count = SIM_NODES, .now_ms = 1000};
+    sim = (struct simulation){.part_name = sim.part_name,
+                              .abilities = sim.abilities,
+                              .is_exercise = sim.is_exercise,
+                              .trial = trial,
+                              .count = SIM_NODES,
+                              .now_ms = 1000};
     sim.is_disguised = sim.is_exercise && random_mix(trial->run.seed, 2) % DISGUISE_ODDS == 0;
     scheduler = (struct scheduler){.random = {random_mix(trial->run.seed, 1)}};
     scheduler.has_faults = !calm;
@@ -265,7 +264,7 @@ static void begin(struct try_trial *trial)
     sim_free_all();
     network_begin();
     clients_begin();
-    if (sim.task == SIM_PARTE3) {
+    if (sim_has(HAS_SEQUENCER)) {
         sim.count += calm ? 1 : 2;
     }
     for (unsigned i = 0; i < sim.count; i++) {
@@ -277,13 +276,13 @@ static void begin(struct try_trial *trial)
         }
     }
     settle(true);
-    if (sim.task == SIM_PARTE4) {
+    if (sim_has(HAS_LEADER)) {
         wait_without_repairs(3 * RUNTIME_TICK_MS); /* the leader listens before it leads */
     }
     for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
         process->absent = process->number > SIM_NODES;
     }
-    enum try_faults first_with_recovery = sim.task == SIM_PARTE4 ? TRY_GAP : TRY_CRASHES;
+    enum try_faults first_with_recovery = sim_has(HAS_LEADER) ? TRY_GAP : TRY_CRASHES;
     sim.no_recovery = faults < first_with_recovery;
 }
 
@@ -366,7 +365,7 @@ static void heal(void)
 static const char *check_clients(void)
 {
     heal();
-    if (!has_numbers() || sim.calls.answered == sim.calls.submitted) {
+    if (!sim_has(HAS_NUMBERS) || sim.calls.answered == sim.calls.submitted) {
         return NULL;
     }
     if (scheduler.deleted_queue || sim.calls.answered + sim.calls.repeating == sim.calls.submitted) {

@@ -16,13 +16,12 @@
 #define ORDEM_LAB_SIMULATION_H
 
 #include "common/base/random.h"
+#include "lab/plan/abilities.h"
 #include "lab/rules/try/try.h"
 
 #define SIM_NODES         3
 #define SIM_PROCESSES_MAX 5 /* the nodes, and two sequencers */
 #define SIM_LINKS         2 /* of one process to the broker */
-
-enum sim_task { SIM_PARTE1 = 1, SIM_PARTE2, SIM_PARTE3, SIM_PARTE4 };
 
 /* Saved runs contain these numbers, so they must not change. */
 enum sim_step {
@@ -71,7 +70,8 @@ struct sim_process {
 };
 
 extern struct simulation {
-    enum sim_task task;
+    const char *part_name; /* of the part that is linked */
+    unsigned abilities;    /* of that part (lab/plan/abilities.h) */
     bool is_exercise;
     bool is_disguised; /* this run differs in values and ticks, so that a rule cannot rely on their pattern */
     struct try_trial *trial;
@@ -89,6 +89,11 @@ extern struct simulation {
         unsigned repeating; /* unanswered calls that have failed before */
     } calls;                /* of all clients */
 } sim;
+
+static inline bool sim_has(unsigned ability)
+{
+    return (sim.abilities & ability) != 0;
+}
 
 /* ---- simulation.c ---- */
 

@@ -1,4 +1,6 @@
-/* The main function of a simulation, and the tasks that it can try: parts 1 to 4 and two exercises. */
+/* The main function of a simulation. It tries a part with an order.c, or one of two exercises on Parte 2. */
+#include "common/system/file.h"
+#include "lab/plan/part_plan.h"
 #include "lab/rules/kit/checks.h"
 #include "lab/rules/parts/simulation.h"
 
@@ -6,41 +8,57 @@
 #define RELIABLE         (KEEPS(DELIVERY) | KEEPS(NO_DUPLICATES) | KEEPS(NO_CREATION))
 #define CAUSAL           (RELIABLE | KEEPS(FIFO) | KEEPS(CAUSAL))
 #define LINKS            TRY_BIT(TRY_LINKS)
-#define RECOVERS         (TRY_BIT(RULE_HEAR) | TRY_BIT(RULE_INSTALL) | TRY_BIT(RULE_GIVE_UP))
-#define FIRST_EXERCISE   4 /* in `tasks`, after the parts */
 #define EXERCISE(name)   name, "exercises/" name "/rule/order.c"
 
-static const struct {
-    enum sim_task simulated;
-    struct try_task task;
-} tasks[] = {
-    {SIM_PARTE1,
-     {"parte1", "parte1-multicast/order.c", "run parte1 --delay 0-30ms --loss 0.05", .faults = LINKS}},
-    {SIM_PARTE2, {"parte2", "parte2-multipub/order.c", "run parte2 --delay 0-30ms", .faults = LINKS}},
-    {SIM_PARTE3,
-     {"parte3", "parte3-sequencer/order.c", "run parte3 --reorder 0.1",
-      .faults = LINKS | TRY_BIT(TRY_CRASHES) | TRY_BIT(TRY_GAP), .functions = RECOVERS}},
-    {SIM_PARTE4,
-     {"parte4", "parte4-leader/order.c", "run parte4 --kill leader@1s --restart-after 500ms",
-      .faults = LINKS | TRY_BIT(TRY_CRASHES) | TRY_BIT(TRY_GAP) | TRY_BIT(TRY_TWO_LEADERS),
-      .functions = RECOVERS | TRY_BIT(RULE_LEAD)}},
-    {SIM_PARTE2, {EXERCISE("causal-order"), .promises = CAUSAL, .faults = LINKS}},
-    {SIM_PARTE2,
-     {EXERCISE("total-order"), .promises = CAUSAL | KEEPS(TOTAL) | KEEPS(CONVERGENCE), .faults = LINKS}},
+static const struct try_task exercises[] = {
+    {EXERCISE("causal-order"), .promises = CAUSAL, .faults = LINKS},
+    {EXERCISE("total-order"), .promises = CAUSAL | KEEPS(TOTAL) | KEEPS(CONVERGENCE), .faults = LINKS},
 };
 
-/* inside.c has set `sim.task` to the part that is linked. In Parte 2, the program's name, try-NAME, may
- * select an exercise. */
+/* The options of `lab run` under which real processes show a mistake of this part's rule. */
+static const char *telling_options(void)
+{
+    if (sim_has(HAS_LEADER)) {
+        return "--kill leader@1s --restart-after 500ms";
+    }
+    if (sim_has(HAS_NUMBERS)) {
+        return "--reorder 0.1";
+    }
+    return sim_has(HAS_DATAGRAMS) ? "--delay 0-30ms --loss 0.05" : "--delay 0-30ms";
+}
+
+static struct try_task task_of_part(const struct part_plan *plan)
+{
+    static char own_rule[PATH_MAX];
+    static char processes[PATH_MAX];
+    struct try_task task = {.name = plan->name,
+                            .own_rule = path_format(own_rule, "%s/order.c", plan->folder),
+                            .processes = path_format(processes, "run %s %s", plan->name, telling_options()),
+                            .faults = LINKS};
+
+    if (sim_has(HAS_NUMBERS)) {
+        task.faults |= TRY_BIT(TRY_CRASHES) | TRY_BIT(TRY_GAP);
+        task.functions |= TRY_BIT(RULE_HEAR) | TRY_BIT(RULE_INSTALL) | TRY_BIT(RULE_GIVE_UP);
+    }
+    if (sim_has(HAS_LEADER)) {
+        task.faults |= TRY_BIT(TRY_TWO_LEADERS);
+        task.functions |= TRY_BIT(RULE_LEAD);
+    }
+    return task;
+}
+
+/* inside.c has named the part that is linked. The program's name, try-NAME, may select an exercise. */
 int main(int argc, char **argv)
 {
-    size_t chosen = sim.task - SIM_PARTE1;
+    const struct part_plan *plan = part_plan_find(sim.part_name);
 
-    for (size_t i = FIRST_EXERCISE; i < COUNT_OF(tasks) && sim.task == SIM_PARTE2; i++) {
-        if (strstr(basename(argv[0]), tasks[i].task.name) != NULL) {
-            chosen = i;
+    sim.abilities = plan->abilities;
+    struct try_task task = task_of_part(plan);
+    for (size_t i = 0; i < COUNT_OF(exercises); i++) {
+        if (strstr(basename(argv[0]), exercises[i].name) != NULL) {
+            task = exercises[i];
+            sim.is_exercise = true;
         }
     }
-    sim.task = tasks[chosen].simulated;
-    sim.is_exercise = chosen >= FIRST_EXERCISE;
-    return try_main(&tasks[chosen].task, sim_run, argc, argv);
+    return try_main(&task, sim_run, argc, argv);
 }

@@ -1,11 +1,11 @@
 #include "lab/rules/try/try_build.h"
 
 #include "common/base/words.h"
-#include "course/adapter/exercise_main.h"
 #include "lab/base/program_image.h"
 #include "lab/base/subprocess.h"
 #include "lab/plan/run_options.h"
 #include "lab/plan/run_programs.h"
+#include "lab/seam/course.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,19 +28,6 @@ static bool find_installed(char top[PATH_MAX])
            realpath(PATH_OF("%s/../lib/ordem", top), top) != NULL && has_file(top, "common/actions.h");
 }
 
-static const char *find_folder(const char *part)
-{
-    static const char *const folders[] = {"parte1-multicast", "parte2-multipub", "parte3-sequencer",
-                                          "parte4-leader"};
-
-    for (size_t i = 0; i < COUNT_OF(folders); i++) {
-        if (text_is((struct text){folders[i], strlen("parteN")}, part)) {
-            return folders[i];
-        }
-    }
-    return NULL;
-}
-
 /* Paxos, the chat, or an exercise about one of their rules. */
 static void describe_cluster_task(struct task *task)
 {
@@ -59,10 +46,11 @@ static void describe_order_task(struct task *task)
 
     task->is_exercise = strchr(task->name, '/') == NULL && has_file(task->top, skeleton);
     const char *part = task->is_exercise ? "parte2" : task->name;
+    const struct part_plan *plan = part_plan_find(part);
     task->uses_engine = text_is_one_of(text_of(task->name), "election mutual-exclusion");
-    task->folder = find_folder(part);
+    task->folder = plan != NULL ? plan->folder : NULL;
     task->rule_file = "order.c";
-    snprintf(task->library, sizeof task->library, "libtry-%.6s.a", part);
+    snprintf(task->library, sizeof task->library, "libtry-%.16s.a", part);
 }
 
 int task_find(struct task *task, const char *name, struct error *error)
@@ -86,17 +74,32 @@ int task_find(struct task *task, const char *name, struct error *error)
     return 0;
 }
 
-/* Parts 1 to 4 share one skeleton. Appends the lines that its `#if PARTE` conditions select for one part. */
-static void add_lines_of_part(struct buffer *out, const char *code, char part)
+static unsigned ability_in(struct text condition)
+{
+    static const struct {
+        const char *condition;
+        unsigned ability;
+    } known[] = {{"PART_HAS(NUMBERS)", HAS_NUMBERS},
+                 {"PART_HAS(SEQUENCER)", HAS_SEQUENCER},
+                 {"PART_HAS(LEADER)", HAS_LEADER}};
+
+    for (size_t i = 0; i < COUNT_OF(known); i++) {
+        if (text_is(condition, known[i].condition)) {
+            return known[i].ability;
+        }
+    }
+    return 0;
+}
+
+/* The parts share one skeleton. Appends the lines that its conditions select for one part. */
+static void add_lines_of_part(struct buffer *out, const char *code, const char *part)
 {
     bool selected = true;
 
     for (struct text rest = text_of(code); rest.length > 0;) {
         struct text line = text_take(&rest, '\n');
-        char relation; /* '=' in "#if PARTE == 3", '>' in "#elif PARTE >= 3" */
-        char number;
-        if (sscanf(line.bytes, "#%*[elif] PARTE %c= %c", &relation, &number) == 2) {
-            selected = part == number || (relation == '>' && part > number);
+        if (text_skip(&line, "#if ") || text_skip(&line, "#elif ")) {
+            selected = part_has(text_of(part), ability_in(line));
         } else if (text_is(line, "#endif")) {
             selected = true;
         } else if (selected) {
@@ -114,7 +117,7 @@ void task_read_skeleton(const struct task *task, struct buffer *out)
         return;
     }
     file_read(PATH_OF("%s/lab/rules/kit/skeleton.c", task->top), SOURCE_MAX, &all);
-    add_lines_of_part(out, strstr(buffer_string(&all), "#include"), task->name[strlen("parte")]);
+    add_lines_of_part(out, strstr(buffer_string(&all), "#include \"order.h\""), task->name);
     buffer_free(&all);
 }
 
@@ -128,13 +131,9 @@ int task_make(const struct task *task, struct error *error)
     return 0;
 }
 
-int task_compile(const struct task *task, const char *how, const char *rule, const char *program,
-                 struct error *error)
+/* Runs one of the scripts `compile`. */
+static int run_script(const struct task *task, const char *const *command, struct error *error)
 {
-    const char *const *for_cluster = LIST_OF("/bin/sh", PATH_OF("%s/lab/rules/cluster/compile", task->top),
-                                             task->folder, program, how, rule);
-    const char *const *for_part =
-        LIST_OF("/bin/sh", PATH_OF("%s/lab/rules/kit/compile", task->top), how, task->folder, rule, program);
     char lab[PATH_MAX];
 
     if (task_make(task, error) != 0) {
@@ -143,7 +142,6 @@ int task_compile(const struct task *task, const char *how, const char *rule, con
     if (realpath("/proc/self/exe", lab) != NULL) {
         setenv(WORDS_PROGRAM_VARIABLE, lab, 1); /* for the compiled program */
     }
-    const char *const *command = task->cluster != NULL ? for_cluster : for_part;
     int status = subprocess_run(&(struct subprocess){.arguments = command, .output = STREAM_TO_ERRORS});
     if (status == NO_COMPILER && program_is_missing_in_image("gcc", error)) {
         return ERROR_PROCESS;
@@ -157,11 +155,23 @@ int task_compile(const struct task *task, const char *how, const char *rule, con
     return 0;
 }
 
+int task_compile(const struct task *task, const char *how, const char *rule, const char *program,
+                 struct error *error)
+{
+    const char *const *for_cluster = LIST_OF("/bin/sh", PATH_OF("%s/lab/rules/cluster/compile", task->top),
+                                             task->folder, program, how, rule);
+    const char *const *for_part =
+        LIST_OF("/bin/sh", PATH_OF("%s/lab/rules/kit/compile", task->top), how, task->folder, rule, program);
+
+    return run_script(task, task->cluster != NULL ? for_cluster : for_part, error);
+}
+
 int task_compile_for_program(const struct task *task, const char *program, struct error *error)
 {
     if (task->uses_engine) {
         setenv(TRY_TOP_VARIABLE, task->top, 1); /* for the compiled program */
-        return task_compile(task, "engine", "", program, error);
+        return run_script(task, LIST_OF("/bin/sh", PATH_OF("%s/" COURSE_ADAPTER_SCRIPT, task->top), program),
+                          error);
     }
     return task_compile(task, "simulation", PATH_OF("%s/lab/rules/kit/order_program.c", task->top), program,
                         error);

@@ -11,7 +11,7 @@ struct task {
     const char *name;
     char top[PATH_MAX]; /* the sources, or the headers and libraries that `make install` has copied */
     bool is_installed, is_exercise;
-    bool uses_engine; /* its rule is a separate program, on the engine of the exercises (rule_node.h) */
+    bool uses_engine;                   /* its rule is a separate program, on the course's engine */
     const struct cluster_task *cluster; /* NULL for parts 1 to 4 and their exercises */
     const char *folder;                 /* the folder of the rule's headers; NULL if the name is unknown */
     const char *rule_file;              /* such as "order.c"; NULL for all of Paxos or the chat */

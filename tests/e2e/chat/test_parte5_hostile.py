@@ -10,8 +10,6 @@ import uuid
 
 import msgpack
 import zmq
-
-from chat import Chat
 from chat_client import Socket
 from chat_hostile import (
     GOOD,
@@ -31,8 +29,10 @@ from chat_hostile import (
 from chat_process import Process
 from chat_prompt import run_client
 from chat_steps import create_ana_and_geral, post, posts_in, texts
-from ordem import wait_until
 from tap import main
+
+from chat import Chat
+from ordem import wait_until
 
 
 class Asker:

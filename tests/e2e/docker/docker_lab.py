@@ -25,6 +25,8 @@ from containers import (
     plain,
 )
 
+from ordem import HAS_COURSE
+
 SOLUTIONS = [
     f"course/tests/exercises/mutual-exclusion/{name}"
     for name in (
@@ -204,10 +206,11 @@ def lab_story():
                 play_works,
                 live_works,
                 a_broken_rule_is_found_and_saved,
-                exercises_work,
-                java_is_compiled_once,
-                windows_paths_work,
-                a_class_is_graded,
+                *(
+                    (exercises_work, java_is_compiled_once, windows_paths_work, a_class_is_graded)
+                    if HAS_COURSE
+                    else ()
+                ),
             ):
                 part(clone)
 

@@ -4,10 +4,13 @@
 import re
 import sys
 import tempfile
+from pathlib import Path
 
-from ordem import ROOT, lab, program, wait_until
+from proposed_bugs import broken_source
 from tap import main
 from terminal import Terminal
+
+from ordem import lab, program, wait_until
 
 LAB = "docker compose run --rm lab"
 
@@ -19,10 +22,12 @@ def test_in_an_image_the_lab_does_not_advise_installing_a_package():
     assert status == 2 and LAB in err and "install" not in err, err
 
 
+# No sanitizer: a rule is linked with the ordinary build.
 def test_try_suggests_the_containers_command_for_lab_live():
-    skeleton = f"{ROOT}/exercises/mutual-exclusion/skeleton/mutex.py"
     with tempfile.TemporaryDirectory() as folder:
-        _, out, _ = lab("try", "mutual-exclusion", skeleton, cwd=folder, ORDEM_LAB_FOR_LIVE="published lab")
+        Path(folder, "acceptor.c").write_text(broken_source("paxos/rules/acceptor.c"))
+        settings = {"ORDEM_LAB_FOR_LIVE": "published lab", "TRY_RUNS": "200"}
+        _, out, _ = lab("try", "paxos", "--rule", "acceptor.c", cwd=folder, **settings)
     assert re.search(r"published lab live runs/\S+scene", out), out
 
 

@@ -8,8 +8,9 @@ import subprocess
 import sys
 import tempfile
 
-from ordem import ROOT
 from tap import main
+
+from ordem import ROOT
 
 FILES = [
     "top.py",

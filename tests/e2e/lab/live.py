@@ -8,6 +8,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+from pathlib import Path
 
 from ordem import LIMIT, ROOT, alive, lab, program, wait_until
 
@@ -109,3 +110,13 @@ def see(browser, selector, text):
         lambda: text in text_of(browser, selector),
         lambda: (selector, text, text_of(browser, "#notice, " + selector)),
     )
+
+
+def bundled_scenes():
+    """The paths of the parts' scenes, and then those of the course, without the links of tools/old-paths."""
+    paths = [*sorted(Path(SCENES).glob("*.scene")), *sorted(Path(ROOT).glob("course/scenes/*.scene"))]
+    return [path for path in paths if not path.is_symlink()]
+
+
+def order_in(folder):
+    return [line for line in Path(folder, "order.txt").read_text().splitlines() if not line.startswith("#")]

@@ -10,10 +10,11 @@ import subprocess
 import sys
 from pathlib import Path
 
-from ordem import ROOT, lab, program, scratch_folder
 from parte1_group import Group
 from tap import main
 from test_lab import run
+
+from ordem import ROOT, lab, program, scratch_folder
 
 
 def good_logs(folder):

@@ -9,8 +9,9 @@ import subprocess
 import sys
 import tempfile
 
-from ordem import ROOT, lab, program
 from tap import main
+
+from ordem import ROOT, lab, program
 
 LOGS = os.path.join(ROOT, "tests", "logs")
 

@@ -8,8 +8,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from ordem import lab
 from tap import main
+
+from ordem import lab
 
 
 class Run:

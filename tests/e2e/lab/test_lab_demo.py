@@ -18,11 +18,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from browser import shared_browser
-from logs import read_log
-from ordem import LIMIT, ROOT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
 from rabbitmq import shared_broker
 from tap import main
 from terminal import Terminal
+
+from logs import read_log
+from ordem import LIMIT, ROOT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
 
 GUARANTEES = [
     "delivery",

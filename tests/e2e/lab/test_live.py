@@ -10,11 +10,12 @@ import tempfile
 from pathlib import Path
 
 from clone import lab_of_clone
-from live import FIRST, SCENES, Live, texts, with_scene
-from ordem import ROOT, lab, wait_until
+from live import FIRST, Live, texts, with_scene
 from proposed_bugs import broken_source
 from rabbitmq import shared_broker
 from tap import main
+
+from ordem import ROOT, lab, wait_until
 
 
 def read(path):
@@ -279,17 +280,6 @@ def test_a_saved_scene_of_paxos_carries_the_broken_rule():
 def long_saved_scenes_show_the_other_violations_of_paxos():
     play_saved_scene_of_paxos("paxos/rules/acceptor.c", "promises_kept")
     play_saved_scene_of_paxos("paxos/rules/learner.c", "agreement")
-    skeleton = read("exercises/paxos-acceptor/rule/acceptor.c")
-    for guarantee in ("promises_kept", "values_kept", "agreement"):
-        with tempfile.TemporaryDirectory() as folder:
-            play_saved_scene(
-                folder,
-                "paxos-acceptor",
-                "mine.c",
-                skeleton,
-                lambda answer: answer["guarantees"][guarantee],
-                "--rule",
-            )
 
 
 # No sanitizer: a rule is linked with the ordinary build.
@@ -301,63 +291,6 @@ def long_a_saved_scene_of_the_chat_loses_the_post():
         play_saved_scene(
             folder, "parte5", name, rule, lambda answer: answer["guarantees"]["writes_kept"], "--rule"
         )
-
-
-# No sanitizer: a rule is linked with the ordinary build.
-def test_a_saved_scene_of_an_exercise_carries_the_program():
-    program_of = {name: read(f"course/scenes/programs/{name}.py") for name in ("ricart_agrawala", "raft_election")}
-    for task, code, line in (
-        ("mutual-exclusion", program_of["ricart_agrawala"].replace(" or is_first", ""), "node1 acquire"),
-        ("mutual-exclusion", program_of["ricart_agrawala"].replace(" < (body", " != (body"), "calm"),
-        (
-            "raft",
-            program_of["raft_election"].replace("self.votes = {self.id}", "self.votes = {1, 2}"),
-            "time ",
-        ),
-    ):
-        with tempfile.TemporaryDirectory() as folder:
-            assert line in play_saved_scene(folder, task, "mine.py", code, lambda answer: answer["failure"])
-
-
-# ---- exercises ----
-
-
-def test_free_play_runs_a_students_program():
-    with Live("raft", os.path.join(SCENES, "programs", "raft_election.py")) as live:
-        state = live.do("time node1", "let ask to node2", "kill node2")
-        assert texts(state, "values")[1] == ["term = 1", "voted = node1"]
-        assert texts(state, "timers") == [["election"], [], ["election"]]
-        state = live.do("start node2", "duplicate yes", "lose yes")
-        assert "leader term=1" in texts(state, "delivered")[0]
-        assert not state["offScript"] and not state["exercise"]["isBeyondLevel"]
-        assert state["verdict"]["en"]["violated"] == []
-        assert "one leader in a term" in state["verdict"]["en"]["kept"]
-
-    with Live("snapshot", os.path.join(SCENES, "programs", "chandy_lamport.py")) as live:
-        state = live.do("node1 transfer to=node2 amount=5", "node1 snapshot")
-        assert [message["behind"] for message in state["cards"][1]["transit"]] == [False, True]
-        assert live.do("lose coins")["exercise"]["isBeyondLevel"]
-
-
-def test_mistakes_in_a_scene_of_an_exercise_are_named():
-    head = "title t\nexercise two-phase-commit\n"
-    files = {"a.py": read("course/scenes/programs/two_phase_commit.py"), "b.py": "def"}
-    for text, reason in (
-        ("step s", "program raft.py"),
-        ("program a.py\nstep s\nflow", "unknown action"),
-        ("program a.py\nlevel easy\nstep s", 'no level "easy"'),
-        ("program a.py\ngiven node2 vote=maybe\nstep s", "gives no node"),
-        ("program a.py\nstep s\ntime node1 alarm", "no such timer"),
-        ("program a.py\nstep s\nkill node1\nnode1 begin", "node1 is down"),
-        ("program a.py\nstep s\ncalm\nnode1 begin", "has ended"),
-        ("program b.py\nstep s\nexpect kept", "b.py"),
-        ("program missing.py\nstep s", "missing.py"),
-    ):
-        status, out, errors = with_scene(head + text, "--play", "--patience", "1", files=files)
-        assert status != 0 and reason in out + errors, (text, out, errors)
-
-    scene = head + "program a.py\ngiven node3 vote=no\nstep s\nnode1 begin\nlet all\nexpect abort at node2"
-    assert with_scene(scene.replace("abort", "outcome=abort"), "--play", files=files)[0] == 0
 
 
 # ---- the server ----

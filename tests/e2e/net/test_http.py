@@ -13,8 +13,9 @@ import subprocess
 import sys
 import time
 
-from ordem import LIMIT, Skip, paused, program, wait_until
 from tap import main
+
+from ordem import LIMIT, Skip, paused, program, wait_until
 
 
 class Server:

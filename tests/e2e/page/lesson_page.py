@@ -24,19 +24,14 @@ HOLD_THE_TIMER = """
 
 class Lesson:
     def __init__(self, page, language="en"):
-        """Opens the page as a new visitor. In the course's page, it waits for the engine, whose start also
-        sets a timer."""
         self.page = page
         self.run = page.browser.run
-        if page.url.endswith("/lesson.html"):
-            page.browser.send("url", url=page.url)
+
+        def prepare():
             page.speak(language)
             self.run(HOLD_THE_TIMER)
-        else:
-            page.open().speak(language)
-            page.play("#tab-play")
-            self.run(HOLD_THE_TIMER)
-            page.press("#view-lesson")
+
+        page.show_lesson(prepare)
         self.go(1)
 
     def go(self, step):

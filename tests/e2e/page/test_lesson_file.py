@@ -8,9 +8,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from ordem import BUILD, ROOT, Skip
-from student_page import make_once
 from tap import main
+from web_page import make_once
+
+from ordem import BUILD, ROOT, Skip
 
 COMMITTED = Path(ROOT, "docs", "lesson.html")
 NODES = ("node1", "node2", "node3")
@@ -20,9 +21,9 @@ RUNS = 100 * int(os.environ.get("SEEDS", "1"))
 @functools.cache
 def played(step, *switch):
     """A list of states for each run. The script also checks Undo, and the replay of the same choices."""
-    make_once("build/page/lesson.html")
+    make_once("build/lesson/lesson.html")
     script = Path(__file__).with_name("lesson_runs.mjs")
-    command = ["node", script, Path(BUILD, "page", "lesson"), str(step), str(RUNS), *switch]
+    command = ["node", script, Path(BUILD, "lesson"), str(step), str(RUNS), *switch]
     done = subprocess.run(command, capture_output=True, encoding="utf-8")
     assert done.returncode == 0, done.stderr
     return [json.loads(line) for line in done.stdout.splitlines()]
@@ -38,7 +39,7 @@ def disagrees(state):
 
 
 def test_the_committed_lesson_is_that_of_the_sources():
-    built = Path(make_once("build/page/lesson.html")).read_bytes()
+    built = Path(make_once("build/lesson/lesson.html")).read_bytes()
     assert len(built) < 600_000 and os.fsencode(ROOT) + b"/" not in built
     if "Debian clang version 14." not in subprocess.check_output(["clang", "--version"], text=True):
         raise Skip("only the compiler of Debian 12 gives the bytes of docs/lesson.html")

@@ -8,10 +8,11 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
-from logs import read_log
 from machines import Machine, classroom
-from ordem import LIMIT, ROOT, wait_until
 from tap import main
+
+from logs import read_log
+from ordem import LIMIT, ROOT, wait_until
 
 
 class Group(NamedTuple):

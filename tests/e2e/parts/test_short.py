@@ -13,10 +13,11 @@ import sys
 import textwrap
 from pathlib import Path
 
-from ordem import LIMIT, ROOT, lab, program, scratch_folder, wait_until
 from rabbitmq import file_broker, shared_broker
 from short_group import Group, Process, compile_short, head_of, replacing
 from tap import main
+
+from ordem import LIMIT, ROOT, lab, program, scratch_folder, wait_until
 
 COMMAND = {"command_type": "SET", "key": "x", "value": [1], "sender_id": "bia", "message_uuid": "u"}
 

@@ -4,8 +4,9 @@
 import socket
 import sys
 
-from paxos import Cluster, request
 from tap import main
+
+from paxos import Cluster, request
 
 SET = {"operation": "SET", "resource": "x", "data": 1}
 DEEPLY_NESTED = b"[" * 1000 + b"]" * 1000

@@ -9,8 +9,10 @@ import subprocess
 import sys
 import tempfile
 
-from ordem import LIMIT, ROOT, program
+from repository_copy import copied_repository, type_in
 from tap import main
+
+from ordem import LIMIT, ROOT, program
 
 PARTS = sorted(path.name for path in [*pathlib.Path(ROOT).glob("parte*-*"), pathlib.Path(ROOT, "paxos")])
 # The folders of common/net that a part may compile.
@@ -70,6 +72,37 @@ def test_the_page_of_common_names_every_module_or_its_folder():
         for source in common.rglob("*.c"):
             module = source.relative_to(common).with_suffix("")
             assert {str(module), f"{module.parts[0]}/"} & named, f"{page.name} does not name {module}"
+
+
+# No sanitizer: it builds the ordinary programs.
+def long_the_recipe_for_a_further_part_works():
+    """Follows docs/architecture.md, with a copy of Parte 3."""
+    with copied_repository() as folder:
+
+        def edit(name, change):
+            path = pathlib.Path(folder, name)
+            text = change(path.read_text(encoding="utf-8"))
+            path.unlink()
+            path.write_text(text, encoding="utf-8")
+
+        def renamed(text):
+            return text.replace("parte3-sequencer", "parte6-mine").replace("parte3", "parte6")
+
+        def doubled(pattern):
+            return lambda text: re.sub(pattern, lambda found: found[0] + renamed(found[0]), text, flags=re.S)
+
+        page = pathlib.Path(ROOT, "docs/architecture.md").read_text(encoding="utf-8")
+        assert type_in(folder, re.search(r"```sh\n(cp -r .*?)```", page, re.S)[1]) == (0, "")
+        edit("lab/plan/abilities.h", doubled(r"#define ABILITIES_parte3 .*?\n"))
+        edit("lab/plan/parts.c", doubled(r'    \{\.name = "parte3",.*?\}\}\},\n'))
+
+        status, output = type_in(folder, "make parte6 lab && build/lab run parte6 --reorder 0.1 --ops 60")
+        assert status == 0 and "✓ total order" in output, output
+        status, output = type_in(folder, "build/lab try parte6", TRY_RUNS="100")
+        assert status == 0 and "parte6-mine/order.c" in output, output
+        edit("parte6-mine/order.c", lambda text: text.replace("out, ACTION_HOLD", "out, ACTION_DELIVER"))
+        status, output = type_in(folder, "build/lab try parte6", TRY_RUNS="100")
+        assert status == 1 and "✗ total order" in output, output
 
 
 def test_several_goals_install_the_packages_of_all():

@@ -10,13 +10,14 @@ import subprocess
 import sys
 import tempfile
 
-from logs import read_log
-from ordem import LIMIT, ROOT, program, wait_until
 from parte1_group import Group, command
-from paxos import Cluster
 from ports import reserved_port
 from tap import main
 from terminal import Terminal
+
+from logs import read_log
+from ordem import LIMIT, ROOT, program, wait_until
+from paxos import Cluster
 
 
 def script(path, text):
@@ -89,7 +90,7 @@ def test_make_recompiles_for_another_compiler_and_counts_files():
 
         def make(*settings):
             done = subprocess.run(
-                ["tools/progress", "make", f"OUT={folder}", f"{folder}/obj/common/random.o", *settings],
+                ["tools/progress", "make", f"OUT={folder}", f"{folder}/obj/common/memory.o", *settings],
                 cwd=ROOT,
                 env={"PATH": os.environ["PATH"]},
                 capture_output=True,

@@ -8,9 +8,12 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
-from ordem import LIMIT, ROOT, Skip, environment_without
 from tap import main
+
+from ordem import HAS_COURSE, LIMIT, ROOT, Skip, environment_without
+from released import old_rule
 
 NOBODY = 65534
 
@@ -70,11 +73,9 @@ def check_use(programs):
         written = files(folder)
         assert {"runs/parte1-seed42/node1.jsonl", "runs/parte1-seed42/report.html"} <= set(written), written
 
-        status, output = as_user(
-            folder, f"{programs}/lab", "try", "election", LANG="pt_BR.UTF-8", TRY_RUNS="50"
-        )
-        assert status == 1 and "o maior lidera" in output, output
-        assert " runs/try-election-own.found/" in output, output
+        Path(folder, "order.c").write_text(old_rule())
+        status, output = as_user(folder, f"{programs}/lab", "try", "parte3", "order.c", TRY_RUNS="20")
+        assert status == 0 and "✓" in output, output
 
         status, output = as_user(folder, f"{programs}/lab", "try", "parte3", PATH=folder)
         found = (status, output)
@@ -82,31 +83,6 @@ def check_use(programs):
 
         _, output = as_user(folder, f"{programs}/lab", "--version")
         assert re.fullmatch(r"lab \(Ordem\) \d+\.\d+\.\d+\n", output), output
-
-
-def check_handout(prefix):
-    """An installed lab has what was built for handouts, and says what is missing."""
-    command = f"{prefix}/bin/lab", "handout", "mutual-exclusion", "--solution", "none", "--out"
-    with user_folder() as folder:
-        status, output = as_user(folder, *command, "with")
-        written = files(f"{folder}/with/mutual-exclusion")
-        assert status == 0 and {"lab.exe", ".ordem/course/engine/system/macos/activity.c"} <= set(
-            written
-        ), output
-        assert "make windows" not in output and ("make page" in output) != (
-            "mutual-exclusion.html" in written
-        )
-
-        for built in "windows", "page":
-            shutil.rmtree(f"{prefix}/lib/ordem/build/{built}", ignore_errors=True)
-        status, output = as_user(folder, *command, "without")
-        assert status == 0 and "make windows" in output and "make page" in output, output
-        with open(
-            os.path.join(folder, "without/mutual-exclusion/docs", "README.md"), encoding="utf-8"
-        ) as readme:
-            assert not re.search(r"lab\.exe|\.html", readme.read())
-        _, output = as_user(folder, *command, "in-image", ORDEM_IMAGE="another image")
-        assert "docker compose run --rm lab handout" in output and "make " not in output, output
 
 
 def check_demo(programs):
@@ -130,7 +106,6 @@ def long_make_install_gives_a_working_lab_and_make_uninstall_removes_it():
         installed = files(image)
         assert all(name.startswith("opt/ordem/") for name in installed), installed
         check_use(f"{image}/opt/ordem/bin")
-        check_handout(f"{image}/opt/ordem")
 
         for page, heading in (("man1/lab.1", "usage: lab run PART"), ("pt_BR/man1/lab.1", "uso: lab run")):
             with open(f"{image}/opt/ordem/share/man/{page}", encoding="utf-8") as manual:
@@ -144,6 +119,9 @@ def long_make_install_gives_a_working_lab_and_make_uninstall_removes_it():
         )
         offered = subprocess.check_output(["bash", "-c", completion], text=True).split()
         assert {"parte1", "parte5-ha", "paxos"} <= set(offered), offered
+
+        if HAS_COURSE:
+            assert "opt/ordem/share/doc/ordem/course/README.md" in installed
 
         make("uninstall", f"DESTDIR={image}", "PREFIX=/opt/ordem")
         assert files(image) == []

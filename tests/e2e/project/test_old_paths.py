@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The paths below docs/ that the commands of version 1.3.0 name still lead to their files."""
+"""The paths that the commands of earlier versions name still lead to their files."""
 
 import os
 import shutil
@@ -8,22 +8,32 @@ import sys
 import tempfile
 from pathlib import Path
 
-from ordem import ROOT
 from tap import main
 
-# A path below docs/, and the same file today.
+from ordem import HAS_COURSE, ROOT
+
+# An old path, and the same file today.
 MOVED = {
-    "scenes/1-two-writers.scene": "scenes/1-two-writers.scene",
-    "course/scenes/programs/bully.py": "course/scenes/programs/bully.py",
-    "languages/sequencer.py": "examples/languages/sequencer.py",
-    "real/barrier/exercise.txt": "course/examples/barrier/exercise.txt",
-    "exercises/causal-order/order.c": "exercises/causal-order/rule/order.c",
-    "exercises/total-order/order.c": "exercises/total-order/rule/order.c",
-    "exercises/election/order.c": "exercises/election/rule/order.c",
-    "exercises/mutual-exclusion/order.c": "exercises/mutual-exclusion/rule/order.c",
-    "exercises/paxos-acceptor/acceptor.c": "exercises/paxos-acceptor/rule/acceptor.c",
-    "exercises/paxos-proposer/proposer.c": "exercises/paxos-proposer/rule/proposer.c",
+    "docs/scenes/1-two-writers.scene": "scenes/1-two-writers.scene",
+    "docs/languages/sequencer.py": "examples/languages/sequencer.py",
 }
+IN_THE_COURSE = {
+    "scenes/bully.scene": "course/scenes/bully.scene",
+    "scenes/programs/bully.py": "course/scenes/programs/bully.py",
+    "examples/real/barrier/exercise.txt": "course/examples/barrier/exercise.txt",
+    "tests/exercises/raft/raft.py": "course/tests/exercises/raft/raft.py",
+    "docs/scenes/bully.scene": "course/scenes/bully.scene",
+    "docs/scenes/programs/bully.py": "course/scenes/programs/bully.py",
+    "docs/real/barrier/exercise.txt": "course/examples/barrier/exercise.txt",
+    "docs/exercises/causal-order/order.c": "exercises/causal-order/rule/order.c",
+    "docs/exercises/total-order/order.c": "exercises/total-order/rule/order.c",
+    "docs/exercises/election/order.c": "exercises/election/rule/order.c",
+    "docs/exercises/mutual-exclusion/order.c": "exercises/mutual-exclusion/rule/order.c",
+    "docs/exercises/paxos-acceptor/acceptor.c": "exercises/paxos-acceptor/rule/acceptor.c",
+    "docs/exercises/paxos-proposer/proposer.c": "exercises/paxos-proposer/rule/proposer.c",
+}
+if HAS_COURSE:
+    MOVED |= IN_THE_COURSE
 
 
 def fill(folder):
@@ -36,7 +46,7 @@ def fill(folder):
 
 def assert_linked(folder):
     for old, new in MOVED.items():
-        assert Path(folder, "docs", old).samefile(Path(folder, new)), old
+        assert Path(folder, old).samefile(Path(folder, new)), old
 
 
 def test_make_has_linked_the_old_paths():
@@ -52,8 +62,18 @@ def test_an_upgraded_clone_gets_links_beside_its_own_files_and_can_be_moved():
         (scenes / "mine.scene").write_text("title Mine\n")
         for _ in range(2):
             subprocess.run([script], check=True)
-        assert sorted(os.listdir(scenes)) == ["1-two-writers.scene", "mine.scene", "programs"]
+        assert sorted(os.listdir(scenes)) == sorted({*os.listdir(clone / "scenes"), "mine.scene", "programs"})
         assert_linked(clone.rename(Path(folder, "moved")))
+
+
+def test_no_link_remains_after_the_course_is_deleted():
+    with tempfile.TemporaryDirectory() as folder:
+        script = fill(folder)
+        subprocess.run([script], check=True)
+        for name in "course", "exercises":
+            shutil.rmtree(Path(folder, name), ignore_errors=True)
+        subprocess.run([script], check=True)
+        assert [path for path in Path(folder).rglob("*") if not path.exists()] == []
 
 
 def test_an_installation_gets_copies():
@@ -61,7 +81,7 @@ def test_an_installation_gets_copies():
         subprocess.run([fill(folder), "--copy", folder], check=True)
         assert not any(path.is_symlink() for path in Path(folder).rglob("*"))
         for old, new in MOVED.items():
-            assert Path(folder, "docs", old).read_bytes() == Path(ROOT, new).read_bytes(), old
+            assert Path(folder, old).read_bytes() == Path(ROOT, new).read_bytes(), old
 
 
 if __name__ == "__main__":

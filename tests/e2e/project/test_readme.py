@@ -10,11 +10,12 @@ import os
 import re
 import sys
 
-from ordem import BUILD, ROOT
 from parte1_group import Group
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from tap import main
+
+from ordem import BUILD, ROOT
 
 PARTS = ["parte1-multicast", "parte2-multipub", "parte3-sequencer", "parte4-leader"]
 PAGES = sorted(

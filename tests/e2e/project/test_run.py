@@ -8,8 +8,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from ordem import LIMIT, ROOT, SUPPORT, alive, wait_until
 from tap import main
+
+from ordem import LIMIT, ROOT, SUPPORT, alive, wait_until
 
 HEAD = f"""#!{sys.executable}
 import os, signal, socket, subprocess, sys, threading

@@ -10,9 +10,10 @@ import socket
 import subprocess
 import sys
 
-from ordem import LIMIT, ROOT, environment_without, lab, program, scratch_folder
 from parte1_group import Group, command
 from tap import main
+
+from ordem import HAS_COURSE, LIMIT, ROOT, environment_without, lab, program, scratch_folder
 
 CATALOGUE = os.path.join(ROOT, "po", "pt_BR.po")
 
@@ -74,7 +75,8 @@ def test_every_text_is_translated_and_no_translation_is_left_over():
         merged = os.path.join(folder, "pt_BR.po")
         tool(os.path.join(ROOT, "tools", "words"), "--template", template)
         tool("msgmerge", "--quiet", "--no-fuzzy-matching", "--output-file", merged, CATALOGUE, template)
-        for what in ("--untranslated", "--only-fuzzy", "--only-obsolete"):
+        left_over = ["--only-obsolete"] if HAS_COURSE else []  # the catalogue also has the course's texts
+        for what in ("--untranslated", "--only-fuzzy", *left_over):
             found = tool("msgattrib", what, merged)
             assert found == "", f"{what}: make words, then edit po/pt_BR.po:\n{found}"
         tool("msgfmt", "--check-format", "--check-domain", "--output-file", os.devnull, merged)
@@ -149,11 +151,15 @@ def test_every_printed_sentence_is_marked_for_translation():
     found = []
     for path in sorted(
         path
-        for folder in ("common", "lab", "p*")
+        for folder in ("common", "lab", "course", "p*")
         for path in glob.glob(os.path.join(ROOT, folder, "**", "*.c"), recursive=True)
     ):
         name = os.path.basename(path)[:-2]
-        if os.path.basename(os.path.dirname(path)) == "po" or any(part in name for part in DATA):
+        if (
+            os.path.basename(os.path.dirname(path)) == "po"
+            or "/tests/" in path
+            or any(part in name for part in DATA)
+        ):
             continue
         with open(path, encoding="utf-8") as file:
             found += [

@@ -10,8 +10,9 @@ import subprocess
 import sys
 import tempfile
 
-from ordem import BUILD, ROOT, lab, program
 from tap import main
+
+from ordem import BUILD, ROOT, lab, program
 
 # Few runs find these mistakes, and make test has built the libraries.
 os.environ.update(TRY_RUNS="200", TRY_MAKE="true")

@@ -4,8 +4,9 @@ import json
 import os
 import tempfile
 
-from chat import Chat, hold_ports_of, read_changes
 from chat_steps import posts_in
+
+from chat import Chat, hold_ports_of, read_changes
 from ordem import wait_until
 
 

@@ -15,6 +15,8 @@ import time
 SUPPORT = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.abspath(os.path.join(SUPPORT, "..", "..", ".."))
 BUILD = os.path.join(ROOT, os.environ.get("BUILD", "build"))
+HAS_COURSE = os.path.isdir(os.path.join(ROOT, "course"))
+TEST_FOLDERS = ["tests", "course/tests"] if HAS_COURSE else ["tests"]
 LIMIT = 180  # seconds: for a slow machine that is busy, under a sanitizer
 
 os.environ["LANG"] = os.environ["LC_ALL"] = "C.UTF-8"  # programs speak English to tests, in any locale

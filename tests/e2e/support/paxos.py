@@ -21,9 +21,10 @@ import tempfile
 import time
 import urllib.parse
 
+from ports import hold_ports
+
 from logs import read_log
 from ordem import LIMIT, TimeOut, early_exit, environment_without, program, wait_until
-from ports import hold_ports
 
 ROLES = ("acceptor", "learner", "store", "proposer", "client")
 TIMES = {"HEARTBEAT_MS": "50", "TIMEOUT_MS": "500"}

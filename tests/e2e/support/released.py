@@ -1,10 +1,16 @@
-"""The data that released versions stored: one archive in tests/released for each version."""
+"""The data that released versions stored: one archive in tests/released for each version.
 
+The data of the course, which includes solutions, is in an archive of the same name in course/tests/released."""
+
+import contextlib
+import os
 import shutil
+import subprocess
 import tarfile
 import tempfile
+from pathlib import Path
 
-from ordem import ROOT
+from ordem import LIMIT, ROOT, TEST_FOLDERS, program, scratch_folder
 
 # The top folder of each archive.
 ARCHIVES = {
@@ -24,6 +30,35 @@ WITH_SERVERS = ["c1e9455", "f08eb71", "ec6f835", "7847ec2f", "40c9d556"]
 def unpack(part, folder, commit):
     """Copies the data of one part into that folder."""
     with tempfile.TemporaryDirectory() as all_data:
-        with tarfile.open(f"{ROOT}/tests/released/data-{commit}.tar.xz") as archive:
-            archive.extractall(all_data)
+        for tests in TEST_FOLDERS:
+            for path in Path(ROOT, tests, "released").glob(f"data-{commit}.tar.xz"):
+                with tarfile.open(path) as archive:
+                    archive.extractall(all_data)
         shutil.copytree(f"{all_data}/{ARCHIVES[commit]}/{part}", folder, symlinks=True, dirs_exist_ok=True)
+
+
+@contextlib.contextmanager
+def saved(part, commit="ec6f835"):
+    """A folder with these files of a release."""
+    with scratch_folder() as folder:
+        unpack(part, folder, commit)
+        yield folder
+
+
+def lab_in(folder, *arguments, path=program("lab"), **environment):
+    return subprocess.run(
+        [path, *arguments],
+        cwd=folder,
+        capture_output=True,
+        text=True,
+        timeout=5 * LIMIT,
+        env=os.environ | environment,
+    )
+
+
+def old_rule():
+    """The rule of Parte 3, with the includes by which a rule for version 1.5.0 got headers that have moved."""
+    includes = "".join(
+        f'#include "common/{name}.h"\n' for name in ("text", "json", "clock", "event", "faults")
+    )
+    return includes + Path(ROOT, "parte3-sequencer/order.c").read_text(encoding="utf-8")

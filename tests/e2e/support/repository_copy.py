@@ -11,7 +11,7 @@ import tempfile
 
 from ordem import BUILD, LIMIT, ROOT, environment_without
 
-BUILT = "obj include locale tests lab paxos parte1 parte2 parte3 parte4 parte5".split()
+BUILT = "obj include locale course tests lab paxos parte1 parte2 parte3 parte4 parte5".split()
 
 # Other tests create and remove files in these folders while the copy is made.
 CHANGING = ("__pycache__", "runs")

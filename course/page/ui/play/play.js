@@ -1,14 +1,15 @@
 /* The tab "Play": the student chooses each move. Its only state is a scene, which the engine plays again
  * after each change (port/play.c). */
 import { strToU8 } from "fflate";
-import { describeFailure, studentFiles, tryJob } from "../lab.js";
 import { field, part } from "../../../../lab/lesson/ui/parts.js";
 import { patch, sketch } from "../../../../lab/lesson/ui/stage/patch.js";
 import { drawAction } from "../../../../lab/lesson/ui/stage/scenery.js";
 import { Stage } from "../../../../lab/lesson/ui/stage/stage.js";
+import { language } from "../../../../lab/lesson/ui/words.js";
+import { describeFailure, studentFiles, tryJob } from "../lab.js";
 import { download } from "../transfer.js";
 import { showEditor } from "../views.js";
-import { language, say } from "../words.js";
+import { say } from "../words.js";
 import { Board, describeMoves } from "./board.js";
 import { expectations, joinSteps, parseScene, withGivens, writeScene } from "./scene_file.js";
 

@@ -20,9 +20,10 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from node_solutions import levels
-from ordem import program
 from test_tactics import FILES, claims_of
 from wrong_programs import GROUPS, Row, table_of
+
+from ordem import program
 
 SEEDS = range(1, int(os.environ.get("SEEDS") or 3) + 1)
 ONLY = os.environ.get("ONLY", "")
@@ -52,7 +53,9 @@ def is_find(row: Row, level, guarantee=None):
 
 
 def try_here(row: Row, folder, seed):
-    done = run(folder, program("tests/tools/search_row"), *row.arguments(folder), "--seed", seed, *WITHOUT)
+    done = run(
+        folder, program("course/tests/tools/search_row"), *row.arguments(folder), "--seed", seed, *WITHOUT
+    )
     assert done.returncode == 0, (row.name, done.stderr)
     work, level, *guarantee = done.stdout.split()
     return Result(level if is_find(row, level, *guarantee) else None, int(work))

@@ -9,12 +9,13 @@ import sys
 import tempfile
 
 from node_solutions import EXERCISES, lab_in, read
-from ordem import ROOT
 from tap import main
+
+from ordem import ROOT
 
 LANGUAGES = ["", ".pt-BR"]
 PAGES = [f"exercises/{name}/README" for name in EXERCISES]
-PAGES += [f"docs/exercises/{name}" for name in ("README", "node", "writing", "rules")]
+PAGES += ["course/README", *(f"course/docs/{name}" for name in ("node", "writing", "rules"))]
 LAZY_PASS = "! The exercise passes a program that does nothing."
 LEAVES_AT_ONCE = """from ordem import Node
 
@@ -91,7 +92,7 @@ def long_both_languages_have_the_same_structure_and_examples():
 
 # Tier: submission
 def long_links_lead_somewhere():
-    patterns = "docs/exercises/*.md", "exercises/**/README*.md"
+    patterns = "course/README*.md", "course/docs/*.md", "exercises/**/README*.md"
     for path in (path for each in patterns for path in glob.glob(each, root_dir=ROOT, recursive=True)):
         for target, anchor in re.findall(r"\]\(([^)#]*)#?([^)]*)\)", read(path)):
             target = os.path.join(ROOT, os.path.dirname(path), target or os.path.basename(path))
@@ -108,11 +109,11 @@ def item_numbers(page: str) -> dict[str, list[str]]:
 
 def test_each_question_of_an_exercise_has_an_answer_for_teachers() -> None:
     for language, title in zip(LANGUAGES, ("Questions", "Perguntas")):
-        answers = item_numbers(f"docs/answers{language}.md")
+        answers = item_numbers(f"course/docs/answers{language}.md")
         for exercise in EXERCISES:
             page = f"exercises/{exercise}/README{language}.md"
             questions = item_numbers(page)[title]
-            heading = f"[{exercise}](../{page}#{title.lower()})"
+            heading = f"[{exercise}](../../{page}#{title.lower()})"
             assert questions and answers.pop(heading, []) == questions, page
         assert answers == {}, "these answers have no exercise"
 

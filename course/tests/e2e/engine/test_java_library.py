@@ -8,7 +8,6 @@ import random
 import subprocess
 import sys
 
-from ordem import LIMIT
 from tap import main
 from test_libraries import (
     JAVA_FLAGS,
@@ -22,6 +21,8 @@ from test_libraries import (
     start,
     timer,
 )
+
+from ordem import LIMIT
 
 PROGRAMS = os.path.join(PROBES, "java-only")
 OPEN_PACKAGES = ["java.util", "java.util.concurrent", "java.util.concurrent.atomic"]

@@ -11,8 +11,9 @@ import subprocess
 import sys
 import tempfile
 
-from ordem import LIMIT, ROOT, wait_until
 from tap import main
+
+from ordem import LIMIT, ROOT, wait_until
 
 LIBRARIES = os.path.join(ROOT, "exercises/lib")
 PROBES = os.path.join(ROOT, "course/tests/exercises/libraries")

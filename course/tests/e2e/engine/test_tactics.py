@@ -13,9 +13,10 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
 from node_solutions import levels, read
-from ordem import ROOT, program
 from tap import main
 from wrong_programs import GROUPS
+
+from ordem import ROOT, program
 
 FILES = [path for folder in ("nemesis", "search") for path in glob.glob(f"{ROOT}/course/engine/{folder}/*.c")]
 ONLY = os.environ.get("ONLY", "")
@@ -45,7 +46,7 @@ def test_each_tactic_names_a_mistake_in_the_head_of_its_file():
 
 def measure(*arguments):
     """Returns the finds, the searches and the work."""
-    command = [program("tests/tools/search_level"), *map(str, arguments)]
+    command = [program("course/tests/tools/search_level"), *map(str, arguments)]
     return list(map(int, subprocess.check_output(command, encoding="utf-8").split()))
 
 

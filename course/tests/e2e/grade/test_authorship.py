@@ -8,7 +8,8 @@ import re
 import sys
 import tempfile
 
-from grading import column, need_sandbox, read, write
+from files import read, write
+from grading import column, need_sandbox
 from tap import main
 from test_grade_nodes import (
     JAVA,

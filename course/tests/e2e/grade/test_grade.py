@@ -12,22 +12,11 @@ import sys
 import tempfile
 import zipfile
 
-from grading import (
-    DELIVER,
-    HEAD,
-    MULTIPUB,
-    SEND,
-    column,
-    grade,
-    need_sandbox,
-    read,
-    rule,
-    table,
-    write,
-    zipped,
-)
-from ordem import LIMIT, ROOT, Skip, lab, program
+from files import read, write
+from grading import DELIVER, HEAD, MULTIPUB, SEND, column, grade, need_sandbox, rule, table, zipped
 from tap import main
+
+from ordem import LIMIT, ROOT, Skip, lab, program
 
 WITH_LIBC = (
     HEAD,

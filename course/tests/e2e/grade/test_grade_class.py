@@ -13,9 +13,11 @@ import tempfile
 import zipfile
 
 from clone import lab_of_clone
-from grading import DELIVER, column, grades_in, need_sandbox, read, rule, table, write, zipped
-from ordem import lab
+from files import read, write
+from grading import DELIVER, column, grades_in, need_sandbox, rule, table, zipped
 from tap import main
+
+from ordem import lab
 
 TWICE = (DELIVER, DELIVER + DELIVER)
 COLUMNS = "Identifier,Full name,Status,Group,Grade,Maximum grade,Last modified (submission)\n"

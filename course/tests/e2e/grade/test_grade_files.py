@@ -11,9 +11,11 @@ import shutil
 import sys
 import tempfile
 
-from grading import grades_in, need_sandbox, read, write
-from ordem import ROOT, Skip, lab
+from files import read, write
+from grading import grades_in, need_sandbox
 from tap import main
+
+from ordem import ROOT, Skip, lab
 
 STUDENTS = ["Davi Testa", "Test Student", "tests", "Érica D'Ávila", "build", "Base", "ordem", "mutex", "Node"]
 

@@ -9,9 +9,11 @@ import shutil
 import sys
 import tempfile
 
-from grading import column, grades_in, need_sandbox, read, write, zipped
-from ordem import ROOT, Skip, lab
+from files import read, write
+from grading import column, grades_in, need_sandbox, zipped
 from tap import main
+
+from ordem import ROOT, Skip, lab
 
 SOLUTIONS = os.path.join(ROOT, "course/tests/exercises/mutual-exclusion")
 PYTHON = read(SOLUTIONS, "ricart_agrawala.py")

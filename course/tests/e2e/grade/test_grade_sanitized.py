@@ -8,7 +8,8 @@ import html
 import sys
 import tempfile
 
-from grading import column, grade, need_sandbox, read, rule, table, write, zipped
+from files import read, write
+from grading import column, grade, need_sandbox, rule, table, zipped
 from tap import main
 
 WORKSHEET = """\

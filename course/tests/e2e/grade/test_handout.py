@@ -12,9 +12,11 @@ import sys
 import tempfile
 import zipfile
 
-from grading import need_sandbox, read, table, write, zipped
-from ordem import ROOT, lab, program
+from files import read, write
+from grading import need_sandbox, table, zipped
 from tap import main
+
+from ordem import ROOT, lab, program
 
 SOLUTIONS = {
     "parte3": ("order.c", "parte3-sequencer/order.c"),
@@ -140,7 +142,7 @@ def long_a_solved_handout_gets_its_points_from_each_service():
         # No public folder contains the solution or the seed.
         solution = read(ROOT, SOLUTIONS["parte3"][1])
         secret = "hold_back_take(&order->held"
-        assert secret in solution and "PARTE" not in read(student, "order.c")
+        assert secret in solution and "PART_HAS" not in read(student, "order.c")
 
         search = ["grep", "-rlF", "-e", secret, "-e", "987654321", *public]
         found = subprocess.run(search, capture_output=True, text=True)

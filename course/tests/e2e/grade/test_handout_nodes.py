@@ -10,9 +10,8 @@ import shutil
 import sys
 import tempfile
 
-from grading import read, write
+from files import read, write
 from node_solutions import EXERCISES
-from ordem import BUILD, ROOT, lab
 from tap import main
 from test_grade_nodes import (
     ALL_POINTS,
@@ -26,6 +25,8 @@ from test_grade_nodes import (
     quick_exercise,
 )
 from test_handout import OWN_BUILD, borrow_build, gradescope, shell, unpack
+
+from ordem import BUILD, ROOT, lab
 
 
 def hand_out(folder, task, *options, **environment):
@@ -144,7 +145,7 @@ def test_a_handout_has_the_skeleton_and_the_task():
 
 
 def long_no_handout_has_a_solution_or_another_language():
-    solutions = contents_of(f"{ROOT}/course/tests/exercises") | contents_of(os.path.join(ROOT, "scenes", "programs"))
+    solutions = contents_of(f"{ROOT}/course/tests/exercises") | contents_of(f"{ROOT}/course/scenes/programs")
     for exercise in EXERCISES:
         with tempfile.TemporaryDirectory() as folder:
             student = hand_out(folder, exercise, "--language", "java", "--solution", "none")
@@ -187,7 +188,9 @@ def long_a_handout_may_demand_an_algorithm():
     with tempfile.TemporaryDirectory() as folder:
         exercise = quick_exercise(folder, 10)
         write(folder, "class/ana.py", PYTHON)
-        bia = write(folder, "class/bia.py", read(ROOT, "course/tests/exercises/mutual-exclusion/coordinator.py"))
+        bia = write(
+            folder, "class/bia.py", read(ROOT, "course/tests/exercises/mutual-exclusion/coordinator.py")
+        )
         student = hand_out(folder, exercise, "--algorithm", "ricart-agrawala", "--solution", "none")
         assert "the algorithm `ricart-agrawala`" in read(f"{student}/docs", "README.md")
         assert 'TASK.html">the task<' in read(student, "START.html")
@@ -216,7 +219,9 @@ def long_a_class_is_graded_by_the_terms_of_its_handout():
 
     with tempfile.TemporaryDirectory() as folder:
         quick_exercise(folder, 2)
-        write(folder, "submissions/bia.py", read(ROOT, "course/tests/exercises/mutual-exclusion/coordinator.py"))
+        write(
+            folder, "submissions/bia.py", read(ROOT, "course/tests/exercises/mutual-exclusion/coordinator.py")
+        )
         grading = "grade", "./printer", "submissions", "--out", "out"
         status, text = run(*grading)
         assert status == 0 and "any algorithm is accepted" in text and points() == 100, text

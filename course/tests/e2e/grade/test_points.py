@@ -8,11 +8,13 @@ import re
 import sys
 from pathlib import Path
 
-from grading import column, need_sandbox, read, table, write
+from files import read, write
+from grading import column, need_sandbox, table
 from node_solutions import lab_in, mistakes
+from tap import main
+
 from ordem import scratch_folder
 from released import unpack
-from tap import main
 
 MUTEX = "mutual-exclusion"
 

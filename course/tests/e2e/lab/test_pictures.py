@@ -1,9 +1,7 @@
 #!/usr/bin/python3
 """Diagrams and cards stay readable. test_ladders.py also checks the diagram of each known mistake."""
 
-import glob
 import json
-import os
 import re
 import shutil
 import sys
@@ -12,11 +10,12 @@ from pathlib import Path
 
 from browser import visit
 from diagrams import PHONE, PROJECTOR, check_diagrams, measure
-from live import SCENES, text_of
+from live import bundled_scenes, text_of
 from node_solutions import lab_in
-from ordem import lab
 from rabbitmq import shared_broker
 from tap import main
+
+from ordem import lab
 
 HERE = Path(__file__).resolve().parent
 RAFT = (HERE / "paper_raft.py").read_text(encoding="utf-8")
@@ -195,7 +194,7 @@ def long_no_label_collides_in_any_step_of_any_scene():
     with tempfile.TemporaryDirectory() as folder:
         shutil.copy(HERE / "paper_raft.py", folder)
         Path(folder, "five.scene").write_text(THREE_ENTRIES.replace("raft 3", "raft 5"), encoding="utf-8")
-        scenes = [*sorted(glob.glob(os.path.join(SCENES, "*.scene"))), f"{folder}/five.scene"]
+        scenes = [*bundled_scenes(), f"{folder}/five.scene"]
         check_scenes(save_pages(folder, *scenes, AMQP_URL=shared_broker().url))
 
 

@@ -1,20 +1,15 @@
 """Builds the page of the exercises, and uses it as a student does."""
 
 import contextlib
-import fcntl
-import functools
 import glob
 import os
 import re
 import shutil
-import subprocess
 
-from browser import shared_browser
 from node_solutions import read
-from ordem import BUILD, ROOT, Skip, environment_without, wait_until
+from web_page import WebPage, make_once
 
-CONTROL, ENTER, SHIFT, TAB, ESCAPE, F8, DOWN, END = "\ue009\ue007\ue008\ue004\ue00c\ue038\ue015\ue010"
-DELETE = "\ue017"
+from ordem import BUILD, Skip, wait_until
 
 STORED_FILES = "Object.keys(localStorage).filter((key) => /^ordem.(files|result|replaced|game)/.test(key))"
 
@@ -103,17 +98,6 @@ def processor_seconds(browser):
     return ticks / os.sysconf("SC_CLK_TCK")
 
 
-@functools.cache
-def make_once(path):
-    """Only these tests need the page's tools, so they build it themselves, one file at a time."""
-    with open(os.path.join(BUILD, "page.lock"), "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        environment = environment_without("MAKE", "MFLAGS")
-        done = subprocess.run(["make", path], cwd=ROOT, env=environment, capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return os.path.join(ROOT, path)
-
-
 def built_page():
     if shutil.which("chromium") is None:
         raise Skip("chromium is not installed")
@@ -121,12 +105,17 @@ def built_page():
     return os.path.join(BUILD, "page", "ordem.html")
 
 
-class Page:
+class Page(WebPage):
     """The page in a browser that has `run(script, *arguments)` and `send("url", url=…)`."""
 
     def __init__(self, url=None, browser=None):
-        self.url = url or f"file://{built_page()}"
-        self.browser = browser or shared_browser()
+        super().__init__(url or f"file://{built_page()}", browser)
+
+    def show_lesson(self, prepare):
+        """First waits for the engine, because its start also sets a timer."""
+        self.open().play("#tab-play")
+        prepare()
+        self.press("#view-lesson")
 
     def open(self):
         """Goes on to the editor."""
@@ -141,34 +130,11 @@ class Page:
             self.open()
         return self
 
-    def texts(self, selector):
-        script = "return [...document.querySelectorAll(arguments[0])].map((each) => each.textContent)"
-        return self.browser.run(script, selector)
-
-    def text(self, selector):
-        return " ".join(" ".join(self.texts(selector)).split())
-
-    def is_shown(self, selector):
-        return self.browser.run("return document.querySelector(arguments[0]).checkVisibility()", selector)
-
-    def press(self, selector):
-        self.browser.run("document.querySelector(arguments[0]).click()", selector)
-
     def set(self, name, value):
         script = """const field = document.getElementById(arguments[0]);
             field.value = arguments[1];
             field.dispatchEvent(new Event("change"))"""
         self.browser.run(script, name, value)
-
-    def speak(self, language):
-        if self.browser.run("return document.documentElement.lang") != language:
-            self.press("#translate")
-
-    def chord(self, *keys):
-        """Presses the keys together."""
-        strokes = [{"type": "keyDown", "value": key} for key in keys]
-        strokes += [{"type": "keyUp", "value": key} for key in reversed(keys)]
-        self.browser.send("actions", actions=[{"type": "key", "id": "keyboard", "actions": strokes}])
 
     def code(self):
         """The lines that the editor has drawn, which are all of a short file."""

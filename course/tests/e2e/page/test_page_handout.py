@@ -8,13 +8,13 @@ import sys
 from pathlib import Path
 
 from node_solutions import read
-from ordem import lab, scratch_folder
-from student_page import CONTROL, Page, built_page
+from student_page import Page, built_page
 from tap import main
+from web_page import CONTROL
 
-CHECKER, COUNTS, SETS = re.findall(r"^```python\n(.*?)^```", read("course/docs/writing.md"), re.M | re.S)[
-    :3
-]
+from ordem import lab, scratch_folder
+
+CHECKER, COUNTS, SETS = re.findall(r"^```python\n(.*?)^```", read("course/docs/writing.md"), re.M | re.S)[:3]
 SETTINGS = re.search(r"^```text\n(title .*?)^```", read("course/docs/writing.md"), re.M | re.S)[1]
 SKELETON = "from ordem import Node\n\n\nclass Barrier(Node):\n    pass\n"
 PICTURE = '<svg xmlns="http://www.w3.org/2000/svg" width="31" height="9"/>'

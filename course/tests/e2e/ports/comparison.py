@@ -18,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
+ROOT = pathlib.Path(__file__).resolve().parents[4]
 SOLUTIONS = ROOT / "course/tests/exercises/mutual-exclusion"
 TASK = "printer"
 STUDENTS_FOLDER = "Área de João Łukasz"  # no code page of Windows has both ã and Ł

@@ -12,10 +12,11 @@ import re
 import sys
 from pathlib import Path
 
-from ordem import ROOT, wait_until
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from tap import main
+
+from ordem import ROOT, wait_until
 
 # A fenced block, and the output that follows it directly, if there is one.
 STEP = re.compile(
@@ -109,7 +110,7 @@ def check_page(name, language, output_count):
 
 def long_the_tutorial_shows_the_real_output():
     for language in LANGUAGES:
-        check_page("docs/tutorial", language, 6)
+        check_page("course/docs/tutorial", language, 6)
 
 
 # Tier: submission
@@ -121,7 +122,7 @@ def long_the_readme_shows_the_real_output():
 # Tier: submission
 def long_the_tutorial_quotes_the_real_rules():
     for language in LANGUAGES:
-        page = Path(ROOT, f"docs/tutorial{language}.md").read_text(encoding="utf-8")
+        page = Path(ROOT, f"course/docs/tutorial{language}.md").read_text(encoding="utf-8")
         quotes = [step["body"] for step in STEP.finditer(page) if step["kind"] == "c"]
         for folder, quote in zip(("parte2-multipub", "parte3-sequencer"), quotes, strict=True):
             assert quote in Path(ROOT, folder, "order.c").read_text(encoding="utf-8"), folder

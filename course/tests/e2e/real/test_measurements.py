@@ -12,11 +12,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-from real_runs import PATIENT, run, with_outcome
-
 from node_solutions import folder_of, read
-from ordem import ROOT, lab
+from real_runs import PATIENT, run, with_outcome
 from tap import main
+
+from ordem import ROOT, lab
 
 MUTEX = folder_of("mutual-exclusion")
 RICART, COORDINATOR = f"{MUTEX}/ricart_agrawala.py", f"{MUTEX}/coordinator.py"

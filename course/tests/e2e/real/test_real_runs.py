@@ -12,12 +12,12 @@ import tempfile
 import time
 import uuid
 
-from real_runs import PATIENT, faults_of, right_solutions, run, with_outcome
-
 from node_solutions import EXERCISES, folder_of, mistakes, read
-from ordem import LIMIT, ROOT, alive, expect_usage_error, lab, program, wait_until
 from ports import reserved_port
+from real_runs import PATIENT, faults_of, right_solutions, run, with_outcome
 from tap import main
+
+from ordem import LIMIT, ROOT, alive, expect_usage_error, lab, program, wait_until
 
 MUTEX = folder_of("mutual-exclusion")
 RICART = f"{MUTEX}/ricart_agrawala.py"
@@ -284,7 +284,9 @@ def refuted_in(result):
 
 def long_each_exercise_has_a_mistake_that_a_real_run_refutes():
     """A real run may miss a mistake, so each one has several runs."""
-    cases = dict(line.split(maxsplit=1) for line in read("course/tests/e2e/real/refuted.txt").splitlines()[1:])
+    cases = dict(
+        line.split(maxsplit=1) for line in read("course/tests/e2e/real/refuted.txt").splitlines()[1:]
+    )
     assert set(EXERCISES) <= set(cases)
     for exercise in EXERCISES:
         name, *options = cases[exercise].split()

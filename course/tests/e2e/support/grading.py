@@ -5,6 +5,8 @@ import io
 import os
 import zipfile
 
+from files import read
+
 from ordem import ROOT, Skip, lab, succeeds
 
 # A few schedules show the mistakes in these tests, and make test has already built the libraries.
@@ -14,20 +16,6 @@ MULTIPUB = os.path.join(ROOT, "parte2-multipub/order.c")
 SEND = "actions_add(out, ACTION_SEND, command);"
 DELIVER = "actions_add(out, ACTION_DELIVER, message);"
 HEAD = '#include "order.h"'
-
-
-def write(folder, name, text):
-    """Writes text or bytes into a file, creates its folders, and returns its path."""
-    path = os.path.join(folder, name)
-    os.makedirs(os.path.dirname(path), exist_ok=True)
-    with open(path, "wb") as file:
-        file.write(text if isinstance(text, bytes) else text.encode())
-    return path
-
-
-def read(folder, name):
-    with open(os.path.join(folder, name), encoding="utf-8") as file:
-        return file.read()
 
 
 def zipped(files):

@@ -27,6 +27,7 @@ import re
 import subprocess
 
 from edits import apply_edits, read_edits
+
 from ordem import LIMIT, ROOT, lab, program
 
 EXERCISES = sorted(
@@ -53,7 +54,7 @@ def lab_in(folder, *arguments, **environment):
 def try_once(folder, *arguments, **environment):
     """The JSON of `lab try ARGUMENTS`, which must reach a verdict. See course/tests/tools/try_once.c."""
     done = subprocess.run(
-        [program("tests/tools/try_once"), *map(str, arguments)],
+        [program("course/tests/tools/try_once"), *map(str, arguments)],
         cwd=folder,
         capture_output=True,
         encoding="utf-8",

@@ -2,7 +2,7 @@
 import { followAddress } from "../address.js";
 import { restoreLanguage, switchLanguage } from "../language.js";
 import { part } from "../parts.js";
-import { say, translatePage } from "../../../../course/page/ui/words.js";
+import { say, translatePage } from "../words.js";
 import { Lesson } from "./lesson.js";
 
 const lesson = new Lesson();

@@ -1,6 +1,6 @@
 /* The functions that make the difference in each step, as builder/lesson_code.js has taken them from the
  * rules. */
-import { readText } from "../../../../course/page/ui/contents.js";
+import { readText } from "../files.js";
 import { sketch } from "../stage/patch.js";
 
 /** @type {Excerpt[][]} */

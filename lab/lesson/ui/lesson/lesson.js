@@ -1,12 +1,12 @@
 /* The lesson: the visitor is the network of five systems, and each of these steps begins with the choices of
  * the one before. A sixth step shows why Paxos is safe. */
 import { recordAddress } from "../address.js";
-import { files } from "../../../../course/page/ui/contents.js";
+import { files } from "../files.js";
 import { part, reveal } from "../parts.js";
 import { classes, patch, sketch } from "../stage/patch.js";
 import { drawAction, toneClass } from "../stage/scenery.js";
 import { Stage } from "../stage/stage.js";
-import { say } from "../../../../course/page/ui/words.js";
+import { say } from "../words.js";
 import { drawCode } from "./code.js";
 import { judge } from "./outcome.js";
 import { describeCluster } from "./picture.js";

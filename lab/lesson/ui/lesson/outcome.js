@@ -1,5 +1,5 @@
 /* Explains the state of a cluster, and proposes the visitor's next move. */
-import { say } from "../../../../course/page/ui/words.js";
+import { say } from "../words.js";
 import { missingAt, nameOf } from "./picture.js";
 import { Takeover } from "./takeover.js";
 import { judgeTakeover } from "./takeover_outcome.js";

@@ -1,5 +1,5 @@
 /* Describes the cluster of a step for the stage. */
-import { say } from "../../../../course/page/ui/words.js";
+import { say } from "../words.js";
 import { Takeover } from "./takeover.js";
 
 /** @typedef {import("./cluster.js").Cluster} Cluster */

@@ -1,5 +1,5 @@
 /* Explains each state of the last step. */
-import { say } from "../../../../course/page/ui/words.js";
+import { say } from "../words.js";
 
 /** @typedef {import("./takeover.js").Takeover} Takeover */
 /** @typedef {import("./outcome.js").Outcome} Outcome */

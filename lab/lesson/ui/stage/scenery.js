@@ -1,6 +1,6 @@
 /* Builds the layout of a stage's state. Each sender has a lane, each receiver has a door, and a message waits
  * where the two cross. So traffic never changes the layout. */
-import { say } from "../../../../course/page/ui/words.js";
+import { say } from "../words.js";
 import { classes, sketch } from "./patch.js";
 
 const TONES = 4;

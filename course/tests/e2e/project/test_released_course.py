@@ -1,0 +1,319 @@
+#!/usr/bin/python3
+"""The runs, exercises, grades and disks that released versions stored for the course keep working."""
+
+import contextlib
+import csv
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import zipfile
+from pathlib import Path
+
+from ports import reserved_port
+from tap import main
+
+from ordem import LIMIT, ROOT, program, scratch_folder, wait_until
+from released import lab_in, saved
+
+
+def grades_in(folder, *columns):
+    with open(f"{folder}/grades.csv", encoding="utf-8-sig", newline="") as file:
+        return [tuple(row[column] for column in columns) for row in csv.DictReader(file)]
+
+
+# No sanitizer: rules are linked with the libraries of the plain build.
+def long_grading_continues_in_an_old_folder_of_grades():
+    with saved("grading") as folder:
+        done = lab_in(folder, "grade", "parte3", "submissions/carla", TZ="UTC", TRY_MAKE="true")
+        assert done.returncode == 0, done
+        rows = grades_in(f"{folder}/grades", "name", "points", "most", "state", "late")
+        assert rows == [
+            ("ana", "8", "8", "tried", "no"),
+            ("bruno", "1", "8", "tried", "yes"),
+            ("carla", "0", "8", "no_program", "no"),
+            ("davi", "0", "8", "missing", "no"),
+        ], rows
+
+
+def check_the_saved_run(folder, exercise, solution, guarantee, sentence, *options):
+    scene = f"runs/try-{os.path.basename(exercise)}-node/run.scene"
+    assert f"expect violated {guarantee}" in Path(folder, scene).read_text()
+    done = lab_in(folder, "live", "--play", scene, "--out", "played")
+    assert done.returncode == 0, done
+    done = lab_in(folder, "try", exercise, solution, *options, "--again")
+    assert done.returncode == 1 and re.search(sentence, done.stdout), done
+
+
+def test_a_saved_run_of_an_exercise_is_repeated():
+    with saved("try", "7847ec2f") as folder:
+        check_the_saved_run(folder, "mutual-exclusion", "mutex.py", "exclusion", "node2 enters while node1")
+
+
+def test_a_saved_run_of_an_old_exercise_of_a_teacher_is_repeated():
+    with saved("own", "7847ec2f") as folder:
+        check_the_saved_run(folder, "./gather", "solutions/counts.py", "right-sum", r"node1 .*\b3\b.*\b4\b")
+
+
+def long_an_old_exercise_of_a_teacher_is_checked_and_handed_out():
+    with saved("own", "7847ec2f") as folder:
+        done = lab_in(folder, "try", "./gather", "--solutions", "solutions/solutions.txt")
+        assert done.returncode == 0 and "4 of 4" in done.stdout, done
+        done = lab_in(folder, "handout", "./gather", "--out", "handout")
+        assert done.returncode == 0, done
+        with zipfile.ZipFile(f"{folder}/handout/gather.zip") as handout:
+            names = {os.path.basename(name) for name in handout.namelist()}
+        assert "check.py" in names and not names & set(os.listdir(f"{folder}/solutions")), names
+
+
+def long_an_old_class_of_an_exercise_keeps_its_points():
+    expected = [("ana", "10", "10", "no"), ("bruno", "5", "10", "yes"), ("carla", "0", "10", "no")]
+    options = (
+        "--students",
+        "class.txt",
+        "--points",
+        "points.txt",
+        "--due",
+        "2026-12-01 23:59",
+        "--seed",
+        "7",
+    )
+    with saved("grading", "7847ec2f") as folder:
+        for out, arguments in (
+            ("grades", ("submissions/carla",)),
+            ("grades", ("submissions/bruno",)),
+            ("again", ("submissions", *options, "--out", "again")),
+        ):
+            done = lab_in(folder, "grade", "mutual-exclusion", *arguments, TZ="UTC")
+            assert done.returncode == 0, done
+            assert grades_in(f"{folder}/{out}", "name", "points", "most", "late") == expected, arguments
+
+
+def long_saved_runs_with_clocks_and_partitions_are_repeated():
+    with saved("try", "40c9d556") as folder:
+        check_the_saved_run(folder, "clock-sync", "clock.py", "close", r"node2 .*\b100\sms")
+        check_the_saved_run(folder, "eventual-store", "eventual.py", "converges", r"node1 still answers e")
+        check_the_saved_run(folder, "quorum-store", "quorum.py", "linearizable", "node2 reads null")
+        check_the_saved_run(folder, "remote-call", "account.py", "at-most-once", r"node3 .*\b50\b")
+
+
+def long_an_exercise_of_a_teacher_with_baselines_is_checked_and_handed_out():
+    with saved("own", "40c9d556") as folder:
+        check_the_saved_run(folder, "./census", "solutions/waits_for_all.py", "answered", "node2 never")
+        done = lab_in(folder, "try", "./census", "--solutions", "solutions/solutions.txt")
+        assert done.returncode == 0 and "3 of 3" in done.stdout, done
+        done = lab_in(folder, "handout", "./census", "--out", "handout")
+        assert done.returncode == 0, done
+        with zipfile.ZipFile(f"{folder}/handout/census.zip") as handout:
+            names = {os.path.basename(name) for name in handout.namelist()}
+        assert "check.py" in names and not names & {"majority.py", "waits_for_all.py"}, names
+
+
+def long_a_class_with_the_default_points_of_1_3_is_graded_again_and_keeps_its_old_table():
+    with saved("grading", "40c9d556") as folder:
+        done = lab_in(folder, "grade", "mutual-exclusion", "submissions/carla", TZ="UTC")
+        assert done.returncode == 0, done
+        ana, bruno, carla, davi = (int(points) for (points,) in grades_in(f"{folder}/grades", "points"))
+        assert 100 == ana > bruno > carla >= davi == 0, done
+        kept = "name", "most", "late", "state", "reorders.exclusion", "reorders.entry"
+        assert grades_in(f"{folder}/grades", *kept) == grades_in(f"{folder}/grades/earlier/1", *kept)
+        assert grades_in(f"{folder}/grades/earlier/1", "name", "points", "most", "late") == [
+            ("ana", "100", "100", "no"),
+            ("bruno", "55", "100", "yes"),
+            ("carla", "0", "100", "no"),
+            ("davi", "0", "100", "no"),
+        ]
+
+
+DISKS = {
+    "python/notes.py": """['São', 'TEXT', "{'node1'}", True] restarted=True""",
+    "java/Notes.java": "Note[value=São, kind=TEXT, by=[node1], version={1=1152921504606846976, 2=1}]"
+    " long=true restarted=true",
+    "javascript/notes.js": "São,true,node1,1970-01-02T00:00:00.000Z,true restarted=true",
+    "c/store.c": "São",
+}
+
+
+def long_a_node_on_real_sockets_opens_its_old_disk():
+    for path, expected in DISKS.items():
+        language, file = path.split("/")
+        with saved(
+            f"disks/{language}", "40c9d556"
+        ) as folder, reserved_port() as own, reserved_port() as other:
+            peers = f"127.0.0.1:{own},127.0.0.1:{other}"
+            command = [program("lab"), "run", "eventual-store", file, "--as", "node1", "--peers", peers]
+            screen = Path(folder, "screen.txt")
+            with screen.open("w") as output:
+                node = subprocess.Popen(command, cwd=folder, stdin=subprocess.PIPE, stdout=output)
+            with node, contextlib.ExitStack() as stack:
+                stack.callback(node.kill)
+                node.stdin.write(b"read id=b key=x\n")
+                node.stdin.flush()
+                wait_until(lambda: re.search(r'"answer".*\n', screen.read_text()), screen.read_text)
+            (answer,) = re.findall(r'^\{.*"answer".*', screen.read_text(), re.M)
+        assert json.loads(answer)["value"] == expected, (path, answer)
+
+
+def keys_of(value):
+    """The paths of all keys in a JSON object."""
+    if not isinstance(value, dict):
+        return set()
+    return {(key, *rest) for key, item in value.items() for rest in {()} | keys_of(item)}
+
+
+def keys_of_events(folder):
+    events = map(json.loads, Path(folder, "events.jsonl").read_text().splitlines())
+    return {(event["kind"], key) for event in events for key in event}
+
+
+def long_a_real_run_writes_the_files_and_keys_that_it_wrote():
+    faults = "--loss 0.2 --kill node1@0s --restart-after 1s --seed 7".split()
+    with saved("real", "40c9d556") as folder:
+        arguments = "two-phase-commit", "two_phase_commit.py", *faults, "--timeout", f"{LIMIT}s"
+        done = lab_in(folder, "run", *arguments, "--out", "again", "--json")
+        assert done.returncode == 0, done
+        assert set(os.listdir(f"{folder}/run")) <= set(os.listdir(f"{folder}/again"))
+        old, new = json.loads(Path(folder, "result.json").read_text()), json.loads(done.stdout)
+        assert keys_of(old) <= keys_of(new), keys_of(old) - keys_of(new)
+        old, new = keys_of_events(f"{folder}/run"), keys_of_events(f"{folder}/again")
+        kinds = {kind for kind, _ in new}  # a run need not have a timer or a loss
+        assert {"send", "output", "crash"} <= kinds and {each for each in old if each[0] in kinds} <= new
+
+
+# Tier: submission
+def long_saved_runs_with_lulls_and_algorithms_are_repeated():
+    with saved("try", "09e4f49c") as folder:
+        check_the_saved_run(folder, "remote-call", "account.py", "answered", "node3 never")
+        again = "--algorithm", "ricart-agrawala"
+        check_the_saved_run(
+            folder, "mutual-exclusion", "coordinator.py", "permission", "node1 enters", *again
+        )
+    for part, scene in ("scenes", "held.scene"), ("browser", "mutual-exclusion.scene"):
+        with saved(part, "09e4f49c") as folder:
+            done = lab_in(folder, "live", "--play", scene, "--out", "played")
+            assert done.returncode == 0, done
+
+
+def long_an_exercise_of_a_teacher_with_a_ladder_is_checked_and_handed_out():
+    algorithm = "--algorithm", "collector"
+    with saved("own", "09e4f49c") as folder:
+        check_the_saved_run(folder, "./barrier", "solutions/counts.py", "together", "node1 leaves")
+        done = lab_in(folder, "try", "./barrier", "--solutions", "solutions/solutions.txt")
+        assert done.returncode == 0 and "4 of 4" in done.stdout, done
+        done = lab_in(
+            folder, "try", "./barrier", *algorithm, "--solutions", "solutions/solutions-collector.txt"
+        )
+        assert done.returncode == 0 and "2 of 2" in done.stdout, done
+        done = lab_in(folder, "handout", "./barrier", *algorithm, "--out", "handout")
+        assert done.returncode == 0, done
+        with zipfile.ZipFile(f"{folder}/handout/barrier.zip") as handout:
+            names = {os.path.basename(name) for name in handout.namelist()}
+        assert {"check.py", "collector.py"} <= names and not names & {"sets.py", "counts.py"}, names
+
+
+def files_in(folder: str) -> set[Path]:
+    return {path.relative_to(folder) for path in Path(folder).rglob("*") if path.is_file()}
+
+
+def long_a_class_with_points_for_levels_keeps_its_algorithm_and_its_grades():
+    kept = "name", "points", "most", "state", "late", "same_as", "levels.asks-all", "levels.tie"
+    options = "--students", "class.txt", "--due", "2026-12-01 23:59", "--seed", "7"
+    with saved("grading", "09e4f49c") as folder:
+        expected = grades_in(f"{folder}/grades", *kept)
+        assert [row[1] for row in expected] == ["100", "70", "0", "100", "0"]
+        files = files_in(f"{folder}/grades")
+        for out, arguments in (
+            ("grades", ("submissions/student3",)),
+            ("again", ("submissions", "--algorithm", "ricart-agrawala", *options, "--out", "again")),
+        ):
+            done = lab_in(folder, "grade", "mutual-exclusion", *arguments, TZ="UTC")
+            assert done.returncode == 0 and grades_in(f"{folder}/{out}", *kept) == expected, done
+            assert files <= files_in(f"{folder}/{out}"), files - files_in(f"{folder}/{out}")
+
+        arguments = "submissions", "--points", "points.txt", *options, "--out", "short"
+        done = lab_in(folder, "grade", "mutual-exclusion", *arguments, TZ="UTC")
+        assert [points for (points,) in grades_in(f"{folder}/short", "points")] == "10 5 0 10 0".split(), done
+
+
+def long_saved_runs_of_gentle_levels_are_repeated():
+    with saved("try", "be6cc1bf") as folder:
+        for exercise, solution, guarantee, sentence, algorithm in (
+            ("mutual-exclusion", "never_defers.py", "deferred", "node1 replies while", "ricart-agrawala"),
+            ("quorum-store", "quorum.py", "answered", "node1 (does not|never)", None),
+            ("raft", "without_votes.py", "reported", "node1 leads", "raft"),
+            ("consensus", "leader_by_time_out.py", "reported", "no majority outputs", "paxos"),
+        ):
+            options = ["--algorithm", algorithm] if algorithm else []
+            check_the_saved_run(folder, exercise, solution, guarantee, sentence, *options)
+    with saved("browser", "be6cc1bf") as folder:
+        assert "expect violated exclusion" in Path(folder, "mutual-exclusion.scene").read_text()
+        done = lab_in(folder, "live", "--play", "mutual-exclusion.scene", "--out", "played")
+        assert done.returncode == 0, done
+
+
+def long_an_exercise_of_a_teacher_with_skip_below_keep_is_checked():
+    with saved("own", "be6cc1bf") as folder:
+        check_the_saved_run(folder, "./echo", "solutions/only_x.py", "echoed", "node1 never echoes")
+        done = lab_in(folder, "try", "./echo", "--solutions", "solutions/solutions.txt")
+        assert done.returncode == 0 and "3 of 3" in done.stdout, done
+        local = "--algorithm", "local", "--solutions", "solutions/solutions-local.txt"
+        done = lab_in(folder, "try", "./echo", *local)
+        assert done.returncode == 0 and "2 of 2" in done.stdout, done
+
+
+def columns_in(folder: str) -> set[str]:
+    return set(Path(folder, "grades.csv").read_text(encoding="utf-8-sig").splitlines()[0].split(","))
+
+
+def long_a_class_keeps_the_terms_of_its_handout_and_an_extension():
+    options = "--students", "class.txt", "--due", "2026-12-01 23:59", "--seed", "7"
+    with saved("grading", "be6cc1bf") as folder:
+        files, columns = files_in(f"{folder}/grades"), columns_in(f"{folder}/grades")
+        for out, arguments, late in (
+            ("grades", ("submissions/student4",), "no no no yes no"),
+            ("again", ("submissions", *options, "--out", "again"), "no yes no yes no"),
+        ):
+            done = lab_in(folder, "grade", "mutual-exclusion", *arguments, TZ="UTC")
+            assert done.returncode == 0, done
+            expected = list(zip("100 70 0 10 0".split(), ["100"] * 5, late.split()))
+            assert grades_in(f"{folder}/{out}", "points", "most", "late") == expected, done
+            assert files <= files_in(f"{folder}/{out}") and columns <= columns_in(f"{folder}/{out}")
+
+
+# Tier: submission
+def long_a_points_file_of_1_4_pays_for_economy_at_each_full_level():
+    """Extra messages also cost the 1.5 default points of the level `reorders`, and no others."""
+    with scratch_folder() as folder:
+        os.mkdir(f"{folder}/submissions")
+        for name, file in ("ana", "ricart_agrawala.py"), ("bia", "repeated_requests.py"):
+            shutil.copy(
+                f"{ROOT}/course/tests/exercises/mutual-exclusion/{file}", f"{folder}/submissions/{name}.py"
+            )
+        Path(folder, "points.txt").write_text(
+            "algorithm ricart-agrawala\ndefault 10\n*.economy 2\nfifo.economy 2\n"
+        )
+        options = "--points", "points.txt", "--solution", "none", "--seed", "7"
+        done = lab_in(folder, "grade", "mutual-exclusion", "submissions", *options)
+        assert done.returncode == 0, done
+        rows = grades_in(f"{folder}/grades", "points", "most", "fifo.economy")
+        assert rows == [("14", "14", "holds"), ("8.5", "14", "violated")], rows
+
+
+def long_a_comparison_of_real_runs_writes_the_files_and_keys_that_it_wrote():
+    options = f"--versus coordinator.py --nodes 2,3 --repeat 2 --ops 6 --seed 7 --timeout {LIMIT}s".split()
+    with saved("real", "09e4f49c") as folder:
+        done = lab_in(folder, "run", "mutual-exclusion", "ricart.py", *options, "--out", "again", "--json")
+        assert done.returncode == 0, done
+        assert files_in(f"{folder}/run") <= files_in(f"{folder}/again")
+        old, new = json.loads(Path(folder, "result.json").read_text()), json.loads(done.stdout)
+        assert keys_of(old) <= keys_of(new), keys_of(old) - keys_of(new)
+        old, new = (
+            Path(folder, name, "figures.csv").read_text().splitlines()[0] for name in ("run", "again")
+        )
+        assert set(old.split(",")) <= set(new.split(",")), new
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

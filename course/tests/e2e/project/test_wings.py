@@ -1,0 +1,130 @@
+#!/usr/bin/python3
+"""The six programs and their lab work without the course, and a lab builds the course when it needs it."""
+
+import contextlib
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+from repository_copy import copied_repository, type_in
+from tap import main
+
+from ordem import ROOT, scratch_folder
+
+SKELETON = "exercises/mutual-exclusion/skeleton/mutex.py"
+COURSE_COMMANDS = (
+    "try raft raft.py",
+    "try --seed 3 raft raft.py",
+    "try election",
+    "try paxos-acceptor",
+    "run raft raft.py --nodes 5",
+    "live --play raft raft.py",
+    "handout parte3",
+    "grade parte3 submissions",
+)
+
+
+def succeeds(folder, line, **environment):
+    status, output = type_in(folder, line, **environment)
+    assert status == 0, (line, output[-4000:])
+    return output
+
+
+def delete_the_course(folder):
+    for name in "course", "exercises":
+        shutil.rmtree(Path(folder, name))
+
+
+def check_the_refusals(folder):
+    for command in COURSE_COMMANDS:
+        status, output = type_in(folder, f"build/lab {command}")
+        assert status == 2 and re.fullmatch(r"lab: .* need the course.*\n", output), (command, output)
+
+
+@contextlib.contextmanager
+def copy_with_the_lab_of_the_demo():
+    """Its lab lacks the course, as after the first `make demo`."""
+    with copied_repository() as folder:
+        Path(folder, "build/obj/with-course").unlink()
+        succeeds(folder, "make parts")
+        yield folder
+
+
+def test_the_demo_installs_and_compiles_nothing_of_the_course():
+    commands = succeeds(ROOT, "make --dry-run --always-make V=1 OUT=build/never-built demo")
+    assert "lab/judge/judge.c" in commands and not re.search(r" course/\S+\.c", commands)
+    assert set(re.findall(r"tools/setup (?:--print)? *(\w+)", commands)) == {"demo", "run"}
+
+
+def test_a_part_and_the_short_programs_leave_no_links():
+    assert "old-paths" not in succeeds(ROOT, "make --dry-run --always-make parte1 paxos short")
+
+
+def test_the_lab_builds_the_course_once_and_only_when_it_needs_it():
+    with copy_with_the_lab_of_the_demo() as folder:
+        for line in (
+            "try --help",
+            "run parte1 --ops 6 --writers 1",
+            "live --play 1-two-writers",
+            "live --check",
+        ):
+            assert "Building" not in succeeds(folder, f"build/lab {line}"), line
+
+        line = f"build/lab try mutual-exclusion {SKELETON} --json"
+        done = subprocess.run(line.split(), cwd=folder, capture_output=True, text=True)
+        assert done.returncode == 1 and done.stdout.startswith("{") and "Building" in done.stderr, done
+        succeeds(folder, "make parts")
+        again = subprocess.run(line.split(), cwd=folder, capture_output=True, text=True)
+        assert (again.returncode, again.stdout, again.stderr) == (1, done.stdout, ""), again
+
+
+def test_a_scene_of_an_exercise_builds_the_course():
+    with copy_with_the_lab_of_the_demo() as folder:
+        assert "Building" in succeeds(folder, "build/lab live --play scenes/bully.scene")
+
+
+def test_a_built_clone_loses_the_course_with_its_folders():
+    with copied_repository() as folder:
+        delete_the_course(folder)
+        succeeds(folder, "make lab && build/lab live --check")
+        check_the_refusals(folder)
+
+
+def copy_sources(folder):
+    names = subprocess.check_output(["git", "ls-files", "-z"], cwd=ROOT, text=True).split("\0")[:-1]
+    for name in names:
+        Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(Path(ROOT, name), Path(folder, name))
+
+
+def test_no_solution_remains_without_the_course():
+    """A solution defines a node with one of the libraries. Released archives are searched, too."""
+    definition = r"^class \w+\(Node\)|class \w+ extends (ordem\.)?Node|^#include \"ordem\.h\""
+    with scratch_folder() as folder:
+        copy_sources(folder)
+        search = f"grep -rlaE '{definition}' .; find . -name '*.xz' -exec xzgrep -laE '{definition}' {{}} +"
+        assert ".xz" in type_in(folder, search)[1] and "raft.py" in type_in(folder, search)[1]
+        delete_the_course(folder)
+        assert type_in(folder, search)[1] == ""
+
+
+def long_the_rest_builds_and_passes_its_tests_without_the_course():
+    with scratch_folder() as folder:
+        copy_sources(folder)
+        delete_the_course(folder)
+        output = type_in(folder, "make demo")[1]  # on a busy machine, a cell may be "?"
+        assert len(set(re.findall(r"^  (parte\d|paxos)  .*[✓✗]", output, re.M))) == 5, output
+        check_the_refusals(folder)
+        assert " 0 failed" in succeeds(folder, "env -u ORDEM_TESTS -u ORDEM_LONG make test")
+        succeeds(folder, "make short && make package", DPKG_DEB_COMPRESSOR_TYPE="none")
+
+        succeeds(folder, "dpkg-deb --extract build/ordem_*.deb image")
+        with scratch_folder() as elsewhere:
+            succeeds(elsewhere, f"{folder}/image/usr/bin/lab try parte3", TRY_RUNS="20")
+
+
+# No sanitizer: these tests build the ordinary programs.
+if __name__ == "__main__":
+    main(sys.modules[__name__])

@@ -1,0 +1,8 @@
+/** From common/web/elements.js, which precedes the user interface's script. */
+declare function make<Tag extends keyof HTMLElementTagNameMap>(
+  tag: Tag,
+  properties?: Record<string, unknown>,
+  ...children: (Node | string)[]
+): HTMLElementTagNameMap[Tag];
+
+declare function svg(tag: string, properties?: Record<string, string>): SVGElement;
