@@ -89,8 +89,8 @@ class Part:
         )
 
         prefix = self.broker.removesuffix("rabbitmq")
-        brokers = set(re.findall(rf"\b{prefix}\w+", (ROOT / "docs/broker.md").read_text(encoding="utf-8")))
-        check("docs/broker.md names only containers that exist", brokers <= containers, brokers)
+        brokers = set(re.findall(rf"\b{prefix}\w+", (ROOT / "docs/machines.md").read_text(encoding="utf-8")))
+        check("docs/machines.md names only containers that exist", brokers <= containers, brokers)
 
     def check_setup(self):
         for container in self.ours:

@@ -66,7 +66,7 @@ def suggestion(output, containing):
 
 
 def pages_work(clone):
-    pages = "".join((ROOT / page).read_text() for page in ("README.md", "docs/lesson.md"))
+    pages = "".join((ROOT / page).read_text() for page in ("README.md", "docs/first-class.md"))
     lines = dict.fromkeys(re.findall(r"^(?:\w+=\S+ )*build/lab (?:run|report) .*", pages, re.M))
     check("the README and the lesson have commands", len(lines) >= 8, lines)
 

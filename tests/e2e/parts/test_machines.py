@@ -92,7 +92,7 @@ def check_group(group, first, second, url):
 
 
 def test_nodes_on_two_machines_share_a_broker():
-    section = several_machines("docs/broker.md")
+    section = several_machines("docs/machines.md")
     broker_line, export = shell_lines(section)
     groups = groups_in(section)
     assert len(groups) == 3, groups

@@ -61,7 +61,7 @@ HOLDS = re.compile(r"parte1 --writers 1|--wait")
 VIOLATED = re.compile(r"parte[12] .*--delay|parte2 .*--reorder|lab compare")
 
 
-# The output that docs/lesson.md promises for each command.
+# The output that docs/first-class.md promises for each command.
 LESSON_OUTPUT = {
     "build/lab run parte1 --delay 0-30ms --ops 60": ["✓ delivery", "✓ no duplicates", "✗ convergence"],
     "build/lab run parte2 --delay 0-30ms --ops 60": ["✓ delivery", "✓ FIFO per sender", "✗ total order"],
