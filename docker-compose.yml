@@ -1,4 +1,4 @@
-# Any lab command, on a machine that has only Docker (docs/docker.md):
+# Any lab command, on a machine that has only Docker (docs/install.md):
 #
 #   docker compose run --rm lab --help
 #   docker compose run --rm shell

@@ -19,8 +19,9 @@ const char *group_log_folder(struct error *error)
     const char *folder = config_text(GROUP_FOLDER_VARIABLE, NULL);
 
     if (folder == NULL) {
-        error_set(error, ERROR_CONFIG,
-                  "LAB_GROUP_DIR is not set: this command is a service of the compositions (docs/docker.md)");
+        error_set(
+            error, ERROR_CONFIG,
+            "LAB_GROUP_DIR is not set: this command is a service of the compositions (docs/install.md)");
     }
     return folder;
 }

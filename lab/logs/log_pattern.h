@@ -1,4 +1,4 @@
-/* --lines: reads the lines of other programs with PCRE2 patterns. docs/judging.md lists the named groups. */
+/* --lines: reads the lines of other programs with PCRE2 patterns. docs/logs.md lists the named groups. */
 #ifndef ORDEM_LOG_PATTERN_H
 #define ORDEM_LOG_PATTERN_H
 

@@ -11,14 +11,14 @@ from types import SimpleNamespace
 
 import msgpack
 import zmq
+
+from chat import Chat, addresses_of
 from chat_client import context
 from chat_process import Process
 from chat_prompt import Prompt, run_client
+from ordem import LIMIT, TimeOut, wait_until
 from ports import hold_port
 from tap import main
-
-from chat import Chat, addresses_of
-from ordem import LIMIT, TimeOut, wait_until
 
 # No time-out may expire in these tests.
 PATIENT = {

@@ -14,10 +14,9 @@ import uuid
 from concurrent import futures
 
 from grpc_peers import GET, KvServer, client, load
+from ordem import LIMIT, Skip, program, wait_until
 from ports import reserved_port
 from tap import main
-
-from ordem import LIMIT, Skip, program, wait_until
 
 LARGE = [("grpc.max_receive_message_length", -1), ("grpc.max_send_message_length", -1)]
 

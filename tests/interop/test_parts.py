@@ -5,11 +5,11 @@ import json
 import sys
 
 import grpc
+
+from ordem import LIMIT, wait_until
 from rabbitmq import shared_broker
 from replica_group import Store
 from tap import main
-
-from ordem import LIMIT, wait_until
 
 
 def check_replies(part, first, others):

@@ -1,4 +1,4 @@
-/* Writes a run of an exercise as the lines of a scene (docs/live-scenes.md). */
+/* Writes a run of an exercise as the lines of a scene (course/docs/scenes.md). */
 #ifndef ORDEM_ENGINE_SCENE_TEXT_H
 #define ORDEM_ENGINE_SCENE_TEXT_H
 

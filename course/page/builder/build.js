@@ -3,7 +3,14 @@
  * full_page.js. */
 import fs from "node:fs";
 import { Assembler } from "../../../lab/lesson/builder/assembler.js";
-import { embed, embedFiles, filesBelow, hashOf, inBothLanguages, replaceFile } from "../../../lab/lesson/builder/embedding.js";
+import {
+  embed,
+  embedFiles,
+  filesBelow,
+  hashOf,
+  inBothLanguages,
+  replaceFile,
+} from "../../../lab/lesson/builder/embedding.js";
 import { collectLicences } from "../../../lab/lesson/builder/licences.js";
 import { describePyodide } from "./pyodide_licences.js";
 
@@ -11,7 +18,15 @@ const [out, catalogue] = process.argv.slice(2);
 const assembler = new Assembler(out);
 const { modules } = assembler;
 
-const STYLES = ["lab/lesson/ui/base.css", "course/page/ui/page.css", "course/page/ui/course.css", "lab/lesson/ui/stage/stage.css", "lab/lesson/ui/stage/bundles.css", "lab/lesson/ui/lesson/lesson.css", "course/page/ui/play/play.css"];
+const STYLES = [
+  "lab/lesson/ui/base.css",
+  "course/page/ui/page.css",
+  "course/page/ui/course.css",
+  "lab/lesson/ui/stage/stage.css",
+  "lab/lesson/ui/stage/bundles.css",
+  "lab/lesson/ui/lesson/lesson.css",
+  "course/page/ui/play/play.css",
+];
 const LIBRARY_FILES = /^exercises\/lib\/(python|javascript|checker)\/(?!ordem_real)[^/]*\.(py|js)$/;
 
 /** The page and its web workers, with the student's code, can reach no server.

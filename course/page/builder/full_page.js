@@ -34,7 +34,9 @@ function readScenes() {
 
 /** The rows of the semester's table whose task is an exercise. */
 function readTopics() {
-  const rows = read("course/docs/semester.md").matchAll(/^\|.*\(\.\.\/\.\.\/exercises\/([\w-]+)\/README\.md\)/gm);
+  const rows = read("course/docs/semester.md").matchAll(
+    /^\|.*\(\.\.\/\.\.\/exercises\/([\w-]+)\/README\.md\)/gm,
+  );
   return [...rows].map(([, exercise]) => exercise);
 }
 

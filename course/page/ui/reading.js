@@ -10,7 +10,7 @@ const TUTORIAL = {
   page: "/course/docs/tutorial",
   exercise: "mutual-exclusion",
   file: "mutex.py",
-  start: /^## 3\. /m,
+  start: /^## /m,
 };
 
 /** @typedef {object} Commands
@@ -91,7 +91,7 @@ function drawTutorial(commands) {
     .replace(/<!-- terminal -->.*?<!-- \/terminal -->/gs, "")
     .replace(/^[^`\n]+: +build\/.*\n/gm, "");
 
-  drawPage("tutorial", text.replace(TUTORIAL.start, "# "), "/docs", commands);
+  drawPage("tutorial", text.replace(TUTORIAL.start, "# "), "/course/docs", commands);
   const blocks = [...part("tutorial").querySelectorAll("pre:has(.language-python), .runs")];
   const examples = blocks.filter((block) => block.matches("pre")).map((block) => String(block.textContent));
   for (const [index, button] of blocks.entries()) {

@@ -172,7 +172,6 @@ const WORDS = {
   levelAndNodes: ["The level and the number of nodes", "O nível e o número de nós"],
   beginning: ["{0}, {1} nodes", "{0}, {1} nós"],
   rewind: ["To the start", "Ao início"],
-  undo: ["Undo", "Desfazer"],
   redo: ["Redo", "Refazer"],
   saveRun: ["Save the run", "Salvar a execução"],
   savedRun: [
@@ -185,7 +184,6 @@ const WORDS = {
     "{0} pertence ao exercício {1}, que esta página não tem.",
   ],
   given: ["What {0} starts with", "O valor inicial de {0}"],
-  deliver: ["Deliver {0} from {1} to {2}", "Entregar {0} de {1} a {2}"],
   repeat: ["Deliver {0} from {1} to {2} again", "Entregar de novo {0} de {1} a {2}"],
   lose: ["Lose {0} from {1} to {2}", "Perder {0} de {1} para {2}"],
   aClick: ["A click", "Um clique"],
@@ -200,12 +198,10 @@ const WORDS = {
   outputs: ["outputs", "saídas"],
   more: ["{0} more", "mais {0}"],
   onDisk: ["disk: {0}", "disco: {0}"],
-  fireTimer: ["Timer: {0}", "Timer: {0}"],
+  fireTimer: ["Timer: {0}", "Temporizador: {0}"],
   makeRequest: ["Request: {0}", "Pedido: {0}"],
-  crash: ["Crash", "Derrubar"],
   restart: ["Restart", "Reiniciar"],
   cutOff: ["Cut off", "Isolar"],
-  reconnect: ["Reconnect", "Religar"],
   wait: ["Let time pass", "Deixar o tempo passar"],
   lull: ["{0} calm steps", "{0} passos sem falhas"],
   calm: ["Go on calmly", "Seguir sem falhas"],
@@ -243,7 +239,6 @@ const WORDS = {
 
   // Why a move is not possible
   hasEnded: ["This run has ended.", "Esta execução terminou."],
-  receiverDown: ["It cannot arrive: {0} is down.", "Ela não pode chegar: o {0} caiu."],
   acrossPartition: ["It cannot cross the partition.", "Ela não pode atravessar a partição."],
   behindOlder: [
     "At this level, the older message of its channel must arrive first.",
@@ -266,7 +261,6 @@ const WORDS = {
     "Esta execução já teve todas as quedas que o nível permite: {0}.",
   ],
   isSpared: ["At this level, this node never crashes.", "Neste nível, este nó nunca cai."],
-  lastNode: ["One node must keep running.", "Pelo menos um nó precisa continuar ativo."],
   noRestart: ["At this level, this node stays down.", "Neste nível, este nó não volta."],
   noRequest: [
     "No client has a request for this node now. The clients wait for a result, or are done.",
@@ -274,7 +268,7 @@ const WORDS = {
   ],
   timerNotDue: [
     "Another timer or a message is due before “{0}”.",
-    "Outro timer ou uma mensagem vence antes de “{0}”.",
+    "Outro temporizador ou uma mensagem vence antes de “{0}”.",
   ],
 };
 

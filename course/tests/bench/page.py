@@ -16,9 +16,8 @@ sys.path += [
 ]
 from browser import Browser  # noqa: E402
 from node_solutions import EXERCISES, folder_of, mistakes, read  # noqa: E402
-from student_page import Page, built_page, process_tree, processor_seconds  # noqa: E402
-
 from ordem import Skip  # noqa: E402
+from student_page import Page, built_page, process_tree, processor_seconds  # noqa: E402
 
 PASSES = [("mutual-exclusion", "ricart_agrawala.py"), ("raft", "raft.py"), ("raft", "javascript/raft.js")]
 RUNS = 100  # before the memory is measured

@@ -16,6 +16,12 @@ const WORDS = {
   hideCode: ["Hide the code", "Ocultar o código"],
   down: ["down", "fora do ar"],
   isCutOff: ["cut off", "isolado"],
+  deliver: ["Deliver {0} from {1} to {2}", "Entregar {0} de {1} a {2}"],
+  undo: ["Undo", "Desfazer"],
+  crash: ["Crash", "Derrubar"],
+  reconnect: ["Reconnect", "Religar"],
+  receiverDown: ["It cannot arrive: {0} is down.", "Ela não pode chegar: o {0} caiu."],
+  lastNode: ["One node must keep running.", "Pelo menos um nó precisa continuar ativo."],
 
   ...LESSON_WORDS,
 };

@@ -42,7 +42,7 @@ const WORDS = {
   /* exercises */
   outputs: ["requests and outputs", "pedidos e saídas"],
   disk: ["disk", "disco"],
-  timers: ["timers", "timers"],
+  timers: ["timers", "temporizadores"],
   beyondLevel: [
     "This run goes beyond what the exercise assumes.",
     "Esta execução vai além do que o exercício supõe.",

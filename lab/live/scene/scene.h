@@ -1,4 +1,4 @@
-/* Scenes: the text files that `lab live` plays. docs/live-scenes.md describes the format. This module only
+/* Scenes: the text files that `lab live` plays. docs/live.md describes the format. This module only
  * parses: scene.c the file, and cue.c a single action. */
 #ifndef ORDEM_SCENE_H
 #define ORDEM_SCENE_H

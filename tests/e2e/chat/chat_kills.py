@@ -16,9 +16,8 @@ import traceback
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 
-from chat_steps import posts_in
-
 from chat import Chat
+from chat_steps import posts_in
 from ordem import LIMIT, wait_until
 
 WRITERS = 4

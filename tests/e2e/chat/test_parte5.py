@@ -10,12 +10,12 @@ import uuid
 
 import msgpack
 import zmq
+
 from chat_client import Socket, context
 from chat_process import Process
-from tap import main
-
 from logs import read_log
 from ordem import LIMIT, program, wait_until
+from tap import main
 
 
 # Tier: edit

@@ -16,16 +16,16 @@ from pathlib import Path
 
 import msgpack
 import zmq
+
+from chat import Chat, addresses_of
 from chat_client import Socket
 from chat_process import Process
 from chat_prompt import Prompt, typed
 from chat_steps import post, texts, wait_for_posts
+from ordem import LIMIT, program, wait_until
 from ports import hold_port
 from pseudo_terminal import PseudoTerminal
 from tap import main
-
-from chat import Chat, addresses_of
-from ordem import LIMIT, program, wait_until
 
 SECRET = "a secret that has 32 characters!"
 PASSWORD = "o segredo da ana"

@@ -13,15 +13,15 @@ import uuid
 
 import msgpack
 import zmq
+
+from chat import Chat
 from chat_client import Socket, context
 from chat_hostile import nonsense, pack
 from chat_process import Process
 from chat_prompt import Prompt, run_client
+from ordem import LIMIT, program, wait_until
 from ports import hold_port
 from tap import main
-
-from chat import Chat
-from ordem import LIMIT, program, wait_until
 
 
 def run_script(chat, script, as_file=False, **settings):

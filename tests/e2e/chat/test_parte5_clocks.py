@@ -11,14 +11,14 @@ import time
 
 import msgpack
 import zmq
+
+from chat import Chat, addresses_of
 from chat_client import Socket
 from chat_process import Process
 from chat_steps import create_ana_and_geral, post
+from ordem import ROOT, Skip, wait_until
 from ports import hold_port
 from tap import main
-
-from chat import Chat, addresses_of
-from ordem import ROOT, Skip, wait_until
 
 # A long round trip on a busy machine must not make a server count as dead.
 PATIENT = {"HEARTBEAT_TIMEOUT_MS": "12000", "REPLICATION_TIMEOUT_MS": "2000", "LOG_LEVEL": "debug"}

@@ -9,14 +9,14 @@ import sys
 import uuid
 
 import zmq
+
+from chat import Chat, read_changes
 from chat_client import Socket
 from chat_process import Process
 from chat_steps import create_ana_and_geral, give_up
 from chat_volume import SharedChat
-from tap import main
-
-from chat import Chat, read_changes
 from ordem import Skip, succeeds, wait_until
+from tap import main
 
 FULL = "the disk is full: nothing is written until there is room again"
 LONG = "x" * 10000

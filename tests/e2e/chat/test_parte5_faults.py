@@ -9,12 +9,11 @@ import sys
 import time
 
 import chat_kills
+from chat import Chat
 from chat_prompt import Prompt
 from chat_steps import create_ana_and_geral, post, posts_in
-from tap import main
-
-from chat import Chat
 from ordem import wait_until
+from tap import main
 
 
 def test_kills_at_random_instants_lose_nothing():

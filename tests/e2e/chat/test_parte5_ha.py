@@ -14,14 +14,14 @@ from pathlib import Path
 
 import msgpack
 import zmq
+
 from chat_client import context
 from chat_prompt import typed
 from chat_steps import create_ana_and_geral, create_at_once, post, publish_many, texts
 from chat_volume import SharedChat
-from tap import main
-
 from logs import read_log
 from ordem import LIMIT, Skip, succeeds, wait_until
+from tap import main
 
 ID = "5f1d7a70-9f0d-4a43-bb2b-0f2f7a8b9d10"
 

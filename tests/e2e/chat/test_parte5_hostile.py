@@ -10,6 +10,8 @@ import uuid
 
 import msgpack
 import zmq
+
+from chat import Chat
 from chat_client import Socket
 from chat_hostile import (
     GOOD,
@@ -29,10 +31,8 @@ from chat_hostile import (
 from chat_process import Process
 from chat_prompt import run_client
 from chat_steps import create_ana_and_geral, post, posts_in, texts
-from tap import main
-
-from chat import Chat
 from ordem import wait_until
+from tap import main
 
 
 class Asker:

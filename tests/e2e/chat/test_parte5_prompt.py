@@ -3,12 +3,11 @@
 
 import sys
 
+from chat import Chat
 from chat_prompt import Prompt, typed
 from chat_steps import check_all, fill
-from tap import main
-
-from chat import Chat
 from ordem import wait_until
+from tap import main
 
 
 # Tier: edit

@@ -10,13 +10,12 @@ import subprocess
 import sys
 import tempfile
 
-from chat_steps import posts_in
-from ports import hold_port
-from tap import main
-
 from chat import read_changes
+from chat_steps import posts_in
 from logs import read_log
 from ordem import BUILD, LIMIT, ROOT, environment_without, program, scratch_folder, wait_until
+from ports import hold_port
+from tap import main
 
 PART = os.path.join(ROOT, "parte5-chat")
 

@@ -9,6 +9,8 @@ import sys
 
 import msgpack
 import zmq
+
+from chat import Chat, addresses_of, read_changes
 from chat_client import Socket
 from chat_process import Process
 from chat_prompt import Prompt
@@ -23,11 +25,9 @@ from chat_steps import (
     texts,
     wait_for_posts,
 )
+from ordem import LIMIT, program, wait_until
 from ports import hold_port
 from tap import main
-
-from chat import Chat, addresses_of, read_changes
-from ordem import LIMIT, program, wait_until
 
 ID = "5f1d7a70-9f0d-4a43-bb2b-0f2f7a8b9d10"
 

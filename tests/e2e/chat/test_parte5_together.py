@@ -8,12 +8,12 @@ import uuid
 
 import msgpack
 import zmq
-from chat_client import Socket
-from chat_steps import create_ana_and_geral, post
-from tap import main
 
 from chat import Chat
+from chat_client import Socket
+from chat_steps import create_ana_and_geral, post
 from ordem import LIMIT, TimeOut
+from tap import main
 
 COUNT = 300
 

@@ -15,7 +15,7 @@ BUILD_PATIENCE = 3600  # seconds, on a busy machine
 CLASSIC, BUILDKIT = ("env", "DOCKER_BUILDKIT=0"), ("env", "DOCKER_BUILDKIT=1")
 PARTS = ["parte1", "parte2", "parte3", "parte4", "parte5", "paxos"]
 PART_STAGES = ["sorted", "compiler", "group-lab", "build", ""]
-LAB_STAGES = ["toolchain", "languages", "everything", "lab"]
+LAB_STAGES = ["toolchain", "languages", "clone", "everything", "lab"]
 
 # For each image: its Dockerfile and options, its stages, and a command that must succeed in it.
 IMAGES = {
@@ -31,7 +31,8 @@ CONTEXT_FILES = {
 }
 SOURCES = [f"{folder}/**/*.[chS]" for folder in ("common", "lab", "parte*", "paxos")]
 SOURCES += ["Makefile", "po/*.po", "lab/**/*.mk", "common/web/*", "lab/*/page/**/*", "paxos/page/**/*"]
-NEEDLESS = re.compile(r"\.(md|yml)$|^tests/|^lab/[^.]*$")
+SOURCES += ["course/course.mk", "course/*.c", "course/[!t]*/**/*.[ch]"]
+NEEDLESS = re.compile(r"\.(md|yml)$|^(course/)?tests/|^(lab|course)/[^.]*$")
 SAVED_FILES = [f"paxos/{name}" for name in ("run.log", "data/acceptor-1/state", "rules/notes.txt")]
 
 

@@ -12,6 +12,7 @@ import time
 
 from containers import (
     PROJECT,
+    ROOT,
     Composition,
     break_parte3,
     check,
@@ -135,10 +136,11 @@ SAVED_LOG = {
 
 
 def saved_log_is_judged(composition, name):
-    """The two lines of the part's page. The file must cause no build."""
+    """The two lines of docs/install.md. The file must cause no build."""
     lines = ["docker compose logs > run.log", "docker compose run --rm compare run.log"]
-    for page in composition.folder.glob("README*.md"):
-        check(f"{name}: {page.name} shows how to judge a saved log", "\n".join(lines) in page.read_text())
+    check(
+        "the page shows how to judge a saved log", "\n".join(lines) in (ROOT / "docs/install.md").read_text()
+    )
     with Shell(composition.folder, " && ".join(lines)) as shell:
         wanted, words = SAVED_LOG[name]
         is_right = shell.ends() == wanted and words in " ".join(shell.output().split())

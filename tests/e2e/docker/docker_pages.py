@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A student with only Docker follows the README, and then docs/docker.md.
+"""A student with only Docker follows the README, the course's front page, and the sections on Docker.
 
 The test takes the commands from the pages and types them in their order, in a fresh clone. It changes the
 folder only where a page says so. After each command it types every new command that the output suggests.
@@ -30,6 +30,7 @@ from containers import (
     run,
 )
 from host_shell import Shell
+from ordem import HAS_COURSE
 
 LAB = "docker compose run --rm lab"
 REBUILD = f"{LAB} handout …"  # suggested if the container could not reach npm
@@ -223,9 +224,9 @@ class Student:
 
     # ---- the pages ----
 
-    def follow_readme(self):
-        readme = (ROOT / "README.md").read_text()
-        assert f"`{LAB}` for `build/lab`" in readme
+    def follow_readme(self, page):
+        readme = (ROOT / page).read_text()
+        assert "build/lab" not in readme or f"`{LAB}` for `build/lab`" in readme
         for kind, block, _ in BLOCK_OR_SPAN.findall(readme):
             if kind == "python":
                 self.change_folder(self.clone)  # "as `mutex.py` in the top folder, and try it there"
@@ -242,9 +243,10 @@ class Student:
         for line in block.replace("parte1-multicast", "parte3-sequencer").splitlines():
             self.type(line.replace("parte1", "parte3"))
 
-    def follow_docker_page(self):
+    def follow_section_on_docker(self, page):
         self.change_folder(self.clone)  # "Open a terminal in the clone"
-        for kind, block, span in BLOCK_OR_SPAN.findall((ROOT / "docs/docker.md").read_text()):
+        section = (ROOT / page).read_text().split("\n## With Docker\n")[1].split("\n## ")[0]
+        for kind, block, span in BLOCK_OR_SPAN.findall(section):
             if kind == "sh":
                 for line in block.splitlines():
                     self.type(line)
@@ -287,6 +289,13 @@ def make_repository(clone):
         os.chown(path, clone.stat().st_uid, clone.stat().st_gid)
 
 
+def check_the_handout(clone, suggested):
+    handed_out = {path.name for path in clone.glob("handout-mutual-exclusion/**/*") if path.is_file()}
+    check("the handout has lab.exe", "lab.exe" in handed_out, handed_out)
+    has_page = "mutual-exclusion.html" in handed_out
+    check("it has the page, or the lab says how to get it", has_page != (REBUILD in suggested), handed_out)
+
+
 def story():
     if not Composition("parte3-sequencer", ["kv_node1", "kv3_node1"]).names_are_free():
         return
@@ -294,9 +303,12 @@ def story():
         make_repository(clone)
         student = Student(clone)
         try:
-            student.follow_readme()
+            student.follow_readme("README.md")
             check("the README has a demo in Parte 1 and one in Parte 3", student.demos >= 2, student.demos)
-            student.follow_docker_page()
+            student.follow_section_on_docker("docs/install.md")
+            if HAS_COURSE:
+                student.follow_readme("course/README.md")
+                student.follow_section_on_docker("course/docs/grading.md")
         finally:
             student.go_home()
 
@@ -311,12 +323,8 @@ def story():
             "--service-ports lab live",
         ]
         check("each kind of suggestion came up", all(kind in suggested for kind in kinds), suggested)
-        handed_out = {path.name for path in clone.glob("handout-mutual-exclusion/**/*") if path.is_file()}
-        check("the handout has lab.exe", "lab.exe" in handed_out, handed_out)
-        has_page = "mutual-exclusion.html" in handed_out
-        check(
-            "it has the page, or the lab says how to get it", has_page != (REBUILD in suggested), handed_out
-        )
+        if HAS_COURSE:
+            check_the_handout(clone, suggested)
         check("the shell has restored the rule", (clone / RULE).read_text() == (ROOT / RULE).read_text())
 
 

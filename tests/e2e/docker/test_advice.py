@@ -6,11 +6,10 @@ import sys
 import tempfile
 from pathlib import Path
 
+from ordem import lab, program, wait_until
 from proposed_bugs import broken_source
 from tap import main
 from terminal import Terminal
-
-from ordem import lab, program, wait_until
 
 LAB = "docker compose run --rm lab"
 

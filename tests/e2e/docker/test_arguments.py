@@ -8,9 +8,8 @@ import subprocess
 import sys
 import tempfile
 
-from tap import main
-
 from ordem import ROOT
+from tap import main
 
 FILES = [
     "top.py",

@@ -10,10 +10,9 @@ import sys
 import uuid
 from pathlib import Path
 
-from tap import main
-
 from logs import read_log
 from ordem import LIMIT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
+from tap import main
 
 GUARANTEES = [
     "delivery",

@@ -8,9 +8,8 @@ import sys
 from collections import Counter
 
 from lab_runs import Run
-from tap import main
-
 from ordem import expect_usage_error, lab
+from tap import main
 
 USERS = ["--rate", "20", "--ops", "240"]  # three clients write for four seconds
 GUARANTEES = ["kept", "identical_data", "once", "in_order", "one_primary", "clocks", "lamport"]

@@ -10,11 +10,10 @@ import subprocess
 import sys
 from pathlib import Path
 
+from ordem import ROOT, lab, program, scratch_folder
 from parte1_group import Group
 from tap import main
 from test_lab import run
-
-from ordem import ROOT, lab, program, scratch_folder
 
 
 def good_logs(folder):
@@ -138,8 +137,8 @@ def code_of(page, language):
 
 
 def test_the_program_in_the_documentation_writes_a_log_that_can_be_judged():
-    program_text = code_of("judging.md", "python")
-    assert program_text == code_of("judging.pt-BR.md", "python") and program_text.count("\n") <= 20
+    program_text = code_of("logs.md", "python")
+    assert program_text == code_of("logs.pt-BR.md", "python") and program_text.count("\n") <= 20
     with scratch_folder() as folder:
         subprocess.run([sys.executable, "-c", program_text], cwd=folder, check=True)
         status, out, err = lab("compare", folder)
@@ -156,7 +155,7 @@ def test_the_program_in_the_documentation_writes_a_log_that_can_be_judged():
 
 
 def test_foreign_lines_are_judged_and_the_exit_status_follows_the_expected_guarantees():
-    pattern = re.search("--lines '(.*)' my.log", code_of("judging.md", "sh")).group(1)
+    pattern = re.search("--lines '(.*)' my.log", code_of("logs.md", "sh")).group(1)
     lines = [
         "10:00:01 a sends 1: x=1",
         "10:00:01 a applies 1: x=1",

@@ -9,9 +9,8 @@ import subprocess
 import sys
 import tempfile
 
-from tap import main
-
 from ordem import ROOT, lab, program
+from tap import main
 
 LOGS = os.path.join(ROOT, "tests", "logs")
 

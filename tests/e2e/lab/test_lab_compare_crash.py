@@ -8,9 +8,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tap import main
-
 from ordem import lab
+from tap import main
 
 
 class Run:

@@ -5,10 +5,9 @@ import json
 import os
 import sys
 
+from ordem import lab
 from tap import main
 from test_lab_compare_cases import LOGS, judge
-
-from ordem import lab
 
 TEXT_LINES = (
     r"(?<time>\S+) (?<node>\w+) (?:(?<request>pede)|(?<enter>entra)|(?<leave>sai)|(?<stop>fim)"

@@ -18,12 +18,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from browser import shared_browser
+from logs import read_log
+from ordem import LIMIT, ROOT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
 from rabbitmq import shared_broker
 from tap import main
 from terminal import Terminal
-
-from logs import read_log
-from ordem import LIMIT, ROOT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
 
 GUARANTEES = [
     "delivery",
@@ -84,6 +83,13 @@ def long_each_part_keeps_its_promises_and_the_weak_parts_show_violations():
                 assert wanted == "✓", context
             if wanted == "✓":
                 assert mark != "✗", context
+
+
+def test_the_front_page_shows_the_promises():
+    for page in "README.md", "README.pt-BR.md":
+        rows = re.findall(r"^\| \[.*\) \| ([✓✗–| ]+) \|$", Path(ROOT, page).read_text(encoding="utf-8"), re.M)
+        columns = ["".join(marks) for marks in zip(*(row.split(" | ") for row in rows))]
+        assert columns == ["".join(marks) for marks in PROMISED.values()], (page, columns)
 
 
 # Tier: submission

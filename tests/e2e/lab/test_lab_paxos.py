@@ -9,9 +9,8 @@ import os
 import sys
 
 from lab_runs import Run
-from tap import main
-
 from ordem import expect_usage_error, lab
+from tap import main
 
 # Five clients write for three seconds. Their time-out is long enough for a slow machine.
 USERS = ["--writers", "5", "--rate", "60", "--ops", "900", "--keys", "20", "--timeout", "60s"]

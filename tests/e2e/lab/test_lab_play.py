@@ -12,13 +12,13 @@ import sys
 import threading
 
 import pika
+
+from ordem import LIMIT, alive, lab, program, scratch_folder, succeeds, wait_until
 from ports import hold_port
 from pseudo_terminal import PseudoTerminal
 from rabbitmq import Broker, shared_broker
 from tap import main
 from terminal import Terminal
-
-from ordem import LIMIT, alive, lab, program, scratch_folder, succeeds, wait_until
 
 
 @contextlib.contextmanager

@@ -12,17 +12,16 @@ import subprocess
 import sys
 import tempfile
 
+from chat import Chat
+from ordem import LIMIT, ROOT, TimeOut, environment_without, lab, program, wait_until
 from parte1_group import Group
+from paxos import Cluster
 from rabbitmq import shared_broker
 from race_screen import WRITTEN, RaceScreen
 from replica_group import Store
 from repository_copy import copied_repository, type_in
 from tap import main
 from terminal import Terminal
-
-from chat import Chat
-from ordem import LIMIT, ROOT, TimeOut, environment_without, lab, program, wait_until
-from paxos import Cluster
 
 NODES = ["node1", "node2", "node3"]
 

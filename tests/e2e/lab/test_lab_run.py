@@ -18,11 +18,10 @@ from pathlib import Path
 
 import lab_runs
 from lab_runs import send_signal
-from rabbitmq import shared_broker
-from tap import main
-
 from logs import read_log
 from ordem import LIMIT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
+from rabbitmq import shared_broker
+from tap import main
 
 PARTS = ("parte2", "parte3", "parte4")
 NODES = ("node1", "node2", "node3")

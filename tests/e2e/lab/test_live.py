@@ -11,11 +11,10 @@ from pathlib import Path
 
 from clone import lab_of_clone
 from live import FIRST, Live, texts, with_scene
+from ordem import ROOT, lab, wait_until
 from proposed_bugs import broken_source
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import ROOT, lab, wait_until
 
 
 def read(path):

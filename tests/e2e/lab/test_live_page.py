@@ -9,9 +9,8 @@ import tempfile
 
 from browser import visit
 from live import ENTER, FIRST, PAGE_DOWN, PAGE_UP, Live, see, text_of, with_scene
-from tap import main
-
 from ordem import ROOT, lab, wait_until
+from tap import main
 
 # ---- during a lesson ----
 

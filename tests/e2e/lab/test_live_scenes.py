@@ -8,10 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from live import SCENES, bundled_scenes, order_in
+from ordem import lab
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import lab
 
 PATHS = bundled_scenes()
 

@@ -17,11 +17,10 @@ import tempfile
 import zlib
 
 from browser import shared_browser
-from rabbitmq import shared_broker
-from tap import main
-
 from logs import read_log
 from ordem import ROOT, lab, wait_until
+from rabbitmq import shared_broker
+from tap import main
 
 # The page rebuilds all fields of these events, except the level.
 REBUILT_EVENTS = ("send", "receive", "deliver", "hold", "invoke")

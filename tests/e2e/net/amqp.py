@@ -10,10 +10,9 @@ import tempfile
 import uuid
 from pathlib import Path
 
-from rabbitmq import shared_broker
-
 from logs import read_lines, read_log
 from ordem import LIMIT, Skip, early_exit, environment_without, program, wait_until
+from rabbitmq import shared_broker
 
 MANY = 10000
 

@@ -7,11 +7,11 @@ import sys
 import time
 
 import pika
+
 from amqp import MANY, Probe, fanout, messages_in, repeats_removed, unique
+from ordem import wait_until
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import wait_until
 
 # ---- a healthy broker ----
 

@@ -12,11 +12,10 @@ import threading
 import time
 
 from amqp import Probe, certificate, unique
+from ordem import LIMIT, scratch_folder, wait_until
 from ports import reserved_port
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import LIMIT, scratch_folder, wait_until
 
 # ---- refusals ----
 

@@ -5,11 +5,10 @@ import sys
 import time
 
 from amqp import Probe, certificate, repeats_removed, unique
+from ordem import wait_until
 from ports import reserved_port
 from rabbitmq import file_broker, shared_broker
 from tap import main
-
-from ordem import wait_until
 
 
 def check_forgotten(probe, count):

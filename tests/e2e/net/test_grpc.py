@@ -45,11 +45,10 @@ from grpc_peers import (
     request_headers,
     setting,
 )
+from ordem import BUILD, LIMIT, Skip, paused, program, wait_until
 from ports import reserved_port
 from pseudo_terminal import PseudoTerminal
 from tap import main
-
-from ordem import BUILD, LIMIT, Skip, paused, program, wait_until
 
 SNAPSHOT = 1000000  # bytes of the value that makes replies large
 

@@ -13,9 +13,8 @@ import subprocess
 import sys
 import time
 
-from tap import main
-
 from ordem import LIMIT, Skip, paused, program, wait_until
+from tap import main
 
 
 class Server:

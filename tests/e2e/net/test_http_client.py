@@ -8,11 +8,10 @@ import sys
 import threading
 import time
 
+from ordem import LIMIT, program, wait_until
 from ports import reserved_port
 from tap import main
 from test_http import Server
-
-from ordem import LIMIT, program, wait_until
 
 # The statuses of calls that got no answer.
 NOT_SENT, LOST, TIMED_OUT = -1, -2, -3

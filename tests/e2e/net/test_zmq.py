@@ -10,10 +10,10 @@ import threading
 import time
 
 import zmq
-from ports import reserved_port
-from tap import main
 
 from ordem import LIMIT, SUPPORT, Skip, TimeOut, program, scratch_folder, succeeds, wait_until
+from ports import reserved_port
+from tap import main
 
 context = zmq.Context()
 context.linger = 0

@@ -8,10 +8,9 @@ import subprocess
 import sys
 from pathlib import Path
 
+from ordem import BUILD, ROOT, Skip
 from tap import main
 from web_page import make_once
-
-from ordem import BUILD, ROOT, Skip
 
 COMMITTED = Path(ROOT, "docs", "lesson.html")
 NODES = ("node1", "node2", "node3")

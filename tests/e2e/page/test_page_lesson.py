@@ -11,10 +11,9 @@ from pathlib import Path
 
 from files import read
 from lesson_page import ARRIVALS, STEPS, TAKEOVER, Lesson
+from ordem import ROOT, scratch_folder
 from tap import main
 from web_page import DELETE, DOWN, ENTER, WebPage
-
-from ordem import ROOT, scratch_folder
 
 
 @functools.cache

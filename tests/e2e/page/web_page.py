@@ -6,7 +6,6 @@ import os
 import subprocess
 
 from browser import shared_browser
-
 from ordem import BUILD, ROOT, environment_without
 
 CONTROL, ENTER, SHIFT, TAB, ESCAPE, F8, DOWN, END = "\ue009\ue007\ue008\ue004\ue00c\ue038\ue015\ue010"

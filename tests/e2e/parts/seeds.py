@@ -16,9 +16,8 @@ import tempfile
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 
-from rabbitmq import Broker
-
 from ordem import lab
+from rabbitmq import Broker
 
 EXPECTED = {"parte1": "violated", "parte2": "violated", "parte3": "holds", "parte4": "holds"}
 

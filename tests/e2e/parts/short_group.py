@@ -13,11 +13,11 @@ import uuid
 from pathlib import Path
 
 import pika
-from machines import Machine
-from rabbitmq import file_broker
 
 from logs import read_log
+from machines import Machine
 from ordem import LIMIT, ROOT, early_exit, environment_without, lab, program, succeeds, wait_until
+from rabbitmq import file_broker
 
 
 class Process:

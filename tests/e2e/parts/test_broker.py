@@ -22,10 +22,12 @@ from pathlib import Path
 
 import grpc
 import pika
+
 import test_parte2 as parte2
 import test_parte3 as parte3
 import test_parte4 as parte4
 from lab_runs import Run, send_signal
+from ordem import LIMIT, alive, program, scratch_folder, wait_until
 from ports import reserved_port
 from rabbitmq import Broker
 from replica_group import (
@@ -37,8 +39,6 @@ from replica_group import (
     wait_for_more_writes,
 )
 from tap import main
-
-from ordem import LIMIT, alive, program, scratch_folder, wait_until
 
 DURABLE = pika.BasicProperties(delivery_mode=2)
 USER = {"user": 65534, "group": 65534, "extra_groups": []} if os.getuid() == 0 else {}

@@ -5,6 +5,7 @@ import atexit
 import functools
 import sys
 
+from ordem import wait_until
 from rabbitmq import Broker
 from replica_group import (
     Store,
@@ -16,8 +17,6 @@ from replica_group import (
     wait_until_nothing_is_missing,
 )
 from tap import main
-
-from ordem import wait_until
 
 
 @functools.cache

@@ -8,11 +8,10 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
-from machines import Machine, classroom
-from tap import main
-
 from logs import read_log
+from machines import Machine, classroom
 from ordem import LIMIT, ROOT, wait_until
+from tap import main
 
 
 class Group(NamedTuple):
@@ -23,10 +22,10 @@ class Group(NamedTuple):
     client: str
 
 
-def several_machines(page):
-    """The lines of that section of a page."""
-    text = Path(ROOT, page).read_text(encoding="utf-8")
-    return text.split("## Several machines\n")[1].split("\n## ")[0].splitlines()
+def several_machines(heading):
+    """The lines of one section of the page."""
+    text = Path(ROOT, "docs/machines.md").read_text(encoding="utf-8")
+    return text.split(f"## {heading}\n")[1].split("\n## ")[0].splitlines()
 
 
 def shell_lines(section):
@@ -54,7 +53,7 @@ def wait_for(process, kind):
 
 def test_multicast_reaches_the_other_machine():
     with classroom() as machines:
-        lines = shell_lines(several_machines("parte1-multicast/README.md"))
+        lines = shell_lines(several_machines("Parte 1"))
         nodes = [machine.start(line) for machine, line in zip(machines, lines)]
         for node in nodes:
             wait_for(node, "ready")
@@ -92,7 +91,7 @@ def check_group(group, first, second, url):
 
 
 def test_nodes_on_two_machines_share_a_broker():
-    section = several_machines("docs/machines.md")
+    section = several_machines("Parts 2 to 4")
     broker_line, export = shell_lines(section)
     groups = groups_in(section)
     assert len(groups) == 3, groups

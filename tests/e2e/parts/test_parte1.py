@@ -10,12 +10,11 @@ import sys
 import time
 import uuid
 
+from logs import read_log
+from ordem import LIMIT, Skip, environment_without, program, succeeds, wait_until
 from parte1_group import Group, command
 from pseudo_terminal import PseudoTerminal
 from tap import main
-
-from logs import read_log
-from ordem import LIMIT, Skip, environment_without, program, succeeds, wait_until
 
 
 # Tier: edit

@@ -7,13 +7,13 @@ import time
 import uuid
 
 import grpc
+
+from ordem import wait_until
 from parte1_group import command
 from ports import reserved_port
 from rabbitmq import file_broker, shared_broker
 from replica_group import Store, Stranger, Writer, message_has
 from tap import main
-
-from ordem import wait_until
 
 
 def group(**settings):

@@ -9,6 +9,7 @@ import threading
 import time
 import uuid
 
+from ordem import LIMIT, wait_until
 from parte1_group import command
 from rabbitmq import file_broker, shared_broker
 from replica_group import (
@@ -24,8 +25,6 @@ from replica_group import (
     wait_for_more_writes,
 )
 from tap import main
-
-from ordem import LIMIT, wait_until
 
 
 def group(**settings):

@@ -8,12 +8,12 @@ import time
 import uuid
 
 import grpc
+
+from ordem import LIMIT, wait_until
 from ports import reserved_port
 from rabbitmq import shared_broker
 from replica_group import Relay, Store, Stranger, delivered_seqs, message_has
 from tap import main
-
-from ordem import LIMIT, wait_until
 
 
 def test_a_read_at_a_node_that_still_starts_is_answered():

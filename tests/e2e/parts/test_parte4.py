@@ -12,6 +12,8 @@ import time
 import uuid
 
 import grpc
+
+from ordem import LIMIT, program, wait_until
 from parte1_group import command
 from ports import reserved_port
 from rabbitmq import shared_broker
@@ -29,8 +31,6 @@ from replica_group import (
     wait_until_nothing_is_missing,
 )
 from tap import main
-
-from ordem import LIMIT, program, wait_until
 
 
 def group(**settings):

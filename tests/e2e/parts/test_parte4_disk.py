@@ -11,12 +11,12 @@ import sys
 import uuid
 
 import grpc
+
+from ordem import LIMIT, wait_until
 from ports import reserved_port
 from rabbitmq import file_broker, shared_broker
 from replica_group import RefusedByTransport, Store
 from tap import main
-
-from ordem import LIMIT, wait_until
 
 
 @contextlib.contextmanager

@@ -5,12 +5,11 @@ import re
 import subprocess
 import sys
 
+from logs import read_log
+from ordem import LIMIT, program, scratch_folder
 from parte1_group import Group
 from pseudo_terminal import PseudoTerminal
 from tap import main
-
-from logs import read_log
-from ordem import LIMIT, program, scratch_folder
 
 MARK = "\ufeff".encode()
 LINES = [

@@ -13,11 +13,10 @@ import sys
 import textwrap
 from pathlib import Path
 
+from ordem import LIMIT, ROOT, lab, program, scratch_folder, wait_until
 from rabbitmq import file_broker, shared_broker
 from short_group import Group, Process, compile_short, head_of, replacing
 from tap import main
-
-from ordem import LIMIT, ROOT, lab, program, scratch_folder, wait_until
 
 COMMAND = {"command_type": "SET", "key": "x", "value": [1], "sender_id": "bia", "message_uuid": "u"}
 
@@ -360,9 +359,9 @@ def rows_of_the_tables(language):
     """Returns the short file, the full program's function and file, and the arguments of `lab run`."""
     row = r"^\| \[.*\]\((.*)\) \| \[`(\w+)`\]\((.*?)\) \| (?:`(.*)`|.*) \|$"
     return [
-        (os.path.normpath(f"{folder}/{short}"), function, f"{folder}/{full}", arguments)
-        for folder in ("docs", "parte5-chat")
-        for short, function, full, arguments in re.findall(row, read(folder, f"short{language}.md"), re.M)
+        (os.path.normpath(f"docs/{short}"), function, f"docs/{full}", arguments)
+        for page in ("short", "short-chat")
+        for short, function, full, arguments in re.findall(row, read(f"docs/{page}{language}.md"), re.M)
     ]
 
 

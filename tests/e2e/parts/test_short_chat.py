@@ -9,10 +9,10 @@ import sys
 import uuid
 
 import msgpack
-from short_group import Group, Process
-from tap import main
 
 from ordem import LIMIT, program
+from short_group import Group, Process
+from tap import main
 
 SHORT, FULL = program("parte5-short"), program("parte5")
 

@@ -7,10 +7,9 @@ import subprocess
 import sys
 from pathlib import Path
 
+from ordem import ROOT, program, scratch_folder
 from short_group import Group, compile_short, replacing
 from tap import main
-
-from ordem import ROOT, program, scratch_folder
 
 ADOPTION = "command_replace(&attempt.command, promise.command); /* the adoption */"
 

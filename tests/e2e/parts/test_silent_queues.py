@@ -6,6 +6,7 @@ A confirm is overdue after 20 s, so each test runs its groups side by side."""
 import contextlib
 import sys
 
+from ordem import wait_until
 from rabbitmq import file_broker
 from replica_group import (
     Store,
@@ -17,8 +18,6 @@ from replica_group import (
     wait_until_nothing_is_missing,
 )
 from tap import main
-
-from ordem import wait_until
 
 OVERDUE = message_has("has not confirmed a message for 20 s")
 QUEUE_OF_COMMANDS = {"parte2": "node2", "parte3": "node2_ordered", "parte4": "node2_updates"}

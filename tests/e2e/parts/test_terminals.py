@@ -6,11 +6,10 @@ import re
 import subprocess
 import sys
 
+from ordem import LIMIT, program, scratch_folder
 from ports import hold_port
 from pseudo_terminal import PseudoTerminal
 from tap import main
-
-from ordem import LIMIT, program, scratch_folder
 
 
 def test_a_server_names_its_client_when_a_line_is_typed():

@@ -7,10 +7,9 @@ import resource
 import sys
 import threading
 
-from tap import main
-
 from ordem import wait_until
 from paxos import Cluster, ballot_of, leading
+from tap import main
 
 SET = {"operation": "SET", "resource": "x", "data": 1}
 

@@ -13,10 +13,9 @@ import threading
 import time
 
 from http_fakes import FakeMember
-from tap import main
-
 from ordem import LIMIT, Skip, program, scratch_folder, wait_until
 from paxos import Cluster, request
+from tap import main
 
 ROUND_MAX = INSTANCE_MAX = 2**53
 STEP_MAX = 2**32  # the largest jump between rounds that an acceptor accepts

@@ -13,12 +13,11 @@ import time
 import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from ordem import LIMIT, Skip, environment_without, program, succeeds, wait_until
+from paxos import Cluster, request
 from ports import hold_port, hold_ports
 from pseudo_terminal import PseudoTerminal
 from tap import main
-
-from ordem import LIMIT, Skip, environment_without, program, succeeds, wait_until
-from paxos import Cluster, request
 
 
 def prompt(lines, target, *options, **environment):

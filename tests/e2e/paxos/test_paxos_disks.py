@@ -8,10 +8,9 @@ import sqlite3
 import subprocess
 import sys
 
-from tap import main
-
 from ordem import LIMIT, program, wait_until
 from paxos import Cluster
+from tap import main
 
 
 def type_at_prompt(cluster, lines):

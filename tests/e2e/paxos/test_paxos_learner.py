@@ -10,10 +10,9 @@ import sys
 import threading
 
 from http_fakes import FakeMember
-from tap import main
-
 from ordem import LIMIT, wait_until
 from paxos import Cluster, request
+from tap import main
 
 
 def command(number, name="x", data=None, client="c", **fields):

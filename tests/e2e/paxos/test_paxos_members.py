@@ -6,11 +6,10 @@ import shutil
 import subprocess
 import sys
 
-from tap import main
-
 from ordem import LIMIT, program, wait_until
 from paxos import Cluster
 from released import unpack
+from tap import main
 
 
 def change_members(cluster, before, after):

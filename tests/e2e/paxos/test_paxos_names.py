@@ -5,10 +5,9 @@ import socket
 import subprocess
 import sys
 
-from tap import main
-
 from ordem import SUPPORT, Skip, succeeds
 from paxos import Cluster
+from tap import main
 
 
 def write_while_the_name_server_is_silent():

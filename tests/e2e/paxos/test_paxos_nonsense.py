@@ -4,9 +4,8 @@
 import socket
 import sys
 
-from tap import main
-
 from paxos import Cluster, request
+from tap import main
 
 SET = {"operation": "SET", "resource": "x", "data": 1}
 DEEPLY_NESTED = b"[" * 1000 + b"]" * 1000

@@ -7,10 +7,9 @@ import re
 import sys
 
 from browser import shared_browser
-from tap import main
-
 from ordem import LIMIT, wait_until
 from paxos import Cluster
+from tap import main
 
 HOSTILE = '<script>window.hurt=1</script><img src=x onerror="window.hurt=1">'
 

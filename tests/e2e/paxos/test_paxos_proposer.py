@@ -5,10 +5,9 @@ import json
 import os
 import sys
 
-from tap import main
-
 from ordem import LIMIT, wait_until
 from paxos import Cluster, leading, request
+from tap import main
 
 
 def last_lines(member):

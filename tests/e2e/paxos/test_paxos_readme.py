@@ -11,10 +11,9 @@ import sys
 import tempfile
 import urllib.request
 
+from ordem import LIMIT, ROOT, environment_without, program, wait_until
 from ports import hold_ports
 from tap import main
-
-from ordem import LIMIT, ROOT, environment_without, program, wait_until
 
 PAGE = os.path.join(ROOT, "paxos/by-hand.md")
 

@@ -12,10 +12,9 @@ import sys
 import time
 
 from http_fakes import FakeMember
-from tap import main
-
 from ordem import LIMIT, ROOT, wait_until
 from paxos import Cluster, request
+from tap import main
 
 
 def write(number, name, data):

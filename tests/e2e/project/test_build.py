@@ -9,10 +9,9 @@ import subprocess
 import sys
 import tempfile
 
+from ordem import LIMIT, ROOT, program
 from repository_copy import copied_repository, type_in
 from tap import main
-
-from ordem import LIMIT, ROOT, program
 
 PARTS = sorted(path.name for path in [*pathlib.Path(ROOT).glob("parte*-*"), pathlib.Path(ROOT, "paxos")])
 # The folders of common/net that a part may compile.
@@ -96,7 +95,7 @@ def long_the_recipe_for_a_further_part_works():
         edit("lab/plan/abilities.h", doubled(r"#define ABILITIES_parte3 .*?\n"))
         edit("lab/plan/parts.c", doubled(r'    \{\.name = "parte3",.*?\}\}\},\n'))
 
-        status, output = type_in(folder, "make parte6 lab && build/lab run parte6 --reorder 0.1 --ops 60")
+        status, output = type_in(folder, "make parts && build/lab run parte6 --reorder 0.1 --ops 60")
         assert status == 0 and "✓ total order" in output, output
         status, output = type_in(folder, "build/lab try parte6", TRY_RUNS="100")
         assert status == 0 and "parte6-mine/order.c" in output, output

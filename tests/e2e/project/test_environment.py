@@ -10,14 +10,13 @@ import subprocess
 import sys
 import tempfile
 
+from logs import read_log
+from ordem import LIMIT, ROOT, program, wait_until
 from parte1_group import Group, command
+from paxos import Cluster
 from ports import reserved_port
 from tap import main
 from terminal import Terminal
-
-from logs import read_log
-from ordem import LIMIT, ROOT, program, wait_until
-from paxos import Cluster
 
 
 def script(path, text):

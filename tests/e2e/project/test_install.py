@@ -10,10 +10,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tap import main
-
 from ordem import HAS_COURSE, LIMIT, ROOT, Skip, environment_without
 from released import old_rule
+from tap import main
 
 NOBODY = 65534
 

@@ -8,9 +8,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tap import main
-
 from ordem import HAS_COURSE, ROOT
+from tap import main
 
 # An old path, and the same file today.
 MOVED = {

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""Follows the tutorial and the README's exercise as a student does, and compares the output with the page.
+"""Follows a page as a student does, and compares the output with the page.
 
 After a change to the lab's output, this command writes the new output into the pages:
 
-    REWRITE=yes make test-long ONLY=test_tutorial
+    REWRITE=yes make test-long ONLY=real_output
 
 Then read the text below each block that changed, because it refers to the lines of the output."""
 
@@ -12,11 +12,9 @@ import re
 import sys
 from pathlib import Path
 
-from rabbitmq import shared_broker
+from ordem import ROOT
 from repository_copy import copied_repository, type_in
 from tap import main
-
-from ordem import ROOT, wait_until
 
 # A fenced block, and the output that follows it directly, if there is one.
 STEP = re.compile(
@@ -54,28 +52,14 @@ def apply_diff(folder, diff):
 def type_step(step, language, folder):
     """Returns the real output of a step's command, in the form in which the page would show it."""
     settings = {"LANG": LANGUAGES[language], "LC_ALL": "", "LC_MESSAGES": "", "LANGUAGE": ""}
-    if "lab live" in step["body"]:
-        settings["AMQP_URL"] = shared_broker().url
     status, output = type_in(folder, step["body"], **settings)
     assert status in (0, 1), (step["body"], output)
     return as_on_the_page(output, step["output"])
 
 
 def check_step(step, language, folder):
-    outputs = []
-
-    def is_as_shown():
-        outputs.append(type_step(step, language, folder))
-        return without_counts(outputs[-1]) == without_counts(step["output"])
-
-    def difference():
-        return f"{step['body']}{outputs[-1]}\n{__doc__}"
-
-    if "lab live" in step["body"]:
-        # A scene prints its processes once they are silent. A stalled broker makes that happen too early.
-        wait_until(is_as_shown, difference)
-    else:
-        assert is_as_shown(), difference()
+    output = type_step(step, language, folder)
+    assert without_counts(output) == without_counts(step["output"]), f"{step['body']}{output}\n{__doc__}"
 
 
 def follow(page, folder):
@@ -108,24 +92,17 @@ def check_page(name, language, output_count):
     path.write_text(page, encoding="utf-8")
 
 
-def long_the_tutorial_shows_the_real_output():
-    for language in LANGUAGES:
-        check_page("course/docs/tutorial", language, 6)
-
-
 # Tier: submission
-def long_the_readme_shows_the_real_output():
+def long_step_4_shows_the_real_output():
     for language in LANGUAGES:
-        check_page("README", language, 1)
+        check_page("docs/break", language, 1)
 
 
-# Tier: submission
-def long_the_tutorial_quotes_the_real_rules():
+def test_step_4_quotes_the_real_rule():
     for language in LANGUAGES:
-        page = Path(ROOT, f"course/docs/tutorial{language}.md").read_text(encoding="utf-8")
-        quotes = [step["body"] for step in STEP.finditer(page) if step["kind"] == "c"]
-        for folder, quote in zip(("parte2-multipub", "parte3-sequencer"), quotes, strict=True):
-            assert quote in Path(ROOT, folder, "order.c").read_text(encoding="utf-8"), folder
+        page = Path(ROOT, f"docs/break{language}.md").read_text(encoding="utf-8")
+        (quote,) = [step["body"] for step in STEP.finditer(page) if step["kind"] == "c"]
+        assert quote in Path(ROOT, "parte3-sequencer/order.c").read_text(encoding="utf-8")
 
 
 # No sanitizer: the pages show the ordinary build.

@@ -10,35 +10,37 @@ import os
 import re
 import sys
 
+from ordem import BUILD, HAS_COURSE, ROOT
 from parte1_group import Group
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from tap import main
 
-from ordem import BUILD, ROOT
-
 PARTS = ["parte1-multicast", "parte2-multipub", "parte3-sequencer", "parte4-leader"]
 PAGES = sorted(
     name.removesuffix(".md")
-    for pattern in ("*.md", "docs/*.md", "common/*.md", "p*/*.md")
+    for pattern in ("*.md", "docs/*.md", "common/*.md", "p*/*.md", "course/*.md", "course/docs/*.md")
     for name in glob.glob(pattern, root_dir=ROOT)
     if ".pt-BR" not in name
 )
+POINTERS = ["docs/docker", "docs/grading"]  # released images and handouts name these pages
 LARGE = [page for page in PAGES if page.startswith(("paxos/", "parte5-chat/"))]
-LESSON = ["README", "docs/lesson", "docs/lab"]  # these pages share some commands
+LESSON = ["README", "docs/break", "docs/first-class", "docs/lab"]  # these pages share some commands
 
 # The beginnings of commands that this file does not type.
 ELSEWHERE = re.compile(
     "|".join(
         (
             # They run until the user stops them, or they would run this test again.
-            r"make (test|demo|sim)|build/lab (broker|play|live(?! --(play|check)))",
+            r"make (test|demo|sim)|tools/setup |build/lab (broker|play|live(?! --(play|check)))",
             # Other people's programs, of which one uploads its files.
             r"java -jar jplag|moss |dolos ",
             # docker_*.py
             r"make \w+ && docker |docker |cat run.log \| docker |cd ",
             # test_install.py
             r"sudo |cp /usr/|lab ",
+            # test_build.py
+            r"cp -r parte3|sed -i ",
             # Members that listen: test_paxos_readme.py, test_parte5_servers.py, test_machines.py
             r"NODE_ID=|AMQP_URL=|LOG_LEVEL=|export |jq |curl ",
             r"build/parte\d (client|sequencer)|build/paxos (client|members)|build/parte5 ",
@@ -46,8 +48,8 @@ ELSEWHERE = re.compile(
             r"javac |build/lab (try|run) parte3 --program |build/lab (compare --lines|grade|handout)",
             # test_short.py, test_short_paxos.py, test_short_chat.py
             r"(MULTICAST_INTERFACE=lo )?(LAG_MS=|build/\w+-short )|diff parte",
-            # test_tutorial.py
-            r"build/lab try mutual-exclusion mutex.py",
+            # test_outputs.py
+            r"cp parte3-sequencer/order.c broken.c|build/lab try parte3 --rule broken.c",
         )
     )
 )
@@ -125,11 +127,27 @@ def test_troubleshooting_quotes_the_messages_that_programs_print_in_portuguese()
     assert len(messages) > 10 and [message for message in messages if message not in catalogue] == []
 
 
-def test_the_readme_links_every_page_of_docs():
+def test_each_front_page_links_every_page_of_its_docs():
     for language in ("", ".pt-BR"):
-        readme = read("README", language)
-        pages = [page for page in PAGES if page.startswith("docs/")]
-        assert [page for page in pages if f"({page}{language}.md" not in readme] == []
+        for top in ("", "course/") if HAS_COURSE else ("",):
+            readme = read(f"{top}README", language)
+            pages = [page for page in PAGES if page.startswith(f"{top}docs/") and page not in POINTERS]
+            assert [page for page in pages if f"({page.removeprefix(top)}{language}.md" not in readme] == []
+
+
+def test_each_step_of_the_path_leads_to_the_next():
+    for language in ("", ".pt-BR"):
+        steps = re.findall(r"^\d\. \[.*?\]\((.*?)\)", read("README", language), re.M)
+        assert len(steps) == 5, steps
+        for page, following in zip(steps, steps[1:]):
+            onward = re.search(
+                r"^\*\*(Next|A seguir):\*\* .*?\]\((.*?)\)", read(page.removesuffix(".md")), re.M
+            )
+            assert os.path.normpath(f"docs/{onward[2]}") == following, page
+
+
+def is_in_missing_course(path):
+    return not HAS_COURSE and os.path.relpath(path, ROOT).split("/")[0] in ("course", "exercises")
 
 
 def anchors(path):
@@ -148,6 +166,8 @@ def test_every_link_has_a_target():
             own = os.path.join(ROOT, page + language + ".md")
             for target, anchor in re.findall(r"\]\((?!http)([^)#]*)#?([^)]*)\)", read(page, language)):
                 path = os.path.join(os.path.dirname(own), target) if target else own
+                if is_in_missing_course(path):
+                    continue
                 has_anchor = anchor and path.endswith(".md")
                 if not os.path.exists(path) or (has_anchor and anchor not in anchors(path)):
                     broken.append((page + language, target, anchor))
@@ -161,7 +181,9 @@ def test_the_pages_show_exactly_the_pictures_that_exist():
         for language in ("", ".pt-BR")
         for path in re.findall(r'[("]([^()"\s]+\.(?:webp|svg))[)"]', read(page, language))
     }
-    pictures = set(glob.glob("docs/pictures/*", root_dir=ROOT))
+    pictures = set(
+        glob.glob("docs/pictures/*", root_dir=ROOT) + glob.glob("course/docs/pictures/*", root_dir=ROOT)
+    )
     assert shown == pictures, shown ^ pictures
 
 
@@ -205,7 +227,7 @@ def type_commands(pages):
 
 def long_the_commands_of_the_lesson_work():
     type_commands(LESSON)
-    commands = "\n".join(blocks(read("docs/lesson"), "sh")).splitlines()
+    commands = "\n".join(blocks(read("docs/first-class"), "sh")).splitlines()
     assert set(LESSON_OUTPUT) <= set(commands), "the lesson has other commands now"
 
 
@@ -214,7 +236,11 @@ def long_the_commands_of_paxos_and_the_chat_work():
 
 
 def long_the_commands_of_all_other_pages_work():
-    type_commands([page for page in PAGES if page not in LESSON + LARGE + ["docs/tutorial"]])
+    pages = [page for page in PAGES if page not in LESSON + LARGE and not page.startswith("course/")]
+    of_the_course = [
+        f"course/docs/{name}" for name in ("browser", "grading", "nemesis", "protocol", "windows")
+    ]
+    type_commands(pages + [page for page in of_the_course if page in PAGES])  # its other pages have own tests
 
 
 def long_the_experiments_print_what_the_pages_say():

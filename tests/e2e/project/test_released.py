@@ -18,21 +18,20 @@ import sys
 import tarfile
 from pathlib import Path
 
+import ordem
 import replica_group
+from chat import Chat
 from chat_prompt import run_client
 from chat_steps import posts_in, texts
 from chat_volume import SharedChat
 from clone import lab_of_clone
+from ordem import BUILD, LIMIT, ROOT, Skip, environment_without, program, wait_until
 from parte1_group import Group
+from paxos import Cluster
 from rabbitmq import shared_broker
+from released import WITH_SERVERS, lab_in, old_rule, saved, unpack
 from repository_copy import copied_repository, type_in
 from tap import main
-
-import ordem
-from chat import Chat
-from ordem import BUILD, LIMIT, ROOT, Skip, environment_without, program, wait_until
-from paxos import Cluster
-from released import WITH_SERVERS, lab_in, old_rule, saved, unpack
 
 COMMIT = "c1e9455"
 

@@ -8,9 +8,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tap import main
-
 from ordem import LIMIT, ROOT, SUPPORT, alive, wait_until
+from tap import main
 
 HEAD = f"""#!{sys.executable}
 import os, signal, socket, subprocess, sys, threading

@@ -10,10 +10,9 @@ import socket
 import subprocess
 import sys
 
+from ordem import HAS_COURSE, LIMIT, ROOT, environment_without, lab, program, scratch_folder
 from parte1_group import Group, command
 from tap import main
-
-from ordem import HAS_COURSE, LIMIT, ROOT, environment_without, lab, program, scratch_folder
 
 CATALOGUE = os.path.join(ROOT, "po", "pt_BR.po")
 

@@ -11,12 +11,11 @@ import os
 import re
 import sys
 
+from ordem import ROOT
 from proposed_bugs import CHAT_RULES, EDITS, PAXOS_RULES, broken_source, source_of
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from tap import main
-
-from ordem import ROOT
 
 # These comments name no command, and no test makes their changes.
 NOT_TRIED = {"parte5-chat/rules/accounts.c", "parte5-chat/rules/reference.c"}

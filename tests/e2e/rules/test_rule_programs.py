@@ -9,10 +9,9 @@ import sys
 import tempfile
 from pathlib import Path
 
+from ordem import ROOT, lab
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import ROOT, lab
 
 os.environ["TRY_RUNS"] = "200"  # a few schedules are enough for these tests
 

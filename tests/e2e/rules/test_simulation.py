@@ -11,10 +11,9 @@ import sys
 import tempfile
 import uuid
 
+from ordem import LIMIT, ROOT, program
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import LIMIT, ROOT, program
 
 PARTE2, PARTE3, PARTE4 = "parte2-multipub", "parte3-sequencer", "parte4-leader"
 

@@ -10,10 +10,9 @@ import sys
 import tempfile
 
 from files import read, write
+from ordem import ROOT, program
 from proposed_bugs import CHAT_RULES, PAXOS_RULES, broken_source
 from tap import main
-
-from ordem import ROOT, program
 
 CORRECT = ["paxos"], ["parte5"]
 

@@ -10,9 +10,8 @@ import subprocess
 import sys
 import tempfile
 
-from tap import main
-
 from ordem import BUILD, ROOT, lab, program
+from tap import main
 
 # Few runs find these mistakes, and make test has built the libraries.
 os.environ.update(TRY_RUNS="200", TRY_MAKE="true")

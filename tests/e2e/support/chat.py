@@ -6,11 +6,11 @@ import shutil
 import tempfile
 
 import zmq
+
 from chat_client import Client, Socket
 from chat_process import Process
-from ports import hold_port
-
 from ordem import BUILD, wait_until
+from ports import hold_port
 
 PORTS = {
     "broker": ("CLIENTS_PORT", "SERVERS_PORT"),

@@ -4,9 +4,8 @@ import json
 import os
 import tempfile
 
-from chat_steps import posts_in
-
 from chat import Chat, hold_ports_of, read_changes
+from chat_steps import posts_in
 from ordem import wait_until
 
 

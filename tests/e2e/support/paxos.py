@@ -21,10 +21,9 @@ import tempfile
 import time
 import urllib.parse
 
-from ports import hold_ports
-
 from logs import read_log
 from ordem import LIMIT, TimeOut, early_exit, environment_without, program, wait_until
+from ports import hold_ports
 
 ROLES = ("acceptor", "learner", "store", "proposer", "client")
 TIMES = {"HEARTBEAT_MS": "50", "TIMEOUT_MS": "500"}

@@ -5,7 +5,6 @@ import os
 from pathlib import Path
 
 from edits import apply_edits, read_edits
-
 from ordem import ROOT
 
 EDITS = read_edits(os.path.join(ROOT, "tests/e2e/support/break_it.txt"))

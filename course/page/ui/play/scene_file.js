@@ -1,4 +1,4 @@
-/* A played run as a scene of `lab live` (docs/live-scenes.md). The engine reads its lines; this file only
+/* A played run as a scene of `lab live` (course/docs/scenes.md). The engine reads its lines; this file only
  * takes it apart and puts it together. */
 
 /** @typedef {object} Scene

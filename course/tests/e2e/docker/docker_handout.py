@@ -12,12 +12,11 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 from files import read, write
 from grading import column, table
+from ordem import Skip, succeeds
 from tap import main
 from test_grade_nodes import ALL_POINTS, JAVA, PYTHON, grade, need_languages
 from test_handout import shell
 from test_handout_nodes import hand_out
-
-from ordem import Skip, succeeds
 
 IMAGE = f"ordem-test-{os.getpid()}"
 SOLVED = {"python": ("mutex.py", PYTHON), "java": ("src/Mutex.java", JAVA.replace("RicartAgrawala", "Mutex"))}

@@ -20,10 +20,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from node_solutions import levels
+from ordem import program
 from test_tactics import FILES, claims_of
 from wrong_programs import GROUPS, Row, table_of
-
-from ordem import program
 
 SEEDS = range(1, int(os.environ.get("SEEDS") or 3) + 1)
 ONLY = os.environ.get("ONLY", "")

@@ -19,9 +19,8 @@ import tempfile
 from pathlib import Path
 
 from node_solutions import EXERCISES, edited_solutions, folder_of, lab_in, listed, read, try_once
-from tap import main
-
 from ordem import ROOT
+from tap import main
 
 SEEDS = range(1, int(os.environ.get("SEEDS", "0")) + 1)
 OTHER_ALGORITHM_POINTS_MAX = 20

@@ -9,9 +9,8 @@ import sys
 import tempfile
 
 from node_solutions import EXERCISES, lab_in, read
-from tap import main
-
 from ordem import ROOT
+from tap import main
 
 LANGUAGES = ["", ".pt-BR"]
 PAGES = [f"exercises/{name}/README" for name in EXERCISES]

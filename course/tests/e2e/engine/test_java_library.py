@@ -8,6 +8,7 @@ import random
 import subprocess
 import sys
 
+from ordem import LIMIT
 from tap import main
 from test_libraries import (
     JAVA_FLAGS,
@@ -21,8 +22,6 @@ from test_libraries import (
     start,
     timer,
 )
-
-from ordem import LIMIT
 
 PROGRAMS = os.path.join(PROBES, "java-only")
 OPEN_PACKAGES = ["java.util", "java.util.concurrent", "java.util.concurrent.atomic"]

@@ -8,9 +8,8 @@ import sys
 import tempfile
 
 from node_solutions import EXERCISES, cheats, folder_of, listed, mistakes, try_once
-from tap import main
-
 from ordem import Skip, lab
+from tap import main
 
 SEEDS = range(1, min(int(os.environ.get("SEEDS", "1")), 20) + 1)
 

@@ -15,9 +15,8 @@ from dataclasses import dataclass
 
 from diagrams import check_diagrams
 from node_solutions import EXERCISES, Level, folder_of, levels, listed, mistakes, read, steps, try_once
-from tap import main
-
 from ordem import ROOT
+from tap import main
 
 CHEAT_POINTS_MAX = 20
 MARKS = {"holds": "✓", "holds_so_far": "~", "violated": "✗", "unknown": "·"}

@@ -11,9 +11,8 @@ import subprocess
 import sys
 import tempfile
 
-from tap import main
-
 from ordem import LIMIT, ROOT, wait_until
+from tap import main
 
 LIBRARIES = os.path.join(ROOT, "exercises/lib")
 PROBES = os.path.join(ROOT, "course/tests/exercises/libraries")

@@ -7,9 +7,8 @@ import sys
 import tempfile
 
 from node_solutions import EXERCISES, folder_of, lab_in, listed, read
-from tap import main
-
 from ordem import ROOT
+from tap import main
 
 SETTINGS = """title Echo
 guarantee echoed progress: each value returns

@@ -9,9 +9,8 @@ import sys
 import tempfile
 
 from node_solutions import try_once
-from tap import main
-
 from ordem import ROOT
+from tap import main
 
 SEEDS = range(1, int(os.environ.get("SEEDS", "1")) + 1)
 EXERCISES = {"paxos": "consensus", "raft": "raft", "commit": "two-phase-commit"}

@@ -11,10 +11,9 @@ import tempfile
 from pathlib import Path
 
 from node_solutions import try_once
+from ordem import LIMIT, ROOT, Skip, program
 from tap import main
 from wrong_programs import mistakes_of_lists, wait
-
-from ordem import LIMIT, ROOT, Skip, program
 
 STYLES = Path(ROOT, "course/tests/exercises/other-styles")
 SEEDS = range(1, int(os.environ.get("SEEDS", "1")) + 1)

@@ -8,9 +8,8 @@ import sys
 import tempfile
 
 from node_solutions import try_once
-from tap import main
-
 from ordem import ROOT
+from tap import main
 
 FOLDER = os.path.join(ROOT, "course/tests/exercises/students")
 SEEDS = range(1, int(os.environ.get("SEEDS", "1")) + 1)

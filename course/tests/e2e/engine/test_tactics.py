@@ -13,10 +13,9 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
 from node_solutions import levels, read
+from ordem import ROOT, program
 from tap import main
 from wrong_programs import GROUPS
-
-from ordem import ROOT, program
 
 FILES = [path for folder in ("nemesis", "search") for path in glob.glob(f"{ROOT}/course/engine/{folder}/*.c")]
 ONLY = os.environ.get("ONLY", "")

@@ -14,9 +14,8 @@ import sys
 import tempfile
 import textwrap
 
-from tap import main
-
 from ordem import BUILD, LIMIT, ROOT, Skip, program
+from tap import main
 
 PORTUGUESE = {"LANG": "pt_BR.UTF-8", "LC_ALL": "pt_BR.UTF-8", "LANGUAGE": "pt_BR"}
 

@@ -18,7 +18,6 @@ from dataclasses import dataclass
 
 from edits import apply_edits, read_edits
 from node_solutions import EXERCISES, edited_solutions, folder_of, levels, listed, mistakes, read
-
 from ordem import ROOT
 
 MUTE = """

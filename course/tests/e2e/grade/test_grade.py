@@ -14,9 +14,8 @@ import zipfile
 
 from files import read, write
 from grading import DELIVER, HEAD, MULTIPUB, SEND, column, grade, need_sandbox, rule, table, zipped
-from tap import main
-
 from ordem import LIMIT, ROOT, Skip, lab, program
+from tap import main
 
 WITH_LIBC = (
     HEAD,

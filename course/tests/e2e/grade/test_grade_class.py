@@ -15,9 +15,8 @@ import zipfile
 from clone import lab_of_clone
 from files import read, write
 from grading import DELIVER, column, grades_in, need_sandbox, rule, table, zipped
-from tap import main
-
 from ordem import lab
+from tap import main
 
 TWICE = (DELIVER, DELIVER + DELIVER)
 COLUMNS = "Identifier,Full name,Status,Group,Grade,Maximum grade,Last modified (submission)\n"

@@ -13,9 +13,8 @@ import tempfile
 
 from files import read, write
 from grading import grades_in, need_sandbox
-from tap import main
-
 from ordem import ROOT, Skip, lab
+from tap import main
 
 STUDENTS = ["Davi Testa", "Test Student", "tests", "Érica D'Ávila", "build", "Base", "ordem", "mutex", "Node"]
 

@@ -11,9 +11,8 @@ import tempfile
 
 from files import read, write
 from grading import column, grades_in, need_sandbox, zipped
-from tap import main
-
 from ordem import ROOT, Skip, lab
+from tap import main
 
 SOLUTIONS = os.path.join(ROOT, "course/tests/exercises/mutual-exclusion")
 PYTHON = read(SOLUTIONS, "ricart_agrawala.py")

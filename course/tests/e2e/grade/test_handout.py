@@ -14,9 +14,8 @@ import zipfile
 
 from files import read, write
 from grading import need_sandbox, table, zipped
-from tap import main
-
 from ordem import ROOT, lab, program
+from tap import main
 
 SOLUTIONS = {
     "parte3": ("order.c", "parte3-sequencer/order.c"),

@@ -12,6 +12,7 @@ import tempfile
 
 from files import read, write
 from node_solutions import EXERCISES
+from ordem import BUILD, ROOT, lab
 from tap import main
 from test_grade_nodes import (
     ALL_POINTS,
@@ -25,8 +26,6 @@ from test_grade_nodes import (
     quick_exercise,
 )
 from test_handout import OWN_BUILD, borrow_build, gradescope, shell, unpack
-
-from ordem import BUILD, ROOT, lab
 
 
 def hand_out(folder, task, *options, **environment):

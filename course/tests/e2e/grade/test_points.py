@@ -11,10 +11,9 @@ from pathlib import Path
 from files import read, write
 from grading import column, need_sandbox, table
 from node_solutions import lab_in, mistakes
-from tap import main
-
 from ordem import scratch_folder
 from released import unpack
+from tap import main
 
 MUTEX = "mutual-exclusion"
 

@@ -7,10 +7,9 @@ import sys
 import tempfile
 
 from live import Live, bundled_scenes, order_in, texts, with_scene
+from ordem import ROOT, lab
 from tap import main
 from test_live import play_saved_scene, read
-
-from ordem import ROOT, lab
 
 SCENES = os.path.join(ROOT, "course", "scenes")
 

@@ -12,10 +12,9 @@ from browser import visit
 from diagrams import PHONE, PROJECTOR, check_diagrams, measure
 from live import bundled_scenes, text_of
 from node_solutions import lab_in
+from ordem import lab
 from rabbitmq import shared_broker
 from tap import main
-
-from ordem import lab
 
 HERE = Path(__file__).resolve().parent
 RAFT = (HERE / "paper_raft.py").read_text(encoding="utf-8")

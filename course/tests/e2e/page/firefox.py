@@ -9,7 +9,6 @@ import tempfile
 from pathlib import Path
 
 from browser import end_with_parent
-
 from ordem import LIMIT, Skip, wait_until
 
 SETTINGS = {"marionette.port": 0, "network.dns.disabled": True}  # it chooses a port, and calls no server

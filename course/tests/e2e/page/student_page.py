@@ -7,9 +7,8 @@ import re
 import shutil
 
 from node_solutions import read
-from web_page import WebPage, make_once
-
 from ordem import BUILD, Skip, wait_until
+from web_page import WebPage, make_once
 
 STORED_FILES = "Object.keys(localStorage).filter((key) => /^ordem.(files|result|replaced|game)/.test(key))"
 

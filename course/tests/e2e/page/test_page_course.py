@@ -9,11 +9,10 @@ from pathlib import Path
 
 from lesson_page import STEPS, TAKEOVER, Lesson
 from node_solutions import read
+from ordem import ROOT, wait_until
 from student_page import Page, built_page
 from tap import main
 from test_page_lesson import play_the_last_step
-
-from ordem import ROOT, wait_until
 
 
 def open_as_visitor():

@@ -8,11 +8,10 @@ import sys
 from pathlib import Path
 
 from node_solutions import read
+from ordem import lab, scratch_folder
 from student_page import Page, built_page
 from tap import main
 from web_page import CONTROL
-
-from ordem import lab, scratch_folder
 
 CHECKER, COUNTS, SETS = re.findall(r"^```python\n(.*?)^```", read("course/docs/writing.md"), re.M | re.S)[:3]
 SETTINGS = re.search(r"^```text\n(title .*?)^```", read("course/docs/writing.md"), re.M | re.S)[1]

@@ -9,13 +9,12 @@ import re
 import sys
 from pathlib import Path
 
+import released
 from node_solutions import mistakes, read
+from ordem import lab, scratch_folder, wait_until
 from student_page import CHOOSE_FILES, Page
 from tap import main
 from web_page import CONTROL, DELETE, END, ENTER
-
-import released
-from ordem import lab, scratch_folder, wait_until
 
 MUTEX = "mutual-exclusion"
 ATTEMPTS = re.findall(r"^```python\n(.*?)^```", read("course/docs/tutorial.md"), re.M | re.S)

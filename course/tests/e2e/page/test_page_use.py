@@ -14,11 +14,10 @@ from itertools import pairwise
 from pathlib import Path
 
 from node_solutions import read
+from ordem import scratch_folder, wait_until
 from student_page import CHOOSE_FILES, Page, built_page
 from tap import main
 from web_page import CONTROL, DOWN, END, ENTER, ESCAPE, F8, SHIFT, TAB
-
-from ordem import scratch_folder, wait_until
 
 MUTEX = "mutual-exclusion"
 ATTEMPTS = re.findall(r"^```python\n(.*?)^```", read("course/docs/tutorial.md"), re.M | re.S)

@@ -13,10 +13,9 @@ from pathlib import Path
 
 from firefox import Firefox
 from node_solutions import EXERCISES, listed, mistakes, read
+from ordem import Skip, lab, scratch_folder, wait_until
 from student_page import Page, built_page
 from tap import main
-
-from ordem import Skip, lab, scratch_folder, wait_until
 
 LOCALES = {"en": "C.UTF-8", "pt-BR": "pt_BR.UTF-8"}
 SIGNS = {"holds": "✓", "holds_so_far": "✓", "violated": "✗", "unknown": "·"}

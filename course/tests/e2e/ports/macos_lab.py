@@ -7,9 +7,9 @@ import sys
 import tempfile
 
 import comparison
-from tap import main
 
 from ordem import ROOT
+from tap import main
 
 ZIG = os.path.join(ROOT, "build/ports/zig/bin/zig")
 WARNINGS = "-Wall -Wextra -Wno-missing-field-initializers -Werror"

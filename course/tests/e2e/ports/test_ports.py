@@ -11,9 +11,9 @@ import sys
 import tempfile
 
 import comparison
-from tap import main
 
 from ordem import BUILD, LIMIT, ROOT, environment_without
+from tap import main
 
 # Translates texts that each end with a NUL; a second text after a tab is the plural.
 TRANSLATOR = r"""

@@ -12,10 +12,9 @@ import tempfile
 import time
 
 from node_solutions import folder_of
+from ordem import LIMIT, ROOT, lab, program, wait_until
 from ports import reserved_port
 from tap import main
-
-from ordem import LIMIT, ROOT, lab, program, wait_until
 
 STORES = [
     f"{folder_of('eventual-store')}/{file}"

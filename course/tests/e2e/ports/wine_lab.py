@@ -14,9 +14,9 @@ import tempfile
 
 import comparison
 from comparison import JAVA_MISTAKE, PYTHON_MISTAKE, STUDENTS_FOLDER, TASK
-from tap import main
 
 from ordem import ROOT, Skip, wait_until
+from tap import main
 
 sys.path.append(os.path.join(ROOT, "course/tests/e2e/grade"))
 from test_grade_nodes import ALL_POINTS, JAVA, PYTHON, grade  # noqa: E402

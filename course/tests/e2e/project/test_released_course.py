@@ -12,11 +12,10 @@ import sys
 import zipfile
 from pathlib import Path
 
-from ports import reserved_port
-from tap import main
-
 from ordem import LIMIT, ROOT, program, scratch_folder, wait_until
+from ports import reserved_port
 from released import lab_in, saved
+from tap import main
 
 
 def grades_in(folder, *columns):

@@ -19,9 +19,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tap import main
-
 from ordem import LIMIT, ROOT, program, scratch_folder
+from tap import main
 
 NAMES = Path(ROOT, "course/tests/released/names.txt")
 HEAD = "# The names of all releases since 1.4.0. test_released_names.py checks and extends this list.\n"

@@ -8,10 +8,9 @@ import subprocess
 import sys
 from pathlib import Path
 
+from ordem import ROOT, scratch_folder
 from repository_copy import copied_repository, type_in
 from tap import main
-
-from ordem import ROOT, scratch_folder
 
 SKELETON = "exercises/mutual-exclusion/skeleton/mutex.py"
 COURSE_COMMANDS = (

@@ -7,7 +7,6 @@ import re
 import tempfile
 
 from node_solutions import listed, read
-
 from ordem import LIMIT, lab
 
 PATIENT = ("--timeout", f"{LIMIT}s")  # for a run that must not end with ? on a slow machine

@@ -13,9 +13,9 @@ import os
 import subprocess
 import sys
 
-from node_solutions import EXERCISES
 from real_runs import faults_of, right_solutions, run, with_outcome
 
+from node_solutions import EXERCISES
 from ordem import ROOT
 
 RUNS = int(os.environ.get("RUNS", "20"))

@@ -12,9 +12,8 @@ import sys
 
 from machines import classroom
 from node_solutions import folder_of, read
-from tap import main
-
 from ordem import LIMIT, wait_until
+from tap import main
 
 PAGE = read("course/docs/laptops.md")
 FILES = ["raft.py", "java/Raft.java", "javascript/raft.js"]

@@ -12,11 +12,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-from node_solutions import folder_of, read
 from real_runs import PATIENT, run, with_outcome
-from tap import main
 
+from node_solutions import folder_of, read
 from ordem import ROOT, lab
+from tap import main
 
 MUTEX = folder_of("mutual-exclusion")
 RICART, COORDINATOR = f"{MUTEX}/ricart_agrawala.py", f"{MUTEX}/coordinator.py"

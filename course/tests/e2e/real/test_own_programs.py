@@ -9,11 +9,11 @@ import sys
 import tempfile
 import uuid
 
-from node_solutions import read
 from real_runs import PATIENT, run, with_outcome
-from tap import main
 
+from node_solutions import read
 from ordem import LIMIT, ROOT, alive, lab
+from tap import main
 
 BARRIER = f"{ROOT}/course/examples/barrier"
 PROGRAMS = f"{ROOT}/course/tests/exercises/programs"

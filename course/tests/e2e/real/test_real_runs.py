@@ -12,12 +12,12 @@ import tempfile
 import time
 import uuid
 
-from node_solutions import EXERCISES, folder_of, mistakes, read
-from ports import reserved_port
 from real_runs import PATIENT, faults_of, right_solutions, run, with_outcome
-from tap import main
 
+from node_solutions import EXERCISES, folder_of, mistakes, read
 from ordem import LIMIT, ROOT, alive, expect_usage_error, lab, program, wait_until
+from ports import reserved_port
+from tap import main
 
 MUTEX = folder_of("mutual-exclusion")
 RICART = f"{MUTEX}/ricart_agrawala.py"

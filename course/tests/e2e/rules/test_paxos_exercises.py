@@ -8,10 +8,9 @@ import tempfile
 
 from files import read, write
 from grading import column, need_sandbox, table
+from ordem import ROOT
 from tap import main
 from test_try_cluster import compiled, run, surprising_seeds, violations
-
-from ordem import ROOT
 
 ACCEPTOR = "course/tests/exercises/paxos-acceptor/textbook.c"
 PROPOSER = "course/tests/exercises/paxos-proposer/highest_ballot.c"

@@ -12,9 +12,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tap import main
-
 from ordem import BUILD, ROOT, lab
+from tap import main
 
 # Few runs find these mistakes, and make test has built the libraries.
 os.environ.update(TRY_RUNS="200", TRY_MAKE="true")

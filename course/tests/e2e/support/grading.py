@@ -6,7 +6,6 @@ import os
 import zipfile
 
 from files import read
-
 from ordem import ROOT, Skip, lab, succeeds
 
 # A few schedules show the mistakes in these tests, and make test has already built the libraries.

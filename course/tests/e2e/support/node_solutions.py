@@ -27,7 +27,6 @@ import re
 import subprocess
 
 from edits import apply_edits, read_edits
-
 from ordem import LIMIT, ROOT, lab, program
 
 EXERCISES = sorted(
