@@ -11,7 +11,7 @@
 #include "common/system/directory.h"
 #include "lab/live/session.h"
 #include "lab/options/options.h"
-#include "lab/plan/run_folder.h"
+#include "lab/run/run_folder.h"
 #include "lab/seam/course.h"
 
 static bool has_exercise(const struct scene_list *scenes)

@@ -3,8 +3,8 @@
 #include "common/system/file.h"
 #include "lab/judge_commands.h"
 #include "lab/plan/old_program.h"
-#include "lab/plan/run_folder.h"
 #include "lab/run/run.h"
+#include "lab/run/run_folder.h"
 
 #include <stdio.h>
 

@@ -138,12 +138,6 @@ interface Move {
   obstacle?: "noCrashLeft" | "isSpared" | "lastNode" | "noRestart" | "noRequest" | "timerNotDue";
 }
 
-/** A function that the lesson shows. Its module reports each `mark` that runs. */
-interface Excerpt {
-  file: string;
-  lines: { number: number; text: string; mark: number }[];
-}
-
 interface Level {
   key: string;
   title: string;

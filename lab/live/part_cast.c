@@ -10,9 +10,9 @@
 #include "lab/live/steering.h"
 #include "lab/live/users.h"
 #include "lab/plan/old_program.h"
-#include "lab/plan/run_folder.h"
 #include "lab/report/report.h"
 #include "lab/report/traffic.h"
+#include "lab/run/run_folder.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -4,8 +4,8 @@
 #include "common/config.h"
 #include "common/log/group_folder.h"
 #include "lab/plan/run_description.h"
-#include "lab/plan/run_folder.h"
 #include "lab/report/report_page.h"
+#include "lab/run/run_folder.h"
 
 #include <getopt.h>
 #include <stdlib.h>

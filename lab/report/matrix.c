@@ -3,9 +3,9 @@
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "lab/plan/run_description.h"
-#include "lab/plan/run_folder.h"
 #include "lab/plan/run_programs.h"
 #include "lab/report/drill.h"
+#include "lab/run/run_folder.h"
 
 #include <inttypes.h>
 #include <limits.h>

@@ -7,8 +7,8 @@
 #include "common/memory.h"
 #include "common/system/directory.h"
 #include "common/system/file.h"
-#include "lab/plan/run_folder.h"
 #include "lab/plan/run_programs.h"
+#include "lab/run/run_folder.h"
 
 #include <errno.h>
 #include <fcntl.h>

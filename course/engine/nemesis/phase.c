@@ -105,6 +105,13 @@ const struct move *phase_find_offer(struct phase *phase, const struct world *wor
     return found;
 }
 
+static bool straggles(const struct swarm *swarm, const struct move *delivery)
+{
+    struct random of_message = {random_mix(swarm->straggler_seed, delivery->message)};
+
+    return swarm->straggle > 0 && random_chance(&of_message, swarm->straggle);
+}
+
 static enum offer_class class_of(const struct phase *phase, const struct move *offer)
 {
     static const enum offer_class classes[] = {[MOVE_TIMER] = CLASS_TIMER,
@@ -119,7 +126,8 @@ static enum offer_class class_of(const struct phase *phase, const struct move *o
     if (offer->is_again) {
         return CLASS_AGAIN;
     }
-    return offer->message > phase->packets_before ? CLASS_FRESH : CLASS_OLD;
+    bool is_fresh = offer->message > phase->packets_before && !straggles(&phase->swarm, offer);
+    return is_fresh ? CLASS_FRESH : CLASS_OLD;
 }
 
 static bool may_pass(const struct phase *phase, const struct world *world, const struct move *delivery)
@@ -190,6 +198,21 @@ static int draw_class(struct phase *phase, const struct world *world, const int 
     return draw_weighted(phase->random, weights, CLASS_COUNT);
 }
 
+/* The position of an offer among those of its class. The world offers the oldest message first. */
+static uint64_t draw_position(struct phase *phase, enum offer_class chosen, uint64_t count)
+{
+    bool is_message = chosen == CLASS_FRESH || chosen == CLASS_OLD;
+
+    if (!is_message || !phase->swarm.prefers_newest) {
+        return random_below(phase->random, count);
+    }
+    uint64_t position = count - 1;
+    while (position > 0 && random_chance(phase->random, 0.5)) {
+        position--;
+    }
+    return position;
+}
+
 /* Draws a class, and then one of its offers. */
 static const struct move *choose_in_group(struct phase *phase, const struct world *world)
 {
@@ -209,7 +232,7 @@ static const struct move *choose_in_group(struct phase *phase, const struct worl
             return timer;
         }
     }
-    uint64_t skipped = random_below(phase->random, (uint64_t)counts[chosen]);
+    uint64_t skipped = draw_position(phase, chosen, (uint64_t)counts[chosen]);
     const struct move *offer = world->offers;
     while ((int)class_of(phase, offer) != chosen || !is_in_phase(phase, world, offer) || skipped-- > 0) {
         offer++;

@@ -3,11 +3,12 @@
  *
  * The tactics of this file, each with a mistake that needs it (tactic.h):
  *
- *   duel       raft/figure-8+mute at new-leader
- *   jam        consensus/keeps-the-acceptors-of-a-ballot at restarts
- *   one-group  two-phase-commit/sends-before-saving+heartbeats at coordinator
- *   timed      election/waits-for-one-way at several
- *   turns      quorum-store/writes-back-in-the-background at write-back
+ *   duel        raft/figure-8+mute at new-leader
+ *   jam         consensus/keeps-the-acceptors-of-a-ballot at restarts
+ *   one-group   two-phase-commit/sends-before-saving+heartbeats at coordinator
+ *   overtaking  mutual-exclusion/mutex-token-deadlock.py at fifo
+ *   timed       election/waits-for-one-way at several
+ *   turns       quorum-store/writes-back-in-the-background at write-back
  */
 #include "course/engine/nemesis/swarm.h"
 
@@ -36,14 +37,21 @@ static void draw_free(struct swarm *swarm, struct random *random, const struct e
     swarm->crash_point = ONE_OF(0, 0, 0.2, 0.9);
 }
 
-/* All nodes take part, and clients ask as often as they can. */
-static void draw_busy(struct swarm *swarm, struct random *random)
+/* All nodes take part, and clients ask as often as they can. Such a run has only one phase, so no message
+ * grows old by itself. At a full level, some messages therefore straggle, and new ones overtake the others.
+ */
+static void draw_busy(struct swarm *swarm, struct random *random, const struct exercise_level *level)
 {
     swarm->weights[CLASS_OLD] = ONE_OF(0.001, 0.03, 0.1);
     swarm->weights[CLASS_REQUEST] = ONE_OF(1, 3, 10);
     swarm->eager = ONE_OF(0.5, 1);
     swarm->has_one_group = true;
     swarm->ambush = swarm->lonely = swarm->regroup = swarm->stale_reply = 0;
+    if (!level->is_gentle && tactic_is_on("overtaking")) {
+        swarm->prefers_newest = random_chance(random, 0.5);
+        swarm->straggle = ONE_OF(0.2, 0.4, 0.6);
+        swarm->straggler_seed = random_next(random);
+    }
 }
 
 /* A duel has few other faults, so that it gets far. */
@@ -112,7 +120,7 @@ void swarm_draw(struct swarm *swarm, struct random *random, const struct exercis
         draw_free(swarm, random, level);
     }
     if (is_busy) {
-        draw_busy(swarm, random);
+        draw_busy(swarm, random, level);
     }
     if (level->within_ms > 0 && tactic_chance("timed", random, CHANCE_OF_TIMED)) {
         draw_timed(swarm, random, size);

@@ -32,6 +32,9 @@ struct swarm {
     /* In each phase the driver gets one request or time-out, and only its consequences follow. */
     bool has_turns;
 
+    bool prefers_newest;     /* each message is twice as likely to arrive next as the one before it */
+    uint64_t straggler_seed; /* decides which messages straggle */
+
     bool is_duel; /* two drivers take turns, with majorities that share one node */
 
     double lonely;      /* a phase's driver talks with all others, but not with itself */
@@ -45,6 +48,7 @@ struct swarm {
     double phase_crash; /* a node of the group crashes between two phases */
     double revival;     /* a node that is down restarts just after a step of another */
     double crash_point; /* a node crashes anywhere in its step */
+    double straggle;    /* a message counts as old from its beginning, so it arrives very late */
     double late_save;   /* a node that sends before it saves crashes between the two */
 };
 

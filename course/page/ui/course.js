@@ -1,4 +1,4 @@
-/* The course: the exercises in the order of course/docs/semester.md, with their scenes and the student's points. */
+/* The course: the exercises in the order of the semester, with their scenes and the student's points. */
 import { recordAddress } from "../../../lab/lesson/ui/address.js";
 import { readText } from "../../../lab/lesson/ui/files.js";
 import { unpack } from "../../../lab/lesson/ui/packing.js";

@@ -1,6 +1,6 @@
 """The data that released versions stored: one archive in tests/released for each version.
 
-The data of the course, which includes solutions, is in an archive of the same name in course/tests/released."""
+The course's data includes solutions, so it is in an archive of the same name in course/tests/released."""
 
 import contextlib
 import os
@@ -57,7 +57,7 @@ def lab_in(folder, *arguments, path=program("lab"), **environment):
 
 
 def old_rule():
-    """The rule of Parte 3, with the includes by which a rule for version 1.5.0 got headers that have moved."""
+    """The rule of Parte 3, which also includes some headers by their names in version 1.5.0."""
     includes = "".join(
         f'#include "common/{name}.h"\n' for name in ("text", "json", "clock", "event", "faults")
     )

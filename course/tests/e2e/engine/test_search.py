@@ -469,6 +469,13 @@ def long_a_deadlock_after_seven_requests_is_found():
                 assert failure["guarantee"] == "entry", failure
 
 
+def long_a_deadlock_of_a_token_that_overtakes_is_found_with_most_seeds():
+    with new_desk() as desk:
+        task = "mutual-exclusion", STYLES / "mutex-token-deadlock.py", "--level", "fifo"
+        outcomes = [desk.result(*task, "--seed", seed)["outcome"] for seed in range(1, 11)]
+    assert outcomes.count("violated") >= 8, outcomes
+
+
 def long_an_uncapped_back_off_and_maekawa_pass():
     with new_desk() as desk:
         for seed in SEEDS:

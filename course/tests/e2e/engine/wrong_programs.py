@@ -4,7 +4,7 @@ A row's name is its exercise and its own name, such as raft/figure-8. A variant 
 raft/figure-8+mute has no optional outputs, and quorum-store/does-not-write-back+idle-20 waits for 20 idle
 ticks before each request.
 
-course/tests/exercises/reported has mistakes that other projects have made, in the format of edits.py. A head line
+The folder reported has mistakes that other projects have made, in the format of edits.py. A head line
 names the bug report. The search is never tuned on those of held-out.txt.
 """
 

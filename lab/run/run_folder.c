@@ -1,4 +1,4 @@
-#include "lab/plan/run_folder.h"
+#include "lab/run/run_folder.h"
 
 #include "common/system/directory.h"
 #include "common/system/file.h"
