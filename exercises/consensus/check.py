@@ -38,7 +38,7 @@ def check_progress(run: Run) -> Findings:
     undecided = [node for node in run.connected if node not in decided]
     if not decided:
         yield "progress", "no node decides", "nenhum nó decide"
-    elif undecided:
+    elif undecided and run.level != "first":  # without further proposals, a node need not learn the decision
         yield (
             "progress",
             f"{min(decided)} decides, but {undecided[0]} never does",

@@ -13,6 +13,9 @@ from checker import Findings, Run, integer, serve
 
 EMPTY = -1  # the version of a key before its first write. Any other is the position of a write or delete
 
+# A solution passes these levels even if it cannot break a tie.
+LEVELS_WITHOUT_TIES = ("versions", "deletes")
+
 
 def show(value: Any) -> str:
     return "null" if value is None else str(value)
@@ -117,6 +120,15 @@ def check_side(calls: list[Call], side: list[str]) -> Findings:
             )
 
 
+def without_ties(calls: list[Call]) -> list[Call]:
+    """The calls for the keys that at most one node has written."""
+    writers: dict[str, set[str]] = {}
+    for call in calls:
+        if call.request["type"] != "read":
+            writers.setdefault(call.request["key"], set()).add(call.node)
+    return [call for call in calls if len(writers.get(call.request["key"], ())) <= 1]
+
+
 def check(run: Run) -> Findings:
     calls = Calls(run)
     yield from calls.check_one_answer("no-invention")
@@ -124,8 +136,9 @@ def check(run: Run) -> Findings:
     yield from check_counts(calls.all)
     if run.ended:
         yield from calls.check_answered("available", run.running)
-        yield from check_side(calls.all, run.connected)
-        yield from check_side(calls.all, run.cut_off)
+        converging = without_ties(calls.all) if run.level in LEVELS_WITHOUT_TIES else calls.all
+        yield from check_side(converging, run.connected)
+        yield from check_side(converging, run.cut_off)
 
 
 serve(check)

@@ -220,6 +220,10 @@ static int read_client(struct settings_reader *reader, struct text rest)
 
 static int read_finally(struct settings_reader *reader, struct text rest)
 {
+    if (text_is(rest, "none")) {
+        reader->level->finally = (struct request_form){0};
+        return 0;
+    }
     return settings_read_request(reader, rest, &reader->level->finally);
 }
 

@@ -68,8 +68,9 @@
 #define WORK_PER_WASTED_EVENT 120
 
 /* The host remembers a reaction for each time and seed that it depends on, so runs use few of them. */
-#define SEEDS          8
-#define CHANCE_OF_SKEW 0.5
+#define SEEDS            8
+#define CHANCE_OF_SKEW   0.5
+#define RIGHT_CLOCK_ODDS 4
 static const int clock_leads_ms[] = {0, 100, 5000};
 
 struct search {
@@ -127,6 +128,11 @@ static void draw_bounded_clock(struct search *search, struct trace *settings, in
     if (!has_bit(level->exact_clocks, node)) {
         settings->clock_leads_ms[node] = draw_within(search, level->offset_max_ms);
         settings->clock_drifts_ppm[node] = draw_within(search, level->drift_max_ppm);
+    }
+    /* At a full level, a clock is sometimes set right, because a program may take a correction of 0 for none.
+     */
+    if (!level->is_gentle && random_mix(settings->seed, (uint64_t)node) % RIGHT_CLOCK_ODDS == 0) {
+        settings->clock_leads_ms[node] = 0;
     }
 }
 

@@ -87,6 +87,12 @@ class Ladder:
     def of_kind(self, *kinds: str) -> list[Program]:
         return [program for program in self.programs.values() if program.kind in kinds]
 
+    def first_gentle_failure(self, program: Program) -> str | None:
+        """Unlike that of a full level, it does not depend on the seed."""
+        outcomes = {key: level["outcome"] for key, level in program.result["levels"].items()}
+        gentle = [key for key, level in self.levels.items() if level.kind == "gentle"]
+        return next((key for key in gentle if outcomes[key] == "violated"), None)
+
     def position(self, key: str | None) -> int:
         return len(self.levels) if key is None else list(self.levels).index(key)
 
@@ -127,11 +133,14 @@ def check_right_solutions(ladder: Ladder) -> Problems:
 
 
 def find_claimed_failure(ladder: Ladder, program: Program) -> dict | None:
-    """A gentle level may have ended the search before the full level that the claim names."""
+    """A level of the other kind may have failed before the one that the claim names."""
     failure = program.result.get("failure")
     if program.level in (None, program.first_failure):
         return failure
-    if ladder.levels[program.level].kind == "gentle":
+    if (
+        ladder.levels[program.level].kind == "gentle"
+        and ladder.first_gentle_failure(program) != program.level
+    ):
         return None
     return ladder.run(program.files, "--level", program.level).get("failure")
 
@@ -158,7 +167,7 @@ def check_cheats(ladder: Ladder) -> Problems:
 
 
 def check_each_level_finds_a_mistake(ladder: Ladder) -> Problems:
-    first_failures = {program.first_failure for program in ladder.programs.values()}
+    first_failures = set(map(ladder.first_gentle_failure, ladder.programs.values()))
     for level in ladder.required:
         if level.kind == "gentle" and level.key not in first_failures:
             yield f"no known program fails first at {level.key}"

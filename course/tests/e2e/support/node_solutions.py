@@ -7,7 +7,7 @@ format of edits.py, each under a head line such as this:
     no-tie-break: ricart_agrawala.py at fifo breaks exclusion
 
 `at` names the first level that fails, and `breaks` a guarantee; both are optional. If `at` names a full
-level, gentle ones may fail before it.
+level, gentle ones may fail before it, and the reverse.
 
 steps.txt has, in the same format, the program that a student has after each step of the exercise's page, up
 to the first that passes. Its heads are "step-1: FILE" and so on; a program may have no edits.
