@@ -65,7 +65,7 @@ def check_html(page: pathlib.Path) -> None:
 
 def borrow_engine(folder):
     """Links the lab of a handout from this tree's libraries, which is faster than its own first build."""
-    libraries = f"{BUILD}/liblab.a {BUILD}/libcore.a -lm"
+    libraries = f"{BUILD}/libcourse.a {BUILD}/liblab.a {BUILD}/libcore.a -lm"
     shell(ROOT, f"cc -I. -o {folder}/engine course/engine/handout_main.c {libraries}")
     return f"{folder}/engine"
 
