@@ -159,7 +159,7 @@ def file_broker():
 
 @functools.cache
 def shared_broker():
-    """Returns the broker of tests/run, or the file's own broker if the file was started by hand.
+    """Returns the broker of tests/run, or the file's own broker if tests/run started none.
 
     Tests give their queues and exchanges unique names, and do not change the broker itself."""
     path = os.environ.get("ORDEM_BROKER")
