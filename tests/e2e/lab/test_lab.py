@@ -11,7 +11,7 @@ import uuid
 from pathlib import Path
 
 from logs import read_log
-from ordem import LIMIT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
+from ordem import HAS_COURSE, LIMIT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
 from tap import main
 
 GUARANTEES = [
@@ -265,13 +265,16 @@ def test_each_command_has_its_own_help():
     commands = [line.split()[1] for line in lab("--help")[1].splitlines() if line.startswith("  lab ")]
     helps = {}
     for command in set(commands) - {"version"}:
-        status, out, _ = lab(command, "--help")
+        status, out, errors = lab(command, "--help")
+        if command in ("grade", "handout") and not HAS_COURSE:
+            assert status == 2 and "need the course" in errors, errors
+            continue
         assert status == 0 and out.startswith(f"usage: lab {command}"), out
         assert max(map(len, out.splitlines())) <= 80, out
         helps[command] = out
 
     assert "--kill" in helps["run"]
-    for other in ("compare", "try", "grade", "broker"):
+    for other in ["compare", "try", "broker"] + (["grade"] if HAS_COURSE else []):
         assert "--kill" not in helps[other], other
 
 
