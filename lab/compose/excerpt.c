@@ -7,6 +7,7 @@
 #include "lab/compose/group_log.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define NO_SEQ INT64_MAX
 
@@ -26,8 +27,9 @@ struct excerpt_member {
 
 struct excerpt {
     const char *folder;
-    int64_t begin_us;
+    struct excerpt_period race;
     int64_t earlier_seq; /* the numbers up to this one were given before the race */
+    int64_t last_seq;    /* the highest number of a command that was sent during the race */
 
     struct names uuids, names; /* the indices of the two arrays */
     struct excerpt_command *commands;
@@ -86,7 +88,7 @@ static void survey_line(struct excerpt *excerpt, const struct group_log *log)
 {
     struct excerpt_member *member = member_of(excerpt, log);
 
-    if (time_of(log) < excerpt->begin_us) {
+    if (time_of(log) < excerpt->race.begin_us) {
         if (is_event(log, "start")) {
             member->started_us = time_of(log);
         }
@@ -95,21 +97,23 @@ static void survey_line(struct excerpt *excerpt, const struct group_log *log)
     member->takes_part = true;
     struct excerpt_command *command = command_of(excerpt, log);
     if (command != NULL) {
-        command->is_new |= is_event(log, "send invoke");
+        command->is_new |= is_event(log, "send invoke") && time_of(log) <= excerpt->race.end_us;
         json_object_int(&log->event, "seq", 1, INT64_MAX, &command->seq);
     }
 }
 
-static int64_t find_earlier_seq(const struct excerpt *excerpt)
+static void find_numbers_of_race(struct excerpt *excerpt)
 {
     int64_t lowest = NO_SEQ;
 
     for (size_t i = 0; i < excerpt->command_count; i++) {
-        if (excerpt->commands[i].is_new && excerpt->commands[i].seq < lowest) {
-            lowest = excerpt->commands[i].seq;
+        const struct excerpt_command *command = &excerpt->commands[i];
+        if (command->is_new && command->seq != NO_SEQ) {
+            lowest = MIN(lowest, command->seq);
+            excerpt->last_seq = MAX(excerpt->last_seq, command->seq);
         }
     }
-    return lowest - 1;
+    excerpt->earlier_seq = lowest - 1;
 }
 
 /* ---- the second pass copies their lines ---- */
@@ -122,15 +126,15 @@ static bool describes_member(const struct excerpt_member *member, const struct g
     return is_of_this_life && (is_event(log, "start ready elect step_down clock") || opens_volume);
 }
 
-/* A command that another user sent just before the race may get its number during the race. The excerpt keeps
- * it, because the numbers would have a gap otherwise. */
+/* A command that another user sent just before or after the race may get its number between those of the
+ * race. The excerpt keeps it, because the numbers would have a gap otherwise. */
 static bool belongs_to_race(struct excerpt *excerpt, const struct group_log *log)
 {
     const struct excerpt_command *command = command_of(excerpt, log);
     int64_t installed_seq;
 
     if (command != NULL) {
-        return command->is_new || (command->seq != NO_SEQ && command->seq > excerpt->earlier_seq);
+        return command->is_new || (command->seq > excerpt->earlier_seq && command->seq <= excerpt->last_seq);
     }
     if (json_object_int(&log->event, "installed_seq", 0, INT64_MAX, &installed_seq)) {
         return installed_seq > excerpt->earlier_seq;
@@ -170,7 +174,7 @@ static void copy_field(struct excerpt *excerpt, const struct excerpt_member *mem
 static void copy_line(struct excerpt *excerpt, const struct group_log *log)
 {
     struct excerpt_member *member = member_of(excerpt, log);
-    bool is_earlier = time_of(log) < excerpt->begin_us;
+    bool is_earlier = time_of(log) < excerpt->race.begin_us;
 
     if (is_earlier ? !describes_member(member, log) : !belongs_to_race(excerpt, log)) {
         return;
@@ -203,7 +207,7 @@ static int make_excerpt(struct excerpt *excerpt, struct error *error)
     if (code != 0) {
         return code;
     }
-    excerpt->earlier_seq = find_earlier_seq(excerpt);
+    find_numbers_of_race(excerpt);
 
     code = group_log_open(&log, excerpt->folder, SEEK_SET, error);
     for (; code == 0 && lines > 0 && group_log_next(&log); lines--) {
@@ -213,9 +217,9 @@ static int make_excerpt(struct excerpt *excerpt, struct error *error)
     return code;
 }
 
-int excerpt_write(const char *folder, int64_t begin_us, const char *path, struct error *error)
+int excerpt_write(const char *folder, struct excerpt_period race, const char *path, struct error *error)
 {
-    struct excerpt excerpt = {.folder = folder, .begin_us = begin_us};
+    struct excerpt excerpt = {.folder = folder, .race = race};
     int code = make_excerpt(&excerpt, error);
     int number = code == 0 ? file_replace(path, buffer_text(&excerpt.out), 0666) : 0;
 

@@ -4,7 +4,8 @@
  * nodes recover, and it keeps the violations of earlier races. So the excerpt has only these lines:
  *
  * - From before the race: how each running member started, and how the chat's servers set their clocks.
- * - From the race: all lines, except those about earlier commands. `seq` and `ordem_local` count from 1. */
+ * - Since its beginning: all lines, except those about earlier and later commands. The chat's bots go on
+ * writing, and a later command may have reached only some servers. `seq` and `ordem_local` count from 1. */
 #ifndef ORDEM_EXCERPT_H
 #define ORDEM_EXCERPT_H
 
@@ -12,7 +13,12 @@
 
 #include <stdint.h>
 
-/* Writes the excerpt of the race that began at `begin_us` to `path`. `folder` is the group's. ERROR_FILE. */
-int excerpt_write(const char *folder, int64_t begin_us, const char *path, struct error *error);
+/* The wall-clock times between which the commands of the race were sent. */
+struct excerpt_period {
+    int64_t begin_us, end_us;
+};
+
+/* Writes the excerpt of the race to `path`. `folder` is the group's. ERROR_FILE. */
+int excerpt_write(const char *folder, struct excerpt_period race, const char *path, struct error *error);
 
 #endif

@@ -48,7 +48,7 @@ struct race {
     struct group_seat seat;
     struct group_log log;
     struct readiness readiness;
-    int64_t begin_us; /* when the race began; 0 before */
+    struct excerpt_period period; /* zeroed before the race */
     struct fault_settings network;
     struct writer writers[RACE_WRITERS];
     struct tally tally;
@@ -64,7 +64,7 @@ static bool turn(struct race *race)
 
     while (group_log_next(&race->log)) {
         readiness_add(&race->readiness, &race->log);
-        if (race->begin_us > 0 && tally_add(&race->tally, &race->log)) {
+        if (race->period.begin_us > 0 && tally_add(&race->tally, &race->log)) {
             race->silence = patience_begin(race->host.time_ms);
         }
     }
@@ -281,7 +281,7 @@ static void await_remaining_writes(struct race *race)
 
 static void run_race(struct race *race)
 {
-    race->begin_us = clock_wall_us();
+    race->period.begin_us = clock_wall_us();
     open_writers(race);
     spoil_network(race);
     for (unsigned round = 0; round < RACE_ROUNDS && turn(race); round++) {
@@ -291,6 +291,7 @@ static void run_race(struct race *race)
     await_writes_on_bad_network(race);
     restore_network(race);
     await_remaining_writes(race);
+    race->period.end_us = clock_wall_us();
     pause_for(race, DELAY_MS); /* a duplicate, or an answer to a client, may still be delayed */
     close_writers(race);
 }
@@ -301,7 +302,7 @@ static int judge_race(const struct race *race, struct report *report, struct err
 {
     const char *path = PATH_OF("%s/log.jsonl", race->out);
 
-    if (excerpt_write(race->folder, race->begin_us, path, error) != 0 ||
+    if (excerpt_write(race->folder, race->period, path, error) != 0 ||
         log_sources_add(&report->sources, path, error) != 0 ||
         log_sources_read(&report->sources, &report->history, error) != 0) {
         return error->code;
