@@ -2,6 +2,7 @@
 #include "lab/run/group.h"
 
 #include "common/base/words.h"
+#include "common/config.h"
 #include "common/json/json_scan.h"
 #include "common/system/file.h"
 
@@ -75,7 +76,7 @@ static void read_line(struct member *member, struct text line)
     bool has_won = is_event(&fields, "elect") && fields.epoch > 0 &&
                    (fields.state.length == 0 || text_is(fields.state, "\"leads\""));
     /* A `connect` with a message reports a failed attempt. */
-    bool has_connected = is_event(&fields, "connect") && fields.has_broker && !fields.has_message;
+    bool has_tried_broker = is_event(&fields, "connect") && fields.has_broker;
 
     member->has_news |= !is_event(&fields, "fault");
     if (has_recovered && fields.has_installed_seq) {
@@ -93,7 +94,9 @@ static void read_line(struct member *member, struct text line)
         member->ready = true;
     } else if (is_event(&fields, "disconnect") && fields.has_broker) {
         member->lost_links++;
-    } else if (has_connected && member->lost_links > 0) {
+    } else if (has_tried_broker && fields.has_message) {
+        member->has_missed_broker = true;
+    } else if (has_tried_broker && member->lost_links > 0) {
         member->lost_links--;
     }
 }
@@ -218,10 +221,27 @@ void group_give_up(struct group *group)
     }
 }
 
+/* A shell keeps the AMQP_URL of a broker that has stopped. The wait goes on, because the broker may be
+ * starting. Returns true if this function has printed its warning. */
+static bool warn_of_missing_broker(const struct group *group)
+{
+    const struct member *member = group_find_unready(group);
+
+    if (member == NULL || !member->has_missed_broker || config_text("AMQP_URL", NULL) == NULL) {
+        return false;
+    }
+    progress_clear();
+    fputs(_("lab: the nodes cannot connect to the RabbitMQ in AMQP_URL, and keep trying.\n"
+            "     For a private one, press Ctrl-C, type unset AMQP_URL, and run again.\n"),
+          stderr);
+    return true;
+}
+
 bool group_wait_until_ready(struct group *group)
 {
     struct run_host *host = group->host;
     uint64_t limit_ms = host->time_ms + GROUP_READY_MS;
+    bool has_warned = false;
 
     while (run_host_turn(host, GROUP_TURN_MS)) {
         unsigned ready = 0;
@@ -232,6 +252,7 @@ bool group_wait_until_ready(struct group *group)
         if (group_is_ready(group)) {
             return true;
         }
+        has_warned = has_warned || warn_of_missing_broker(group);
         if (host->time_ms > limit_ms) {
             group_give_up(group);
         }

@@ -325,6 +325,18 @@ def long_an_impossible_schedule_is_refused_in_one_line():
     assert status == 2 and "AMQP_URL" in err, err
 
 
+def test_a_run_says_at_once_that_the_broker_in_amqp_url_is_gone():
+    with scratch_folder() as folder, socket.socket() as refusing:
+        refusing.bind(("127.0.0.1", 0))
+        settings = os.environ | {"AMQP_URL": f"amqp://127.0.0.1:{refusing.getsockname()[1]}"}
+        command = [program("lab"), "run", "parte3", "--out", folder]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True, env=settings) as process:
+            said = process.stderr.readline() + process.stderr.readline()
+            process.send_signal(signal.SIGINT)
+            process.communicate(timeout=LIMIT)
+        assert "cannot connect" in said and "unset AMQP_URL" in said, said
+
+
 def long_an_error_shows_the_settings_of_the_nodes_without_passwords():
     with scratch_folder() as folder:
         status, out, err = lab(
