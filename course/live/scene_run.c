@@ -6,6 +6,7 @@
 #include "course/engine/world/lull.h"
 #include "course/live/board_world.h"
 
+/* NOLINTNEXTLINE(misc-redundant-expression): the two wings define these limits separately */
 _Static_assert(SCENE_LEAD_MS_MAX == CLOCK_LEAD_MS_MAX && SCENE_DRIFT_PPM_MAX == CLOCK_DRIFT_PPM_MAX,
                "a scene can give every clock that an exercise allows, and no other");
 

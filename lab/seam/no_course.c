@@ -1,4 +1,5 @@
-/* course.h for a lab without the course: that of `make demo` and `make parts`, or of sources that lack the folder course/. */
+/* course.h for a lab without the course: that of `make demo` and `make parts`, or of sources that lack the
+ * folder course/. */
 #include "lab/seam/course.h"
 
 #include "common/base/words.h"
