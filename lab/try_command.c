@@ -136,8 +136,8 @@ int try_command(int argc, char **argv)
         error_set(&error, ERROR_CONFIG,
                   "lab try takes one task, and either --rule or --program; see lab try --help");
     } else if (options.help) {
+        puts(_(help));
         course_print_help("try");
-        printf("\n%s", _(help));
         return EXIT_SUCCESS;
     } else {
         run_task(options, &error);
