@@ -1,4 +1,4 @@
-/* common/buffer: a buffer grows as needed, and writes numbers as printf does. */
+/* common/base/buffer: a buffer grows as needed, and writes numbers as printf does. */
 #include "common/base/buffer.h"
 
 #include "tests/unit/unit.h"

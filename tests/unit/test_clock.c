@@ -1,4 +1,4 @@
-/* common/clock: formatting and parsing times. */
+/* common/system/clock: formatting and parsing times. */
 #include "common/system/clock.h"
 
 #include "common/base/random.h"

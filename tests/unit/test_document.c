@@ -1,4 +1,4 @@
-/* common/document: large numbers, NUL bytes and ready-made JSON are written exactly. */
+/* common/json/document: large numbers, NUL bytes and ready-made JSON are written exactly. */
 #include "common/json/document.h"
 
 #include "tests/unit/unit.h"

@@ -1,4 +1,4 @@
-/* common/error: an error is one sentence with its causes, in English and in the user's language. */
+/* common/base/error: an error is one sentence with its causes, in English and in the user's language. */
 #include "common/base/error.h"
 
 #include "tests/unit/unit.h"

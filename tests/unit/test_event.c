@@ -1,4 +1,4 @@
-/* common/event: all events about a command have the same fields in the same order, and discards are
+/* common/log/event: all events about a command have the same fields in the same order, and discards are
  * rate-limited. */
 #include "common/log/event.h"
 

@@ -1,5 +1,5 @@
-/* common/faults, decisions: each message's faults are repeatable, have the configured frequency, and respect
- * the partition. */
+/* common/net/faults/faults, decisions: each message's faults are repeatable, have the configured frequency,
+ * and respect the partition. */
 #include "common/net/faults/faults.h"
 
 #include "common/base/random.h"

@@ -1,5 +1,5 @@
-/* common/faults, settings: valid and invalid values of NET_DELAY_MS, NET_LOSS and the others, from the
- * environment and from a JSON file. */
+/* common/net/faults/faults, settings: valid and invalid values of NET_DELAY_MS, NET_LOSS and the others, from
+ * the environment and from a JSON file. */
 #include "common/net/faults/faults.h"
 
 #include "tests/unit/unit.h"

@@ -1,4 +1,5 @@
-/* common/file and common/directory: files replaced in one piece, and folders that cannot be flushed. */
+/* common/system/file and common/system/directory: files replaced in one piece, and folders that cannot be
+ * flushed. */
 #include "common/system/file.h"
 
 #include "common/system/directory.h"

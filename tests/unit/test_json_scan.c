@@ -1,4 +1,4 @@
-/* common/json_scan: the scanner accepts exactly valid JSON, and finds members and items. */
+/* common/json/json_scan: the scanner accepts exactly valid JSON, and finds members and items. */
 #include "common/json/json_scan.h"
 #include "tests/unit/unit.h"
 

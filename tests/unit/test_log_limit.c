@@ -1,5 +1,5 @@
-/* common/log_limit: a flood of events becomes a few lines and a count, which includes each suppressed event
- * once. */
+/* common/log/log_limit: a flood of events becomes a few lines and a count, which includes each suppressed
+ * event once. */
 #include "common/log/log_limit.h"
 
 #include "common/base/random.h"

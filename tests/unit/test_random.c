@@ -1,4 +1,4 @@
-/* common/random: the generator gives the published reference values, and its draws are uniform. */
+/* common/base/random: the generator gives the published reference values, and its draws are uniform. */
 #include "common/base/random.h"
 
 #include "tests/unit/unit.h"

@@ -1,4 +1,4 @@
-/* common/recent: the last RECENT_MAX commands by UUID, the oldest forgotten for the newest. */
+/* common/base/recent: the last RECENT_MAX commands by UUID, the oldest forgotten for the newest. */
 #include "common/base/recent.h"
 
 #include "common/base/uuid.h"

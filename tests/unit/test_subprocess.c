@@ -1,4 +1,4 @@
-/* common/subprocess: arguments reach the program unchanged, and the caller learns how the program ended. */
+/* lab/base/subprocess: arguments reach the program unchanged, and the caller learns how the program ended. */
 #include "tests/unit/unit.h"
 
 #include "lab/base/subprocess.h"

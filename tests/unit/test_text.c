@@ -1,4 +1,4 @@
-/* common/text: valid and invalid UTF-8, control characters, and text that is safe for a terminal. */
+/* common/base/text: valid and invalid UTF-8, control characters, and text that is safe for a terminal. */
 #include "common/base/text.h"
 
 #include "tests/unit/unit.h"

@@ -1,4 +1,4 @@
-/* common/uuid: UUIDs of version 4, as RFC 9562 defines them. */
+/* common/base/uuid: UUIDs of version 4, as RFC 9562 defines them. */
 #include "common/base/uuid.h"
 
 #include "tests/unit/unit.h"

@@ -1,4 +1,4 @@
-"""No ballots. A node ignores its first proposals, so it acts only in a calm ending, where time-outs are true."""
+"""No ballots. A node ignores its first proposals, and acts only in a calm ending, with true time-outs."""
 
 from ordem import Node
 
