@@ -36,7 +36,7 @@ def bodies(exercise):
     """The fields of each type of request and output."""
     found = {line.split()[0]: set(line.split()[1:]) for line in settings(exercise, "output", "optional")}
     scripts = [line.partition(":")[2] for line in settings(exercise, "client") if line != "none"]
-    scripts += settings(exercise, "finally")
+    scripts += [line for line in settings(exercise, "finally") if line != "none"]
     for request in ",".join(scripts).split(","):
         type, *fields = request.split()
         if type != "await":
@@ -83,6 +83,8 @@ def blocks(text):
 def long_both_languages_have_the_same_structure_and_examples():
     for page in PAGES:
         english, portuguese = (read(f"{page}{language}.md") for language in LANGUAGES)
+        if page == "course/README":  # it shows the lab's output in its language: see test_tutorial.py
+            english, portuguese = (re.sub(r"(?s)```text\n.*?```", "", each) for each in (english, portuguese))
         assert blocks(english) == blocks(portuguese), page
         for start in (r"#+ ", r"\d+\. ", r"\| "):
             counts = [len(re.findall("^" + start, text, re.M)) for text in (english, portuguese)]
@@ -93,7 +95,7 @@ def long_both_languages_have_the_same_structure_and_examples():
 def long_links_lead_somewhere():
     patterns = "course/README*.md", "course/docs/*.md", "exercises/**/README*.md"
     for path in (path for each in patterns for path in glob.glob(each, root_dir=ROOT, recursive=True)):
-        for target, anchor in re.findall(r"\]\(([^)#]*)#?([^)]*)\)", read(path)):
+        for target, anchor in re.findall(r"\]\((?!http)([^)#]*)#?([^)]*)\)", read(path)):
             target = os.path.join(ROOT, os.path.dirname(path), target or os.path.basename(path))
             assert os.path.exists(target), (path, target)
             titles = re.findall(r"^#+ (.*)", read(target), re.M) if anchor else [""]
