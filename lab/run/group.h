@@ -31,8 +31,8 @@ struct member {
     int64_t seq, epoch; /* of its last delivery; in a part without seq, the number of deliveries */
     int64_t leads_in;   /* the epoch in which it leads, or 0 */
     unsigned sends;
-    unsigned lost_links;    /* its connections to the broker that broke, and are not open again */
-    bool has_missed_broker; /* an attempt to connect to the broker has failed */
+    unsigned lost_links;     /* its connections to the broker that broke, and are not open again */
+    bool has_missed_brokers; /* it has failed to connect to each broker of the user's AMQP_URL */
 };
 
 /* Zeroed at first. After group_open, the owner may change the fields up to `on_crash`. */

@@ -4,6 +4,7 @@
 #include "common/base/words.h"
 #include "common/config.h"
 #include "common/json/json_scan.h"
+#include "common/net/amqp/amqp_url.h"
 #include "common/system/file.h"
 
 #include <stdio.h>
@@ -14,9 +15,9 @@
 
 /* The fields of a log line that say something about its member's state. A missing number is 0. */
 struct state_fields {
-    struct text event, state; /* with their quotes */
+    struct text event, state, broker; /* with their quotes */
     int64_t seq, installed_seq, ordem_local, epoch;
-    bool has_seq, has_installed_seq, has_reason, has_broker, has_message;
+    bool has_seq, has_installed_seq, has_reason, has_message;
 };
 
 static int64_t number_in(struct text value)
@@ -51,7 +52,7 @@ static struct state_fields scan_fields(struct text line)
         } else if (text_is(name, "reason")) {
             fields.has_reason = true;
         } else if (text_is(name, "broker")) {
-            fields.has_broker = true;
+            fields.broker = value;
         } else if (text_is(name, "message")) {
             fields.has_message = true;
         }
@@ -59,11 +60,30 @@ static struct state_fields scan_fields(struct text line)
     return fields;
 }
 
+static bool is_quoted(struct text value, const char *string)
+{
+    return text_skip(&value, "\"") && text_skip(&value, string) && text_is(value, "\"");
+}
+
 static bool is_event(const struct state_fields *fields, const char *name)
 {
-    struct text event = fields->event;
+    return is_quoted(fields->event, name);
+}
 
-    return text_skip(&event, "\"") && text_skip(&event, name) && text_is(event, "\"");
+/* A node tries the brokers of the user's AMQP_URL in their order, so it reaches the last one only after all
+ * others have failed. Returns false if the user has set no AMQP_URL. */
+static bool is_last_of_users_brokers(struct text broker)
+{
+    const char *urls = config_text("AMQP_URL", NULL);
+    struct amqp_url_list list;
+    struct error error;
+
+    if (urls == NULL || amqp_url_list_read(&list, urls, &error) != 0) {
+        return false;
+    }
+    bool is_last = is_quoted(broker, list.urls[list.count - 1].broker);
+    amqp_url_list_free(&list);
+    return is_last;
 }
 
 static void read_line(struct member *member, struct text line)
@@ -75,8 +95,9 @@ static void read_line(struct member *member, struct text line)
     bool has_recovered = is_event(&fields, "recover") && !fields.has_reason;
     bool has_won = is_event(&fields, "elect") && fields.epoch > 0 &&
                    (fields.state.length == 0 || text_is(fields.state, "\"leads\""));
+    bool has_broker = fields.broker.length > 0;
     /* A `connect` with a message reports a failed attempt. */
-    bool has_tried_broker = is_event(&fields, "connect") && fields.has_broker;
+    bool has_tried_broker = is_event(&fields, "connect") && has_broker;
 
     member->has_news |= !is_event(&fields, "fault");
     if (has_recovered && fields.has_installed_seq) {
@@ -92,10 +113,10 @@ static void read_line(struct member *member, struct text line)
         member->leads_in = 0;
     } else if (is_event(&fields, "ready")) {
         member->ready = true;
-    } else if (is_event(&fields, "disconnect") && fields.has_broker) {
+    } else if (is_event(&fields, "disconnect") && has_broker) {
         member->lost_links++;
     } else if (has_tried_broker && fields.has_message) {
-        member->has_missed_broker = true;
+        member->has_missed_brokers |= is_last_of_users_brokers(fields.broker);
     } else if (has_tried_broker && member->lost_links > 0) {
         member->lost_links--;
     }
@@ -227,7 +248,7 @@ static bool warn_of_missing_broker(const struct group *group)
 {
     const struct member *member = group_find_unready(group);
 
-    if (member == NULL || !member->has_missed_broker || config_text("AMQP_URL", NULL) == NULL) {
+    if (member == NULL || !member->has_missed_brokers) {
         return false;
     }
     progress_clear();

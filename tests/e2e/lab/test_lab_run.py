@@ -325,16 +325,31 @@ def long_an_impossible_schedule_is_refused_in_one_line():
     assert status == 2 and "AMQP_URL" in err, err
 
 
-def test_a_run_says_at_once_that_the_broker_in_amqp_url_is_gone():
-    with scratch_folder() as folder, socket.socket() as refusing:
-        refusing.bind(("127.0.0.1", 0))
-        settings = os.environ | {"AMQP_URL": f"amqp://127.0.0.1:{refusing.getsockname()[1]}"}
+def logs_at_the_warning(*brokers):
+    """Runs a part with these sockets as its brokers. Returns its logs when the lab says that they are gone."""
+    urls = ",".join(f"amqp://127.0.0.1:{broker.getsockname()[1]}" for broker in brokers)
+    with scratch_folder() as folder:
         command = [program("lab"), "run", "parte3", "--out", folder]
+        settings = os.environ | {"AMQP_URL": urls}
         with subprocess.Popen(command, stderr=subprocess.PIPE, text=True, env=settings) as process:
             said = process.stderr.readline() + process.stderr.readline()
+            logs = "".join(path.read_text() for path in Path(folder).glob("*.jsonl"))
             process.send_signal(signal.SIGINT)
             process.communicate(timeout=LIMIT)
-        assert "cannot connect" in said and "unset AMQP_URL" in said, said
+    assert "cannot connect" in said and "unset AMQP_URL" in said, said
+    return logs
+
+
+def test_a_run_says_at_once_that_the_broker_in_amqp_url_is_gone():
+    with socket.socket() as refusing:
+        refusing.bind(("127.0.0.1", 0))
+        assert "refused" in logs_at_the_warning(refusing)
+
+
+def test_a_run_says_so_only_after_every_broker_has_failed():
+    with socket.socket() as refusing, socket.create_server(("127.0.0.1", 0)) as silent:
+        refusing.bind(("127.0.0.1", 0))
+        assert f'"broker":"127.0.0.1:{silent.getsockname()[1]}"' in logs_at_the_warning(refusing, silent)
 
 
 def long_an_error_shows_the_settings_of_the_nodes_without_passwords():
