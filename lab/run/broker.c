@@ -170,12 +170,13 @@ static int write_boot_script(const struct broker_node *node, struct error *error
 }
 
 /* Calls the rabbitmqctl that lies beside the server. It reads the server's path from a file, which needs no
- * quoting. */
+ * quoting. The +sbwt options stop idle Erlang threads from spinning, which is slow on a busy machine. */
 #define CONTROL_SCRIPT                                                                                       \
     "#!/bin/sh\n"                                                                                            \
     "export HOME=\"$(dirname \"$(realpath \"$0\")\")\"\n"                                                    \
     "export RABBITMQ_CONF_ENV_FILE=\"$HOME/none\" ERL_AFLAGS='-start_epmd false'\n"                          \
-    "export RABBITMQ_CTL_ERL_ARGS='-erl_epmd_port %u -dist_listen false'\n"                                  \
+    "export RABBITMQ_CTL_ERL_ARGS='-erl_epmd_port %u -dist_listen false "                                    \
+    "+sbwt none +sbwtdcpu none +sbwtdio none'\n"                                                             \
     "server=$(cat \"$HOME/server\")\n"                                                                       \
     "exec \"${server%%/*}/rabbitmqctl\" -n \"${RABBITMQ_NODENAME:-rabbit@127.0.0.1}\" -l \"$@\"\n"
 

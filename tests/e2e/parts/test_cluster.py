@@ -83,7 +83,7 @@ def long_commands_held_for_a_consumer_at_a_dead_broker_are_not_overtaken():
 
         store.broker.pause(1)
         for node in (2, 3):
-            store.broker.control("eval", "erlang:disconnect_node('rabbit@127.0.0.1').", node=node)
+            store.broker.evaluate("erlang:disconnect_node('rabbit@127.0.0.1')", node)
         sequencer.wait_for("recover", 2)
 
         count = len(nodes[0].events("deliver"))
