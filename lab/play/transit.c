@@ -76,17 +76,29 @@ static bool is_first_copy(const struct board *board, const struct board_item *me
     return first == message;
 }
 
+/* The text of a read begins with its kind, as in "GET x". */
+static struct text text_without_kind(const struct log_message *content)
+{
+    struct text text = text_of(content->text);
+
+    if (text_is_one_of(text_of(content->kind), "get print")) {
+        text_take(&text, ' ');
+    }
+    return text;
+}
+
 /* Writes "set x = 1 #2 from sequencer to node1 node3": the words by which `let` selects these messages. */
 static void write_copies(const struct board *board, const struct board_item *first, struct buffer *list)
 {
     const struct log_message *content = &first->content;
     const char *sender =
         first->route.source != SCENE_NO_CARD ? board->scene->cards[first->route.source].name : content->from;
+    struct text text = text_without_kind(content);
     struct buffer line = {0};
 
     buffer_add_format(&line, "  %s", content->kind);
-    if (content->text[0] != '\0') {
-        buffer_add_format(&line, " %s", content->text);
+    if (text.length > 0) {
+        buffer_add_format(&line, " %.*s", (int)text.length, text.bytes);
     }
     if (content->label[0] != '\0') {
         buffer_add_format(&line, " #%s", content->label);

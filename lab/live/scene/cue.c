@@ -236,7 +236,7 @@ static int read_content(struct text text, struct cue *cue, struct error *error)
     return set_assignment(cue, key, value, error);
 }
 
-/* Parses KIND, KEY=VALUE or KEY = VALUE. `rest` follows the word. */
+/* Parses KIND, KEY=VALUE, KEY = VALUE, or the key after "get". `rest` follows the word. */
 static int read_part_filter(const struct scene *scene, struct text word, struct text *rest, struct cue *cue,
                             struct error *error)
 {
@@ -247,10 +247,14 @@ static int read_part_filter(const struct scene *scene, struct text word, struct 
     if (has_equals_sign(word)) {
         return read_content(word, cue, error);
     }
-    if (!text_is_one_of(word, kinds_of(scene))) {
+    if (text_is_one_of(word, kinds_of(scene))) {
+        return cue_copy(cue->kind, sizeof cue->kind, word, error);
+    }
+    if (strcmp(cue->kind, "get") != 0) {
         return refuse_kind(scene, word, error);
     }
-    return cue_copy(cue->kind, sizeof cue->kind, word, error);
+    snprintf(cue->text, sizeof cue->text, "GET %.*s", (int)word.length, word.bytes);
+    return 0;
 }
 
 /* Parses a message's type, or one of its fields: "term=1". */

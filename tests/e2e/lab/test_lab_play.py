@@ -294,6 +294,17 @@ def long_messages_are_lost_and_duplicated_and_wrong_orders_are_explained():
             expect(play, line, answer)
 
 
+def test_a_read_in_transit_is_named_once_and_can_be_chosen_by_its_words():
+    with playing("parte3", AMQP_URL=shared_broker().url) as play:
+        for line, answer in (
+            ("hold", "Nothing is in transit"),
+            ("GET x", r"\n  get x from node1 to sequencer\n"),
+            ("let get x from node1 to sequencer", r"\n  get x #\d+ from sequencer to node1"),
+            ("flow", "messages travel again"),
+        ):
+            expect(play, line, answer)
+
+
 def long_a_command_that_is_lost_on_its_way_to_the_sequencer_is_missing():
     with playing("parte3") as play:
         for line, answer in (
