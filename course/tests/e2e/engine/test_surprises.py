@@ -15,17 +15,12 @@ from tap import main
 
 SEEDS = range(1, int(os.environ.get("SEEDS", "1")) + 1)
 
-# It needs two logs beyond index 10 while the leader changes. Only the challenge `reads` has such runs.
-KNOWN_MISSES = {"raft/lengths-sorted-as-text"}
-
 
 def long_each_surprise_is_found():
     missed = []
     for head, edits in read_edits(folder_of("surprises.txt")).items():
         name, solution = head.split(": ")
         exercise = name.partition("/")[0]
-        if name in KNOWN_MISSES:
-            continue
         with tempfile.TemporaryDirectory() as folder:
             path = Path(folder, solution)
             path.write_text(apply_edits(read(folder_of(exercise), solution), edits), encoding="utf-8")
