@@ -8,7 +8,7 @@
 
 #define NODES_MAX      7  /* in a simulation */
 #define REAL_NODES_MAX 16 /* in a real run */
-#define LEVELS_MAX     16
+#define LEVELS_MAX     24
 #define GUARANTEES_MAX 13 /* with no-error */
 #define CLIENTS_MAX    6
 #define SCRIPT_MAX     8 /* requests and awaited outputs of one client */
