@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Parte 3's composition and its judge work in a clone that has neither course/ nor exercises/.
 
-Prints TAP. `make test-docker` runs it. It is skipped without Docker and Compose v2.
+Prints TAP. `make test-docker` and `.ci/run all` run it. It is skipped without Docker and Compose v2.
 """
 import shutil
 import sys
