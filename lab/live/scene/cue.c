@@ -253,7 +253,10 @@ static int read_part_filter(const struct scene *scene, struct text word, struct 
     if (strcmp(cue->kind, "get") != 0) {
         return refuse_kind(scene, word, error);
     }
-    snprintf(cue->text, sizeof cue->text, "GET %.*s", (int)word.length, word.bytes);
+    if (cue_copy(cue->key, sizeof cue->key, word, error) != 0) {
+        return error->code;
+    }
+    snprintf(cue->text, sizeof cue->text, "GET %s", cue->key);
     return 0;
 }
 

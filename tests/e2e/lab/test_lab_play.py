@@ -299,6 +299,7 @@ def test_a_read_in_transit_is_named_once_and_can_be_chosen_by_its_words():
         for line, answer in (
             ("hold", "Nothing is in transit"),
             ("GET x", r"\n  get x from node1 to sequencer\n"),
+            ("let get " + "x" * 200, "is too long"),
             ("let get x from node1 to sequencer", r"\n  get x #\d+ from sequencer to node1"),
             ("flow", "messages travel again"),
         ):

@@ -326,7 +326,7 @@ def long_an_impossible_schedule_is_refused_in_one_line():
 
 
 def logs_at_the_warning(*brokers):
-    """Runs a part with these sockets as its brokers. Returns its logs when the lab says that they are gone."""
+    """Runs a part with these sockets as its brokers, and returns its logs at the warning."""
     urls = ",".join(f"amqp://127.0.0.1:{broker.getsockname()[1]}" for broker in brokers)
     with scratch_folder() as folder:
         command = [program("lab"), "run", "parte3", "--out", folder]
