@@ -38,11 +38,14 @@ static char *copy_text(const char *bytes, size_t length)
 
 struct message post_copy(struct message post)
 {
-    return (struct message){.request_id = copy_text(post.request_id, strlen(post.request_id)),
-                            .user = copy_text(post.user, strlen(post.user)),
-                            .channel = copy_text(post.channel, strlen(post.channel)),
-                            .text = copy_text(post.text, strlen(post.text)),
-                            .seq = post.seq};
+    struct message copy = {.request_id = copy_text(post.request_id, strlen(post.request_id)),
+                           .user = copy_text(post.user, strlen(post.user)),
+                           .channel = copy_text(post.channel, strlen(post.channel)),
+                           .text = copy_text(post.text, strlen(post.text)),
+                           .seq = post.seq};
+
+    memcpy(copy.extra, post.extra, sizeof copy.extra);
+    return copy;
 }
 
 /* As a JSON string, the text shows its control characters instead of sending them to the terminal. */
@@ -74,6 +77,7 @@ static void add_number(cJSON *data, const char *field, int64_t number)
 
 static cJSON *encode_data(struct message message)
 {
+    static const int no_extra[EXTRA_MAX];
     cJSON *data = cJSON_CreateObject();
 
     add_number(data, "clock", message.clock);
@@ -84,8 +88,12 @@ static cJSON *encode_data(struct message message)
     add_text(data, "message", message.text != NULL ? message.text : message.reason);
     add_text(data, "description", message.reason);
     add_text(data, "status", message.status);
+    add_text(data, "outcome", message.outcome);
     add_number(data, "seq", message.seq);
     add_number(data, "rank", message.rank);
+    if (memcmp(message.extra, no_extra, sizeof no_extra) != 0) {
+        cJSON_AddItemToObject(data, "extra", cJSON_CreateIntArray(message.extra, EXTRA_MAX));
+    }
     return data;
 }
 
@@ -123,19 +131,25 @@ static struct message decode_data(const cJSON *data)
 {
     const char *text = command_string(data, "message");
     const char *description = command_string(data, "description");
+    const cJSON *extra = cJSON_GetObjectItemCaseSensitive(data, "extra");
+    struct message message = {.clock = read_number(data, "clock", CLOCK_MAX),
+                              .request_id = command_string(data, "request_id"),
+                              .user = command_string(data, "user"),
+                              .channel = command_string(data, "channel"),
+                              .text = text,
+                              .seq = (int)read_number(data, "seq", NUMBER_MAX),
+                              .rank = (int)read_number(data, "rank", NUMBER_MAX),
+                              .limit = (int)read_number(data, "limit", NUMBER_MAX),
+                              .before = (int)read_number(data, "before", NUMBER_MAX),
+                              .status = command_string(data, "status"),
+                              .reason = description[0] != '\0' ? description : text,
+                              .outcome = command_string(data, "outcome")};
 
-    return (struct message){.clock = read_number(data, "clock", CLOCK_MAX),
-                            .request_id = command_string(data, "request_id"),
-                            .user = command_string(data, "user"),
-                            .channel = command_string(data, "channel"),
-                            .text = text,
-                            .seq = (int)read_number(data, "seq", NUMBER_MAX),
-                            .rank = (int)read_number(data, "rank", NUMBER_MAX),
-                            .limit = (int)read_number(data, "limit", NUMBER_MAX),
-                            .before = (int)read_number(data, "before", NUMBER_MAX),
-                            .status = command_string(data, "status"),
-                            .reason = description[0] != '\0' ? description : text,
-                            .outcome = command_string(data, "outcome")};
+    for (int i = 0; i < EXTRA_MAX; i++) {
+        const cJSON *number = cJSON_GetArrayItem(extra, i);
+        message.extra[i] = cJSON_IsNumber(number) ? number->valueint : 0;
+    }
+    return message;
 }
 
 /* These are the full chat's rules for a name. Its client would refuse a history with any other. */
@@ -152,6 +166,25 @@ static bool is_name_or_empty(const char *name)
         }
     }
     return length <= NAME_BYTES_MAX && !is_reserved && !has_outer_space;
+}
+
+static const char *name_rule(void)
+{
+    return _("a name has up to 64 bytes, no slashes, control characters or outer spaces, "
+             "and is not servers, . or ..");
+}
+
+void setting_require_name(const char *variable, const char *name)
+{
+    cJSON *text = cJSON_CreateString(name);
+
+    if (!json_is_utf8(text)) {
+        die(variable, _("it is not valid UTF-8"));
+    }
+    if (!is_name_or_empty(name)) {
+        die(variable, name_rule());
+    }
+    cJSON_Delete(text);
 }
 
 static bool is_uuid_or_empty(const char *id)
@@ -180,8 +213,7 @@ static const char *check(const cJSON *tree, struct message message, bool is_requ
         return _("its request_id is no UUID");
     }
     if (!is_name_or_empty(message.user) || !is_name_or_empty(message.channel)) {
-        return _("a name has up to 64 bytes, no slashes, control characters or outer spaces, "
-                 "and is not servers, . or ..");
+        return name_rule();
     }
     if (is_post && (message.user[0] == '\0' || message.channel[0] == '\0' || message.text[0] == '\0')) {
         return _("a post needs a user, a channel and a message");
@@ -267,6 +299,8 @@ static cJSON *unpack(msgpack_object value, bool *is_valid)
         return unpack_text(value.via.str, is_valid);
     case MSGPACK_OBJECT_POSITIVE_INTEGER:
         return cJSON_CreateNumber((double)value.via.u64);
+    case MSGPACK_OBJECT_NEGATIVE_INTEGER:
+        return cJSON_CreateNumber((double)value.via.i64);
     case MSGPACK_OBJECT_ARRAY:
         tree = cJSON_CreateArray();
         for (uint32_t i = 0; i < value.via.array.size; i++) {

@@ -1,7 +1,10 @@
 #include "multicast.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define SEND_WAIT_MS 1000 /* how long a datagram may wait for room in the kernel's send buffer */
 
 static struct sockaddr_in group;
 static uv_udp_t udp;
@@ -10,12 +13,20 @@ static uv_udp_t udp;
 
 static datagram_handler *on_bytes;
 
+/* A datagram that cannot be sent is lost, like any other. The route may be gone only for a moment. */
 void multicast_send_json(const cJSON *message)
 {
     char *json = cJSON_PrintUnformatted(message);
     uv_buf_t datagram = uv_buf_init(json, (unsigned)strlen(json));
+    int status = uv_udp_try_send(&udp, &datagram, 1, (struct sockaddr *)&group);
 
-    check_uv(uv_udp_try_send(&udp, &datagram, 1, (struct sockaddr *)&group), _("cannot send to the group"));
+    for (int waited_ms = 0; status == UV_EAGAIN && waited_ms < SEND_WAIT_MS; waited_ms++) {
+        uv_sleep(1);
+        status = uv_udp_try_send(&udp, &datagram, 1, (struct sockaddr *)&group);
+    }
+    if (status < 0) {
+        printf(_("         it is lost, because this node cannot send: %s\n"), uv_strerror(status));
+    }
     free(json);
 }
 

@@ -5,11 +5,12 @@
 
 #include "short.h"
 
-/* Joins the group, and passes each command from it to the handler; sends a command to the group. */
+/* Joins the group, and passes each command from it to the handler; sends a command or a control message to
+ * the group. */
 void multicast_join(command_handler *handler);
 void multicast_send(const cJSON *command);
 
-/* The same for other messages than commands. MULTICAST_PORT overrides the port. */
+/* The same for messages in another format. MULTICAST_PORT overrides the port. */
 typedef void datagram_handler(const char *bytes, size_t length);
 void multicast_open(int port, datagram_handler *handler);
 void multicast_send_json(const cJSON *message);

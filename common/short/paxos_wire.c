@@ -4,13 +4,11 @@
  */
 #include "paxos_wire.h"
 
-#include "multicast.h"
-
 #include <stdio.h>
 #include <string.h>
 
 #define PORT       5008       /* Parte 1 has 5007 */
-#define NUMBER_MAX 1000000000 /* far below INT_MAX, so that a higher ballot never overflows */
+#define NUMBER_MAX 2000000000 /* below INT_MAX, so that a higher ballot never overflows */
 
 static const char *const kinds[] = {"prepare", "promise", "refuse", "accept", "vote"};
 
@@ -60,11 +58,22 @@ void paxos_send(struct message message)
 
 static message_handler *on_message;
 
-/* Returns -1 unless the field is a number from 0 to NUMBER_MAX. */
+/* With a fixed limit, one datagram with the highest valid ballot would make all later ballots invalid. So the
+ * limit rises with each datagram, and faster than ballots do. */
+static int number_limit = NUMBER_MAX / 2;
+
+static void raise_limit(void)
+{
+    if (number_limit < NUMBER_MAX) {
+        number_limit += 100;
+    }
+}
+
+/* Returns -1 unless the field is a number from 0 to that limit. */
 static int read_number(const cJSON *json, const char *field)
 {
     const cJSON *item = cJSON_GetObjectItemCaseSensitive(json, field);
-    bool is_valid = cJSON_IsNumber(item) && item->valueint >= 0 && item->valueint <= NUMBER_MAX;
+    bool is_valid = cJSON_IsNumber(item) && item->valueint >= 0 && item->valueint <= number_limit;
 
     return is_valid ? item->valueint : -1;
 }
@@ -94,7 +103,8 @@ static const char *decode(const cJSON *json, struct message *message)
     return needs_command || message->command != NULL ? command_check(message->command) : NULL;
 }
 
-/* Paxos is safe only if each node is one process that never forgets. Warns once for each node that is not. */
+/* Paxos is safe only if each node is one process that never forgets. Warns once for each node that may not
+ * be. */
 static void check_process(int node, int process)
 {
     static bool has_warned[NODES + 1];
@@ -104,8 +114,8 @@ static void check_process(int node, int process)
     }
     if (processes[node] != process && !has_warned[node]) {
         has_warned[node] = true;
-        printf(_("node%d has restarted, or runs twice. It may break its promises, and then\n"
-                 "the replicas may disagree. Restart the whole group.\n"),
+        printf(_("node%d has restarted, or runs twice. If it has forgotten a promise, a vote or\n"
+                 "a ballot of its own, the replicas may disagree.\n"),
                node);
     }
 }
@@ -122,8 +132,14 @@ static void on_bytes(const char *bytes, size_t length)
 {
     cJSON *json = cJSON_ParseWithLength(bytes, length);
     struct message message;
-    const char *problem = decode(json, &message);
 
+    if (control_is_valid(json)) {
+        network_arrive(bytes, length, NULL);
+        cJSON_Delete(json);
+        return;
+    }
+    raise_limit();
+    const char *problem = decode(json, &message);
     if (problem != NULL) {
         printf(_("A message was ignored: %s\n"), problem);
         cJSON_Delete(json);
@@ -140,6 +156,6 @@ void paxos_join(message_handler *handler)
                "HTTP, and has a leader that proposes for all numbers."));
     }
     on_message = handler;
-    processes[node_number()] = 1 + random_below(NUMBER_MAX);
+    processes[node_number()] = 1 + random_below(number_limit);
     multicast_open(PORT, on_bytes);
 }

@@ -157,7 +157,7 @@ def long_nodes_say_that_a_restarted_leader_repeats_its_numbers():
             leader.type(f"SET x {name}")
             follower.wait_for_events(event)
             leader.stop()
-        follower.wait_for_text("restart the whole group")
+        follower.wait_for_text("another command has this number")
         assert follower.get("x") == "first"
 
 
@@ -251,6 +251,109 @@ def long_one_process_can_subscribe_and_consume():
         ana = group.add("ana", [built])
         channel.basic_publish("", "recovery", json.dumps(COMMAND))
         ana.wait_for_text("send     SET x [1] (bia)\ndeliver  SET x [1] (bia)")
+
+
+# ---- what a repair needs ----
+
+# Each node asks at its start. The others answer with all their commands, and a node delivers each once.
+ASKING = """
+static cJSON *known;
+
+static void receive_once(cJSON *command)
+{
+    if (!cJSON_HasObjectItem(known, command_string(command, "message_uuid"))) {
+        cJSON_AddItemToObject(known, command_string(command, "message_uuid"), cJSON_Duplicate(command, true));
+        receive(command);
+    }
+}
+
+static void on_control(cJSON *message)
+{
+    if (control_is(message, "hello")) {
+        for (cJSON *command = known->child; command != NULL; command = command->next) {
+            multicast_send(command);
+        }
+    }
+}
+
+static void join(void)
+{
+    known = cJSON_CreateObject();
+    multicast_join(receive_once);
+    control_listen(on_control);
+    multicast_send(control_new("hello"));
+}
+
+int main("""
+
+
+# No sanitizer: it compiles its own program
+def test_a_control_message_is_not_logged_and_exit_waits_only_for_new_commands():
+    def edit(source):
+        return replacing("\nint main(", ASKING)(replacing("multicast_join(receive);", "join();")(source))
+
+    with Group("parte1") as group:
+        built = compile_short("parte1", group.folder, edit)
+        unedited = group.short("eva")
+        ana, bia = group.add("ana", [built]), group.add("bia", [built])
+        ana.type("SET x 1")
+        bia.wait_for_events("deliver")
+        unedited.wait_for_text("The control message hello was ignored", 2)
+        assert "control  hello" in ana.screen() and len(unedited.events("deliver")) >= 1
+        assert all("key" in event for event in ana.events("send") + unedited.events("deliver"))
+
+        ana.kill()
+        again = Process(group, "again", ["env", "NODE_ID=ana", built], {})
+        again.wait_for_text('deliver  SET x "1" (ana)')
+        group.add("leo", [built])
+        again.wait_for_text('send     SET x "1" (ana)')  # it sends its old command again
+        again.type("EXIT")
+        assert again.process.wait(LIMIT) == 0 and "also called" not in again.screen(), again.screen()
+
+
+def long_a_command_of_an_earlier_life_does_not_stand_in_for_a_new_one():
+    with Group("parte3") as group, group.channel() as channel:
+        ana = group.short("ana")
+        for _ in range(2):
+            channel.basic_publish("kv3_ordered", "", json.dumps(COMMAND | {"sender_id": "ana", "seq": 1}))
+        ana.wait_for_text("this node has it already")
+        ana.type("SET x 2\nEXIT")
+        assert ana.process.wait(LIMIT) == 1 and "never delivered: 1" in ana.screen(), ana.screen()
+
+
+def test_two_nodes_with_one_name_get_a_warning():
+    with Group("parte1") as group:
+        ana = group.short("ana")
+        twin = group.add("twin", ["env", "NODE_ID=ana", program("parte1-short")])
+        twin.type("SET x 1\nSET x 2")
+        for node in (ana, twin):
+            node.wait_for_events("deliver", 2)
+        assert [node.screen().count("Another node is also called ana") for node in (ana, twin)] == [1, 0]
+
+
+# ---- a network that refuses a datagram ----
+
+
+def test_a_node_survives_a_lost_route_and_a_full_send_buffer():
+    with Group("parte1") as group:
+
+        def run(line):
+            subprocess.run([*group.enter, *line.split()], check=True)
+
+        for line in ("link add a type veth peer name b", "address add 10.9.0.1/24 dev a", "link set b up"):
+            run("ip " + line)
+        run("ip link set a up")
+        ana = group.short("ana", MULTICAST_INTERFACE="a")
+
+        run("ip link set a down")
+        ana.type("SET x lost")
+        ana.wait_for_text("it is lost, because this node cannot send")
+        run("ip link set a up")
+
+        run("tc qdisc add dev a root tbf rate 6mbit burst 10kb limit 10mb")
+        ana.type("\n".join(f"SET x {i} {'v' * 1000}" for i in range(300)))
+        ana.wait_for_events("send", 301)
+        ana.wait_for(lambda: ana.get("x").startswith("299 "), "the last command")
 
 
 # ---- the end of the input ----

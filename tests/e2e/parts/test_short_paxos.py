@@ -120,13 +120,16 @@ def write_at_a_late_node(group, **options):
 
 
 # Tier: edit
-def test_a_late_node_is_refused_and_then_gives_up_its_command():
+def test_a_late_node_is_refused_and_then_adopts_the_earlier_command():
     with Group("paxos") as group:
         late, second = write_at_a_late_node(group)
         for node in (late, second):
             node.wait_for_events("deliver", 2)
             assert deliveries(node) == [(1, "1"), (2, "2")]
-        assert "refuses: it has promised" in late.screen() and "I give up my command" in late.screen()
+        assert (
+            "refuses: it has promised" in late.screen()
+            and "my command tries the next number" in late.screen()
+        )
         assert "refuse   #1 ballot 11" in second.screen() and "broken" not in second.screen()
         assert not group.judge()["violated"]
 
@@ -155,6 +158,23 @@ def test_a_restarted_node_and_the_settings_of_a_full_cluster_get_a_warning():
         assert "cannot join a full cluster" in again.screen() and "restarted" not in first.screen()
         again.type("SET x 2")
         first.wait_for_text("node2 has restarted, or runs twice")
+
+
+def test_one_datagram_with_the_highest_valid_ballot_does_not_stop_the_group():
+    prepare = {"kind": "prepare", "from": 3, "process": 7, "seq": 1, "promised": 0, "voted_ballot": 0}
+    with Group("paxos") as group:
+        first, second = start(group, 1, 2)
+        ballots = (
+            10**9 + 300,
+            10**9 + 200,
+        )  # the limit is too low for the first, and equal to the second
+        group.send_datagrams(
+            *(json.dumps(prepare | {"ballot": each}).encode() for each in ballots), port=5008
+        )
+        first.wait_for_text(f"promise  #1 ballot {ballots[1]}")
+        first.type("SET x 1")
+        second.wait_for_events("deliver")
+        assert second.screen().count("A message was ignored") == 1, second.screen()
 
 
 def test_a_bad_message_is_ignored():
