@@ -4,6 +4,7 @@
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/command.h"
+#include "common/log/event.h"
 #include "common/memory.h"
 #include "common/replica/kv_client.h"
 #include "common/system/clock.h"
@@ -26,7 +27,7 @@ static void on_signal(struct runtime *runtime, const char *name)
         replica_close_links(replica); /* a second signal ends the wait */
         return;
     }
-    log_say(&replica->log, LOG_INFO, "disconnect", "%s: leaving", name);
+    event_leaving(&replica->log, name);
     replica->leaving = true;
     replica->leave_by_ms = clock_monotonic_ms() + LEAVE_MS;
     if (replica->port != 0) {

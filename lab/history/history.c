@@ -106,6 +106,9 @@ bool history_is_copy(const struct history *history, uint32_t one, uint32_t other
                         first->epoch == second->epoch;
     bool is_uncounted = first->kind == EVENT_DELIVER && first->ordem_local == LOG_RECORD_NO_NUMBER;
 
+    if (same_event && event_has_link(first)) { /* several links may change at one time */
+        return first->link.change == second->link.change && first->link.name == second->link.name;
+    }
     return same_event && same_numbers && !is_uncounted;
 }
 
@@ -262,6 +265,7 @@ void history_free(struct history *history)
 {
     for (size_t i = 0; i < history->process_count; i++) {
         free(history->processes[i].events);
+        free(history->processes[i].waits_at);
     }
     for (size_t i = 0; i < history->life_count; i++) {
         free(history->lives[i].deliveries);
@@ -276,6 +280,7 @@ void history_free(struct history *history)
     free(history->interventions);
     free(history->numbered);
     free(history->renumberings);
+    free(history->cuts);
     free(history->tears);
     free(history->transfers);
     free(history->clocks);

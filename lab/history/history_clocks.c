@@ -6,7 +6,7 @@
  * agrees with most others, and each process keeps its remaining uncertainty.
  *
  * `machine` in a start line names the clock. Logs without it share one clock until a message contradicts
- * that. */
+ * that. The lab's own clients always have the clock of the members that the lab started. */
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "lab/history/history_steps.h"
@@ -78,6 +78,24 @@ static void join_unnamed(struct machine_clocks *clocks)
             processes[p].clock = 0;
         }
     }
+}
+
+/* Returns true if the lab started all processes on one machine: every node names that machine, and the other
+ * logs are the lab's. Only the lab has listeners. */
+static bool has_lab_started_all(const struct machine_clocks *clocks)
+{
+    const struct history *history = clocks->history;
+    bool is_of_lab = history->trusted;
+
+    for (uint32_t p = 0; p < history->process_count; p++) {
+        const struct process *process = &history->processes[p];
+        bool is_node = process->role == ROLE_REPLICA || process->role == ROLE_COORDINATOR;
+        if (is_node && process->event_count > 0 && process->machine == NAMES_NONE) {
+            return false;
+        }
+        is_of_lab |= process->subscribes;
+    }
+    return is_of_lab && clocks->count == 1;
 }
 
 /* ---- bounds from messages ---- */
@@ -288,7 +306,7 @@ void history_set_clocks(struct history *history)
     assign_clocks(&clocks, false);
     join_unnamed(&clocks);
     measure_bounds(&clocks);
-    if (contradicts_itself(&clocks)) {
+    if (contradicts_itself(&clocks) && !has_lab_started_all(&clocks)) {
         assign_clocks(&clocks, true);
         measure_bounds(&clocks);
     }

@@ -48,14 +48,18 @@ static void find_subjects(struct history *history)
 
 /* ---- the whole run ---- */
 
-/* Links each receipt of the chat to the first send of its message. */
+/* Links each receipt of the chat to the earliest send of its message. */
 static void match_transfers(struct history *history)
 {
     uint32_t *first = names_new_none(history->messages.count);
 
     for (uint32_t i = 0; i < history->transfer_count; i++) {
-        if (history->events[history->transfers[i].event].kind == EVENT_CHAT_SEND) {
-            first[history->transfers[i].message] = MIN(first[history->transfers[i].message], i);
+        const struct event *line = &history->events[history->transfers[i].event];
+        uint32_t *known = &first[history->transfers[i].message];
+        if (line->kind == EVENT_CHAT_SEND &&
+            (*known == HISTORY_NONE ||
+             line->wall_us < history_time(history, history->transfers[*known].event))) {
+            *known = i;
         }
     }
     for (size_t i = 0; i < history->transfer_count; i++) {
@@ -177,9 +181,10 @@ void history_complete(struct history *history)
     match_transfers(history);
     history_set_clocks(history);
     history_find_lives(history);
-    history_find_cut_off(history);
     find_subjects(history);
     history_order_sends(history);
+    history_find_cuts(history);
+    history_apply_cuts(history);
     history->running = history->running || is_running(history);
     history_find_gaps(history);
     mark_late_interventions(history);

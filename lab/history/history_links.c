@@ -1,27 +1,78 @@
-/* Finds the processes that stopped while they were cut off from their broker or from their peers. */
+/* Finds the cuts: the links that were down when their process stopped. history_cuts.c decides which commands
+ * a cut explains. */
 #include "common/memory.h"
 #include "lab/history/history_steps.h"
 
 #include <stdlib.h>
 
-/* Returns the time at which a life began to end. Its later lines about links show only the shutdown. */
-static int64_t find_leaving_time(const struct history *history, const struct life *life)
+/* A connection that falls silent is logged as lost only after a time-out. That of parts 2 to 4 is 20 s. */
+#define UNNOTICED_US 25000000
+
+/* ---- the lines about a link ---- */
+
+static bool changes_link(const struct event *line)
 {
-    for (size_t i = 0; i < life->event_count; i++) {
-        const struct event *event = &history->events[life->events[i]];
-        if (event->kind == EVENT_DISCONNECT && event->link.change == LINK_LEAVING) {
-            return event->wall_us;
-        }
-    }
-    return life->last_us;
+    return event_has_link(line) && (line->link.change == LINK_UP || line->link.change == LINK_DOWN);
 }
 
-static bool is_about_link(const struct event *event)
+/* All settings of the simulated network are about one link. */
+static bool is_same_link(const struct event *one, const struct event *other)
 {
-    bool has_link =
-        event->kind == EVENT_CONNECT || event->kind == EVENT_DISCONNECT || event->kind == EVENT_NETWORK;
+    return one->link.kind == other->link.kind &&
+           (one->link.kind == LINK_PARTITION || one->link.name == other->link.name);
+}
 
-    return has_link && (event->link.change == LINK_UP || event->link.change == LINK_DOWN);
+struct side partition_find_side(struct text partition, struct text process)
+{
+    unsigned found = 0;
+    unsigned found_members = 0;
+    unsigned all_members = 0;
+
+    for (unsigned number = 1; partition.length > 0; number++) {
+        unsigned members = 0;
+        for (struct text names = text_take(&partition, '|'); names.length > 0; members++) {
+            if (text_equal(text_trim(text_take(&names, ',')), process)) {
+                found = number;
+            }
+        }
+        if (found == number) {
+            found_members = members;
+        }
+        all_members += members;
+    }
+    return (struct side){found, 2 * found_members > all_members};
+}
+
+/* ---- the end of a life ---- */
+
+/* The part of a life before its orderly stop. Later lines about links show only the shutdown. */
+struct service {
+    const struct life *life;
+    size_t event_count;
+    int64_t end_us;
+};
+
+/* Without a line that announces the stop, the connections that close just before it are part of it. */
+static struct service find_service(const struct history *history, const struct life *life)
+{
+    struct service service = {life, life->event_count, life->last_us};
+
+    for (size_t i = 0; i < life->event_count; i++) {
+        const struct event *line = &history->events[life->events[i]];
+        if (event_has_link(line) && line->link.change == LINK_LEAVING) {
+            return (struct service){life, i, line->wall_us};
+        }
+    }
+    for (size_t i = life->event_count; i > 0 && !history->untimed; i--) {
+        const struct event *line = &history->events[life->events[i - 1]];
+        if (line->wall_us + HISTORY_TRANSIT_US < life->last_us) {
+            break;
+        }
+        if (line->kind == EVENT_DISCONNECT) {
+            service.event_count = i - 1;
+        }
+    }
+    return service;
 }
 
 static bool has_stopped(const struct process *process)
@@ -29,53 +80,79 @@ static bool has_stopped(const struct process *process)
     return process->life_count > 0 && process->last_life->left;
 }
 
-/* A lost link to a peer cuts off both ends, unless the peer had crashed or was about to stop. */
-static void cut_peers(struct history *history, const struct event *line)
+/* Returns false if the peer had crashed or was about to stop. The link itself did not fail then. */
+static bool was_peer_up(const struct history *history, const struct event *line)
 {
-    uint32_t number = history_find_process(history, line->link.name);
+    uint32_t peer = history_find_process(history, line->link.name);
 
-    if (number == HISTORY_NONE || !has_stopped(&history->processes[number])) {
-        return;
-    }
-    struct process *peer = &history->processes[number];
-    if (line->wall_us + HISTORY_TRANSIT_US < find_leaving_time(history, peer->last_life)) {
-        peer->cut_off = history->processes[line->process].cut_off = CUT_OFF_FROM_PEERS;
-    }
+    return peer != HISTORY_NONE && has_stopped(&history->processes[peer]) &&
+           line->wall_us + HISTORY_TRANSIT_US <
+               find_service(history, history->processes[peer].last_life).end_us;
 }
 
-/* Walks backwards through the last life. A link counts as restored only if messages had time to pass. */
-static void find_lost_links(struct history *history, struct process *process)
-{
-    const struct life *life = process->last_life;
-    int64_t leaving_us = find_leaving_time(history, life);
-    bool *is_restored = memory_new_zeroed(history->texts.count, sizeof *is_restored); /* by name */
+/* ---- one link ---- */
 
-    for (size_t i = life->event_count; i > 0; i--) {
-        const struct event *line = &history->events[life->events[i - 1]];
-        if (!is_about_link(line) || line->wall_us > leaving_us || is_restored[line->link.name]) {
+/* Adds a cut if the link of the line `last` was down at the end of the service. It walks backwards through
+ * the periods in which the link was up, to the last one that was long enough for a command to pass. */
+static void follow_link(struct history *history, const struct service *service, size_t last)
+{
+    const struct event *last_line = &history->events[service->life->events[last]];
+    const struct event *last_down = NULL;
+    const struct event *down = NULL; /* the line that ended the period in question */
+    int64_t doubt_us = HISTORY_TRANSIT_US + (last_line->link.kind == LINK_PARTITION ? 0 : UNNOTICED_US);
+
+    for (size_t i = last + 1; i > 0; i--) {
+        const struct event *line = &history->events[service->life->events[i - 1]];
+        if (!changes_link(line) || !is_same_link(line, last_line)) {
             continue;
         }
-        if (line->link.change == LINK_UP) {
-            is_restored[line->link.name] = line->wall_us + HISTORY_TRANSIT_US < leaving_us;
-        } else if (line->kind == EVENT_NETWORK) {
-            process->cut_off = CUT_OFF_FROM_PEERS;
-        } else if (line->link.is_to_broker) {
-            process->cut_off = CUT_OFF_FROM_BROKER;
-        } else {
-            cut_peers(history, line);
+        if (line->link.change == LINK_DOWN) {
+            down = line;
+            last_down = last_down != NULL ? last_down : line;
+        } else if (down == NULL && line->wall_us + HISTORY_TRANSIT_US < service->end_us) {
+            return; /* it was restored in time */
+        } else if (down != NULL && line->wall_us + doubt_us < down->wall_us) {
+            break;
         }
     }
-    free(is_restored);
+    if (down != NULL && (down->link.kind != LINK_PEER || was_peer_up(history, down))) {
+        *memory_add(history->cuts, history->cut_count, history->cut_capacity) =
+            (struct cut){.process = down->process,
+                         .kind = down->link.kind,
+                         .name = last_down->link.name,
+                         .since_us = down->wall_us - doubt_us};
+    }
 }
 
-void history_find_cut_off(struct history *history)
+static void find_cuts_of(struct history *history, const struct life *life)
+{
+    struct service service = find_service(history, life);
+    uint32_t *followed = NULL; /* the last line about each link */
+    size_t count = 0;
+    size_t capacity = 0;
+
+    for (size_t i = service.event_count; i > 0; i--) {
+        const struct event *line = &history->events[life->events[i - 1]];
+        bool is_new = changes_link(line);
+        for (size_t k = 0; is_new && k < count; k++) {
+            is_new = !is_same_link(&history->events[followed[k]], line);
+        }
+        if (is_new) {
+            *memory_add(followed, count, capacity) = life->events[i - 1];
+            follow_link(history, &service, i - 1);
+        }
+    }
+    free(followed);
+}
+
+void history_find_cuts(struct history *history)
 {
     if (history_has_datagrams(history)) {
         return; /* no message waits for a node there */
     }
     for (size_t p = 0; p < history->process_count; p++) {
         if (has_stopped(&history->processes[p])) {
-            find_lost_links(history, &history->processes[p]);
+            find_cuts_of(history, history->processes[p].last_life);
         }
     }
 }

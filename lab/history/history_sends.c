@@ -15,12 +15,20 @@ static bool is_in_own_name(const struct history *history, uint32_t event)
 /* `known` is the command's send so far, or HISTORY_NONE. */
 static bool is_better_send(const struct history *history, uint32_t send, uint32_t known)
 {
-    return known == HISTORY_NONE || (is_in_own_name(history, send) && !is_in_own_name(history, known));
+    if (known == HISTORY_NONE) {
+        return true;
+    }
+    if (is_in_own_name(history, send) || is_in_own_name(history, known)) {
+        return !is_in_own_name(history, known);
+    }
+    /* Files come in any order, so only the times order the sends of two processes. */
+    return history->events[send].process != history->events[known].process &&
+           history_time(history, send) < history_time(history, known);
 }
 
-/* Chooses each command's send: the first of the sender that the command names, else the first of any other
- * process. A coordinator's send only forwards the command. In Paxos the command names a client, whose invoke
- * is the send. */
+/* Chooses each command's send: the first of the sender that the command names, else the earliest of any
+ * other process. A coordinator's send only forwards the command. In Paxos the command names a client, whose
+ * invoke is the send. */
 void history_find_sends(struct history *history)
 {
     for (uint32_t number = 0; number < history->event_count; number++) {

@@ -1,4 +1,4 @@
-/* Private to the history: the steps of history_complete, in their order. */
+/* Private to the history: the steps of history_complete, in their order, and their helpers. */
 #ifndef ORDEM_HISTORY_STEPS_H
 #define ORDEM_HISTORY_STEPS_H
 
@@ -13,13 +13,27 @@ void history_set_clocks(struct history *history);
 /* Splits the logs into lives, and finds how each life ended. (history_lives.c) */
 void history_find_lives(struct history *history);
 
-/* Finds the processes that stopped while they were cut off. (history_links.c) */
-void history_find_cut_off(struct history *history);
-
 /* Chooses among the repeated sends of a command, and numbers each sender's commands. (history_sends.c) */
 void history_order_sends(struct history *history);
 
+/* Finds the links that were down when their processes stopped. (history_links.c) */
+void history_find_cuts(struct history *history);
+
+/* Finds the cut, if any, at which each missing command may have waited. (history_cuts.c) */
+void history_apply_cuts(struct history *history);
+
 /* Records a problem for each log that may lack its beginning or its end. (history_gaps.c) */
 void history_find_gaps(struct history *history);
+
+/* ---- a helper of several steps ---- */
+
+/* One side of a partition such as "node1,node2|node3". */
+struct side {
+    unsigned number; /* from 1; 0 if the partition does not name the process */
+    bool is_majority;
+};
+
+/* The side that names the process. (history_links.c) */
+struct side partition_find_side(struct text partition, struct text process);
 
 #endif

@@ -43,13 +43,21 @@ const char *verdict_sign(const struct verdict *verdict)
     return signs[verdict->outcome][verdict->so_far];
 }
 
-void verdict_doubt_cut_off(struct verdict *verdict, uint32_t process)
+bool judging_blames_cut(struct judging *judging, uint32_t process, uint32_t command)
 {
-    bool lacked_broker = verdict->history->processes[process].cut_off == CUT_OFF_FROM_BROKER;
+    const struct cut *cut = history_cut_of(judging->history, process, command);
 
+    if (cut != NULL && (judging->cut == NULL || cut < judging->cut)) {
+        judging->cut = cut;
+    }
+    return cut != NULL;
+}
+
+void verdict_doubt_cut(struct verdict *verdict, const struct cut *cut)
+{
     verdict_doubt_that(verdict,
-                       lacked_broker
+                       cut_is_from_broker(cut)
                            ? _("{1} stopped while it was cut off from its broker, so the logs prove no loss")
                            : _("{1} stopped while it was cut off from its peers, so the logs prove no loss"),
-                       the_process(process));
+                       the_process(cut->process));
 }

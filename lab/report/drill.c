@@ -126,7 +126,8 @@ static void add_request(struct drill *drill, const struct operation *request)
 
 /* ---- the losses in the end ---- */
 
-/* Counts the acknowledged commands that a replica has neither delivered nor received in a snapshot. */
+/* Counts the acknowledged commands that a replica has neither delivered nor received in a snapshot, and that
+ * no cut explains. */
 static void count_missing(struct drill *drill, uint32_t process)
 {
     const struct history *history = drill->history;
@@ -136,7 +137,8 @@ static void count_missing(struct drill *drill, uint32_t process)
         const struct command_record *command = &history->commands[operation->command];
         bool acknowledged = operation->status == OPERATION_OK && command->type == COMMAND_SET;
         if (!acknowledged || command_is_in_state(command, history->processes[process].installed) ||
-            history_delivery(history, process, operation->command) != HISTORY_NONE) {
+            history_delivery(history, process, operation->command) != HISTORY_NONE ||
+            history_cut_of(history, process, operation->command) != NULL) {
             continue;
         }
         if (drill->missing == 0) {
@@ -164,7 +166,7 @@ static void find_losses(struct drill *drill, const struct verdict *verdicts)
     for (uint32_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
         is_cut |= process->cut;
-        if (process_is_up(process) && process->cut_off == NOT_CUT_OFF) {
+        if (process_is_up(process)) {
             count_missing(drill, p);
         }
     }
@@ -319,12 +321,7 @@ static const char *suspect_luck(const struct drill *drill, const struct run_opti
 /* Returns true if the end of the run left open whether all commands arrive. */
 static bool ended_cut_off(const struct history *history, const struct judgement *judgement)
 {
-    bool is_cut_off = false;
-
-    for (size_t p = 0; p < history->process_count; p++) {
-        is_cut_off |= history->processes[p].cut_off != NOT_CUT_OFF;
-    }
-    return is_cut_off && judgement->verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN;
+    return history->cut_count > 0 && judgement->verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN;
 }
 
 /* Returns the reason why the drill shows nothing, or NULL. */

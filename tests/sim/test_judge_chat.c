@@ -150,6 +150,32 @@ static void a_server_that_stops_behind_a_partition_has_lost_nothing(void **state
     (void)state;
     expect_of_server_behind("server3|server1,server2", OUTCOME_UNKNOWN);
     expect_of_server_behind("", OUTCOME_VIOLATED);
+    expect_of_server_behind("server1|server2,server3", OUTCOME_UNKNOWN); /* its primary is cut off */
+    expect_of_server_behind("server2|server1,server3", OUTCOME_VIOLATED);
+}
+
+/* The old primary acknowledges a write behind a partition that lasts to the end. */
+static void servers_of_a_later_epoch_never_copy_a_write_of_an_earlier_one(void **state)
+{
+    struct made_logs made;
+
+    (void)state;
+    begin(&made);
+    for (size_t i = 0; i < COUNT_OF(servers); i++) {
+        made_line(&made, servers[i], "fault", ",\"fault\":\"settings\",\"partition\":\"%s\"",
+                  "server1|server2,server3");
+    }
+    made_invoke(&made, "client1", &again);
+    accept_write(&made, "server1", &again);
+    made_complete(&made, "client1", &again, "ok", NULL);
+    made.epoch = 130;
+    made_invoke(&made, "client2", &other);
+    accept_write(&made, "server2", &other);
+    made_deliver(&made, "server3", &other);
+    made_complete(&made, "client2", &other, "ok", NULL);
+    stop_all(&made);
+    made_expect_violated(&made, GUARANTEE_KEPT, "which server2 does not have in the end");
+    made_end(&made);
 }
 
 static void an_acknowledged_write_that_no_server_logged_is_lost(void **state)
@@ -422,6 +448,35 @@ static void a_write_accepted_earlier_is_no_second_reign(void **state)
 
 /* ---- clocks ---- */
 
+/* A repeated request is numbered by two primaries, and the later one's log is read first. The listener's
+ * start line names no machine, as in the logs of 1.6.0. */
+static void the_processes_of_one_run_share_one_clock(void **state)
+{
+    struct made_logs made;
+
+    (void)state;
+    made_begin(&made);
+    for (size_t i = 0; i < COUNT_OF(servers); i++) {
+        made_line(&made, servers[i], "start", ",\"part\":\"parte5\",\"role\":\"server\",\"machine\":\"m\"");
+    }
+    made_start(&made, "listener1", "parte5", "listener");
+    made_invoke(&made, "client1", &hello);
+    int64_t first_send_us = made.now_us;
+    accept_write(&made, "server2", &hello);
+    made_deliver(&made, "listener1", &hello);
+    message_line(&made, "listener1", "receive", "early", 2);
+    made_wait_ms(&made, 600);
+    message_line(&made, "server1", "send", "early", 1); /* even a contradiction splits no clock */
+    accept_write(&made, "server1", &hello);
+    stop_all(&made);
+    made_judge(&made);
+    assert_int_equal(history_time(&made.history, made.history.commands[0].send_event), first_send_us);
+    for (size_t p = 0; p < made.history.process_count; p++) {
+        assert_int_equal(made.history.processes[p].clock, 0);
+    }
+    made_end(&made);
+}
+
 static void a_receive_must_have_a_later_clock_than_its_send(void **state)
 {
     (void)state;
@@ -490,6 +545,8 @@ UNIT_MAIN(cmocka_unit_test(a_good_run_holds),
           cmocka_unit_test(without_deliveries_of_servers_all_verdicts_are_unknown),
           cmocka_unit_test(acknowledgements_need_a_clients_log),
           cmocka_unit_test(a_server_that_stops_behind_a_partition_has_lost_nothing),
+          cmocka_unit_test(servers_of_a_later_epoch_never_copy_a_write_of_an_earlier_one),
+          cmocka_unit_test(the_processes_of_one_run_share_one_clock),
           cmocka_unit_test(an_acknowledged_write_that_no_server_logged_is_lost),
           cmocka_unit_test(an_acknowledged_write_that_a_server_drops_is_lost),
           cmocka_unit_test(a_crash_loses_an_unflushed_write),

@@ -8,6 +8,7 @@
 #include "common/base/container_of.h"
 #include "common/config.h"
 #include "common/kv_store.h"
+#include "common/log/event.h"
 #include "common/loop/runtime.h"
 #include "common/memory.h"
 #include "common/replica/kv_client.h"
@@ -98,7 +99,7 @@ static void on_signal(struct runtime *runtime, const char *name)
 
     if (!node->leaving) {
         node->leaving = true;
-        log_say(&node->log, LOG_INFO, "disconnect", "%s: leaving", name);
+        event_leaving(&node->log, name);
         kv_service_close(&node->service);
         runtime_close(runtime);
     }

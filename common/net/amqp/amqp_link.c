@@ -140,6 +140,9 @@ static void log_connection(struct amqp_link *link, enum log_level level, const c
         if (message != NULL) {
             log_string(link->log, "message", message);
         }
+        if (link->closing) {
+            log_json(link->log, "leaving", text_of("true"));
+        }
         log_end(link->log);
     }
 }

@@ -152,57 +152,102 @@ def test_a_command_that_is_dropped_before_the_sequencer_is_lost():
 
 
 BROKER = 'link="consumer" broker="host:5672"'
-LEAVES = 'disconnect message="SIGTERM:\\u0020leaving"'
+PUBLISHER = 'link="publisher" broker="host:5672"'
+LEAVES = "disconnect leaving=true"
+LEFT_IN_OLD_LOGS = 'disconnect message="SIGTERM:\\u0020leaving"'
+A1_MISSES_B = "a send a1; a deliver a1; c deliver a1"
 
 
-def judge_end(middle, part="parte2", end=""):
-    """Judges a run in which b lacks a1."""
-    start = "a start; b start; c start; a send a1; a deliver a1; c deliver a1"
-    steps = [start, middle, f"a {LEAVES}; b {LEAVES}; c {LEAVES}", end, "a stop; b stop; c stop"]
+def judge_end(middle, part="parte2", end="", leaves=LEAVES):
+    """Returns the verdicts on delivery and convergence for a run of a, b and c."""
+    start = "a start; b start; c start"
+    steps = [start, middle, f"a {leaves}; b {leaves}; c {leaves}", end, "a stop; b stop; c stop"]
     found = judge(text=log("; ".join(filter(None, steps)), part))
     return found["delivery"], found["convergence"]
 
 
+def partition(sides):
+    return "; ".join(f'{node} fault fault="settings" partition="{sides}"' for node in "abc")
+
+
+def idle(seconds):
+    return "; ".join(["c connect"] * seconds)
+
+
 def test_a_node_that_stops_while_it_is_cut_off_proves_no_loss():
-    lost = f"b disconnect {BROKER}"
-    partition = 'b fault fault="settings" partition="a,c|b"'
+    lost = f"{A1_MISSES_B}; b disconnect {BROKER}"
+    older = "a send a0; a deliver a0; c deliver a0"
     for words, *run in (
         ("broker", lost),
         ("broker", f'{lost}; b connect {BROKER} message="refused"'),
-        ("broker", f'{lost}; b connect link="publisher" broker="host:5672"'),
+        ("broker", f"{lost}; b connect {PUBLISHER}"),
         ("broker", lost, "parte2", f"b connect {BROKER}"),  # too late
-        ("peers", partition, "parte3"),
-        ("peers", 'b disconnect peer="a"', "paxos"),
-        ("peers", 'a disconnect peer="b"', "paxos"),
+        ("broker", lost, "parte2", f"b connect {BROKER}", LEFT_IN_OLD_LOGS),
+        ("broker", f"{A1_MISSES_B}; {idle(18)}; b disconnect {BROKER}"),  # the link fell silent
+        ("broker", f"{older}; {A1_MISSES_B}; {idle(28)}; b deliver a0; b disconnect {BROKER}"),  # a backlog
+        ("peers", f'{partition("a,c|b")}; {A1_MISSES_B}', "parte3"),
+        ("peers", f'{partition("a,c|b")}; b send b1; b deliver b1'),
+        ("peers", f'{A1_MISSES_B}; b disconnect peer="a"', "paxos"),
     ):
         for verdict in judge_end(*run):
             assert verdict["outcome"] == "unknown", (run, verdict)
             assert f"b stopped while it was cut off from its {words}" in verdict["finding"], (run, verdict)
 
 
-def test_a_node_that_was_connected_and_lacks_a_command_has_lost_it():
+def test_a_cut_explains_only_the_commands_that_needed_its_link():
     lost = f"b disconnect {BROKER}"
-    partition = 'b fault fault="settings" partition="a,c|b"'
+    numbered = "a send a1 seq=1; a deliver a1 seq=1; c deliver a1 seq=1"
     for run in (
-        ("",),
-        (f"{lost}; b connect {BROKER}",),
-        (f"a disconnect {BROKER}; c disconnect {BROKER}",),  # the command had left them
-        ("", "parte2", lost),  # it closes its own link
-        (f'b fault a1 fault="drop"; {lost}',),
-        (f'{partition}; b fault fault="settings" partition=""', "parte3"),
-        (partition, "parte1"),
-        ('b disconnect peer="a"; b connect peer="a"', "paxos"),
-        ('d start; b disconnect peer="d"; lab kill target="d"', "paxos"),
+        (A1_MISSES_B,),
+        (f"{A1_MISSES_B}; {lost}; b connect {BROKER}",),
+        (f"{A1_MISSES_B}; {idle(28)}; {lost}",),
+        (f"{A1_MISSES_B}; {idle(28)}; {lost}; b connect {BROKER}; {lost}",),
+        (f"{A1_MISSES_B}; b disconnect {PUBLISHER}",),
+        (f"{A1_MISSES_B}; a disconnect {BROKER}; c disconnect {BROKER}",),  # the command had left them
+        (A1_MISSES_B, "parte2", lost),  # it closes its own link
+        (A1_MISSES_B, "parte2", lost, LEFT_IN_OLD_LOGS),
+        (f'{A1_MISSES_B}; b fault a1 fault="drop"; {lost}',),
+        (f'{A1_MISSES_B}; {partition("a,c|b")}', "parte3"),
+        (f'{partition("a,c|b")}; {A1_MISSES_B}; {partition("")}', "parte3"),
+        (f'{partition("a,c|b")}; {A1_MISSES_B}', "parte1"),
+        (f'{partition("a,b|c")}; {numbered}', "parte4"),  # b is in the majority
+        (f'{A1_MISSES_B}; b disconnect peer="a"; b connect peer="a"', "paxos"),
+        (f'{A1_MISSES_B}; a disconnect peer="b"', "paxos"),  # b has lost no link
+        (f'{A1_MISSES_B}; b disconnect peer="c"',),
+        (f'{A1_MISSES_B}; d start; b disconnect peer="d"; lab kill target="d"', "paxos"),
     ):
         assert [verdict["outcome"] for verdict in judge_end(*run)] == ["violated"] * 2, run
 
 
+def test_replicas_that_lack_nothing_are_compared_while_a_third_is_behind():
+    crossed = "a send a1; c send c1; a deliver a1; a deliver c1; c deliver c1; c deliver a1"
+    delivery, convergence = judge_end(f"b disconnect {BROKER}; {crossed}")
+    assert delivery["outcome"] == "unknown", delivery
+    assert '"c1" at a and as "a1" at c' in convergence["story"], convergence
+    running = judge(text=log(f"b start; a start; c start; {crossed}"))["convergence"]
+    assert running["story"] == convergence["story"], running
+
+
 def test_a_command_may_wait_at_a_sender_or_a_sequencer_that_is_cut_off():
     sent = 's start role="sequencer"; a start; b start; a send a0; a deliver a0; b deliver a0; a send a1'
-    for cut_off, outcome in ("a", "unknown"), ("s", "unknown"), ("z", "violated"):
-        script = f"{sent}; z start; {cut_off} disconnect {BROKER}; a stop; b stop; s stop; z stop"
+    for cut, outcome in (
+        (f"a disconnect {PUBLISHER}", "unknown"),
+        (f"a disconnect {BROKER}", "violated"),  # it can still send
+        (f"s disconnect {BROKER}", "unknown"),
+        (f"z disconnect {BROKER}", "violated"),
+    ):
+        script = f"{sent}; z start; {cut}; z connect; a stop; b stop; s stop; z stop"
         verdict = judge(text=log(script, "parte3"))["delivery"]
-        assert verdict["outcome"] == outcome, (cut_off, verdict)
+        assert verdict["outcome"] == outcome, (cut, verdict)
+
+    for sides, outcome in ("a,b,c|s", "unknown"), ("a,b,s|c", "violated"):
+        script = f's start role="sequencer"; {A1_MISSES_B}; b deliver a1; {partition(sides)}; a send a2'
+        assert judge_end(script, "parte3", "s stop")[0]["outcome"] == outcome, sides
+
+
+def test_links_that_are_lost_at_the_same_time_all_count():
+    script = f"a start; b start; a disconnect {BROKER}; a disconnect {PUBLISHER}; a send a1; a stop; b stop"
+    assert judge(text=log(script).replace(":03.000Z", ":02.000Z"))["delivery"]["outcome"] == "unknown"
 
 
 def test_a_drill_that_ended_before_a_node_had_its_broker_again_shows_no_loss():
