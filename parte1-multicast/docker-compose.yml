@@ -4,7 +4,7 @@
 #   docker compose run --rm demo
 #   docker compose run --rm prompt node2
 #
-# On a bridge, datagrams hardly ever overtake each other. The demo delays them while it runs. To delay them always,
+# On a bridge, datagrams hardly ever overtake each other. The demo chooses their order. To delay them always,
 # and so long that typed commands overtake each other:
 #
 #   NET_DELAY_MS=0-10000 docker compose up

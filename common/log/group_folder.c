@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -29,7 +30,7 @@ static int lock_group(const char *folder)
         return -1;
     }
     if (flock(group, LOCK_EX | LOCK_NB) == 0) {
-        unlinkat(group, GROUP_LOG, 0);
+        (void)renameat(group, GROUP_LOG, group, GROUP_EARLIER_LOG);
         unlinkat(group, GROUP_LOG ".1", 0);
         unlinkat(group, GROUP_FAULTS, 0);
     }

@@ -23,3 +23,8 @@ const char *program_lab_for_live(const char *usual)
 {
     return variable_or("ORDEM_LAB_FOR_LIVE", usual);
 }
+
+const char *program_lab_for_runs(const char *usual)
+{
+    return variable_or("LAB_SOURCES", NULL) != NULL ? variable_or("ORDEM_IMAGE", usual) : usual;
+}

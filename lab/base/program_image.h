@@ -14,4 +14,7 @@ bool program_is_missing_in_image(const char *name, struct error *error);
  * for other commands (ORDEM_LAB_FOR_LIVE), which publishes the page's port. Elsewhere it is `usual`. */
 const char *program_lab_for_live(const char *usual);
 
+/* The same for the word "run". The lab of a part's image (LAB_SOURCES) lacks that command. */
+const char *program_lab_for_runs(const char *usual);
+
 #endif

@@ -16,7 +16,7 @@
 #define TURN_MS     100
 #define QUIET_US    1000000 /* the members' last lines of the start must come before the guide's */
 #define SETTLE_MS   8000    /* the longest wait for that silence */
-#define PATIENCE_MS 60000   /* RabbitMQ needs 10 to 20 seconds to start */
+#define PATIENCE_MS 60000   /* RabbitMQ needs 10 to 20 seconds to start, and minutes on a busy machine */
 
 #define RUN_DEMO    "run --rm demo"
 #define RUN_COMPARE "run --rm compare"
@@ -152,14 +152,23 @@ static void announce(const struct guide *guide)
 static bool await_group(struct guide *guide)
 {
     uint64_t report_ms = PATIENCE_MS;
+    bool awaited_broker = false;
 
     while (!is_group_ready(guide)) {
         if (!turn(guide)) {
             return false;
         }
         print_exited_members(guide);
+        bool awaits_broker = readiness_awaits_broker(&guide->readiness);
+        if (awaited_broker && !awaits_broker) { /* Compose starts the members only now */
+            report_ms = guide->host.time_ms + PATIENCE_MS;
+        }
+        awaited_broker = awaits_broker;
         if (guide->host.time_ms > report_ms) {
-            if (guide->exited.length == 0) {
+            if (awaits_broker) {
+                print_sentence(_("Still waiting for RabbitMQ. On a busy machine, it needs some minutes. The "
+                                 "nodes start after it."));
+            } else if (guide->exited.length == 0) {
                 print_unready_members(guide);
             }
             report_ms += PATIENCE_MS;

@@ -2,6 +2,7 @@
 
 #include "common/base/words.h"
 #include "common/config.h"
+#include "lab/report/luck.h"
 #include "lab/report/matrix.h"
 
 #include <unistd.h>
@@ -43,6 +44,10 @@ void race_screen_begin(const struct part_plan *plan, const struct fault_settings
     } else {
         buffer_add_string(&words, _("Clients A, B and C write the same key at the same moment, five times."));
     }
+    if (network->hold[0] != '\0') {
+        buffer_add_string(&words,
+                          _(" The lab holds the writes, and passes them to each node in another order."));
+    }
     if (network->delay_max_ms > 0) {
         buffer_add_format(&words, _(" The network delays each message by %u to %u ms."),
                           network->delay_min_ms, network->delay_max_ms);
@@ -50,7 +55,9 @@ void race_screen_begin(const struct part_plan *plan, const struct fault_settings
     if (network->reorder > 0) {
         buffer_add_string(&words, _(" It also reorders some."));
     }
-    print_paragraph(&page, buffer_text(&words));
+    fputs("  ", page.out); /* the screen has no room for an empty first line */
+    page_print_wrapped(&page, buffer_text(&words), 2, 2);
+    fputc('\n', page.out);
     fflush(page.out);
     buffer_free(&words);
 }
@@ -131,7 +138,7 @@ static bool print_round(const struct page *page, const struct part_plan *plan, c
 
 /* ---- the verdicts ---- */
 
-static void print_verdicts(const struct page *page, const struct judgement *judgement)
+static void print_verdicts(const struct page *page, const struct report *report)
 {
     static const struct {
         const char *sign;
@@ -139,6 +146,7 @@ static void print_verdicts(const struct page *page, const struct judgement *judg
     } marks[] = {[OUTCOME_HOLDS] = {"✓ ", STYLE_GOOD},
                  [OUTCOME_VIOLATED] = {"✗ ", STYLE_BAD},
                  [OUTCOME_UNKNOWN] = {"? ", STYLE_DOUBT}};
+    const struct judgement *judgement = &report->judgement;
     size_t column = page->width;
 
     fprintf(page->out, "\n  %s", _("The verdicts on these writes:"));
@@ -153,7 +161,9 @@ static void print_verdicts(const struct page *page, const struct judgement *judg
             column = 0;
         }
         fputs("  ", page->out);
-        page_print(page, marks[verdict->outcome].style, marks[verdict->outcome].sign);
+        bool is_lucky = luck_remark(report, g) != NULL;
+        page_print(page, is_lucky ? STYLE_DOUBT : marks[verdict->outcome].style,
+                   marks[verdict->outcome].sign);
         fputs(guarantee_title(g), page->out);
         column += width;
     }
@@ -235,7 +245,8 @@ enum race_outcome race_screen_end(const struct part_plan *plan, const struct tal
     for (unsigned round = 0; round < RACE_ROUNDS; round++) {
         differ |= print_round(&page, plan, tally, round);
     }
-    print_verdicts(&page, &report->judgement);
+    print_verdicts(&page, report);
+    luck_print(&page, report, true, "");
     print_story(&page, &report->judgement, broken);
 
     if (broken != GUARANTEE_COUNT) {

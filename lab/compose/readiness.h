@@ -35,6 +35,9 @@ enum member_state readiness_of(const struct readiness *readiness, size_t member)
 /* True if the member has logged its start, and is down now. */
 bool readiness_has_exited(const struct readiness *readiness, size_t member);
 
+/* True if the members have not started yet, because their RabbitMQ does not accept connections. */
+bool readiness_awaits_broker(const struct readiness *readiness);
+
 /* True if the winner of the latest election is still ready, or if the part elects no leader. */
 bool readiness_has_leader(const struct readiness *readiness);
 

@@ -57,7 +57,8 @@ unsigned demo_count_seeds(const struct demo *demo);
 void demo_plan_row(struct demo *demo, size_t row);
 
 /* Compares a cell with its part's plan: a promise must hold, and an expected violation must occur. */
-enum demo_outcome demo_judge_cell(const struct matrix_row *row, enum promise promise);
+enum demo_outcome demo_judge_cell(const struct demo *demo, const struct matrix_row *row,
+                                  enum promise promise);
 
 /* ---- demo_output.c ---- */
 

@@ -54,10 +54,11 @@ struct part_queue {
 struct part_plan {
     const char *name;
     const char *folder;                  /* of its order.c; NULL if it has none */
-    unsigned abilities;                  /* of such a part: its line in abilities.h */
     const char *title;                   /* of its row in the demo's table; NULL if it has none */
+    unsigned abilities;                  /* of a part with an order.c: its line in abilities.h */
     unsigned keeps;                      /* its promises, as bits: 1 << PROMISE_… */
-    unsigned breaks;                     /* the promises that the demo must show violated */
+    unsigned breaks;                     /* the guarantees that runs violate; each demo must show that */
+    unsigned keeps_with_wait;            /* those of `breaks` that it keeps if all clients use --wait */
     const char *program;                 /* NULL: the same as `name` */
     const char *first_role, *other_role; /* of node1 and of the other nodes; NULL: "node" */
     unsigned kinds;                      /* its members, as bits: 1 << MEMBER_… */
@@ -121,9 +122,11 @@ static inline bool part_plan_keeps(const struct part_plan *plan, enum promise pr
     return (plan->keeps & 1U << promise) != 0;
 }
 
-static inline bool part_plan_breaks(const struct part_plan *plan, enum promise promise)
+static inline bool part_plan_breaks(const struct part_plan *plan, enum promise promise, bool clients_wait)
 {
-    return (plan->breaks & 1U << promise) != 0;
+    unsigned mended = clients_wait ? plan->keeps_with_wait : 0;
+
+    return (plan->breaks & ~mended & 1U << promise) != 0;
 }
 
 /* The name of the part's program: "parte3". */

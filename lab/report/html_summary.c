@@ -3,6 +3,7 @@
 
 #include "common/memory.h"
 #include "lab/report/html_sequence.h"
+#include "lab/report/luck.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -80,6 +81,10 @@ static void add_verdict(struct drawn_run *run, enum guarantee guarantee, cJSON *
     document_add_text(out, "outcome",
                       text_of(verdict->not_applicable ? "none" : outcome_name(verdict->outcome)));
     cJSON_AddBoolToObject(out, "so_far", verdict->so_far);
+    const char *luck = luck_remark(run->report, guarantee);
+    if (luck != NULL) {
+        cJSON_AddStringToObject(out, "luck", luck);
+    }
     document_add_int(out, "count", (int64_t)verdict->count);
     document_add_text(out, "finding", buffer_text(&verdict->finding));
     document_add_text(out, "story", buffer_text(&verdict->story));
@@ -94,6 +99,20 @@ static void add_verdict(struct drawn_run *run, enum guarantee guarantee, cJSON *
         document_add_int(item, "line", event->place.number);
         document_add_text(item, "text", drawn_run_line(run, verdict->evidence[i]));
     }
+}
+
+static void add_luck(const struct drawn_run *run, cJSON *out)
+{
+    struct buffer sentence = {0};
+    struct buffer command = {0};
+
+    if (luck_explain(run->report, true, &sentence, &command)) {
+        cJSON *luck = cJSON_AddObjectToObject(out, "luck");
+        document_add_text(luck, "sentence", buffer_text(&sentence));
+        document_add_text(luck, "command", buffer_text(&command));
+    }
+    buffer_free(&sentence);
+    buffer_free(&command);
 }
 
 /* ---- events that are drawn at every scale ---- */
@@ -408,6 +427,7 @@ cJSON *html_summarize(struct drawn_run *run, const char *name)
     for (size_t i = 0; i < history->problem_count; i++) {
         document_add_text(problems, NULL, text_of(history->problems[i].text));
     }
+    add_luck(run, out);
     add_marks(run, out);
     add_critical_sections(run, out);
     add_overview(run, out);

@@ -5,12 +5,14 @@
 #include "common/json/document.h"
 #include "lab/history/log_source.h"
 #include "lab/judge/judge.h"
+#include "lab/plan/run_options.h"
 
 /* Initialise with zeros, and add the logs to `sources`. */
 struct report {
     struct log_sources sources;
     struct history history;
     struct judgement judgement;
+    const struct run_options *run; /* the options of the run that wrote the logs; NULL if unknown */
 };
 
 /* Reads the sources into the history, and judges that. Errors: ERROR_FILE. */

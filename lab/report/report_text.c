@@ -2,7 +2,7 @@
 #include "common/base/words.h"
 #include "common/system/clock.h"
 #include "lab/history/sentence.h"
-#include "lab/report/report_page.h"
+#include "lab/report/luck.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
@@ -436,7 +436,9 @@ static void print_verdicts(struct page *page)
             continue;
         }
         page_print_padded(page, "", sign_end - text_width(text_of(verdict_sign(verdict))));
-        page_print(page, verdict->so_far ? STYLE_DOUBT : styles[verdict->outcome], verdict_sign(verdict));
+        const char *luck = luck_remark(page->report, g);
+        bool is_doubtful = verdict->so_far || luck != NULL;
+        page_print(page, is_doubtful ? STYLE_DOUBT : styles[verdict->outcome], verdict_sign(verdict));
         fputc(' ', page->out);
         page_print_padded(page, guarantee_title(g), width + 1);
         buffer_clear(&page->scratch);
@@ -444,6 +446,9 @@ static void print_verdicts(struct page *page)
             buffer_add_format(&page->scratch, "%s: ", _("so far"));
         }
         buffer_add_text(&page->scratch, buffer_text(&verdict->finding));
+        if (luck != NULL) {
+            buffer_add_format(&page->scratch, " (%s)", luck);
+        }
         page_print_line(page, buffer_text(&page->scratch), sign_end + 2 + width, sign_end + 2 + width);
         fputc('\n', page->out);
     }
@@ -480,6 +485,7 @@ void report_text(const struct report *report, FILE *out, bool colour)
     print_summary(&page);
     print_problems(&page);
     print_verdicts(&page);
+    luck_print(&page, report, false, "\n");
     if (!is_terminal) {
         print_proofs(&page);
     }

@@ -90,7 +90,7 @@ static void send_grpc(struct client_slot *slot)
     struct grpc_client *connection = &client->connections[node == client->node ? 0 : 1];
     const char *method = command->is_set ? "/kv.KvService/Set" : "/kv.KvService/Get";
     slot->request.on_done = on_done_grpc;
-    grpc_client_call(connection, &slot->request, method, buffer_text(out), clients->options->timeout_ms);
+    grpc_client_call(connection, &slot->request, method, buffer_text(out), clients->timeout_ms);
 }
 
 /* Connects in advance, so that the first latency does not include the handshake. */

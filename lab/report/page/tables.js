@@ -37,18 +37,27 @@ function hasCounterexample(verdict) {
   return verdict.outcome === "violated" && verdict.evidence.length > 0;
 }
 
-/* The verdict on a group that still runs must not look final. */
-function verdictSign({ outcome, so_far: soFar }) {
+/* The verdict on a group that still runs must not look final, and luck must not look like a guarantee. */
+function verdictSign({ outcome, so_far: soFar, luck }) {
   const title = word(outcome);
-  if (!soFar) return make("span", { className: `mark ${outcome}`, title }, MARKS[outcome]);
+  if (!soFar) return make("span", { className: `mark ${luck ? "lucky" : outcome}`, title }, MARKS[outcome]);
   return make("span", { className: "mark so-far", title }, `(${MARKS[outcome]}) ${word("so_far")}:`);
+}
+
+function luckRemark({ luck }) {
+  return luck ? make("span", { className: "lucky" }, ` (${luck})`) : "";
+}
+
+function luckNote(run, namesRun) {
+  const name = namesRun ? make("strong", {}, logText(run.name), ": ") : "";
+  return make("p", { className: "luck" }, name, run.luck.sentence, " ", make("code", {}, run.luck.command));
 }
 
 /* All verdicts of a run in one line. */
 function verdictMarks(page, run) {
   const marks = run.verdicts.map((verdict) => {
     const title = verdict.finding;
-    const content = [verdictSign(verdict), ` ${verdict.title}`];
+    const content = [verdictSign(verdict), ` ${verdict.title}`, luckRemark(verdict)];
     if (verdict.evidence.length === 0) return make("span", { title }, ...content);
     return button({ className: "plain", title }, () => page.showVerdict(run, verdict), ...content);
   });
@@ -59,7 +68,7 @@ function verdictMarks(page, run) {
 function guaranteeCell(page, run, name) {
   const verdict = run.verdicts.find((each) => each.name === name);
   if (verdict === undefined) return make("td", {}, make("span", { className: "mark none" }, MARKS.none));
-  const cell = make("td", {}, verdictSign(verdict), " ", logText(verdict.finding));
+  const cell = make("td", {}, verdictSign(verdict), " ", logText(verdict.finding), luckRemark(verdict));
   if (hasCounterexample(verdict)) {
     const show = () => page.showVerdict(run, verdict);
     cell.append(" ", button({ className: "go" }, show, word("show_it")));
@@ -82,7 +91,8 @@ function guaranteeSection(page, runs) {
   });
   const troubled = runs.filter((run) => run.problems.length > 0);
   const problems = troubled.map((run) => problemList(run, runs.length > 1));
-  return section("guarantees", scrollingTable("verdicts", head, rows), ...problems);
+  const luck = runs.filter((run) => run.luck).map((run) => luckNote(run, runs.length > 1));
+  return section("guarantees", scrollingTable("verdicts", head, rows), ...luck, ...problems);
 }
 
 /* ---- final states ---- */

@@ -44,8 +44,6 @@ PROMISED = {
     "paxos": "✓✓✓✓✓✓✓✓✓",
 }
 MARKS = {"holds": "✓", "violated": "✗", "unknown": "?", "not_applicable": "–"}
-# Every seed breaks these guarantees.
-ALWAYS_BROKEN = {("parte1", "delivery"), ("parte1", "total_order"), ("parte2", "total_order")}
 
 
 @functools.cache
@@ -65,7 +63,7 @@ def demonstrate():
     )
     demo = json.loads(out)
     assert err == "" and demo["directory"] == f"{folder()}/demo", err
-    assert status == {"as_promised": 0, "not_as_promised": 1, "cannot_tell": 2}[demo["outcome"]]
+    assert (demo["outcome"], status) in (("as_promised", 0), ("cannot_tell", 2)), demo
     return {row["part"]: row for row in demo["rows"]}
 
 
@@ -76,13 +74,8 @@ def long_each_part_keeps_its_promises_and_the_weak_parts_show_violations():
             cell = row["cells"][column]
             mark = MARKS[cell["outcome"]]
             context = (part, column, cell)
-            assert (mark == "–") == (wanted == "–"), context
-            if (part, column) in ALWAYS_BROKEN:
-                assert mark == "✗", context
-            if column in SURVIVAL and mark == "✓":
-                assert wanted == "✓", context
-            if wanted == "✓":
-                assert mark != "✗", context
+            may_be_unmeasured = wanted == "✓" or (wanted == "✗" and column in SURVIVAL)  # on a slow machine
+            assert mark == wanted or (mark == "?" and may_be_unmeasured), context
 
 
 def test_the_front_page_shows_the_promises():
@@ -352,6 +345,12 @@ def long_a_drill_that_shows_nothing_is_named_and_may_be_allowed():
         status, words = demo_of_mock("parte1", SLOW_READER.format(program=program("parte1")), *options)
         assert status == expected, words
         assert re.search(r"Not measured: parte1 \(survives a node\)\. .* too slow \(load \d+,", words), words
+
+
+def test_a_missing_violation_is_not_as_expected():
+    script = f'#!/bin/sh\nexec "{program("parte1")}" "$@"\n'
+    status, words = demo_of_mock("parte1", script, "--duplicate", "0")
+    assert status == 1 and "Not as expected: parte1 (no duplicates)." in words, words
 
 
 # Tier: edit

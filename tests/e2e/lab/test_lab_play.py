@@ -230,7 +230,9 @@ def assert_disagreement(output):
 
 # Tier: edit
 def test_the_experiment_of_parte1_makes_the_replicas_disagree():
-    assert_disagreement(type_experiment("parte1"))
+    output = type_experiment("parte1")
+    assert_disagreement(output)
+    assert_in_order(output, r"\(✓\) delivery .*\(not promised\)", "To break them:", "run parte1 --loss")
 
 
 def long_the_experiment_of_parte2_makes_the_replicas_disagree():

@@ -11,6 +11,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 
 from chat import Chat
 from ordem import LIMIT, ROOT, TimeOut, environment_without, lab, program, wait_until
@@ -24,6 +25,8 @@ from tap import main
 from terminal import Terminal
 
 NODES = ["node1", "node2", "node3"]
+# The lab chooses the order at each node, so a rule without an order always ends with these values.
+STAGED_VALUES = [line.split() for line in ("C1 A1 B1", "A2 B2 C2", "B3 C3 A3", "C4 A4 B4", "A5 B5 C5")]
 
 
 class Folder(tempfile.TemporaryDirectory):
@@ -100,12 +103,13 @@ def test_the_nodes_of_parte1_disagree_each_time_and_the_network_is_restored():
     with multicast(NET_DELAY_MS="0-1") as group:
         for language in ("C.UTF-8", "C.UTF-8", "pt_BR.UTF-8"):
             screen = group.race(LC_ALL=language)
-            assert screen.fits() and screen.is_complete(3) and screen.differing_rows > 0, screen
+            assert screen.fits() and screen.is_complete(3) and screen.cells == STAGED_VALUES, screen
             assert screen.shows_disagreement() or "diferentes" in screen.text, screen
+            assert "lab run parte1 --loss 0.1 --duplicate 0.1 --reorder 0.1\n" in screen.text, screen
 
         for node in group.nodes:
             changes = [e["delay_ms"] for e in node.events("fault") if e["fault"] == "settings"]
-            assert changes == ["0-1"] + ["0-300", "0-1"] * 3
+            assert changes == ["0-1"] + ["0-0", "0-1"] * 3
 
         stores = [{key: value for _, key, value in node.delivered()} for node in group.nodes]
         check_against_stores(screen, stores)
@@ -115,9 +119,27 @@ def test_the_nodes_of_parte1_disagree_each_time_and_the_network_is_restored():
 def test_the_nodes_of_parte2_disagree():
     with Folder() as folder, Store("parte2", shared_broker(), **folder.settings) as store:
         nodes, targets = start_nodes(store)
-        screen = folder.race("parte2", NODES, targets)
+        screen = folder.race("parte2", NODES, targets, LAB_SOURCES="list", ORDEM_IMAGE="large lab")
         assert screen.fits() and screen.shows_disagreement() and "✓ FIFO" in screen.text, screen
+        assert screen.cells == STAGED_VALUES, screen
+        assert (
+            "not promised by parte2: causal order. To break it: large lab run parte2 --race" in screen.words
+        )
         check_against_stores(screen, [node.store() for node in nodes])
+
+
+def test_the_nodes_of_parte2_disagree_although_one_gets_the_writes_late():
+    """On a busy machine a node may find all writes in its queue, in the same order as the others."""
+    with Folder() as folder, Store("parte2", shared_broker(), **folder.settings) as store:
+        nodes, targets = start_nodes(store)
+        command = [program("lab"), *folder.arguments("parte2", NODES, targets)]
+        with subprocess.Popen(command, env=os.environ | folder.settings, stdout=subprocess.PIPE) as demo:
+            wait_until(lambda: folder.events("send"), "the first write")
+            nodes[2].process.send_signal(signal.SIGSTOP)
+            time.sleep(1)  # part of the scenario: longer than all five rounds need
+            nodes[2].process.send_signal(signal.SIGCONT)
+            text = demo.communicate(timeout=LIMIT)[0].decode()
+        assert RaceScreen(demo.returncode, text).cells == STAGED_VALUES, text
 
 
 def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
@@ -126,13 +148,16 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
         nodes, targets = start_nodes(store)
         screen = folder.race("parte3", NODES, targets)
         assert screen.fits() and screen.shows_agreement() and "✓ total order" in screen.text, screen
-        assert any(event["fault"] == "reorder" for event in folder.events("fault"))
+        assert folder.events("hold"), "no command came before its turn"
+        assert "promised" not in screen.text and "run before" not in lab("compare", **folder.settings)[1]
         check_against_stores(screen, [node.store() for node in nodes])
 
         stop_all([sequencer, *nodes])
         sequencer = store.start("sequencer", "sequencer")
         nodes, targets = start_nodes(store)
         check_as_first(folder.race("parte3", NODES, targets), screen)
+        status, out, _ = lab("compare", **folder.settings)
+        assert status == 2 and "has run before" in out and out.endswith("docker compose down -v\n\n"), out
 
         sequencer.kill()
         (folder.path / "members").write_text("".join(f"{name}\n" for name in ["sequencer", *NODES]))
@@ -183,7 +208,7 @@ def test_the_demo_shows_a_broken_rule():
 
     assert broken.status == 1 and broken.fits() and "?" not in broken.verdicts.values(), broken
     assert "✗ total order: " in broken.words and 'promises "total order"' in broken.words, broken
-    assert (broken.verdicts["convergence"] == "✗") == (broken.differing_rows > 0), broken
+    assert broken.verdicts["convergence"] == "✗" and broken.cells == STAGED_VALUES, broken
 
 
 def test_the_nodes_of_parte4_agree():
@@ -374,6 +399,26 @@ def test_the_guide_names_a_member_that_has_exited():
             finally:
                 guide.terminate()
         assert screen.read_text().startswith("Exited: node2. "), screen.read_text()
+
+
+def long_the_guide_tells_a_slow_broker_from_members_that_do_not_start():
+    """The guide reports after a minute. The broker of one group is ready, but that of the other is not."""
+    with Folder() as slow, Folder() as refused, contextlib.ExitStack() as stack:
+        (slow.path / "rabbitmq.broker").write_text("ready\n")
+        (slow.path / "rabbitmq2.broker").touch()
+        (refused.path / "rabbitmq.broker").write_text("ready\n")
+        for folder in slow, refused:
+            command = [program("lab"), "guide", "parte2", *NODES, "--prompt", "the prompt"]
+            out = stack.enter_context(open(folder.path / "guide.txt", "w"))
+            guide = stack.enter_context(
+                subprocess.Popen(command, env=os.environ | folder.settings, stdout=out)
+            )
+            stack.callback(guide.terminate)
+
+        time.sleep(55)
+        wait_until(lambda: "Not running: node1" in (refused.path / "guide.txt").read_text(), "the report")
+        wait_until(lambda: "waiting for RabbitMQ" in (slow.path / "guide.txt").read_text(), "the report")
+        assert "Not running" not in (slow.path / "guide.txt").read_text()
 
 
 def test_a_prompt_fifo_must_be_a_pipe():
