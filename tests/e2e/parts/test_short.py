@@ -340,17 +340,18 @@ def test_a_node_survives_a_lost_route_and_a_full_send_buffer():
         def run(line):
             subprocess.run([*group.enter, *line.split()], check=True)
 
-        for line in ("link add a type veth peer name b", "address add 10.9.0.1/24 dev a", "link set b up"):
-            run("ip " + line)
-        run("ip link set a up")
-        ana = group.short("ana", MULTICAST_INTERFACE="a")
+        run("ip link add near type veth peer name far")
+        run("ip address add 10.9.0.1/24 dev near")
+        run("ip link set far up")
+        run("ip link set near up")
+        ana = group.short("ana", MULTICAST_INTERFACE="near")
 
-        run("ip link set a down")
+        run("ip link set near down")
         ana.type("SET x lost")
         ana.wait_for_text("it is lost, because this node cannot send")
-        run("ip link set a up")
+        run("ip link set near up")
 
-        run("tc qdisc add dev a root tbf rate 6mbit burst 10kb limit 10mb")
+        run("tc qdisc add dev near root tbf rate 6mbit burst 10kb limit 10mb")
         ana.type("\n".join(f"SET x {i} {'v' * 1000}" for i in range(300)))
         ana.wait_for_events("send", 301)
         ana.wait_for(lambda: ana.get("x").startswith("299 "), "the last command")
