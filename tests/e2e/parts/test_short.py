@@ -16,6 +16,7 @@ from pathlib import Path
 from ordem import LIMIT, ROOT, lab, program, scratch_folder, wait_until
 from rabbitmq import file_broker, shared_broker
 from short_group import Group, Process, compile_short, head_of, replacing
+from short_tasks import TASKS, Terminals
 from tap import main
 
 COMMAND = {"command_type": "SET", "key": "x", "value": [1], "sender_id": "bia", "message_uuid": "u"}
@@ -459,23 +460,32 @@ def read(*path):
     return Path(ROOT, *path).read_text(encoding="utf-8")
 
 
-def rows_of_the_tables(language):
-    """Returns the short file, the full program's function and file, and the arguments of `lab run`."""
-    row = r"^\| \[.*\]\((.*)\) \| \[`(\w+)`\]\((.*?)\) \| (?:`(.*)`|.*) \|$"
-    return [
-        (os.path.normpath(f"docs/{short}"), function, f"docs/{full}", arguments)
-        for page in ("short", "short-chat")
-        for short, function, full, arguments in re.findall(row, read(f"docs/{page}{language}.md"), re.M)
-    ]
+def rows_of_the_table(language):
+    """Returns the short file, and the arguments of `lab run`."""
+    row = r"^\| \[.*\]\((.*)\) \| \[`\w+`\]\(.*?\) \| (?:`(.*)`|.*) \|$"
+    found = re.findall(row, read(f"docs/tasks{language}.md"), re.M)
+    return [(os.path.normpath(f"docs/{short}"), arguments) for short, arguments in found]
 
 
-def test_the_tables_have_a_row_for_each_simplification():
+def test_each_simplification_is_a_task_or_a_row_of_the_table():
     files = glob.glob("p*/short.c", root_dir=ROOT) + glob.glob("common/short/*.c", root_dir=ROOT)
     marks = sorted(name for name in files for _ in range(read(name).count("Simplified:")))
-    rows = rows_of_the_tables("")
-    assert sorted(row[0] for row in rows) == marks and rows == rows_of_the_tables(".pt-BR")
-    for _, function, path, _ in rows:
-        assert re.search(rf"^\w.*\b{function}\(", read(path), re.M), (function, path)
+    repaired = [os.path.relpath(head_of(part)[0], ROOT) for part, level in TASKS if level != "both"]
+    rows = rows_of_the_table("")
+    assert sorted(repaired + [short for short, _ in rows]) == marks and rows == rows_of_the_table(".pt-BR")
+
+    for language in ("", ".pt-BR"):
+        page = read(f"docs/tasks{language}.md")
+        assert re.findall(r"`build/lab try (\w+) --short --level ([\w-]+)`", page) == list(TASKS)
+        for function, path in re.findall(r"\[`(\w+)`\]\((.*?)\)", page):
+            assert re.search(rf"^\w.*\b{function}\(", read("docs", path), re.M), (function, path)
+
+
+def long_each_failure_of_the_tasks_shows_by_hand():
+    for (part, level), cause_failure in TASKS.items():
+        with Terminals(part, program(part + "-short")) as group:
+            observe, unedited, _ = cause_failure(group)
+            wait_until(lambda: observe() == unedited, f"{unedited} at {part} {level}")
 
 
 def test_the_pages_quote_the_real_code():
@@ -512,8 +522,8 @@ def test_the_lessons_of_paxos_and_the_chat_quote_each_function_that_they_name():
         assert len(functions) == count and all(each in read(path) for each in functions), printed
 
 
-def long_each_run_of_the_tables_breaks_only_what_the_page_says():
-    runs = sorted({row[3] for row in rows_of_the_tables("") if row[3]})
+def long_each_run_of_the_table_breaks_only_what_the_page_says():
+    runs = sorted({arguments for _, arguments in rows_of_the_table("") if arguments})
     for arguments in runs:
         broker = {} if "broker@" in arguments else {"AMQP_URL": shared_broker().url}
         with scratch_folder() as folder:
