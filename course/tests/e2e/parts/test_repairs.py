@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Tests the repairs of the short programs: the models in course/repairs/, and course/tests/repairs/.
 
-The name of a patch is PART.LEVEL, for a model, or PART.LEVEL.right-WHAT or PART.LEVEL.wrong-WHAT. A patch whose
-first line begins with "After the model" applies to the result of that task's model."""
+The name of a patch is PART.LEVEL, for a model, or PART.LEVEL.right-WHAT or PART.LEVEL.wrong-WHAT. A patch
+whose first line begins with "After the model" applies to the result of that task's model."""
 
 import subprocess
 import sys
