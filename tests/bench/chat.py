@@ -21,7 +21,6 @@ from harness import (
     cpu_seconds,
     disk_lab,
     environment_without,
-    free_port,
     median,
     plural,
     program,
@@ -95,14 +94,14 @@ class Chat:
     """A whole chat. Its first server is the primary. `history` holds the data that a server starts with."""
 
     def __init__(self, lab, servers, history=None):
-        clients, broker, publishers, subscribers, reference = (str(free_port()) for _ in range(5))
+        clients, broker, publishers, subscribers, reference = (str(lab.reserve_port()) for _ in range(5))
         group = f"of-{servers}-"
         where = {
             "BROKER": f"127.0.0.1:{broker}",
             "PROXY": f"127.0.0.1:{publishers}",
             "REFERENCE": f"127.0.0.1:{reference}",
             "REFERENCE_PORT": reference,
-            "SERVERS": ",".join(f"server{i + 1}=127.0.0.1:{free_port()}" for i in range(servers)),
+            "SERVERS": ",".join(f"server{i + 1}=127.0.0.1:{lab.reserve_port()}" for i in range(servers)),
         }
         self.broker = ChatProcess(lab, "broker", "broker", group, CLIENTS_PORT=clients, SERVERS_PORT=broker)
         self.proxy = ChatProcess(
@@ -216,7 +215,7 @@ def bare_proxy(lab):
 
 
 def chat_proxy(lab):
-    publishers, subscribers = free_port(), free_port()
+    publishers, subscribers = lab.reserve_port(), lab.reserve_port()
     proxy = ChatProcess(lab, "proxy", "proxy", CLIENTS_PORT=str(subscribers), SERVERS_PORT=str(publishers))
     return proxy, [f"tcp://127.0.0.1:{port}" for port in (publishers, subscribers)]
 

@@ -6,7 +6,7 @@ import urllib.error
 import urllib.request
 from itertools import chain
 
-from harness import LIMIT, Failure, Process, environment_without, free_port, program
+from harness import LIMIT, Failure, Process, environment_without, program
 
 PROPOSERS, LEARNERS = 2, 2  # one of each may die
 ETCD_MEMBERS = 3
@@ -63,7 +63,7 @@ class Etcd:
     name = "etcd"
 
     def __init__(self, lab):
-        ports = [(free_port(), free_port()) for _ in range(ETCD_MEMBERS)]
+        ports = [(lab.reserve_port(), lab.reserve_port()) for _ in range(ETCD_MEMBERS)]
         cluster = ",".join(f"member{i + 1}=http://127.0.0.1:{peer}" for i, (_, peer) in enumerate(ports))
         self.members = [
             EtcdMember(lab, f"member{i + 1}", port, peer, cluster) for i, (port, peer) in enumerate(ports)
@@ -126,7 +126,7 @@ class Paxos:
 
     def __init__(self, lab, acceptors=3):
         counts = {"acceptor": acceptors, "learner": LEARNERS, "proposer": PROPOSERS}
-        ports = {role: [free_port() for _ in range(count)] for role, count in counts.items()}
+        ports = {role: [lab.reserve_port() for _ in range(count)] for role, count in counts.items()}
         addresses = {
             role.upper() + "S": ",".join(f"127.0.0.1:{port}" for port in ports[role]) for role in counts
         }

@@ -41,12 +41,6 @@ def program(name):
 # ---- processes ----
 
 
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
 def environment_without(*prefixes):
     """Returns our environment without the variables that would change a program's defaults."""
     return {name: value for name, value in os.environ.items() if not name.startswith(prefixes)}
@@ -138,11 +132,22 @@ class Process:
 
 
 class Lab:
-    """The folder and the processes of one measurement. Leaving the Lab removes both."""
+    """The folder, the processes and the ports of one measurement. Leaving the Lab releases all of them."""
 
     def __init__(self, within=None):
         self.folder = tempfile.mkdtemp(prefix="ordem-bench-", dir=within)
         self.processes = []
+        self.port_holders = []
+
+    def reserve_port(self):
+        """Returns a port that the kernel gives to no other socket, until the measurement ends.
+
+        The holder does not listen. A server can still bind the port, because both set SO_REUSEADDR."""
+        holder = socket.socket()
+        self.port_holders.append(holder)
+        holder.bind(("127.0.0.1", 0))
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        return holder.getsockname()[1]
 
     def __enter__(self):
         return self
@@ -152,6 +157,8 @@ class Lab:
         previous_handler = signal.signal(signal.SIGINT, signal.SIG_IGN)
         for process in self.processes:
             process.end()
+        for holder in self.port_holders:
+            holder.close()
         shutil.rmtree(self.folder, ignore_errors=True)
         signal.signal(signal.SIGINT, previous_handler)
 

@@ -7,7 +7,7 @@ import os
 import time
 import uuid
 
-from harness import LIMIT, Failure, Process, environment_without, free_port, program
+from harness import LIMIT, Failure, Process, environment_without, program
 
 NODES = 3
 WINDOW = PREFETCH = 1000  # a node's defaults, and the reference's
@@ -48,7 +48,7 @@ class Member(Process):
     def __init__(self, lab, broker, part, role, name, suffix, level):
         self.name_of_node = name
         self.log = os.path.join(lab.folder, f"{name}.jsonl")
-        self.port = free_port()
+        self.port = lab.reserve_port()
         settings = {
             "NODE_ID": name,
             "AMQP_URL": broker.url,

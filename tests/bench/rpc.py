@@ -13,7 +13,6 @@ from harness import (
     Process,
     Row,
     environment_without,
-    free_port,
     in_turn,
     median,
     program,
@@ -30,7 +29,7 @@ class Server(Process):
     """A kv_single process."""
 
     def __init__(self, lab):
-        self.port = free_port()
+        self.port = lab.reserve_port()
         settings = {
             "NODE_ID": "node1",
             "RPC_HOST": "127.0.0.1",
@@ -46,7 +45,7 @@ class StaticServer(Process):
     """An nghttpd process."""
 
     def __init__(self, lab, folder):
-        self.port = free_port()
+        self.port = lab.reserve_port()
         super().__init__(lab, ["nghttpd", "--no-tls", "--address=127.0.0.1", f"--htdocs={folder}", self.port])
         wait_for_port(self.port)
 
