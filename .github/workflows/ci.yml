@@ -44,6 +44,17 @@ jobs:
         run: echo 28 >/proc/sys/vm/mmap_rnd_bits
       - run: .ci/run ${{ matrix.step }}
 
+  # The last step of `.ci/run all`. It runs outside a container, because it needs the runner's Docker.
+  composition:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+      - name: Check that Docker runs, because the test would skip itself otherwise
+        run: docker info && docker compose version
+      - run: make test-docker ONLY=docker_wings
+
   # A handout with a few solutions, and what the lab prints for them on Linux.
   handout:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

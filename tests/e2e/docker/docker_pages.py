@@ -194,7 +194,8 @@ class Student:
             if (self.folder, command) not in self.suggested:
                 self.suggested.add((self.folder, command))
                 comment(f"suggested: {command}")
-                if command != REBUILD:  # it would fail in the same way, after many minutes
+                # REBUILD would fail in the same way, after many minutes. The page still needs the group.
+                if command not in (REBUILD, "docker compose down -v"):
                     yield command
 
     # ---- the service `shell` ----
@@ -231,7 +232,7 @@ class Student:
             if kind == "python":
                 self.change_folder(self.clone)  # "as `mutex.py` in the top folder, and try it there"
                 self.save(self.folder / "mutex.py", block)
-            elif kind == "sh" and block != "make demo\n":  # docker_lab.py runs the demo
+            elif kind == "sh" and block != "make demo\nmake test\n":  # docker_lab.py runs the demo
                 for line in block.splitlines():
                     self.type(line.replace("build/lab", LAB))
                 if "cd parte1-multicast" in block:
