@@ -267,7 +267,7 @@ def test_verdicts_and_stories_are_translated():
 
         code, out, _ = run(program("lab"), "compare", folder, LANG="pt_BR.UTF-8")
         assert code == 1 and "✗ ordem total " in out and "3 nós, 120 comandos, " in out, out
-        for word in ("delivered", "before", "network", "pairs", "deliveries", "total order", "differently"):
+        for word in ("delivered", "before", "network", "cases", "deliveries", "total order", "differently"):
             assert word in english and word not in out, word
 
         # The columns must line up, however long the translated words are.
