@@ -54,7 +54,8 @@ static bool is_for_node(int argc, char **argv)
     struct task task;
 
     for (int i = 1; i < argc; i++) {
-        if (is_option(argv[i], "--rule") || is_option(argv[i], "--program")) {
+        if (is_option(argv[i], "--rule") || is_option(argv[i], "--program") ||
+            is_option(argv[i], "--short")) {
             return false;
         }
         if (is_option(argv[i], "--again")) { /* for a rule, a guarantee follows */

@@ -1,8 +1,8 @@
-/* The simulations of Paxos and of the chat, for `lab try` and `make sim`.
+/* The simulations of Paxos, of the chat and of the short programs, for `lab try` and `make sim`.
  *
- * An engine runs the real rules of a whole cluster in one process, and reports events and violations to
- * `recorder`. The search tries short scripts first, because they shrink to a few lines. Long random schedules
- * then add the remaining faults. */
+ * An engine runs the real rules of a whole cluster, and reports events and violations to `recorder`. The
+ * search tries short scripts first, because they shrink to a few lines. Long random schedules then add the
+ * remaining faults. */
 #ifndef ORDEM_CLUSTER_H
 #define ORDEM_CLUSTER_H
 
@@ -14,6 +14,7 @@
 /* ---- recorder.c: the current run ---- */
 
 #define RECORDER_STORY_LINES 15
+#define RECORDER_WHOLE_LINES 100 /* of a story that is to show all steps */
 
 /* A story never shows details. If it is too long, it leaves out messages before main events.
  * Evidence is an act of a member that a check relies on. A story shows it if the finding names that member,
@@ -41,6 +42,7 @@ void recorder_begin(bool on);
 /* Records a sentence. If it starts with a member's name, the picture shows it at that member. */
 #define RECORD(level, ...) (recorder.on ? recorder_event(level, __VA_ARGS__) : (void)0)
 void recorder_event(enum recorder_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void recorder_act(enum recorder_level level, const char *member, const char *sentence); /* for any name */
 void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text);
 
 /* Records the action of `lab live` that causes the following events. */
@@ -51,9 +53,9 @@ void recorder_violation(unsigned property, const char *format, ...) __attribute_
 /* The number of lines that the unabridged story has. */
 size_t recorder_length(void);
 
-/* These append the run as a story of about RECORDER_STORY_LINES lines, as a page with a sequence diagram, and
- * as the steps of a scene. */
-void recorder_add_story(struct buffer *out);
+/* These append the run as a story of about `lines_max` lines, as a page with a sequence diagram, and as the
+ * steps of a scene. */
+void recorder_add_story(struct buffer *out, size_t lines_max);
 void recorder_add_picture(struct buffer *out, const char *title, const char *legend);
 void recorder_add_scene(struct buffer *out);
 
@@ -85,6 +87,11 @@ struct cluster_engine {
     unsigned scene_properties; /* a bit for each violation that a scene can show */
     const char *scene_part;
     const char *legend; /* explains the notation of stories, in English; may be NULL */
+
+    /* A run starts real processes, so the search limits its time and its shrinking. It saves one run: that of
+     * the first violated property, with all its steps. A replay may drop or add steps. */
+    bool is_costly;
+    unsigned decisive; /* a bit for each property after whose violation a costly search need not go on */
 };
 
 extern const struct cluster_engine paxos_engine, parte5_engine;

@@ -84,6 +84,17 @@ void recorder_event(enum recorder_level level, const char *format, ...)
     record(&item);
 }
 
+void recorder_act(enum recorder_level level, const char *member, const char *sentence)
+{
+    struct recorder_item item = {.level = level};
+
+    if (strncmp(sentence, member, strlen(member)) == 0) {
+        text_copy(item.from, sizeof item.from, text_of(member));
+    }
+    text_copy(item.text, sizeof item.text, text_cut(text_of(sentence), sizeof item.text - 1));
+    record(&item);
+}
+
 void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text)
 {
     struct recorder_item item = {.level = level};
@@ -201,11 +212,11 @@ static unsigned weight_of(size_t index)
     return is_named ? RECORD_MAIN : line->level;
 }
 
-void recorder_add_story(struct buffer *out)
+void recorder_add_story(struct buffer *out, size_t lines_max)
 {
     const size_t ending = 3; /* the last lines always stay */
     size_t count = select_lines(true);
-    size_t excess = count > RECORDER_STORY_LINES ? count - RECORDER_STORY_LINES + 1 : 0;
+    size_t excess = count > lines_max ? count - lines_max + 1 : 0;
     size_t left_out = 0;
 
     /* A line that is left out gets the level RECORD_DETAIL. */

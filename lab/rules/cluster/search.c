@@ -1,11 +1,12 @@
-/* The program behind `lab try paxos` and `lab try parte5`: searches for violations, shrinks them and saves
- * them.
+/* The search behind `lab try paxos`, `lab try parte5` and `lab try PART --short`: finds violations, shrinks
+ * them and saves them.
  *
  * The rules run in child processes, because they may crash. Each child has a fixed share of the runs, so the
  * answer does not depend on the number of cores. */
 #include "lab/rules/cluster/search.h"
 
 #include "common/config.h"
+#include "common/memory.h"
 #include "common/system/directory.h"
 #include "common/system/file.h"
 #include "lab/base/subprocess.h"
@@ -15,6 +16,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -25,12 +27,59 @@
 #define RUN_SECONDS    2  /* of processor time */
 #define SHRINK_SECONDS 20 /* the replay of a random schedule also shrinks it */
 
+/* The limits for a costly engine. Usually only the count is reached, so a seed gives the same answer again.
+ * The times are a share's processor time: with them, a search takes at most ten seconds on two cores. */
+#define COSTLY_REPLAYS   300 /* to shrink one run, or to reorder it */
+#define COSTLY_SEARCH_S  2.4
+#define COSTLY_SHRINK_S  3.4 /* with the search */
+#define COSTLY_REORDER_S 0.4
+
 static struct cluster_search *search; /* in shared memory */
 static struct search_share *share;    /* the one that this process works on */
 
 static bool is_script(const struct cluster_run *run)
 {
     return run->stage < search->engine->scripted_stages;
+}
+
+/* ---- the limits of a costly engine ---- */
+
+static struct {
+    unsigned replays;
+    double seconds;
+} allowed;
+
+static double seconds_of(int who)
+{
+    struct rusage usage;
+
+    getrusage(who, &usage);
+    return (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
+           (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
+}
+
+static bool has_time(double seconds)
+{
+    return !search->engine->is_costly || seconds_of(RUSAGE_SELF) + seconds_of(RUSAGE_CHILDREN) < seconds;
+}
+
+static void allow_replays(double seconds)
+{
+    allowed.replays = COSTLY_REPLAYS;
+    allowed.seconds = seconds;
+}
+
+/* Counts a replay, if the limits allow it. */
+static bool may_replay(void)
+{
+    if (!search->engine->is_costly) {
+        return true;
+    }
+    if (allowed.replays == 0 || !has_time(allowed.seconds)) {
+        return false;
+    }
+    allowed.replays--;
+    return true;
 }
 
 /* ---- running ---- */
@@ -76,9 +125,10 @@ static bool remove_steps(struct cluster_run *run, unsigned property, size_t firs
             shorter.steps[shorter.count++] = run->steps[i];
         }
     }
-    bool removed = shorter.count < run->count && violates(&shorter, property, false);
+    bool removed = shorter.count < run->count && may_replay() && violates(&shorter, property, false) &&
+                   share->current.count < run->count;
     if (removed) {
-        *run = shorter;
+        *run = share->current;
     }
     return removed;
 }
@@ -99,17 +149,31 @@ static void shrink(struct cluster_run *run, unsigned property, bool pairs)
     }
 }
 
+/* True if the step `from` would follow one with the same message. */
+static bool joins_its_like(const struct cluster_run *run, size_t from, size_t to)
+{
+    if (to == from || to == 0) {
+        return false;
+    }
+    const struct cluster_step *before = &run->steps[to < from ? to - 1 : to];
+    return before->kind == run->steps[from].kind && before->message == run->steps[from].message;
+}
+
 /* Moves equal messages next to each other, where they share a line of the story. */
 static void reorder(struct property_result *result, unsigned property)
 {
     size_t count = result->smallest.count;
 
+    allow_replays(COSTLY_REORDER_S);
     for (size_t i = 0; i < REORDER_PASSES * count * count; i++) {
         struct cluster_run moved = result->smallest;
         size_t from = i / count % count;
         size_t to = i % count;
+        if (search->engine->is_costly && !joins_its_like(&moved, from, to)) {
+            continue;
+        }
         move_step(&moved, from, to);
-        if (violates(&moved, property, true) && recorder_length() < result->length) {
+        if (may_replay() && violates(&moved, property, true) && recorder_length() < result->length) {
             result->smallest = moved;
             result->length = recorder_length();
         }
@@ -128,9 +192,11 @@ static bool is_simpler(unsigned stage, size_t length, const struct property_resu
 static void add_failure(struct cluster_run run, unsigned property)
 {
     struct property_result *result = &share->of[property];
+    unsigned candidates = search->engine->is_costly ? 1 : CANDIDATES;
 
-    if (result->tally.broken < CANDIDATES && is_simpler(run.stage, 0, result)) {
+    if (result->tally.broken < candidates && is_simpler(run.stage, 0, result)) {
         run.replays = is_script(&run);
+        allow_replays(COSTLY_SHRINK_S);
         shrink(&run, property, false);
         shrink(&run, property, true);
         violates(&run, property, true);
@@ -164,6 +230,18 @@ static bool count_run(unsigned stage, uint64_t seed)
     return end.failed;
 }
 
+/* A share stops early after a decisive violation, or when its time is over. */
+static bool may_go_on(void)
+{
+    for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
+        if ((search->engine->decisive & 1U << p) != 0 && share->of[p].tally.broken > 0) {
+            return false;
+        }
+    }
+    share->ran_out_of_time = !has_time(COSTLY_SEARCH_S);
+    return !share->ran_out_of_time && !search->found;
+}
+
 /* Makes the runs of one share. A smaller TRY_RUNS leaves out the last runs of each stage. */
 static void run_stages(unsigned number)
 {
@@ -173,7 +251,7 @@ static void run_stages(unsigned number)
     for (unsigned stage = 0; stage < CLUSTER_STAGES; stage++) {
         uint64_t runs = search->engine->runs[stage] * effort / USUAL_RUNS;
         unsigned failures = 0;
-        for (uint64_t i = 1 + number; i <= runs && failures < FAILURES_MAX && !search->found; i += SHARES) {
+        for (uint64_t i = 1 + number; i <= runs && failures < FAILURES_MAX && may_go_on(); i += SHARES) {
             failures += count_run(stage, search->seed + i);
         }
     }
@@ -182,6 +260,7 @@ static void run_stages(unsigned number)
 static void add_share(const struct search_share *part)
 {
     search->sum.runs += part->runs;
+    search->sum.ran_out_of_time |= part->ran_out_of_time;
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
         const struct property_result *result = &part->of[p];
         struct property_result *sum = &search->sum.of[p];
@@ -211,9 +290,12 @@ static void save_smallest(unsigned property)
     struct buffer text = {0};
 
     reorder(result, property);
-    violates(&result->smallest, property, true);
+    if (!violates(&result->smallest, property, true)) {
+        snprintf(recorder.finding, sizeof recorder.finding, "%s",
+                 _("This run has failed once, and not again. The program does not do the same twice"));
+    }
     memcpy(result->finding, recorder.finding, sizeof recorder.finding);
-    recorder_add_story(&text);
+    recorder_add_story(&text, search->engine->is_costly ? RECORDER_WHOLE_LINES : RECORDER_STORY_LINES);
     text_copy(result->story, sizeof result->story, buffer_text(&text));
     buffer_clear(&text);
     buffer_add(&text, (const char *)&result->smallest, sizeof result->smallest);
@@ -239,7 +321,8 @@ static void save_share(unsigned number)
     unsigned broken = 0;
 
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-        if (search->sum.of[p].tally.broken == 0) {
+        bool is_passed_over = search->engine->is_costly && p != cluster_find_shown(search);
+        if (search->sum.of[p].tally.broken == 0 || is_passed_over) {
             continue;
         }
         if (broken % SHARES == number) {
@@ -329,13 +412,26 @@ static bool run_shares(void (*job)(unsigned))
     return finished == SHARES;
 }
 
-/* Repeats a saved run in this process, so that a debugger sees it. */
-static int run_again(const char *name)
+struct cluster_search *cluster_search_new(struct cluster_search settings)
+{
+    struct cluster_search *shared =
+        mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+    if (shared == MAP_FAILED) {
+        memory_exhausted();
+    }
+    *shared = settings;
+    return shared;
+}
+
+/* It repeats the run in this process, so that a debugger sees it. */
+int cluster_search_again(struct cluster_search *searched, const char *name)
 {
     struct buffer saved = {0};
     struct cluster_run run = {.count = SIZE_MAX};
     unsigned property = 0;
 
+    search = searched;
     while (property < CLUSTER_PROPERTIES && strcmp(search->task->properties[property].name, name) != 0) {
         property++;
     }
@@ -359,26 +455,35 @@ static int run_again(const char *name)
     return OUTCOME_HOLDS;
 }
 
-/* Makes all runs, saves the smallest failing ones, and prints the answer. Returns the exit status. */
-static int search_and_answer(bool is_json)
+bool cluster_search_run(struct cluster_search *searched)
 {
     struct error error;
 
+    search = searched;
     if (directory_make(cluster_saved_path(search, "", ""), "cd", &error) != 0) {
         fprintf(stderr, "lab: %s\n", error.words);
-        return OUTCOME_UNKNOWN;
+        return false;
     }
     if (!run_shares(run_stages)) {
-        return OUTCOME_UNKNOWN;
+        return false;
     }
     if (search->stops_at_first) {
-        return search->found ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
+        return true;
     }
     for (unsigned i = 0; i < SHARES; i++) {
         add_share(&search->shares[i]);
     }
-    if (!run_shares(save_share)) {
+    return run_shares(save_share);
+}
+
+/* Searches, and prints the answer. Returns the exit status. */
+static int search_and_answer(bool is_json)
+{
+    if (!cluster_search_run(search)) {
         return OUTCOME_UNKNOWN;
+    }
+    if (search->stops_at_first) {
+        return search->found ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
     }
     if (is_json) {
         cluster_print_json(search);
@@ -393,8 +498,7 @@ int cluster_main(const struct cluster_engine *engine, bool is_impure, int argc, 
     enum { TASK = 1, FORM, RULE, SEED, VARIANT }; /* the positions of the arguments */
 
     words_open();
-    search = mmap(NULL, sizeof *search, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (search == MAP_FAILED || argc <= SEED || cluster_task_find(argv[TASK]) == NULL) {
+    if (argc <= SEED || cluster_task_find(argv[TASK]) == NULL) {
         fprintf(stderr, _("%s is started by lab try\n"), argv[0]);
         return OUTCOME_UNKNOWN;
     }
@@ -404,15 +508,16 @@ int cluster_main(const struct cluster_engine *engine, bool is_impure, int argc, 
               stdout);
         return OUTCOME_UNKNOWN;
     }
-    *search = (struct cluster_search){.engine = engine,
-                                      .task = cluster_task_find(argv[TASK]),
-                                      .program = argv[0],
-                                      .rule = argv[RULE],
-                                      .seed = strtoull(argv[SEED], NULL, 10),
-                                      .variant = argc > VARIANT ? strtoul(argv[VARIANT], NULL, 10) : 0,
-                                      .stops_at_first = strcmp(argv[FORM], "--status") == 0};
+    search = cluster_search_new(
+        (struct cluster_search){.engine = engine,
+                                .task = cluster_task_find(argv[TASK]),
+                                .program = argv[0],
+                                .rule = argv[RULE],
+                                .seed = strtoull(argv[SEED], NULL, 10),
+                                .variant = argc > VARIANT ? strtoul(argv[VARIANT], NULL, 10) : 0,
+                                .stops_at_first = strcmp(argv[FORM], "--status") == 0});
     if (strncmp(argv[FORM], TRY_AGAIN_OPTION, strlen(TRY_AGAIN_OPTION)) == 0) {
-        return run_again(argv[FORM] + strlen(TRY_AGAIN_OPTION));
+        return cluster_search_again(search, argv[FORM] + strlen(TRY_AGAIN_OPTION));
     }
     return search_and_answer(strcmp(argv[FORM], "--json") == 0);
 }

@@ -1,4 +1,4 @@
-/* Private to the search of Paxos and the chat: its results (search.c), and their output (search_answer.c). */
+/* The search (search.c), its results, and their output for Paxos and the chat (search_answer.c). */
 #ifndef ORDEM_CLUSTER_SEARCH_H
 #define ORDEM_CLUSTER_SEARCH_H
 
@@ -12,12 +12,12 @@ struct property_result {
     struct cluster_run smallest;
     size_t length; /* of the smallest run's story, in lines */
     char finding[sizeof recorder.finding];
-    char story[RECORDER_STORY_LINES * 160];
+    char story[RECORDER_WHOLE_LINES * 160];
 };
 
 struct search_share {
     struct cluster_run current;
-    bool finished;
+    bool finished, ran_out_of_time;
     uint64_t runs;
     struct property_result of[CLUSTER_PROPERTIES];
 };
@@ -33,6 +33,16 @@ struct cluster_search {
     struct search_share shares[SHARES];
     struct search_share sum;
 };
+
+/* Returns a copy in memory that the processes of the search share. Exits if there is no such memory. */
+struct cluster_search *cluster_search_new(struct cluster_search settings);
+
+/* Makes all runs, and saves the smallest failing ones. Returns false after it has printed an error. */
+bool cluster_search_run(struct cluster_search *search);
+
+/* Repeats the saved run that violates the property with this name, and prints each step. Returns the exit
+ * status. */
+int cluster_search_again(struct cluster_search *search, const char *name);
 
 /* The path of a saved file. It is valid until the next call. */
 const char *cluster_saved_path(const struct cluster_search *search, const char *name, const char *extension);

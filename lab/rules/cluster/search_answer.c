@@ -40,6 +40,9 @@ unsigned cluster_find_shown(const struct cluster_search *search)
 
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
         const struct property_result *result = &search->sum.of[p];
+        if (result->tally.broken > 0 && search->engine->is_costly) {
+            return p;
+        }
         if (result->tally.broken > 0 &&
             (shown == CLUSTER_PROPERTIES || is_clearer(result, &search->sum.of[shown]))) {
             shown = p;

@@ -1,5 +1,5 @@
-/* Implements checks.h. Compiled once for each part, which PART names. Paxos and the chat compile it
- * without PART, and get only the report of crashes. */
+/* Implements checks.h. Compiled once for each part, which PART names. Paxos, the chat and the short
+ * programs compile it without PART, and get only the report of crashes. */
 #include "lab/rules/kit/checks.h"
 
 #include "common/base/text.h"
@@ -29,7 +29,8 @@
 
 #pragma GCC diagnostic ignored "-Wmissing-prototypes" /* the linker and the compiler generate the calls */
 
-extern const char checks_rule_file[];
+bool checks_name_lines = true;
+
 extern char rule_data[], rule_data_end[], rule_bss[], rule_bss_end[];
 
 /* In a simulation, memory from malloc lasts for one run only. */
@@ -101,7 +102,7 @@ static void print_frames(FILE *lines)
 static void on_crash(int number)
 {
     void *frames[FRAMES_MAX];
-    int count = backtrace(frames, FRAMES_MAX);
+    int count = checks_name_lines ? backtrace(frames, FRAMES_MAX) : 0;
     pid_t child;
     FILE *lines = start_addr2line(frames + HANDLER_FRAMES, count - HANDLER_FRAMES, &child);
 

@@ -15,6 +15,13 @@ const char checks_rule_file[] = CHECKED_RULE;
 #endif
 #else
 
+#include <stdbool.h>
+
+extern const char checks_rule_file[]; /* the program that links checks.c defines it */
+
+/* True at first. A program that expects many crashes clears it, because finding a line takes long. */
+extern bool checks_name_lines;
+
 /* The functions of order.h that a search may fail to reach. */
 enum rule_function {
     RULE_SUBMIT,

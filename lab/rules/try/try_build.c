@@ -5,6 +5,7 @@
 #include "lab/base/subprocess.h"
 #include "lab/plan/run_options.h"
 #include "lab/plan/run_programs.h"
+#include "lab/plan/short_program.h"
 #include "lab/seam/course.h"
 
 #include <stdio.h>
@@ -13,7 +14,8 @@
 #include <unistd.h>
 
 #define SOURCE_MAX  (256 * 1024)
-#define NO_COMPILER 127 /* an exit status of the scripts */
+#define NO_COMPILER 127 /* exit statuses of the scripts */
+#define NO_HEADERS  126
 
 /* ---- finding ---- */
 
@@ -71,6 +73,26 @@ int task_find(struct task *task, const char *name, struct error *error)
     } else if (task->cluster == NULL && task->folder != NULL) {
         path_format(task->own_rule, "%s/%s/order.c", task->top, task->folder);
     }
+    return 0;
+}
+
+int task_choose_short(struct task *task, struct error *error)
+{
+    const struct part_plan *plan = part_plan_find(task->name);
+
+    if (plan == NULL) {
+        return error_set(error, ERROR_CONFIG, "%.60s has no short program; these parts have one: %s",
+                         task->name, part_plan_names());
+    }
+    task->is_short = true;
+    task->cluster = NULL;
+    task->folder = plan->folder;
+    if (task->folder == NULL) { /* it has no order.c */
+        task->folder = strcmp(short_model_of(task->name), "paxos") == 0 ? "paxos" : "parte5-chat";
+    }
+    task->rule_file = "short.c";
+    path_format(task->own_rule, "%s/%s/short.c", task->top, task->folder);
+    snprintf(task->library, sizeof task->library, "libshort-engine.a");
     return 0;
 }
 
@@ -149,6 +171,14 @@ static int run_script(const struct task *task, const char *const *command, struc
     if (status == NO_COMPILER) {
         return error_set(error, ERROR_PROCESS, "there is no C compiler here: sudo apt install gcc libc6-dev");
     }
+    if (status == NO_HEADERS && task->is_short) {
+        return error_set(error, ERROR_PROCESS,
+                         "a short program needs more: sudo apt install pkg-config libuv1-dev libcjson-dev "
+                         "libzmq3-dev libmsgpack-dev");
+    }
+    if (status != 0 && task->is_short) {
+        return error_set(error, ERROR_PROCESS, "the short program does not compile");
+    }
     if (status != 0) {
         return error_set(error, ERROR_PROCESS, "the rule does not compile");
     }
@@ -164,6 +194,15 @@ int task_compile(const struct task *task, const char *how, const char *rule, con
         LIST_OF("/bin/sh", PATH_OF("%s/lab/rules/kit/compile", task->top), how, task->folder, rule, program);
 
     return run_script(task, task->cluster != NULL ? for_cluster : for_part, error);
+}
+
+int task_compile_short(const struct task *task, const char *file, const char *name, const char *program,
+                       struct error *error)
+{
+    const char *script = PATH_OF("%s/lab/rules/short/compile", task->top);
+
+    return run_script(task, LIST_OF("/bin/sh", script, short_model_of(task->name), file, program, name),
+                      error);
 }
 
 int task_compile_for_program(const struct task *task, const char *program, struct error *error)

@@ -10,7 +10,7 @@
 struct task {
     const char *name;
     char top[PATH_MAX]; /* the sources, or the headers and libraries that `make install` has copied */
-    bool is_installed, is_exercise;
+    bool is_installed, is_exercise, is_short;
     bool uses_engine;                   /* its rule is a separate program, on the course's engine */
     const struct cluster_task *cluster; /* NULL for parts 1 to 4 and their exercises */
     const char *folder;                 /* the folder of the rule's headers; NULL if the name is unknown */
@@ -22,6 +22,9 @@ struct task {
 /* Returns ERROR_CONFIG if there are neither sources nor an installed copy. */
 int task_find(struct task *task, const char *name, struct error *error);
 
+/* Makes a part's task that of its short program. ERROR_CONFIG for any other task. */
+int task_choose_short(struct task *task, struct error *error);
+
 /* Fills an empty buffer with the code that students start with. */
 void task_read_skeleton(const struct task *task, struct buffer *out);
 
@@ -32,6 +35,11 @@ int task_make(const struct task *task, struct error *error);
  * program for the first script, and the replaced file for the second. ERROR_PROCESS. */
 int task_compile(const struct task *task, const char *how, const char *rule, const char *program,
                  struct error *error);
+
+/* Compiles the simulation of a short program, with the script in lab/rules/short. `name` is how its answer
+ * calls the file. ERROR_PROCESS. */
+int task_compile_short(const struct task *task, const char *file, const char *name, const char *program,
+                       struct error *error);
 
 /* Compiles a simulation whose rule is the program in RULE_PROGRAM_VARIABLE. ERROR_PROCESS. */
 int task_compile_for_program(const struct task *task, const char *program, struct error *error);

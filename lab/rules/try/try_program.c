@@ -4,6 +4,7 @@
 #include "common/system/directory.h"
 #include "lab/base/encoding.h"
 #include "lab/base/rule_program.h"
+#include "lab/plan/short_program.h"
 #include "lab/rules/try/rule_copy.h"
 #include "lab/rules/try/try.h"
 
@@ -30,7 +31,10 @@ static int find_place(const struct task *task, struct rule_choice choice, char p
     if (!task->is_installed && getcwd(here, sizeof here) != NULL && strcmp(here, task->top) == 0) {
         folder = "build";
     }
-    path_format(program, "%s/try-%s%s", folder, task->name, choice.command != NULL ? "-program" : suffix);
+    if (choice.command != NULL) {
+        suffix = "-program";
+    }
+    path_format(program, "%s/try-%s%s%s", folder, task->name, task->is_short ? "-short" : "", suffix);
     return directory_make(folder, "cd", error);
 }
 
@@ -188,10 +192,33 @@ static int check_sizes(const char *rule, struct error *error)
 
 /* ---- the whole program ---- */
 
+/* `rule` is the user's file, or its copy in UTF-8. The compiler's errors name a file below the current folder
+ * by its relative path. */
+static int build_short(const struct task *task, struct rule_choice choice, const char *rule,
+                       const char *program, struct error *error)
+{
+    char here[PATH_MAX];
+    struct text relative = text_of(rule);
+
+    if (choice.file == NULL && getcwd(here, sizeof here) != NULL &&
+        text_skip(&relative, PATH_OF("%s/", here))) {
+        rule = relative.bytes;
+    }
+    if (short_source_check(rule, task->name, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    const char *name = choice.file != NULL ? choice.file : PATH_OF("%s/short.c", task->folder);
+    return task_compile_short(task, rule, name, program, error);
+}
+
 static int build(const struct task *task, struct rule_choice choice, const char *program, struct error *error)
 {
     char copy[PATH_MAX];
-    const char *rule = choice.file != NULL ? convert_rule(choice.file, program, copy) : task->own_rule;
+    const char *rule = choice.file != NULL ? choice.file : task->own_rule;
+
+    if (choice.file != NULL || task->is_short) {
+        rule = convert_rule(rule, program, copy);
+    }
     char absolute[PATH_MAX];
     const char *path = realpath(rule, absolute) != NULL ? absolute : rule;
 
@@ -205,6 +232,9 @@ static int build(const struct task *task, struct rule_choice choice, const char 
     }
     if (access(rule, R_OK) != 0) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", rule);
+    }
+    if (task->is_short) {
+        return build_short(task, choice, rule, program, error);
     }
     if (task->cluster != NULL) {
         const char *replaced = task->is_exercise ? task->rule_file : basename(rule);

@@ -1,4 +1,5 @@
-/* Builds the program that tries a user's rule (try.h, or lab/rules/cluster for Paxos and the chat). */
+/* Builds the program that tries a user's rule (try.h, lab/rules/cluster for Paxos and the chat, or
+ * lab/rules/short). */
 #ifndef ORDEM_TRY_PROGRAM_H
 #define ORDEM_TRY_PROGRAM_H
 

@@ -1,0 +1,24 @@
+/* Reads the messages of a student's program, which may have any fields, and puts them into words. */
+#ifndef ORDEM_SHORT_CONTENT_H
+#define ORDEM_SHORT_CONTENT_H
+
+#include "common/base/text.h"
+
+#include <cjson/cJSON.h>
+
+#define CONTENT_WORDS_SIZE 128
+
+/* Reads JSON or MessagePack. The fields of a chat message's "data" become fields of the message. The caller
+ * frees the result, which is NULL for other bytes. */
+cJSON *content_parse(struct text bytes);
+
+/* Returns a field that is a string, or "". */
+const char *content_string(const cJSON *message, const char *field);
+
+/* Returns a word such as SET, prepare or heartbeat; "" if the message has none. */
+const char *content_kind(const cJSON *message);
+
+/* Describes a message in one line, without its ids and clocks: promise #1 ballot=12 (SET x A) */
+const char *content_words(struct text bytes, char words[CONTENT_WORDS_SIZE]);
+
+#endif
