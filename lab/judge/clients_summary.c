@@ -8,8 +8,12 @@ static int compare_latencies(const void *a, const void *b)
     return (*first > *second) - (*first < *second);
 }
 
-/* The nearest-rank percentile of sorted values, or -1 if there are none. */
-static int64_t percentile(const int64_t *sorted, size_t count, size_t percent)
+void latency_sort(int64_t *latencies, size_t count)
+{
+    qsort(latencies, count, sizeof *latencies, compare_latencies);
+}
+
+int64_t latency_percentile(const int64_t *sorted, size_t count, size_t percent)
 {
     if (count == 0) {
         return -1;
@@ -32,9 +36,9 @@ struct clients_summary summarize_operations(const struct operation *operations, 
             latencies[timed++] = operations[i].latency_us;
         }
     }
-    qsort(latencies, timed, sizeof *latencies, compare_latencies);
-    clients.p50_us = percentile(latencies, timed, 50);
-    clients.p99_us = percentile(latencies, timed, 99);
+    latency_sort(latencies, timed);
+    clients.p50_us = latency_percentile(latencies, timed, 50);
+    clients.p99_us = latency_percentile(latencies, timed, 99);
     free(latencies);
     return clients;
 }

@@ -77,8 +77,9 @@ void judge_clocks(struct judging *judging, struct verdict *verdict)
         }
     }
     free(clocks);
-    verdict->not_applicable = rounds == 0;
-    if (verdict->count > 0) {
+    if (rounds == 0) {
+        verdict_exempt(verdict, _("no server has logged a round of clock synchronization"));
+    } else if (verdict->count > 0) {
         verdict_count(verdict, verdict->count,
                       "after %" PRIu64 " round the clocks were farther apart than it promises",
                       "after %" PRIu64 " rounds the clocks were farther apart than they promise");

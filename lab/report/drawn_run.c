@@ -12,8 +12,8 @@ static uint32_t if_own(const struct history *history, uint32_t event, uint32_t p
     return event != HISTORY_NONE && history->events[event].process == process ? event : HISTORY_NONE;
 }
 
-/* Returns the delivery at the node that was asked, if it came before the answer, or else the send. Returns
- * HISTORY_NONE if the line completes no open request. */
+/* Returns the delivery at the node that was asked, if it came before the answer, or else a member's send.
+ * Returns HISTORY_NONE if the line completes no open request. */
 static uint32_t find_cause_of_answer(const struct history *history, uint32_t answer)
 {
     uint32_t number = history->events[answer].command;
@@ -25,7 +25,11 @@ static uint32_t find_cause_of_answer(const struct history *history, uint32_t ans
     }
     bool in_time =
         delivery != HISTORY_NONE && history_time(history, delivery) <= history_time(history, answer);
-    return in_time ? delivery : history->commands[number].send_event;
+    if (in_time) {
+        return delivery;
+    }
+    const struct command_record *command = &history->commands[number];
+    return command->send_event == operation->invoke ? command->number_event : command->send_event;
 }
 
 /* Finds the cause of an event. Call it for all events of one process, then for those of the next. `arrivals`
@@ -101,7 +105,7 @@ void drawn_run_open(struct drawn_run *run, const struct report *report)
     uint32_t *arrivals = names_new_none(history->command_count);
     uint32_t *losses = names_new_none(history->command_count);
 
-    *run = (struct drawn_run){.report = report, .history = history};
+    *run = (struct drawn_run){.report = report, .history = history, .price = price_of(history)};
     run->order = history_sort_events(history);
     run->drawn = memory_new_zeroed(history->event_count, sizeof *run->drawn);
     run->columns = memory_new_zeroed(history->life_count, sizeof *run->columns);
@@ -121,6 +125,9 @@ void drawn_run_open(struct drawn_run *run, const struct report *report)
     }
     free(arrivals);
     free(losses);
+    if (run->price.transport == TRANSPORT_PAXOS) {
+        drawn_run_trace_paxos(run);
+    }
     for (uint32_t i = 0; i < history->life_count; i++) {
         line_up(run, i);
     }

@@ -3,6 +3,7 @@
 #ifndef ORDEM_DRAWN_RUN_H
 #define ORDEM_DRAWN_RUN_H
 
+#include "lab/report/price.h"
 #include "lab/report/report.h"
 
 #define BLOCK_EVENTS 32768
@@ -33,6 +34,7 @@ struct short_number {
 struct drawn_run {
     const struct report *report;
     const struct history *history;
+    struct price price;
     struct drawn_event *drawn;           /* indexed by event; owned */
     uint32_t *order;                     /* events in the order of time; owned */
     struct order_column *columns;        /* indexed by life; owned */
@@ -45,6 +47,9 @@ struct drawn_run {
 
 /* Sorts the events by time, and finds their causes and their places. The report must outlive the run. */
 void drawn_run_open(struct drawn_run *run, const struct report *report);
+
+/* A step of drawn_run_open. (drawn_paxos.c) */
+void drawn_run_trace_paxos(struct drawn_run *run);
 
 /* Returns the log line of an event. It is valid until the next call. */
 struct text drawn_run_line(struct drawn_run *run, uint32_t event);

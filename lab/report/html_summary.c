@@ -1,6 +1,7 @@
 /* The summary of a run: the data that the page needs before it loads any block of events. */
 #include "lab/report/drawn_run.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
 #include "lab/report/html_sequence.h"
 #include "lab/report/luck.h"
@@ -62,6 +63,9 @@ static void add_processes(const struct drawn_run *run, cJSON *out)
         cJSON *item = document_add(list, NULL, cJSON_CreateObject());
         document_add_text(item, "name", history_process_name(history, p));
         document_add_text(item, "role", text_of(roles[process->role]));
+        if (process->role_name != NAMES_NONE) {
+            document_add_text(item, "job", history_text(history, process->role_name));
+        }
         document_add_int(item, "events", (int64_t)process->event_count);
         cJSON *lives = cJSON_AddArrayToObject(item, "lives");
         for (uint32_t i = 0; i < process->life_count; i++) {
@@ -299,85 +303,119 @@ static void add_orders(const struct drawn_run *run, cJSON *out)
 
 /* ---- latency ---- */
 
-struct latency_samples {
-    uint32_t bins[LATENCY_BINS]; /* a logarithmic scale, from 1 us */
-    uint64_t count;
-    int64_t highest_us;
-};
-
-/* `us` is negative if the clocks of two machines disagree. It then counts as 0. */
-static void add_latency(struct latency_samples *latencies, int64_t us)
-{
-    double at = us > 1 ? log10((double)us) * LATENCY_BINS / LATENCY_DECADES : 0;
-
-    latencies->bins[MIN((size_t)at, LATENCY_BINS - 1)]++;
-    latencies->count++;
-    latencies->highest_us = MAX(latencies->highest_us, us);
-}
-
-/* Writes [bin, count] for each non-empty bin. */
-static void add_latencies(const struct latency_samples *latencies, const char *name, cJSON *out)
+/* Sorts the latencies. Writes their percentiles, and [bin, count] for each non-empty bin of a logarithmic
+ * scale from 1 us. */
+static void add_latencies(int64_t *latencies, size_t count, const char *name, cJSON *out)
 {
     cJSON *object = cJSON_AddObjectToObject(out, name);
+    uint32_t bins[LATENCY_BINS] = {0};
 
-    document_add_unsigned(object, "count", latencies->count);
-    document_add_int(object, "highest", latencies->highest_us);
+    latency_sort(latencies, count);
+    document_add_unsigned(object, "count", count);
+    document_add_int(object, "highest", latency_percentile(latencies, count, 100));
+    add_numbers(object, "percentiles", 3,
+                (int64_t[]){latency_percentile(latencies, count, 50),
+                            latency_percentile(latencies, count, 90),
+                            latency_percentile(latencies, count, 99)});
+    for (size_t i = 0; i < count; i++) {
+        double at = latencies[i] > 1 ? log10((double)latencies[i]) * LATENCY_BINS / LATENCY_DECADES : 0;
+        bins[MIN((size_t)at, LATENCY_BINS - 1)]++;
+    }
     cJSON *list = cJSON_AddArrayToObject(object, "bins");
     for (size_t bin = 0; bin < LATENCY_BINS; bin++) {
-        if (latencies->bins[bin] > 0) {
-            add_numbers(list, NULL, 2, (int64_t[]){bin, latencies->bins[bin]});
+        if (bins[bin] > 0) {
+            add_numbers(list, NULL, 2, (int64_t[]){bin, bins[bin]});
         }
     }
+}
+
+/* The line from which a delivery's latency counts, or HISTORY_NONE. In the chat, only the time that a user
+ * sees is measured: from the request until a subscriber has the post. */
+static uint32_t find_latency_start(const struct drawn_run *run, const struct event *delivery)
+{
+    const struct history *history = run->history;
+    const struct operation *operation = history_operation_of(history, delivery->command);
+
+    if (run->price.transport != TRANSPORT_CHAT) {
+        return history->commands[delivery->command].send_event;
+    }
+    return operation != NULL && history->processes[delivery->process].subscribes ? operation->invoke
+                                                                                 : HISTORY_NONE;
 }
 
 static void add_all_latencies(const struct drawn_run *run, cJSON *out)
 {
     const struct history *history = run->history;
-    struct latency_samples answers = {0};
-    struct latency_samples deliveries = {0};
+    int64_t *latencies = memory_new(history->event_count * sizeof *latencies);
+    size_t count = 0;
 
     for (size_t i = 0; i < history->operation_count; i++) {
         const struct operation *operation = &history->operations[i];
         if (operation->status == OPERATION_OK && operation->latency_us >= 0) {
-            add_latency(&answers, operation->latency_us);
+            latencies[count++] = operation->latency_us;
         }
     }
-    for (size_t i = 0; i < history->event_count; i++) {
+    add_latencies(latencies, count, "answers", out);
+    count = 0;
+    for (size_t i = 0; i < history->event_count && !history->untimed; i++) {
         const struct event *event = &history->events[i];
-        if (event->kind != EVENT_DELIVER) {
-            continue;
-        }
-        uint32_t send = history->commands[event->command].send_event;
-        if (send != HISTORY_NONE) {
-            add_latency(&deliveries, event->wall_us - history_time(history, send));
+        uint32_t start = event->kind == EVENT_DELIVER ? find_latency_start(run, event) : HISTORY_NONE;
+        if (start != HISTORY_NONE) { /* the difference is negative if the clocks of two machines disagree */
+            latencies[count++] = MAX(event->wall_us - history_time(history, start), 0);
         }
     }
-    add_latencies(&answers, "answers", out);
-    add_latencies(&deliveries, "arrivals", out);
+    add_latencies(latencies, count, "arrivals", out);
+    free(latencies);
 }
 
 /* ---- messages ---- */
 
-/* Counts events by kind and by the role of their process. */
+/* Adds a [title, count] for each row. The count is null if the logs lack it. */
+static void add_price_rows(cJSON *parent, const char *name, const struct price_row *rows, size_t count)
+{
+    cJSON *list = cJSON_AddArrayToObject(parent, name);
+
+    for (size_t i = 0; i < count; i++) {
+        cJSON *row = document_add(list, NULL, cJSON_CreateArray());
+        document_add_text(row, NULL, text_of(_(rows[i].title)));
+        if (rows[i].messages == PRICE_UNLOGGED) {
+            document_add(row, NULL, cJSON_CreateNull());
+        } else {
+            document_add_int(row, NULL, rows[i].messages);
+        }
+    }
+}
+
+/* Only `receive` lines show whether a message arrived later after all, or twice. */
+static void add_faults(const struct drawn_run *run, cJSON *traffic)
+{
+    struct price_row rows[] = {{N_("lost by the simulated network")}, {N_("arrived a second time")}};
+    bool logs_receipts = false;
+
+    for (size_t i = 0; i < run->history->event_count; i++) {
+        rows[0].messages += run->drawn[i].lost;
+        rows[1].messages += run->drawn[i].repeated;
+        logs_receipts |= run->history->events[i].kind == EVENT_RECEIVE;
+    }
+    add_price_rows(traffic, "faults", rows, logs_receipts ? COUNT_OF(rows) : 0);
+}
+
 static void add_traffic(const struct drawn_run *run, cJSON *out)
 {
-    const struct history *history = run->history;
-    int64_t counts[ROLE_LAB + 1][EVENT_KIND_COUNT] = {0};
-    uint64_t lost = 0;
-    uint64_t repeated = 0;
-
-    for (size_t i = 0; i < history->event_count; i++) {
-        const struct event *event = &history->events[i];
-        counts[history->processes[event->process].role][event->kind]++;
-        lost += run->drawn[i].lost;
-        repeated += run->drawn[i].repeated;
-    }
+    static const char *const transports[] = {[TRANSPORT_UNKNOWN] = "other",
+                                             [TRANSPORT_DATAGRAMS] = "datagrams",
+                                             [TRANSPORT_BROKER] = "broker",
+                                             [TRANSPORT_PAXOS] = "paxos",
+                                             [TRANSPORT_CHAT] = "chat"};
+    const struct price *price = &run->price;
     cJSON *traffic = cJSON_AddObjectToObject(out, "traffic");
-    document_add_unsigned(traffic, "lost", lost);
-    document_add_unsigned(traffic, "repeated", repeated);
-    add_numbers(traffic, "replicas", EVENT_KIND_COUNT, counts[ROLE_REPLICA]);
-    add_numbers(traffic, "coordinators", EVENT_KIND_COUNT, counts[ROLE_COORDINATOR]);
-    add_numbers(traffic, "clients", EVENT_KIND_COUNT, counts[ROLE_CLIENT]);
+
+    document_add_text(out, "transport", text_of(transports[price->transport]));
+    add_price_rows(traffic, "total", &(struct price_row){N_("logged between the members"), price->total}, 1);
+    add_price_rows(traffic, "members", price->members, price->member_count);
+    add_price_rows(traffic, "clients", price->clients, price->client_count);
+    add_faults(run, traffic);
+    cJSON_AddBoolToObject(traffic, "isPartial", price->is_partial);
 }
 
 /* ---- the summary as a whole ---- */
@@ -386,8 +424,10 @@ static void add_traffic(const struct drawn_run *run, cJSON *out)
 static void add_names(const struct drawn_run *run, cJSON *out)
 {
     /* These kinds share their name in the logs with another kind. */
-    static const char *const renamed[EVENT_KIND_COUNT] = {
-        [EVENT_NETWORK] = "network", [EVENT_CHAT_SEND] = "say", [EVENT_CHAT_RECEIVE] = "hear"};
+    static const char *const renamed[EVENT_KIND_COUNT] = {[EVENT_NETWORK] = "network",
+                                                          [EVENT_CHAT_SEND] = "say",
+                                                          [EVENT_CHAT_RECEIVE] = "hear",
+                                                          [EVENT_CAMPAIGN] = "campaign"};
     cJSON *kinds = cJSON_AddArrayToObject(out, "kinds");
     cJSON *files = cJSON_AddArrayToObject(out, "files");
 

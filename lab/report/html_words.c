@@ -35,6 +35,14 @@ static const struct {
     {"diagram_note", N_("Time runs from left to right, each line is a process, each arrow a message. Wheel "
                         "or + and − to zoom, drag or arrow keys to move, point at a mark for its log line, "
                         "click to pin it.")},
+    {"diagram_broker", N_("Each arrow between members passes through RabbitMQ, which is not in the logs.")},
+    {"diagram_paxos",
+     N_("The arrows show phase 2, if the logs have the level debug: from the leader to each acceptor, and to "
+        "each learner from the acceptor that completed the majority. The logs contain no single answer of an "
+        "acceptor, no other notification of a learner, and no heartbeat.")},
+    {"diagram_chat",
+     N_("An arrow leads from the primary's write to its delivery at a backup or a subscriber. "
+        "The broker and the proxy log no messages, so the arrows pass them by.")},
     {"zoom_in", N_("Zoom in")},
     {"zoom_out", N_("Zoom out")},
     {"all", N_("Whole run")},
@@ -61,7 +69,7 @@ static const struct {
     {"l_crash", N_("killed, down until the line goes on")},
     {"l_pause", N_("paused")},
     {"l_elect", N_("leader elected")},
-    {"l_recover", N_("state installed")},
+    {"l_recover", N_("step of a recovery")},
     {"l_evidence", N_("proof of the counterexample")},
     {"l_dense", N_("density of events")},
     {"l_network", N_("configured network faults")},
@@ -88,6 +96,9 @@ static const struct {
     {"states_note", N_("The data of each replica that was up at the end. Keys that differ are marked.")},
     {"states_equal", N_("All {0} keys are the same at all replicas.")},
     {"states_differ", N_("{0} of {1} keys differ.")},
+    {"states_chat",
+     N_("In the chat, a key is a channel or a user, and its value is the last message to it.")},
+    {"states_single", N_("The logs show one copy of the data, with {0} keys.")},
     {"states_unknown", N_("The logs do not show the replicas' final states.")},
     {"not_set", N_("not set")},
     {"only_differing", N_("Only keys that differ")},
@@ -97,6 +108,9 @@ static const struct {
     {"orders_note", N_("One column for each replica, in the order in which it delivered. Marked: rows that "
                        "are not the same.")},
     {"orders_same", N_("The replicas delivered in the same order.")},
+    {"orders_single", N_("Fewer than two replicas delivered a command, so there is nothing to compare.")},
+    {"orders_chat",
+     N_("In the chat, an empty row is a change that no client asked for, such as a new epoch.")},
     {"orders_part", N_("The orders diverge at place {0}.")},
     {"orders_shift",
      N_("No two commands are known to stand in opposite orders, but from place {0} on the columns differ.")},
@@ -109,19 +123,34 @@ static const struct {
     {"latency", N_("Latency")},
     {"latency_answers", N_("a client's request until its answer")},
     {"latency_arrivals", N_("send until deliver")},
+    {"latency_arrivals_paxos", N_("a client's request until a learner delivers it")},
+    {"latency_arrivals_chat", N_("a client's request until a subscriber receives the post")},
     {"latency_axis", N_("time (logarithmic)")},
     {"share_axis", N_("share that was at least as fast")},
     {"none_measured", N_("Nothing was measured.")},
     {"messages", N_("Messages per command")},
-    {"m_requests", N_("client requests and answers")},
-    {"m_sent", N_("sent by replicas")},
-    {"m_ordered", N_("sent by the sequencer")},
-    {"m_received", N_("received")},
-    {"m_lost", N_("lost")},
-    {"m_repeated", N_("came twice")},
+    {"unlogged", N_("not logged")},
+    {"messages_note", N_("A message counts once for each receiver.")},
+    {"messages_other", N_("The logs contain only the messages that carry a command.")},
+    {"messages_datagrams", N_("One multicast reaches every node, also its sender.")},
+    {"messages_broker", N_("The logs contain only the messages that carry a command: no confirmation of "
+                           "RabbitMQ, no heartbeat, and no recovery.")},
+    {"messages_paxos",
+     N_("Each process logs one count when it stops. That includes heartbeats, elections and "
+        "reads. Several commands can share a message.")},
+    {"messages_chat",
+     N_("The logs contain no heartbeat and no acknowledgement of a backup, and nothing of the "
+        "broker, the proxy or a shared volume.")},
+    {"messages_partial", N_("A process that did not stop properly has logged no count, so the true figures "
+                            "are higher.")},
     {"commands", N_("{0} commands")},
     {"deliveries", N_("{0} deliveries")},
     {"nodes", N_("{0} nodes")},
+    {"proposer", N_("{0} proposers")},
+    {"acceptor", N_("{0} acceptors")},
+    {"learner", N_("{0} learners")},
+    {"server", N_("{0} servers")},
+    {"listener", N_("{0} subscribers")},
     {"broken", N_("The page's data cannot be read: {0}")},
 };
 

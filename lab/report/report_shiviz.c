@@ -87,6 +87,10 @@ static bool draw_next(struct drawing *drawing, uint32_t process, bool force)
     }
     uint32_t number = history->processes[process].events[drawing->next[process]];
     enum event_kind kind = history->events[number].kind;
+    if (kind == EVENT_ACCEPT || kind == EVENT_ACCEPTED) { /* only the report can link these steps */
+        drawing->next[process]++;
+        return true;
+    }
     uint32_t cause = kind != EVENT_FAULT ? history_cause(history, number) : HISTORY_NONE;
     if (cause != HISTORY_NONE && drawing->causes[cause] != NULL) {
         for (size_t p = 0; p < history->process_count; p++) {

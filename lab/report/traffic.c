@@ -129,6 +129,11 @@ static enum traffic_type type_of(const struct traffic *traffic, const cJSON *lin
     if (logged_is(line, "command_type", "register login channel subscribe leave message")) {
         return TRAFFIC_IGNORED; /* of the chat, the diagram shows only the posts */
     }
+    const char *state = logged_string(line, "state");
+    if (logged_is(line, "event", "elect") && state[0] != '\0' && !same(state, "takes over") &&
+        !same(state, "leads")) {
+        return TRAFFIC_IGNORED; /* a server of the chat follows, or waits */
+    }
     for (size_t i = 0; i < COUNT_OF(types); i++) {
         if (logged_is(line, "event", types[i].event) && logged_member(line, types[i].needs) != NULL) {
             return types[i].type;

@@ -221,11 +221,11 @@ class Drawing extends Sheet {
     paper.beginPath();
     if (kind === "deliver") {
       this.diamond(x, y, size + 1, colour ?? palette.deliver);
-    } else if (kind === "send" || kind === "invoke") {
+    } else if (kind === "send" || kind === "invoke" || kind === "accept") {
       paper.fillStyle = colour ?? palette.send;
       paper.arc(x, y, size, 0, FULL_CIRCLE);
       paper.fill();
-    } else if (kind === "receive" || kind === "complete") {
+    } else if (kind === "receive" || kind === "complete" || kind === "accepted") {
       paper.arc(x, y, size - 0.8, 0, FULL_CIRCLE);
       this.outline(colour ?? palette.message);
     } else if (kind === "elect") {

@@ -143,7 +143,8 @@ class Page {
     );
     const panels = make("div", { id: "panels", className: this.isSideBySide ? "beside" : "" });
     panels.append(...this.view.panels.map((panel) => panel.element));
-    return section("diagram", tools, panels, lead("diagram_note"), this.legend);
+    const notes = partNotes("diagram", this.shown);
+    return section("diagram", tools, panels, lead("diagram_note"), ...notes, this.legend);
   }
 
   clientsChoice() {

@@ -4,6 +4,9 @@ const OVERVIEW_HEIGHT = 44;
 const PADDING = 8; /* pixels at the sides of the overview, and around the tooltip */
 const REACH = 14; /* pixels between the pointer and a mark */
 
+/* The processes that a part counts instead of nodes. */
+const JOBS = { paxos: ["proposer", "acceptor", "learner"], chat: ["server", "listener"] };
+
 class Panel {
   constructor(view, run, verdicts) {
     this.view = view;
@@ -36,8 +39,12 @@ class Panel {
   }
 
   describeSize() {
-    const figures = ["nodes", "commands", "deliveries", "events"];
-    return figures.map((name) => word(name, formatNumber(this.run[name]))).join(" · ");
+    const { run } = this;
+    const countOf = (job) => run.processes.filter((process) => process.job === job).length;
+    const jobs = (JOBS[run.transport] ?? []).map((job) => [job, countOf(job)]);
+    const members = jobs.length > 0 ? jobs.filter(([, count]) => count > 0) : [["nodes", run.nodes]];
+    const figures = [...members, ...["commands", "deliveries", "events"].map((name) => [name, run[name]])];
+    return figures.map(([name, count]) => word(name, formatNumber(count))).join(" · ");
   }
 
   draw() {

@@ -10,6 +10,21 @@ function lead(name) {
   return make("p", { className: "lead" }, word(name));
 }
 
+/* A text in the words of the run's part, or undefined if that part has none of its own. */
+function partWord(name, run) {
+  return words[`${name}_${run.transport}`];
+}
+
+function runNote(run, text) {
+  return make("p", { className: "lead" }, logText(run.name), ": ", text);
+}
+
+/* For each run, what its part's logs contain and lack for a section. */
+function partNotes(name, runs) {
+  const explained = runs.filter((run) => partWord(name, run) !== undefined);
+  return explained.map((run) => runNote(run, partWord(name, run)));
+}
+
 function button(properties, onclick, ...content) {
   return make("button", { type: "button", ...properties, onclick }, ...content);
 }

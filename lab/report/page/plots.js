@@ -16,22 +16,14 @@ const LATENCY_KINDS = [
 /* The microseconds at which a bin begins. */
 const binTime = (bin) => 10 ** (bin / BINS_PER_DECADE);
 
-function percentile(latencies, share) {
-  let sum = 0;
-  for (const [bin, count] of latencies.bins) {
-    sum += count;
-    if (sum >= share * latencies.count) return Math.min(binTime(bin + 0.5), latencies.highest);
-  }
-  return latencies.highest;
-}
-
 /* One curve for each kind of latency that a run has. `style` has the attributes of its line. */
 function latencyCurves(runs) {
   const curves = [];
   runs.forEach((run, index) => {
     for (const { member, title, dash } of LATENCY_KINDS) {
       const style = { class: `curve ${RUN_COLOURS[index]}`, "stroke-dasharray": dash };
-      if (run[member].count > 0) curves.push({ run, latencies: run[member], title: word(title), style });
+      const text = partWord(title, run) ?? word(title);
+      if (run[member].count > 0) curves.push({ run, latencies: run[member], title: text, style });
     }
   });
   return curves;
@@ -94,7 +86,7 @@ function latencyRow({ run, latencies, title, style }) {
   const sample = svg("svg", { viewBox: "0 0 30 8", class: "sample" }, line);
   return tableRow(
     rowHeading(sample, " ", logText(run.name), ": ", title),
-    ...[0.5, 0.9, 0.99].map((share) => make("td", {}, formatRoundedTime(percentile(latencies, share)))),
+    ...latencies.percentiles.map((time) => make("td", {}, formatRoundedTime(time))),
     make("td", {}, formatNumber(latencies.count)),
   );
 }
@@ -111,38 +103,54 @@ function latencyFigure(runs) {
 
 /* ---- messages ---- */
 
-/* For each kind of message, its number per command. The keys name the texts of the rows. */
-function messagesPerCommand(run) {
-  const { replicas, coordinators, clients, lost, repeated } = run.traffic;
-  const { send, receive, invoke, complete } = run.kind;
-  const perCommand = (count) => (run.commands > 0 ? count / run.commands : 0);
-  return {
-    m_requests: perCommand(clients[invoke] + clients[complete]),
-    m_sent: perCommand(replicas[send]),
-    m_ordered: perCommand(coordinators[send]),
-    m_received: perCommand(replicas[receive] + coordinators[receive]),
-    m_lost: perCommand(lost),
-    m_repeated: perCommand(repeated),
-  };
+/* The groups of rows in `run.traffic`. A row is [its title, its messages]; null stands for "not logged". */
+const TRAFFIC_GROUPS = ["total", "members", "clients", "faults"];
+
+/* Maps the title of each row of a group to its messages per command. */
+function messagesPerCommand(run, group) {
+  const perCommand = (count) => (count === null ? null : count / run.commands);
+  return new Map(run.traffic[group].map(([title, count]) => [title, perCommand(count)]));
 }
 
-/* A number, and a bar whose full length stands for `highest`. */
+/* A number, and a bar whose full length stands for `highest`. `number` is undefined for a row of another
+ * part. */
 function barCells(number, highest, colour) {
+  if (number === undefined) return [make("td", {}, MARKS.none), make("td")];
+  if (number === null) return [make("td", { colSpan: 2, className: "unlogged" }, word("unlogged"))];
   const rect = svg("rect", { x: 0, y: 0, width: (number / highest) * 100, height: 10, class: colour });
   const bar = svg("svg", { viewBox: "0 0 100 10", preserveAspectRatio: "none", class: "bar" }, rect);
   const text = formatNumber(number, 2);
   return [make("td", { className: "number" }, text), make("td", { className: "barcell" }, bar)];
 }
 
-function messageFigure(runs) {
-  const columns = runs.map(messagesPerCommand);
-  const highest = Math.max(0.001, ...columns.flatMap(Object.values));
-  const head = tableRow(make("th"), ...runs.map((run) => make("th", { colSpan: 2 }, logText(run.name))));
-  const rows = Object.keys(columns[0]).map((name) => {
-    const cells = columns.flatMap((column, index) => barCells(column[name], highest, RUN_COLOURS[index]));
-    return tableRow(rowHeading(word(name)), ...cells);
+function messageRows(runs, group, highest) {
+  const columns = runs.map((run) => messagesPerCommand(run, group));
+  const titles = new Set(columns.flatMap((column) => [...column.keys()]));
+  return [...titles].map((title) => {
+    const cells = columns.flatMap((column, i) => barCells(column.get(title), highest, RUN_COLOURS[i]));
+    return make("tr", { className: group }, rowHeading(title), ...cells);
   });
-  return make("figure", {}, make("h3", {}, word("messages")), scrollingTable("figures messages", head, rows));
+}
+
+function messageFigure(runs) {
+  const heading = make("h3", {}, word("messages"));
+  if (runs.some((run) => run.commands === 0)) {
+    return make("figure", {}, heading, make("p", {}, word("none_measured")));
+  }
+  const numbersOf = (run) => TRAFFIC_GROUPS.flatMap((group) => [...messagesPerCommand(run, group).values()]);
+  const highest = Math.max(0.001, ...runs.flatMap(numbersOf));
+  const head = tableRow(make("th"), ...runs.map((run) => make("th", { colSpan: 2 }, logText(run.name))));
+  const rows = TRAFFIC_GROUPS.flatMap((group) => messageRows(runs, group, highest));
+  const partial = runs.filter((run) => run.traffic.isPartial);
+  return make(
+    "figure",
+    {},
+    heading,
+    scrollingTable("figures messages", head, rows),
+    lead("messages_note"),
+    ...partNotes("messages", runs),
+    ...partial.map((run) => runNote(run, word("messages_partial"))),
+  );
 }
 
 function priceSection(runs) {

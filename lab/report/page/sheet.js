@@ -55,8 +55,8 @@ function paperOf(canvas, width, height) {
   return paper;
 }
 
-/* Returns the lanes from top to bottom, as {name, role, processes}. The slots of one client ("client1.7")
- * share a lane. The lab has none. */
+/* Returns the lanes from top to bottom, as {name, role, job, processes}. The slots of one client
+ * ("client1.7") share a lane. The lab has none. */
 function lanesOf(run, showsClients) {
   const lanes = new Map();
   run.processes.forEach((process, number) => {
@@ -64,12 +64,14 @@ function lanesOf(run, showsClients) {
     if (process.role === "lab" || (isClient && !showsClients)) return;
     const name = isClient ? process.name.replace(/\.\d+$/, "") : process.name;
     const key = `${process.role} ${name}`;
-    if (!lanes.has(key)) lanes.set(key, { name, role: process.role, processes: [] });
+    if (!lanes.has(key)) lanes.set(key, { name, role: process.role, job: process.job, processes: [] });
     lanes.get(key).processes.push(number);
   });
-  const rank = { client: 0, replica: 1, coordinator: 2 };
+  /* In Paxos, this is the order in which a command travels. */
+  const ranks = { client: 0, proposer: 1, acceptor: 2, replica: 3, coordinator: 4 };
+  const rank = ({ role, job }) => ranks[job === "proposer" || job === "acceptor" ? job : role];
   const compareNames = new Intl.Collator("en", { numeric: true }).compare;
-  return [...lanes.values()].sort((a, b) => rank[a.role] - rank[b.role] || compareNames(a.name, b.name));
+  return [...lanes.values()].sort((a, b) => rank(a) - rank(b) || compareNames(a.name, b.name));
 }
 
 class Sheet {

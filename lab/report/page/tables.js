@@ -126,6 +126,7 @@ function stateTable(run, onlyDiffering) {
 function stateFinding(run) {
   const [differing, agreed] = run.keys;
   if (differing === 0 && agreed === 0) return findingLine(word("states_unknown"), false);
+  if (run.replicas.length === 1) return findingLine(word("states_single", formatNumber(agreed)), false);
   if (differing === 0) return findingLine(word("states_equal", formatNumber(agreed)), false);
   return findingLine(word("states_differ", formatNumber(differing), formatNumber(differing + agreed)), true);
 }
@@ -141,7 +142,7 @@ function stateSection(runs) {
   onlyDiffering.onchange = fill;
   fill();
   const choice = make("label", { className: "choice" }, onlyDiffering, " ", word("only_differing"));
-  return section("states", lead("states_note"), choice, columns);
+  return section("states", lead("states_note"), ...partNotes("states", runs), choice, columns);
 }
 
 /* ---- delivery orders ---- */
@@ -168,7 +169,8 @@ class OrderTable {
 
   /* A missing delivery shifts a column, but does not violate total order. */
   drawFinding() {
-    const { parting, verdicts } = this.run;
+    const { parting, verdicts, columns } = this.run;
+    if (columns.length < 2) return findingLine(word("orders_single"), false);
     if (parting === 0) return findingLine(word("orders_same"), false);
     const isViolated = verdicts.some(({ name, outcome }) => name === "total_order" && outcome === "violated");
     return findingLine(word(isViolated ? "orders_part" : "orders_shift", formatNumber(parting)), true);
@@ -231,5 +233,6 @@ class OrderTable {
 
 function orderSection(page, runs) {
   const tables = runs.map((run) => new OrderTable(page, run).element);
-  return section("orders", lead("orders_note"), make("div", { className: "columns" }, ...tables));
+  const columns = make("div", { className: "columns" }, ...tables);
+  return section("orders", lead("orders_note"), ...partNotes("orders", runs), columns);
 }

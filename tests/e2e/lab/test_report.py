@@ -37,7 +37,7 @@ def run(name, part, *options):
     """Runs a part once for all tests of this file, and returns the folder of its logs."""
     path = os.path.join(folder(), name)
     if not os.path.exists(path):
-        broker = {} if part == "parte1" else {"AMQP_URL": shared_broker().url}
+        broker = {"AMQP_URL": shared_broker().url} if part in ("parte2", "parte3", "parte4") else {}
         status, out, err = lab("run", part, "--out", path, *options, **broker)
         assert status in (0, 1, 2), err
         assert f"{path}/report.html" in out, out
@@ -700,12 +700,112 @@ def long_a_large_run_is_loaded_window_by_window():
     assert browser.errors() == []
 
 
+def summary_of(*logs):
+    """Returns the data from which the page takes the figures of a run."""
+    with open(report("figures", *logs), encoding="utf-8") as file:
+        packed = re.search(r'id="run0">([^<]*)<', file.read())[1]
+    return json.loads(zlib.decompress(base64.b64decode(packed)))
+
+
+def messages_of(summary):
+    return {
+        title: count
+        for group in ("total", "members", "clients")
+        for title, count in summary["traffic"][group]
+    }
+
+
+def paxos_run():
+    return run("paxos", "paxos", "--ops", "9", "--rate", "30", "--reads", "0")
+
+
+def test_the_price_of_paxos_is_what_its_processes_counted():
+    lines = lines_of(paxos_run())
+    counts = {line["node"]: line["messages"] for line in lines if line["event"] == "stop"}
+    summary = summary_of(paxos_run())
+    messages = messages_of(summary)
+    assert messages.pop("logged between the members") == sum(counts.values()) > 4 * summary["commands"]
+    assert messages.pop("clients' requests and their answers") == 18
+    assert messages == {
+        f"the {role}s' calls, and their answers": sum(counts[f"{role}-{number}"] for number in (1, 2, 3))
+        for role in ("proposer", "acceptor", "learner")
+    }
+    latencies = sorted(line["latency_us"] for line in lines if line["event"] == "complete")
+    assert summary["answers"]["percentiles"] == [latencies[4], latencies[8], latencies[8]]
+    assert not summary["traffic"]["isPartial"]
+
+    lacking = shutil.copytree(paxos_run(), os.path.join(folder(), "paxos-without-stop"))
+    with open(os.path.join(lacking, "acceptor-1.jsonl"), "w", encoding="utf-8") as file:
+        kept = [line for line in lines if line["node"] == "acceptor-1" and line["event"] != "stop"]
+        file.writelines(json.dumps(line) + "\n" for line in kept)
+    assert summary_of(lacking)["traffic"]["isPartial"]
+
+
+def test_the_price_of_the_chat_counts_its_own_messages():
+    chat = run("short-chat", "parte5", "--ops", "12", "--rate", "60")
+    lines = lines_of(chat)
+    traced = [line for line in lines if "message_id" in line]
+    of_servers = [line for line in traced if line["node"].startswith("server")]
+    sent = {line["message_id"] for line in of_servers if line["event"] == "send"}
+    between = sum(line["event"] == "receive" and line["message_id"] in sent for line in of_servers)
+    posts = [line for line in lines if line["node"].startswith("listener") and line["event"] == "deliver"]
+    summary = summary_of(chat)
+    assert between > 0 and messages_of(summary) == {
+        "logged between the members": between,
+        "from server to server": between,
+        "clients' requests and their answers": sum(line["node"].startswith("client") for line in traced),
+        "posts that reached a subscriber": sum(line["node"].startswith("listener") for line in traced),
+    }
+    assert summary["arrivals"]["count"] == len(posts)
+
+
+def test_only_a_server_that_leads_is_drawn_as_the_leader():
+    logs = {
+        name: [
+            log_line(0, name, "start", part="parte5", role="server"),
+            log_line(1, name, "elect", state=state),
+        ]
+        for name, state in (("server1", "follows"), ("server2", "leads"), ("server3", "waits"))
+    }
+    summary = summary_of(write_logs("followers", **logs))
+    elected = [mark["process"] for mark in summary["marks"] if summary["kinds"][mark["kind"]] == "elect"]
+    assert [summary["processes"][process]["name"] for process in elected] == ["server2"]
+
+
+def test_messages_that_the_logs_lack_are_not_counted_as_zero():
+    for name, events, received in (("debug", "send receive deliver", 1), ("info", "send deliver", None)):
+        lines = [log_line(0, "node1", "start", part="parte2")]
+        lines += [
+            log_line(us, "node1", event, **set_command(1)) for us, event in enumerate(events.split(), 1)
+        ]
+        assert messages_of(summary_of(write_logs(name, node1=lines))) == {
+            "logged between the members": received and 1 + received,
+            "from the nodes to RabbitMQ": 1,
+            "from RabbitMQ to the nodes": received,
+        }
+
+
+def long_the_messages_of_paxos_pass_through_its_acceptors():
+    browser = open_report(os.path.join(paxos_run(), "report.html"), width=1280, height=720)
+    lanes = browser.run("return window.ordem.runs[0].lanes.map(({name}) => name.replace(/-?\\d+$/, ''))")
+    assert [name for name, _ in itertools.groupby(lanes)] == ["client", "proposer", "acceptor", "learner"]
+    events = [line["event"] for line in lines_of(paxos_run())]
+    arrows = sum(events.count(event) for event in ("send", "accepted", "deliver", "complete"))
+    assert events.count("accepted") > 0 and drawn(browser)["arrows"] == arrows, drawn(browser)
+
+    price = browser.run("return document.getElementById('price').innerText")
+    assert "sequencer" not in price and "logs one count" in price, price
+    lines_in_cells = """return [...document.querySelectorAll('#price td')].map((cell) => {
+        const range = document.createRange();
+        range.selectNodeContents(cell);
+        return range.getClientRects().length;})"""
+    assert max(browser.run(lines_in_cells)) == 1, "a figure is broken into two lines"
+
+
 # Tier: edit
 def test_a_report_contains_the_verdicts_of_its_logs():
-    with open(report("direct", f"{ROOT}/tests/logs/causal-direct"), encoding="utf-8") as file:
-        packed = re.search(r'id="run0">(.*?)</script>', file.read(), re.S)[1]
-    summary = zlib.decompress(base64.b64decode(packed)).decode()
-    assert '"violated"' in summary and '"holds"' in summary, summary
+    outcomes = {verdict["outcome"] for verdict in summary_of(f"{ROOT}/tests/logs/causal-direct")["verdicts"]}
+    assert {"violated", "holds"} <= outcomes, outcomes
 
 
 def test_unusable_logs_and_output_files_are_refused():

@@ -1,0 +1,196 @@
+#include "lab/report/price.h"
+
+#include "common/base/words.h"
+#include "lab/plan/part_plan.h"
+
+#include <assert.h>
+
+static void add_member_row(struct price *price, const char *title, int64_t messages)
+{
+    assert(price->member_count < PRICE_ROWS_MAX);
+    price->members[price->member_count++] = (struct price_row){title, messages};
+    if (messages == PRICE_UNLOGGED) {
+        price->total = PRICE_UNLOGGED;
+    } else if (price->total != PRICE_UNLOGGED) {
+        price->total += messages;
+    }
+}
+
+/* A run without such clients gets no row. */
+static void add_client_row(struct price *price, const char *title, int64_t messages)
+{
+    assert(price->client_count < PRICE_ROWS_MAX);
+    if (messages > 0) {
+        price->clients[price->client_count++] = (struct price_row){title, messages};
+    }
+}
+
+/* ---- parts 1 to 4 log each command that they send and receive ---- */
+
+static int64_t count_lines(const struct history *history, enum process_role role, enum event_kind kind)
+{
+    int64_t count = 0;
+
+    for (size_t p = 0; p < history->process_count; p++) {
+        const struct process *process = &history->processes[p];
+        for (size_t i = 0; process->role == role && i < process->event_count; i++) {
+            count += history->events[process->events[i]].kind == kind;
+        }
+    }
+    return count;
+}
+
+/* `receive` lines have the level debug. Logs without any do not show that nothing arrived. */
+static int64_t count_receipts(const struct history *history, enum process_role role)
+{
+    int64_t count = count_lines(history, role, EVENT_RECEIVE);
+
+    return count > 0 ? count : PRICE_UNLOGGED;
+}
+
+static void count_with_broker(const struct history *history, const struct part_plan *plan,
+                              struct price *price)
+{
+    bool has_leader = plan->first_takes_sets;
+
+    add_member_row(price, has_leader ? N_("from the leader to RabbitMQ") : N_("from the nodes to RabbitMQ"),
+                   count_lines(history, ROLE_REPLICA, EVENT_SEND));
+    if ((plan->abilities & HAS_SEQUENCER) != 0) {
+        int64_t sent = count_lines(history, ROLE_COORDINATOR, EVENT_SEND);
+        add_member_row(price, N_("from RabbitMQ to the sequencer"),
+                       count_receipts(history, ROLE_COORDINATOR));
+        add_member_row(price, N_("from the sequencer to RabbitMQ"), sent > 0 ? sent : PRICE_UNLOGGED);
+    }
+    add_member_row(price,
+                   has_leader ? N_("from RabbitMQ to the followers") : N_("from RabbitMQ to the nodes"),
+                   count_receipts(history, ROLE_REPLICA));
+}
+
+static void count_direct(const struct history *history, struct price *price)
+{
+    add_member_row(price, N_("received by the nodes"), count_receipts(history, ROLE_REPLICA));
+    if (count_lines(history, ROLE_COORDINATOR, EVENT_RECEIVE) > 0) {
+        add_member_row(price, N_("received by other processes"), count_receipts(history, ROLE_COORDINATOR));
+    }
+}
+
+/* ---- a process of Paxos logs one count, when it stops ---- */
+
+static int64_t sum_counts(const struct history *history, const char *role, struct price *price)
+{
+    int64_t sum = 0;
+    bool is_logged = false;
+
+    for (size_t p = 0; p < history->process_count; p++) {
+        const struct process *process = &history->processes[p];
+        if (process->role_name != NAMES_NONE && text_is(history_text(history, process->role_name), role)) {
+            sum += (int64_t)process->counted_messages;
+            is_logged |= process->counts_logged > 0;
+            price->is_partial |= process->counts_logged < process->starts;
+        }
+    }
+    return is_logged ? sum : PRICE_UNLOGGED;
+}
+
+static void count_paxos(const struct history *history, struct price *price)
+{
+    add_member_row(price, N_("the proposers' calls, and their answers"),
+                   sum_counts(history, "proposer", price));
+    add_member_row(price, N_("the acceptors' calls, and their answers"),
+                   sum_counts(history, "acceptor", price));
+    add_member_row(price, N_("the learners' calls, and their answers"),
+                   sum_counts(history, "learner", price));
+    int64_t of_stores = sum_counts(history, "store", price);
+    if (of_stores > 0) {
+        add_member_row(price, N_("the stores' calls, and their answers"), of_stores);
+    }
+}
+
+/* ---- the chat logs each message that is not periodic, at its sender and at its receiver ---- */
+
+static void count_chat(const struct history *history, struct price *price)
+{
+    int64_t between_servers = 0;
+    int64_t of_clients = 0;
+    int64_t publications = 0;
+    bool is_logged = false;
+
+    for (size_t i = 0; i < history->transfer_count; i++) {
+        const struct transfer_record *transfer = &history->transfers[i];
+        const struct event *line = &history->events[transfer->event];
+        const struct process *process = &history->processes[line->process];
+        is_logged |= process->is_server;
+        if (process->subscribes) {
+            publications += line->kind == EVENT_CHAT_RECEIVE;
+        } else if (process->role == ROLE_CLIENT) {
+            of_clients++;
+        } else if (process->is_server && transfer->send != HISTORY_NONE) {
+            uint32_t sender = history->events[history->transfers[transfer->send].event].process;
+            between_servers += history->processes[sender].is_server;
+        }
+    }
+    add_member_row(price, N_("from server to server"), is_logged ? between_servers : PRICE_UNLOGGED);
+    add_client_row(price, N_("clients' requests and their answers"), of_clients);
+    add_client_row(price, N_("posts that reached a subscriber"), publications);
+}
+
+/* ---- any run ---- */
+
+/* Returns NULL if no process names a part of the lab. */
+static const struct part_plan *find_plan(const struct history *history)
+{
+    for (const struct part_plan *plan = part_plans; plan->name != NULL; plan++) {
+        if (history_is_of(history, plan->name)) {
+            return plan;
+        }
+    }
+    return NULL;
+}
+
+static enum transport transport_of(const struct part_plan *plan)
+{
+    if (plan == NULL) {
+        return TRANSPORT_UNKNOWN;
+    }
+    if (plan->users == USERS_HTTP) {
+        return TRANSPORT_PAXOS;
+    }
+    if (plan->users == USERS_ZMQ) {
+        return TRANSPORT_CHAT;
+    }
+    return plan->has_broker ? TRANSPORT_BROKER : TRANSPORT_DATAGRAMS;
+}
+
+/* A read that a node answers by itself is no command. A request that timed out has no answer. */
+static int64_t count_requests_and_answers(const struct history *history)
+{
+    int64_t count = 0;
+
+    for (size_t i = 0; i < history->operation_count; i++) {
+        const struct command_record *command = &history->commands[history->operations[i].command];
+        if (command->send_event != HISTORY_NONE || command->delivery != HISTORY_NONE) {
+            count += history->operations[i].status == OPERATION_UNKNOWN ? 1 : 2;
+        }
+    }
+    return count;
+}
+
+struct price price_of(const struct history *history)
+{
+    const struct part_plan *plan = find_plan(history);
+    struct price price = {.transport = transport_of(plan)};
+
+    if (price.transport == TRANSPORT_CHAT) {
+        count_chat(history, &price);
+        return price;
+    }
+    if (price.transport == TRANSPORT_PAXOS) {
+        count_paxos(history, &price);
+    } else if (plan != NULL && plan->has_broker) {
+        count_with_broker(history, plan, &price);
+    } else {
+        count_direct(history, &price);
+    }
+    add_client_row(&price, N_("clients' requests and their answers"), count_requests_and_answers(history));
+    return price;
+}
