@@ -352,6 +352,14 @@ def long_a_foreign_scene_is_refused_with_the_reason():
     assert page.texts(".request"), "a new game begins"
 
 
+def long_the_lesson_keeps_its_addresses_in_the_full_page():
+    page = shared_page()
+    try:
+        released.open_lesson_addresses(page.browser, page.url)
+    finally:
+        shared_page.cache_clear()
+
+
 def long_what_the_page_of_1_5_0_has_stored_opens():
     with scratch_folder() as folder:
         released.unpack("browser", folder, "be6cc1bf")

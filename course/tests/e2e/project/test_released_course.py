@@ -281,6 +281,48 @@ def long_a_class_keeps_the_terms_of_its_handout_and_an_extension():
             assert files <= files_in(f"{folder}/{out}") and columns <= columns_in(f"{folder}/{out}")
 
 
+def long_saved_runs_of_the_levels_first_and_many_are_repeated():
+    with saved("try", "67692197") as folder:
+        for exercise, solution, guarantee, sentence in (
+            ("consensus", "late.py", "progress", "no node decides"),
+            ("quorum-store", "versions_as_text.py", "linearizable", "node1 reads aw, although bc"),
+            ("reliable-broadcast", "one_digit.py", "delivery", "node1 never delivers"),
+        ):
+            check_the_saved_run(folder, exercise, solution, guarantee, sentence)
+
+
+def long_an_exercise_of_a_teacher_with_a_report_keeps_its_points():
+    with saved("own", "67692197") as folder:
+        options = "--points", "terms.txt", "--language", "python", "--seed", "7"
+        done = lab_in(folder, "handout", "./echo", *options, "--out", "new")
+        assert done.returncode == 0, done
+        assert (
+            Path(folder, "new/points.txt").read_text() == Path(folder, "handout-echo/points.txt").read_text()
+        )
+
+        done = lab_in(folder, "grade", "./echo", "submissions/student2.py", TZ="UTC")
+        assert done.returncode == 0, done
+        rows = grades_in(f"{folder}/grades", "name", "points", "most")
+        assert rows == [("student1", "104", "104"), ("student2", "70", "104"), ("student3", "0", "104")], rows
+        assert grades_in(f"{folder}/grades", "busy.silent", "levels.busy")[1] == ("violated", "holds")
+
+
+def long_a_class_that_was_graded_up_to_a_level_keeps_its_points_and_names():
+    expected = [("fabio_reis", "15", "100"), ("student1", "100", "100"), ("student3", "0", "100")]
+    with saved("grading", "67692197") as folder:
+        files, columns = files_in(f"{folder}/grades"), columns_in(f"{folder}/grades")
+        for out, arguments in (
+            ("grades", ("submissions/fabio_reis.py",)),
+            ("again", ("submissions", "--students", "class.txt", "--seed", "7", "--out", "again")),
+        ):
+            done = lab_in(folder, "grade", "consensus", *arguments, TZ="UTC")
+            assert done.returncode == 0, done
+            assert grades_in(f"{folder}/{out}", "name", "points", "most") == expected, done
+            assert grades_in(f"{folder}/{out}", "levels.first")[0] == ("violated",)
+            assert "Fábio Reis" in Path(folder, out, "moodle.csv").read_text(encoding="utf-8-sig")
+            assert files <= files_in(f"{folder}/{out}") and columns <= columns_in(f"{folder}/{out}")
+
+
 # Tier: submission
 def long_a_points_file_of_1_4_pays_for_economy_at_each_full_level():
     """Extra messages also cost the 1.5 default points of the level `reorders`, and no others."""
