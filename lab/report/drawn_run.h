@@ -3,7 +3,7 @@
 #ifndef ORDEM_DRAWN_RUN_H
 #define ORDEM_DRAWN_RUN_H
 
-#include "lab/report/price.h"
+#include "lab/judge/price.h"
 #include "lab/report/report.h"
 
 #define BLOCK_EVENTS 32768
@@ -47,9 +47,6 @@ struct drawn_run {
 
 /* Sorts the events by time, and finds their causes and their places. The report must outlive the run. */
 void drawn_run_open(struct drawn_run *run, const struct report *report);
-
-/* A step of drawn_run_open. (drawn_paxos.c) */
-void drawn_run_trace_paxos(struct drawn_run *run);
 
 /* Returns the log line of an event. It is valid until the next call. */
 struct text drawn_run_line(struct drawn_run *run, uint32_t event);

@@ -1,4 +1,4 @@
-#include "lab/report/price.h"
+#include "lab/judge/price.h"
 
 #include "common/base/words.h"
 #include "lab/plan/part_plan.h"
