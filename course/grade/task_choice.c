@@ -96,11 +96,9 @@ static int choose_interface(struct grading *grading, const char *name, struct er
                          "--interface rule");
     }
     if (wanted == INTERFACES && grading->interface == INTERFACE_RULE) {
-        screen_print_note(
-            _("This is the task for order.c. For the exercise with nodes, add --interface node."));
+        screen_print_note(_("This is the task for order.c."));
     } else if (wanted == INTERFACES) {
-        screen_print_note(
-            _("This is the exercise with nodes. For the older task with order.c, add --interface rule."));
+        screen_print_note(_("This is the exercise with nodes."));
     }
     return 0;
 }

@@ -10,20 +10,24 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+static const char *defence_of(char path[PATH_MAX], const struct grading *grading, const char *name)
+{
+    return path_format(path, "%s/defence/%s.html", grading->out, name);
+}
+
 static int write_defence(const struct grading *grading, const struct grade *grade, struct error *error)
 {
-    const char *path = PATH_OF("%s/defence/%s.html", grading->out, grade->row->name);
     char *questions =
         grade->state == GRADE_TRIED ? utf8_from_file(PATH_OF("%s/defence", grade->result->work)) : NULL;
     struct buffer page = {0};
+    char path[PATH_MAX];
 
-    unlink(path);
     if (questions == NULL) {
         return 0;
     }
     html_start(&page, STRING_OF(_("Oral defence: %s"), roster_shown_name(grade->row)));
     buffer_add_string(&page, questions);
-    int code = path_write(path, buffer_text(&page), error);
+    int code = path_write(defence_of(path, grading, grade->row->name), buffer_text(&page), error);
     buffer_free(&page);
     free(questions);
     return code;
@@ -76,15 +80,24 @@ static int write_sources(const struct grading *grading, const struct grade *grad
                       error);
 }
 
+int authorship_remove(const struct grading *grading, const char *name, struct error *error)
+{
+    char path[PATH_MAX];
+
+    for (enum language language = 0; language < LANGUAGE_UNKNOWN; language++) {
+        if (directory_remove(sources_of(path, grading, language, name), error) != 0) {
+            return ERROR_FILE;
+        }
+    }
+    unlink(defence_of(path, grading, name));
+    return 0;
+}
+
 int authorship_write(const struct grading *grading, const struct grade *grade, bool has_sources,
                      struct error *error)
 {
-    char folder[PATH_MAX];
-
-    for (enum language language = 0; language < LANGUAGE_UNKNOWN; language++) {
-        if (directory_remove(sources_of(folder, grading, language, grade->row->name), error) != 0) {
-            return ERROR_FILE;
-        }
+    if (authorship_remove(grading, grade->row->name, error) != 0) {
+        return ERROR_FILE;
     }
     if (has_sources && grade->result->file[0] != '\0' && write_sources(grading, grade, error) != 0) {
         return ERROR_FILE;

@@ -14,4 +14,7 @@
 int authorship_write(const struct grading *grading, const struct grade *grade, bool has_sources,
                      struct error *error);
 
+/* Removes the files of the row with this name. ERROR_FILE. */
+int authorship_remove(const struct grading *grading, const char *name, struct error *error);
+
 #endif

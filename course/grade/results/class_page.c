@@ -236,8 +236,8 @@ static bool is_messages_column(const char *column)
 
 /* ---- the students ---- */
 
-/* The sections of the table. The teacher must act on the first, and should look at the next two. */
-enum section { NOT_GRADED, DOES_NOT_RUN, SAME_CODE, NO_WORK, SOME_POINTS, ALL_POINTS };
+/* The sections of the table. The teacher must act on the first two, and should look at the next two. */
+enum section { NOT_GRADED, NO_OWNER, DOES_NOT_RUN, SAME_CODE, NO_WORK, SOME_POINTS, ALL_POINTS };
 
 struct ranked_line {
     const cJSON *line;
@@ -255,11 +255,14 @@ static bool has_same_code(const cJSON *gradebook, const cJSON *line)
            csv_cell(gradebook, line, "same_as_solution")[0] != '\0';
 }
 
-static enum section section_of(const cJSON *gradebook, const cJSON *line)
+static enum section section_of(const cJSON *gradebook, const cJSON *line, const struct student_list *list)
 {
     enum grade_state state = gradebook_state(gradebook, line);
     double share = share_of_points(gradebook, line);
 
+    if (gradebook_lacks_owner(gradebook, line, list)) {
+        return NO_OWNER;
+    }
     if (!has_points(gradebook, line)) {
         return NOT_GRADED;
     }
@@ -379,9 +382,10 @@ static void add_student(struct buffer *out, const struct grading *grading, const
 static void add_section_head(struct buffer *out, const cJSON *gradebook, enum section section)
 {
     static const char *const titles[] = {
-        [NOT_GRADED] = N_("Not graded"),   [DOES_NOT_RUN] = N_("Does not run"),
-        [SAME_CODE] = N_("The same code"), [NO_WORK] = N_("No points"),
-        [SOME_POINTS] = N_("Some points"), [ALL_POINTS] = N_("All points")};
+        [NOT_GRADED] = N_("Not graded"),     [NO_OWNER] = N_("Not on the class list"),
+        [DOES_NOT_RUN] = N_("Does not run"), [SAME_CODE] = N_("The same code"),
+        [NO_WORK] = N_("No points"),         [SOME_POINTS] = N_("Some points"),
+        [ALL_POINTS] = N_("All points")};
 
     buffer_add_string(out, "<tr class=\"section\">");
     html_add_element(out, "th", _(titles[section]));
@@ -398,15 +402,16 @@ static void add_section_head(struct buffer *out, const cJSON *gradebook, enum se
     buffer_add_string(out, "<th colspan=\"2\">");
 }
 
-static void add_students(struct buffer *out, const struct grading *grading, const cJSON *gradebook)
+static void add_students(struct buffer *out, const struct grading *grading, const cJSON *gradebook,
+                         const struct student_list *list)
 {
     struct ranked_line *lines = memory_new_zeroed((size_t)cJSON_GetArraySize(gradebook), sizeof *lines);
     size_t count = 0;
     bool has_copies = false;
 
     for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next, count++) {
-        lines[count] =
-            (struct ranked_line){line, section_of(gradebook, line), share_of_points(gradebook, line), count};
+        enum section section = section_of(gradebook, line, list);
+        lines[count] = (struct ranked_line){line, section, share_of_points(gradebook, line), count};
     }
     qsort(lines, count, sizeof *lines, compare_lines);
     buffer_add_string(out, "<style>.section th{padding-top:1em}</style><table>");
@@ -432,10 +437,12 @@ static void add_students(struct buffer *out, const struct grading *grading, cons
     free(lines);
 }
 
-int class_page_write(const struct grading *grading, const cJSON *gradebook, struct error *error)
+int class_page_write(const struct grading *grading, const cJSON *gradebook, const struct student_list *list,
+                     struct error *error)
 {
+    cJSON *students = gradebook_of_students(gradebook, list);
     const char *most = STRING_OF("%g", grading->rubric.total_points);
-    int points = csv_column(gradebook, "points");
+    int points = csv_column(students, "points");
     struct buffer out = {0};
 
     html_start(&out, grading->task.name);
@@ -444,10 +451,10 @@ int class_page_write(const struct grading *grading, const cJSON *gradebook, stru
     }
     html_add_element(&out, "p",
                      STRING_OF(_("Students: %d. With all %s points: %zu. Not graded: %zu."),
-                               cJSON_GetArraySize(gradebook) - 1, most, count_lines(gradebook, points, most),
-                               count_lines(gradebook, points, "")));
-    add_distribution(&out, gradebook, grading->rubric.total_points);
-    add_students(&out, grading, gradebook);
+                               cJSON_GetArraySize(students) - 1, most, count_lines(students, points, most),
+                               count_lines(students, points, "")));
+    add_distribution(&out, students, grading->rubric.total_points);
+    add_students(&out, grading, gradebook, list);
     if (grading->exercise.algorithm == NULL) {
         html_add_element(
             &out, "p",
@@ -455,14 +462,14 @@ int class_page_write(const struct grading *grading, const cJSON *gradebook, stru
               "asked for a particular algorithm, grade with --algorithm, or read the code."));
     }
     if (grading_level_count(grading) > 0) {
-        add_levels(&out, grading, gradebook);
+        add_levels(&out, grading, students);
     }
     if (rubric_has_own_points(&grading->rubric)) {
-        add_guarantees(&out, grading, gradebook);
+        add_guarantees(&out, grading, students);
     }
-    for (const cJSON *column = gradebook->child->child; column != NULL; column = column->next) {
+    for (const cJSON *column = students->child->child; column != NULL; column = column->next) {
         if (is_messages_column(column->valuestring)) {
-            add_messages(&out, gradebook, column->valuestring);
+            add_messages(&out, students, column->valuestring);
             html_add_element(
                 &out, "p",
                 _("Counted in runs without faults. An unusual number often means another algorithm."));
@@ -470,5 +477,6 @@ int class_page_write(const struct grading *grading, const cJSON *gradebook, stru
     }
     int code = path_replace(PATH_OF("%s/index.html", grading->out), buffer_text(&out), 0666, error);
     buffer_free(&out);
+    cJSON_Delete(students);
     return code;
 }

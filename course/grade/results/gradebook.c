@@ -94,7 +94,7 @@ static bool is_line_of(const cJSON *gradebook, const cJSON *line, const struct s
     if (exactly) {
         return name[0] != '\0' && strcmp(name, student->name) == 0 && strcmp(number, student->number) == 0;
     }
-    return number[0] == '\0' && names_equal(name, student->name);
+    return number[0] == '\0' && names_equal(gradebook_shown_name(gradebook, line), student->name);
 }
 
 static bool has_exact_line(const cJSON *gradebook, const struct student *student)
@@ -138,6 +138,32 @@ cJSON *gradebook_find_earlier(const cJSON *gradebook, const struct roster_row *r
         }
     }
     return NULL;
+}
+
+bool gradebook_lacks_owner(const cJSON *gradebook, const cJSON *line, const struct student_list *list)
+{
+    if (list->count == 0 || csv_cell(gradebook, line, "student")[0] != '\0') {
+        return false;
+    }
+    for (size_t i = 0; i < list->count; i++) { /* the line may be older than the list */
+        if (gradebook_find(gradebook, &list->students[i]) == line) {
+            return false;
+        }
+    }
+    return true;
+}
+
+cJSON *gradebook_of_students(const cJSON *gradebook, const struct student_list *list)
+{
+    cJSON *students = cJSON_CreateArray();
+
+    cJSON_AddItemToArray(students, cJSON_Duplicate(gradebook->child, true));
+    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+        if (!gradebook_lacks_owner(gradebook, line, list)) {
+            cJSON_AddItemToArray(students, cJSON_Duplicate(line, true));
+        }
+    }
+    return students;
 }
 
 static void copy_cell(char *room, size_t size, const char *cell)

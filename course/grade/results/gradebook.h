@@ -24,6 +24,12 @@ cJSON *gradebook_find(const cJSON *gradebook, const struct student *student);
 /* Returns the row that this grade replaces, or NULL. */
 cJSON *gradebook_find_earlier(const cJSON *gradebook, const struct roster_row *row);
 
+/* True if the class has a list, and the row is that of a submission that belongs to no listed student. */
+bool gradebook_lacks_owner(const cJSON *gradebook, const cJSON *line, const struct student_list *list);
+
+/* Returns a copy without such rows, which the caller deletes. */
+cJSON *gradebook_of_students(const cJSON *gradebook, const struct student_list *list);
+
 void gradebook_set(cJSON *gradebook, cJSON *line, const struct grading *grading, const struct grade *grade);
 
 enum grade_state gradebook_state(const cJSON *gradebook, const cJSON *line);

@@ -3,6 +3,7 @@
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/directory.h"
+#include "course/engine/base/symbol.h"
 #include "course/grade/base/files.h"
 #include "course/grade/results/authorship.h"
 #include "course/grade/results/class_page.h"
@@ -135,6 +136,100 @@ int ledger_open(struct ledger *ledger, struct error *error)
     return ledger_save(ledger, error);
 }
 
+/* ---- a submission that gets its owner ---- */
+
+/* Removes the page and the other files of a row's former name, unless a line still has that name. The name
+ * comes from a table that the teacher may have edited, so it must not lead out of the results. */
+static int remove_files(const struct ledger *ledger, const char *name, struct error *error)
+{
+    const cJSON *gradebook = ledger->gradebook;
+
+    if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') != NULL) {
+        return 0;
+    }
+    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+        if (strcasecmp(csv_cell(gradebook, line, "name"), name) == 0) {
+            return 0;
+        }
+    }
+    if (directory_remove(PATH_OF("%s/pages/%s", ledger->grading->out, name), error) != 0) {
+        return ERROR_FILE;
+    }
+    return authorship_remove(ledger->grading, name, error);
+}
+
+/* True if `unowned` is the line of a submission that is now the student's of `line`. Either the list has a
+ * new student, or the submission has a new name: it is gone, and the student's has the same code. */
+static bool is_claimed(const struct ledger *ledger, const cJSON *unowned, const cJSON *line,
+                       const struct submission *submission)
+{
+    const cJSON *gradebook = ledger->gradebook;
+    const char *entry = csv_cell(gradebook, unowned, "submission");
+    const char *class_folder = ledger->record->submissions;
+
+    if (strcmp(entry, submission->entry) == 0) {
+        return true;
+    }
+    bool still_exists = path_exists(PATH_OF("%s/%s", submission->folder, entry)) ||
+                        (class_folder != NULL && path_exists(PATH_OF("%s/%s", class_folder, entry)));
+    return !still_exists &&
+           strcmp(csv_cell(gradebook, unowned, "fingerprint"), csv_cell(gradebook, line, "fingerprint")) == 0;
+}
+
+static bool is_entry(const struct ledger *ledger, const cJSON *line)
+{
+    for (size_t r = 0; r < ledger->roster->count; r++) {
+        if (ledger->entries[r].line == line) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The line without an owner would make the student a copy of their own work. */
+static int remove_claimed_line(struct ledger *ledger, const cJSON *line, const struct submission *submission,
+                               struct error *error)
+{
+    cJSON *gradebook = ledger->gradebook;
+
+    for (cJSON *other = csv_first_row(gradebook); other != NULL; other = other->next) {
+        if (gradebook_lacks_owner(gradebook, other, ledger->list) && !is_entry(ledger, other) &&
+            is_claimed(ledger, other, line, submission)) {
+            const char *name = symbol_of_string(csv_cell(gradebook, other, "name"))->string;
+            cJSON_Delete(cJSON_DetachItemViaPointer(gradebook, other));
+            return remove_files(ledger, name, error);
+        }
+    }
+    return 0;
+}
+
+/* Equal for lines with the same submission and the same code. */
+static const struct symbol *work_of(const cJSON *gradebook, const cJSON *line)
+{
+    return symbol_of_string(STRING_OF("%s/%s", csv_cell(gradebook, line, "submission"),
+                                      csv_cell(gradebook, line, "fingerprint")));
+}
+
+/* Sets a line, and removes what the table has about its submission under other names. */
+static int set_line(struct ledger *ledger, cJSON *line, const struct grade *grade, struct error *error)
+{
+    const struct submission *submission = grade->row->submission;
+    const char *former_name = symbol_of_string(csv_cell(ledger->gradebook, line, "name"))->string;
+    const struct symbol *former_work = work_of(ledger->gradebook, line);
+
+    gradebook_set(ledger->gradebook, line, ledger->grading, grade);
+    if (ledger->is_whole) {
+        return 0;
+    }
+    bool has_new_work = submission != NULL && work_of(ledger->gradebook, line) != former_work;
+    if (has_new_work && remove_claimed_line(ledger, line, submission, error) != 0) {
+        return ERROR_FILE;
+    }
+    return remove_files(ledger, former_name, error);
+}
+
+/* ---- grades ---- */
+
 int ledger_enter(struct ledger *ledger, const struct grade *grade, struct error *error)
 {
     struct ledger_entry *entry = &ledger->entries[grade->row - ledger->roster->rows];
@@ -144,7 +239,9 @@ int ledger_enter(struct ledger *ledger, const struct grade *grade, struct error 
         return 0;
     }
     entry->is_entered = true;
-    gradebook_set(ledger->gradebook, entry->line, ledger->grading, grade);
+    if (set_line(ledger, entry->line, grade, error) != 0) {
+        return ERROR_FILE;
+    }
     bool has_sources = !copies_has_earlier_partner(ledger->gradebook, entry->line);
     if (authorship_write(ledger->grading, grade, has_sources, error) != 0) {
         return ERROR_FILE;
@@ -169,7 +266,7 @@ int ledger_finish(struct ledger *ledger, struct error *error)
         moodle_export(ledger->gradebook, ledger->list, grading->out, error) != 0) {
         return ERROR_FILE;
     }
-    return class_page_write(grading, ledger->gradebook, error);
+    return class_page_write(grading, ledger->gradebook, ledger->list, error);
 }
 
 void ledger_free(struct ledger *ledger)

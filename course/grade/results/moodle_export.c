@@ -91,12 +91,14 @@ static int write_feedback_zip(const cJSON *gradebook, const char *out, struct er
 int moodle_export(const cJSON *gradebook, const struct student_list *list, const char *out,
                   struct error *error)
 {
-    cJSON *sheet = list->is_worksheet ? fill_worksheet(gradebook, list) : make_worksheet(gradebook);
+    cJSON *students = gradebook_of_students(gradebook, list);
+    cJSON *sheet = list->is_worksheet ? fill_worksheet(students, list) : make_worksheet(students);
     int code = csv_write(sheet, PATH_OF("%s/moodle.csv", out), true, error);
 
-    cJSON_Delete(sheet);
-    if (code != 0) {
-        return code;
+    if (code == 0) {
+        code = write_feedback_zip(students, out, error);
     }
-    return write_feedback_zip(gradebook, out, error);
+    cJSON_Delete(sheet);
+    cJSON_Delete(students);
+    return code;
 }

@@ -247,7 +247,7 @@ def long_a_name_with_two_meanings_is_decided_by_the_code_or_refused():
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/ana/order.c", read(SOLUTIONS, "ricart_agrawala.c"))
         status, text, rows = grade(folder, "mutual-exclusion", f"{folder}/class")
-        assert status == 0 and "the task for order.c" in text, text
+        assert status == 0 and "This is the task for order.c.\n" in text, text
         assert rows["ana"]["points"] == rows["ana"]["most"], text
 
         # A rule also calls run(). These nodes have such a call, and the library of a Java handout has one.
