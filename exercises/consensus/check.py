@@ -84,6 +84,13 @@ class Acceptors:
                 f"{node} accepts ballot {ballot} after it promised ballot {self.promised[node]}",
                 f"{node} aceita a proposta {ballot} após uma promessa à proposta {self.promised[node]}",
             )
+        elif ballot < self.accepted.get(node, ballot):
+            known = self.accepted[node]
+            yield (
+                "agreement",
+                f"{node} accepts ballot {ballot} after it accepted ballot {known}, which counts as a promise",
+                f"{node} aceita a proposta {ballot} após aceitar a {known}, o que vale como promessa",
+            )
         if self.values.setdefault(ballot, value) != value:
             yield (
                 "agreement",

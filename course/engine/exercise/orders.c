@@ -238,6 +238,42 @@ static void explain_stale_read(const struct call *read, const struct call *newer
                       node_name(newer->node), value);
 }
 
+/* True if the writes and these two reads fit an order. The reads may be the same. */
+static bool fits_with_reads(const struct register_operation *operations, size_t count, size_t one,
+                            size_t other)
+{
+    struct register_operation *kept = memory_new(count * sizeof *kept);
+    struct register_verdict verdict;
+    size_t kept_count = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        if (operations[i].is_write || i == one || i == other) {
+            kept[kept_count++] = operations[i];
+        }
+    }
+    register_judge(kept, kept_count, 0, CONFIGURATIONS_MAX, &verdict);
+    free(kept);
+    return verdict.outcome != REGISTER_NOT_LINEARIZABLE;
+}
+
+/* Each delete writes the initial value again, and the judge names no newer operation if only its search
+ * refutes such a history. Returns the last read that ended before the wrong one began, and that alone
+ * contradicts it; or REGISTER_NONE. */
+static size_t find_contradicted_read(const struct register_operation *operations, size_t count, size_t wrong)
+{
+    if (!fits_with_reads(operations, count, wrong, wrong)) {
+        return REGISTER_NONE;
+    }
+    for (size_t i = wrong; i-- > 0;) {
+        bool is_earlier_read = !operations[i].is_write && operations[i].completed < operations[wrong].invoked;
+        if (is_earlier_read && operations[i].value != operations[wrong].value &&
+            fits_with_reads(operations, count, i, i) && !fits_with_reads(operations, count, i, wrong)) {
+            return i;
+        }
+    }
+    return REGISTER_NONE;
+}
+
 static enum register_outcome judge_key(const struct call *calls, size_t count, const struct symbol *key,
                                        struct buffer *why, struct run_proof *proof)
 {
@@ -259,9 +295,13 @@ static enum register_outcome judge_key(const struct call *calls, size_t count, c
         assert(verdict.read < used);
         const struct call *read = &calls[origins[verdict.read]];
         add_to_proof(proof, read);
-        if (verdict.newer_ended != REGISTER_NONE) {
-            explain_stale_read(read, &calls[origins[verdict.newer_ended]], why);
-            add_to_proof(proof, &calls[origins[verdict.newer_ended]]);
+        size_t newer = verdict.newer_ended;
+        if (newer == REGISTER_NONE) {
+            newer = find_contradicted_read(operations, used, verdict.read);
+        }
+        if (newer != REGISTER_NONE) {
+            explain_stale_read(read, &calls[origins[newer]], why);
+            add_to_proof(proof, &calls[origins[newer]]);
         } else {
             buffer_add_format(why, _("%s reads %s, which fits no order of the operations"),
                               node_name(read->node), read->value->string);
