@@ -52,7 +52,7 @@ static bool has_word(const char *sentence, struct text wanted, bool is_stem)
     return false;
 }
 
-static bool names_node(const char *sentence, int node)
+bool citation_names_node(const char *sentence, int node)
 {
     return has_word(sentence, text_of(node_name(node)), false);
 }
@@ -185,12 +185,13 @@ static void cite_nodes(struct search *search, bool is_progress)
     bool names_any = false;
 
     for (int node = 0; node < search->world->trace.size; node++) {
-        names_any = names_any || names_node(search->sentence, node);
+        names_any = names_any || citation_names_node(search->sentence, node);
     }
     for (int node = 0; node < search->world->trace.size; node++) {
         if (!names_any) {
             cite_mentions(search, node);
-        } else if (names_node(search->sentence, node) && !cite_mentions(search, node) && is_progress) {
+        } else if (citation_names_node(search->sentence, node) && !cite_mentions(search, node) &&
+                   is_progress) {
             cite_last_observations(search, node);
         }
     }
@@ -225,7 +226,7 @@ static void cite_proof(struct search *search, const struct run_proof *proof)
     }
 }
 
-static void explain_in_english(struct world *world, struct ruling *ruling)
+void citation_explain_in_english(struct world *world, struct ruling *ruling)
 {
     bool is_portuguese = words_are_portuguese();
 
@@ -244,7 +245,7 @@ bool *citation_find(struct world *world, int guarantee, size_t end)
     struct ruling ruling = {0};
 
     search.cited = memory_new_zeroed(world->journal_count + 1, sizeof *search.cited);
-    explain_in_english(world, &ruling);
+    citation_explain_in_english(world, &ruling);
     if (!has_bit(ruling.broken, guarantee)) {
         return search.cited;
     }

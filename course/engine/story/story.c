@@ -6,6 +6,7 @@
 #include "common/memory.h"
 #include "course/engine/base/body.h"
 #include "course/engine/story/citation.h"
+#include "course/engine/story/stall.h"
 #include "course/engine/story/story_diagram.h"
 #include "course/engine/world/replay.h"
 #include "course/engine/world/timetable.h"
@@ -36,6 +37,7 @@ struct episode {
     bool is_calm;
     bool has_news; /* an output that differs from the node's last one, or the end of a partition */
     bool is_aside; /* see is_aside */
+    bool is_retry; /* see mark_retries */
 };
 
 struct teller {
@@ -323,6 +325,30 @@ static void find_episodes(struct teller *teller)
     free(is_routine);
 }
 
+/* Nodes that get nowhere retry for ever, and the delays of their messages vary, so no two rounds need be the
+ * same. Once a timer has fired twice, this function marks each step of a shape that the calm ending has had
+ * since its last request or news. */
+static void mark_retries(struct teller *teller)
+{
+    struct hash_set shapes = {0};
+    bool is_retrying = false;
+
+    for (struct episode *episode = teller->episodes; episode < teller->episodes + teller->count; episode++) {
+        enum move_kind kind = episode->first->move.kind;
+        if (!episode->is_calm || episode->number == 0) {
+            continue;
+        }
+        if (episode->has_news || (kind != MOVE_DELIVER && kind != MOVE_TIMER)) {
+            hash_set_free(&shapes);
+            is_retrying = false;
+        }
+        bool is_known = !hash_set_add(&shapes, episode->shape);
+        is_retrying = is_retrying || (is_known && kind == MOVE_TIMER);
+        episode->is_retry = is_known && is_retrying;
+    }
+    hash_set_free(&shapes);
+}
+
 /* ---- one step ---- */
 
 static void word_start(const struct teller *teller, const struct happening *start, struct buffer *out)
@@ -601,6 +627,17 @@ static void add_repetition(struct teller *teller, size_t at, size_t length, size
     add_omission(teller, at, at + length, round == 1 ? like_step : like_round);
 }
 
+/* Returns the number of retries in a row from `at` on. */
+static size_t count_retries(const struct teller *teller, size_t at)
+{
+    size_t end = at;
+
+    while (end < teller->count && teller->episodes[end].is_retry) {
+        end++;
+    }
+    return end - at;
+}
+
 /* Adds one line for the asides from `at` on, and returns the episode after them. */
 static size_t add_asides(struct teller *teller, size_t at)
 {
@@ -669,6 +706,8 @@ static void add_episodes(struct teller *teller)
         const struct episode *episode = &teller->episodes[at];
         size_t round = 1;
         size_t repeated = teller->is_full ? 0 : find_repetition(teller, at, with_lines, &round);
+        size_t retries = count_retries(teller, at + repeated);
+        bool folds_retries = retries > 0 && repeated + retries >= FOLDED_MIN;
         if (episode->first->kind == HAPPENED_LOSS) {
             at = add_losses(teller, at);
         } else if (episode->first->kind == HAPPENED_CALM) {
@@ -681,6 +720,10 @@ static void add_episodes(struct teller *teller)
             at++;
         } else if (episode->is_aside) {
             at = add_asides(teller, at);
+        } else if (folds_retries) {
+            repeated += retries;
+            add_omission(teller, at, at + repeated, _("steps like those above, again and again"));
+            at += repeated;
         } else if (repeated > 0) {
             add_repetition(teller, at, repeated, round);
             at += repeated;
@@ -776,6 +819,10 @@ static void add_ending(struct teller *teller, bool lacks_progress)
         add_remark(teller, world->level->loses ? _("All other messages are late or lost.")
                                                : _("All other messages are still under way."));
     }
+    if (world->last_requests.are_limited) {
+        add_remark(teller, STRING_OF(_("The lab has also tried further %s requests. They do not help."),
+                                     world->level->finally.type->string));
+    }
 }
 
 static bool ends_sentence(const char *text)
@@ -812,6 +859,9 @@ void story_tell(struct harness *harness, const struct trace *trace, int guarante
     unsigned safety = BIT_OF(guarantee) & ~exercise_progress(harness->exercise);
     struct world world = {.keeps_journal = true, .ends_at = safety};
 
+    if (safety == 0) {
+        world.last_requests = stall_limit_requests(harness, trace, guarantee);
+    }
     replay_trace(&world, harness, trace, PATIENCE_FULL);
     story_tell_played(&world, guarantee, world.journal_count, detail, story);
 }
@@ -831,6 +881,9 @@ void story_tell_played(struct world *played, int guarantee, size_t broken_at, en
     teller.lacks_progress = is_progress;
     teller.shows_sends = harness->exercise->guarantees[guarantee].decider == BY_ALGORITHM;
     find_episodes(&teller);
+    if (is_progress && !teller.is_full) {
+        mark_retries(&teller);
+    }
     add_clock_leads(&teller);
     add_episodes(&teller);
     add_ending(&teller, is_progress && story->is_broken);

@@ -131,13 +131,21 @@ static void ask_node_finally(struct ending *ending, int node, int round)
     }
 }
 
+static bool gets_finally(const struct world *world, int node, int round)
+{
+    const struct last_requests *last = &world->last_requests;
+
+    return world_is_reachable(world, node) &&
+           (!last->are_limited || (round == 0 && has_bit(last->nodes, node)));
+}
+
 static void ask_finally(struct ending *ending, int round)
 {
     const struct world *world = ending->world;
 
     for (unsigned variant = 0; variant < world->level->finally.variants; variant++) {
         for (int node = 0; node < world->trace.size; node++) {
-            if (world_is_reachable(world, node)) {
+            if (gets_finally(world, node, round)) {
                 ask_node_finally(ending, node, round);
             }
         }

@@ -1,6 +1,7 @@
 #include "course/engine/world/cost.h"
 
 #include "course/engine/world/calm.h"
+#include "course/engine/world/world_request.h"
 
 #define WINDOW_STEPS 300
 
@@ -10,6 +11,33 @@ struct window {
     bool has_output;
 };
 
+/* True if some client's script begins with this type of request, which then has a cost of its own. */
+static bool begins_script(const struct exercise_level *level, const struct symbol *type)
+{
+    for (int client = 0; client < level->client_count; client++) {
+        if (level->clients[client].script[0].request.type == type) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A `release` counts for the `acquire` before it, but a `read` does not count for the `write` before it. */
+static bool advance(struct world *world, int64_t until_ms)
+{
+    const struct exercise_level *level = world->level;
+
+    for (int node = 0; node < world->trace.size; node++) {
+        for (int client = 0; client < level->client_count; client++) {
+            int at = world->nodes[node].script_at[client];
+            if (begins_script(level, level->clients[client].script[at].request.type)) {
+                world_end_script(world, client, node);
+            }
+        }
+    }
+    return calm_advance(world, until_ms, 1);
+}
+
 /* Lets the time of a calm ending pass. */
 static struct window watch(struct world *world)
 {
@@ -18,7 +46,7 @@ static struct window watch(struct world *world)
     size_t seen = world->observations.count;
     struct window window = {0};
 
-    for (int left = WINDOW_STEPS; left > 0 && calm_advance(world, until_ms, 1); left--) {
+    for (int left = WINDOW_STEPS; left > 0 && advance(world, until_ms); left--) {
         for (; seen < world->observations.count; seen++) {
             if (world->observations.items[seen].kind == OBSERVED_OUTPUT) {
                 window.has_output = true;

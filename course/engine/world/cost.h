@@ -1,4 +1,5 @@
-/* Counts the messages that a request causes when nothing fails, so that students can compare solutions. */
+/* Counts the messages that a request causes when nothing fails, so that students can compare solutions. The
+ * rest of the request's script counts, too, up to a request with which some script begins. */
 #ifndef ORDEM_ENGINE_COST_H
 #define ORDEM_ENGINE_COST_H
 
@@ -9,7 +10,7 @@ struct costs {
     bool never_rests; /* the nodes also send without a request; messages count until the last output then */
     struct cost {
         const char *request; /* the type of the first request in a client's script */
-        double messages;     /* for the whole script, without those to oneself; the mean over the nodes */
+        double messages;     /* without those to oneself; the mean over the nodes */
     } items[CLIENTS_MAX];
     int count;
 };

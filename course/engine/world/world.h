@@ -107,6 +107,10 @@ struct happening {
 struct world {
     bool keeps_journal; /* set it before world_begin */
     unsigned ends_at;   /* likewise; the calm ending stops at a result that breaks one of these guarantees */
+    struct last_requests {
+        bool are_limited;
+        unsigned nodes;
+    } last_requests; /* likewise; with a limit, only these nodes get `finally`, and only in the first round */
     struct happening *journal;
     size_t journal_count, journal_capacity;
 

@@ -51,6 +51,11 @@ static void advance_script(struct world *world, int client, int node)
     *at = (*at + 1) % world->level->clients[client].length;
 }
 
+void world_end_script(struct world *world, int client, int node)
+{
+    world->nodes[node].script_at[client] = 0;
+}
+
 void world_count_request(struct world *world, const struct move *move)
 {
     world->requests++;

@@ -11,6 +11,9 @@ const struct request_form *world_request_form(const struct world *world, const s
 const struct symbol *world_make_request(const struct world *world, const struct request_form *form, int node,
                                         int other);
 
+/* The client omits the rest of its script at this node. The trace does not record that. */
+void world_end_script(struct world *world, int client, int node);
+
 /* ---- for world.c, which takes the steps ---- */
 
 /* Counts the request of such a step, and advances its client's script. */
