@@ -267,7 +267,7 @@ def test_a_story_reads_only_the_keys_that_matter():
         desk.write("store.py", LONELY_STORE)
         story = desk.lab("eventual-store", "store.py", "--level", "spreads")[1]
         assert set(re.findall(r"key=(\w+)", story)) == {"colour"}, story
-        assert "5–16  read, for each key that no client has used" in story, story
+        assert "4–11  read, for each key that no client has used" in story, story
         assert "key=weight" in desk.lab("eventual-store", "store.py", "--again")[1]
 
         desk.write("store.py", LONELY_STORE.replace("self.data = {}", 'self.data = {"shape": "round"}'))
