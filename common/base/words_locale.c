@@ -13,8 +13,9 @@ static bool is_language(const char *name, const char *language)
     return strncmp(name, language, length) == 0 && strchr("_.@:", name[length]) != NULL;
 }
 
-/* The first of these variables that is set and not empty names the locale of messages. */
-static const char *find_locale(const char *usual)
+/* The first of these variables that is set and not empty names the locale of messages. Returns "" if
+ * there is none. */
+static const char *find_locale(void)
 {
     static const char *const variables[] = {"LC_ALL", "LC_MESSAGES", "LANG"};
 
@@ -24,16 +25,17 @@ static const char *find_locale(const char *usual)
             return locale;
         }
     }
-    return usual;
+    return "";
 }
 
-/* LANGUAGE is a list in order of preference. As in gettext, the locale C overrides it. */
+/* LANGUAGE is a list in order of preference. A script that sets the locale C or POSIX expects English, so
+ * these two override it. C.UTF-8 does not: it is the default of many containers. */
 bool words_want_portuguese(const char *usual)
 {
-    const char *locale = find_locale(usual);
+    const char *locale = find_locale();
     const char *languages = getenv("LANGUAGE");
 
-    if (is_language(locale, "C") || is_language(locale, "POSIX")) {
+    if (strcmp(locale, "C") == 0 || strcmp(locale, "POSIX") == 0) {
         return false;
     }
     while (languages != NULL && *languages != '\0') {
@@ -46,7 +48,7 @@ bool words_want_portuguese(const char *usual)
         const char *colon = strchr(languages, ':');
         languages = colon != NULL ? colon + 1 : NULL;
     }
-    return is_language(locale, "pt");
+    return is_language(locale[0] != '\0' ? locale : usual, "pt");
 }
 
 const char *words_number(char room[WORDS_NUMBER_MAX], double value, int decimals)

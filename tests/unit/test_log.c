@@ -218,6 +218,13 @@ static void options_are_read_from_the_environment(void **state)
     assert_true(options.screen_json);
     assert_string_equal(options.file, "somewhere.jsonl");
 
+    setenv("LOG_LEVEL", "CRITICAL", 1);
+    assert_int_equal(log_options_read(&options, "node1", &error), 0);
+    assert_int_equal(options.level, LOG_ERROR);
+    setenv("LOG_LEVEL", "warn", 1);
+    assert_int_equal(log_options_read(&options, "node1", &error), 0);
+    assert_int_equal(options.level, LOG_WARNING);
+
     setenv("LOG_LEVEL", "loud", 1);
     assert_int_equal(log_options_read(&options, "node1", &error), ERROR_CONFIG);
     assert_non_null(strstr(error.text, "LOG_LEVEL is \"loud\": one of debug info warning error is allowed"));

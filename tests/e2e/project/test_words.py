@@ -216,6 +216,8 @@ def test_the_environment_chooses_the_language():
     assert language_under(LC_ALL="C", LC_MESSAGES="pt_BR.UTF-8", LANG="pt_BR.UTF-8", LANGUAGE="pt_BR") == "en"
     assert language_under(LC_ALL="", LANG="pt_BR.UTF-8") == "pt"
     assert language_under(LANG="en_US.UTF-8", LANGUAGE="pt_BR:en") == "pt"
+    assert language_under(LANG="C.UTF-8", LANGUAGE="pt_BR") == "pt"
+    assert language_under(LANGUAGE="pt_BR") == "pt"
     assert language_under(LANG="pt_BR.UTF-8", LANGUAGE="en:pt_BR") == "en"
     assert language_under(LANG="pt_BR.UTF-8", LANGUAGE="de:fr") == "pt"
 
