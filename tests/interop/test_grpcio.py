@@ -9,6 +9,7 @@ except ImportError:
     grpc = None
 import json
 import subprocess
+import threading
 import time
 import uuid
 from concurrent import futures
@@ -61,6 +62,22 @@ def test_grpcio_sets_gets_and_prints():
         assert json.loads(without_deadline)["snapshot"] == '{"x":[1,"aç"]}'
         channel.close()
         assert server.stop() == 0
+
+
+@needs_grpcio
+def test_an_unknown_method_is_refused_while_its_stream_is_open():
+    """`grpcurl list` waits for the answer before it ends its request."""
+    answered = threading.Event()
+
+    def requests():
+        yield b"\x3a\x01*"
+        answered.wait()
+
+    with KvServer() as server, grpc.insecure_channel(server.target) as channel:
+        reflect = channel.stream_unary("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo")
+        code, details = refusal(reflect, requests())
+        answered.set()
+        assert code == "UNIMPLEMENTED" and "/kv.KvService/Set" in details, details
 
 
 @needs_grpcio

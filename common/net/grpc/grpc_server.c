@@ -262,7 +262,10 @@ static void check_headers(struct grpc_call *call)
 {
     static const nghttp2_nv not_post[] = {HTTP2_STATIC(":status", "405"), HTTP2_STATIC("allow", "POST")};
     static const nghttp2_nv not_grpc[] = {HTTP2_STATIC(":status", "415")};
+    const struct grpc_server *server = call->connection->server;
     struct tcp_hub *hub = call->connection->http2.tcp.hub;
+    struct text method = {call->method, call->method_length};
+    struct error error;
 
     if (call->header_bytes > HEADERS_MAX) {
         refuse(call, GRPC_RESOURCE_EXHAUSTED, "the headers are too long: at most 16 KiB are allowed");
@@ -277,6 +280,8 @@ static void check_headers(struct grpc_call *call)
                "grpc-timeout does not parse: 1 to 8 digits and one of H M S m u n are allowed");
     } else if (call->method_length > METHOD_MAX) {
         refuse(call, GRPC_UNIMPLEMENTED, "there is no such method");
+    } else if (server->check_method != NULL && server->check_method(method, &error) != 0) {
+        refuse(call, GRPC_UNIMPLEMENTED, error.text);
     } else if (hub->closing) {
         refuse(call, GRPC_UNAVAILABLE, "the server is shutting down");
     } else if (call->deadline_ms != UINT64_MAX) {
@@ -499,7 +504,7 @@ int grpc_server_open(struct grpc_server *server, uv_loop_t *loop, struct log *lo
                                                  .connection_size = sizeof(struct grpc_connection),
                                                  .connections_max = CONNECTIONS_MAX};
 
-    *server = (struct grpc_server){.on_call = server->on_call};
+    *server = (struct grpc_server){.on_call = server->on_call, .check_method = server->check_method};
     return tcp_hub_listen(&server->tcp, loop, &protocol, log, host, port, error);
 }
 

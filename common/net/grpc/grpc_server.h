@@ -17,10 +17,14 @@ struct grpc_server {
      * even if the client has disconnected or timed out. */
     void (*on_call)(struct grpc_server *, struct grpc_call *, struct text method, struct text request);
 
+    /* Called for the headers of each request; may be NULL. After an error, the server answers UNIMPLEMENTED
+     * at once: the client of a streaming method may wait for an answer before it ends its request. */
+    int (*check_method)(struct text method, struct error *error);
+
     size_t request_bytes; /* private: the memory of all requests that have not reached on_call yet */
 };
 
-/* Listens as tcp_hub_listen does, with the same errors. Set on_call first. */
+/* Listens as tcp_hub_listen does, with the same errors. Set the callbacks first. */
 int grpc_server_open(struct grpc_server *server, uv_loop_t *loop, struct log *log, const char *host,
                      uint16_t port, struct error *error);
 
