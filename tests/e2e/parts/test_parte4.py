@@ -77,8 +77,28 @@ def test_a_follower_refuses_set_and_names_the_leader():
         wait_until(lambda: followers[0].get("x") == 1, "the update")
         reply = refusal(followers[0], "x", 2)
         assert reply["status"] == "error" and reply["leader"] == "leader", reply
-        assert "leader" in reply["message"], reply
         assert leader.get("x") == 1
+
+        wait_until(lambda: "leader_address" in followers[0].set("x", 2), "the leader's address")
+        reply = followers[0].set("x", 2)
+        assert reply["leader_address"] in reply["message"], reply
+
+
+def test_a_leader_without_settings_keeps_its_writes_and_names_the_folders_of_earlier_versions():
+    def warnings(member):
+        return [event["message"] for event in member.events("recover") if event["level"] == "warning"]
+
+    with group() as store:
+        earlier = store.start("earlier", "leader", DATA_DIR="data/node-3fa9")
+        earlier.set("y", 1)
+        earlier.kill()
+
+        leader = store.start("leader", "leader", NODE_ID="", DATA_DIR="")
+        assert leader.set("x", 1)["seq"] == 1
+        leader.restart()
+        assert leader.get("x") == 1 and leader.set("x", 2)["seq"] == 2
+        (warning,) = warnings(leader)
+        assert "data/node-3fa9" in warning and "DATA_DIR" in warning, warning
 
 
 def test_reads_cost_no_message():

@@ -129,6 +129,7 @@ class Member:
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
                 stderr=err,
+                cwd=self.group.folder,
                 env=environment,
             )
 
