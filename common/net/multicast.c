@@ -6,8 +6,8 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <linux/sock_diag.h>
-#include <net/if.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #define DATAGRAM_MAX   65536 /* no UDP datagram is longer */
@@ -123,7 +123,6 @@ uint32_t multicast_take_drops(struct multicast *multicast)
 
 /* ---- staying in the group ---- */
 
-/* `interface` 0 lets the kernel choose by route. */
 static bool change_membership(struct multicast *multicast, int change, unsigned interface)
 {
     struct ip_mreqn request = {.imr_multiaddr = multicast->group.sin_addr, .imr_ifindex = (int)interface};
@@ -131,30 +130,88 @@ static bool change_membership(struct multicast *multicast, int change, unsigned 
     return setsockopt(multicast->receiver, IPPROTO_IP, change, &request, sizeof request) == 0;
 }
 
-/* A datagram leaves by the route of the moment, but a membership stays on the interface of its time. Joining
- * again fails unless the route has moved. Returns true if it has. */
-static bool follow_route(struct multicast *multicast)
+/* The kernel does not say which interface it has chosen for a membership. It is the only one on which the
+ * membership can be dropped. */
+static void identify_interface(struct multicast *multicast)
 {
-    if (!change_membership(multicast, IP_ADD_MEMBERSHIP, 0)) {
-        return false;
+    struct if_nameindex *all = if_nameindex();
+
+    if (all == NULL) {
+        return;
     }
-    /* Keep only the new membership. If Wi-Fi and cable reach one network, each datagram would arrive twice.
-     */
-    struct if_nameindex *interfaces = if_nameindex();
-    for (size_t i = 0; interfaces != NULL && interfaces[i].if_index != 0; i++) {
-        (void)change_membership(multicast, IP_DROP_MEMBERSHIP, interfaces[i].if_index);
+    for (const struct if_nameindex *each = all; each->if_index != 0; each++) {
+        if (change_membership(multicast, IP_DROP_MEMBERSHIP, each->if_index)) {
+            (void)change_membership(multicast, IP_ADD_MEMBERSHIP, each->if_index);
+            text_copy(multicast->interface, sizeof multicast->interface, text_of(each->if_name));
+            multicast->interface_index = each->if_index;
+        }
     }
-    if (interfaces != NULL) {
-        if_freenameindex(interfaces);
+    if_freenameindex(all);
+}
+
+/* A datagram leaves by the route of the moment, but a membership stays on the interface of its time. So this
+ * function joins again. Returns 0 if that has moved the node to another interface, or else an errno:
+ * EADDRINUSE if the node is on the right interface already. */
+static int join_again(struct multicast *multicast)
+{
+    struct ip_mreqn membership = {.imr_multiaddr = multicast->group.sin_addr};
+
+    if (find_interface(multicast->wanted_interface, &membership, NULL) != 0) {
+        return ENODEV;
     }
-    (void)change_membership(multicast, IP_ADD_MEMBERSHIP, 0);
-    return true;
+    if (setsockopt(multicast->receiver, IPPROTO_IP, IP_ADD_MEMBERSHIP, &membership, sizeof membership) != 0) {
+        return errno;
+    }
+    /* If Wi-Fi and cable reach one network, each datagram would arrive twice. The kernel also keeps the
+     * membership of a removed interface, and allows a socket only twenty. */
+    if (multicast->interface_index != 0) {
+        (void)change_membership(multicast, IP_DROP_MEMBERSHIP, multicast->interface_index);
+    }
+    identify_interface(multicast);
+    if (multicast->wanted_interface != NULL) {
+        (void)setsockopt(multicast->sender, IPPROTO_IP, IP_MULTICAST_IF, &membership, sizeof membership);
+    }
+    return 0;
+}
+
+static void follow_interface(struct multicast *multicast, struct log *log)
+{
+    const char *wanted = multicast->wanted_interface;
+    int reason = join_again(multicast);
+    bool lacks_interface = reason != 0 && reason != EADDRINUSE;
+    bool has_returned = multicast->lacks_interface && !lacks_interface;
+
+    if (lacks_interface && !multicast->lacks_interface) {
+        log_say(log, LOG_WARNING, "disconnect",
+                "%s is gone: this node cannot reach the group until it returns",
+                wanted != NULL ? STRING_OF("the interface %s", wanted) : "the route");
+    } else if (reason == 0 || has_returned) {
+        log_say(log, LOG_INFO, "connect", "%s: joined the group on %s",
+                wanted != NULL ? "the interface is back" : "the route has changed", multicast->interface);
+        multicast->has_checked_tunnel = false;
+    }
+    multicast->lacks_interface = lacks_interface;
+}
+
+/* A VPN often takes the default route. The node then hears itself, but no other machine of its network. */
+static void warn_of_tunnel(const struct multicast *multicast, struct log *log)
+{
+    struct ifreq request = {0};
+
+    text_copy(request.ifr_name, sizeof request.ifr_name, text_of(multicast->interface));
+    if (ioctl(multicast->sender, SIOCGIFFLAGS, &request) == 0 && (request.ifr_flags & IFF_POINTOPOINT)) {
+        log_say(log, LOG_WARNING, "connect",
+                "%s is a tunnel, as of a VPN: to reach the local network, set MULTICAST_INTERFACE",
+                multicast->interface);
+    }
 }
 
 void multicast_tick(struct multicast *multicast, struct log *log)
 {
-    if (multicast->follows_route && follow_route(multicast)) {
-        log_say(log, LOG_INFO, "connect", "the route has changed: joined the group on the new interface");
+    follow_interface(multicast, log);
+    if (multicast->wanted_interface == NULL && !multicast->has_checked_tunnel) {
+        multicast->has_checked_tunnel = true;
+        warn_of_tunnel(multicast, log);
     }
     if (multicast->awaits_own && ++multicast->silent_ticks == SILENT_TICKS) {
         log_say(log, LOG_WARNING, "disconnect",
@@ -225,6 +282,7 @@ static int set_up_receiver(struct multicast *multicast, const struct multicast_o
     if (setsockopt(receiver, IPPROTO_IP, IP_ADD_MEMBERSHIP, membership, sizeof *membership) != 0) {
         return refuse_route(options, error);
     }
+    identify_interface(multicast);
     multicast->granted_buffer = ask_for_buffer(receiver, options->receive_buffer);
     return 0;
 }
@@ -288,7 +346,7 @@ int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct mu
     multicast->group = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(options->port)};
     inet_pton(AF_INET, options->group, &multicast->group.sin_addr);
     membership.imr_multiaddr = multicast->group.sin_addr;
-    multicast->follows_route = options->interface == NULL;
+    multicast->wanted_interface = options->interface;
 
     if (find_interface(options->interface, &membership, error) != 0 ||
         open_socket(&multicast->receiver, error) != 0 ||

@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/log.h"
 
+#include <net/if.h>
 #include <netinet/in.h>
 #include <uv.h>
 
@@ -26,10 +27,15 @@ struct multicast {
     struct sockaddr_in group;
     int granted_buffer;    /* bytes of receive buffer that the kernel granted */
     uint32_t known_drops;  /* the kernel's count at the last multicast_take_drops */
-    bool follows_route;    /* no interface was named */
     in_port_t own_port;    /* the sender's */
     bool awaits_own;       /* none of this node's datagrams has come back since it last sent one */
     unsigned silent_ticks; /* for which that has been so */
+
+    const char *wanted_interface; /* as in the options; not owned */
+    char interface[IF_NAMESIZE];  /* the interface on which this node has joined the group */
+    unsigned interface_index;
+    bool lacks_interface; /* the wanted interface, or every route to the group, is gone */
+    bool has_checked_tunnel;
 
     /* Receives each datagram of the group. `bytes` and `from` are valid during the callback. */
     void (*on_datagram)(struct multicast *, struct text bytes, const struct sockaddr_in *from);
@@ -49,8 +55,9 @@ int multicast_send(struct multicast *multicast, struct text bytes, struct error 
 /* Calls on_datagram now for the datagrams that have arrived. */
 void multicast_receive(struct multicast *multicast);
 
-/* Call it every RUNTIME_TICK_MS. Joins the group again if the route has moved to another interface, and warns
- * if this node's own datagrams do not come back. */
+/* Call it every RUNTIME_TICK_MS. Joins the group again if the route has moved to another interface, or if the
+ * named interface was created again. Warns if the interface is gone or is a tunnel, and if this node's own
+ * datagrams do not come back. */
 void multicast_tick(struct multicast *multicast, struct log *log);
 
 /* The number of datagrams that the kernel has dropped since the last call, because the receive buffer was
