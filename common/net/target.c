@@ -4,6 +4,7 @@
 #include "common/base/text.h"
 #include "common/memory.h"
 
+#include <arpa/inet.h>
 #include <netdb.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -31,6 +32,27 @@ int target_read(struct target *target, const char *text, struct error *error)
     snprintf(target->authority, sizeof target->authority, "%s", text);
     target->port = (uint16_t)port;
     return 0;
+}
+
+/* Returns the host, and 127.0.0.1 for localhost. */
+static const char *plain_host(const struct target *target)
+{
+    return text_is_caseless(text_of(target->host), "localhost") ? "127.0.0.1" : target->host;
+}
+
+bool target_is_local(const struct target *target)
+{
+    struct in_addr address;
+
+    if (inet_pton(AF_INET, plain_host(target), &address) != 1) {
+        return text_is_one_of(text_of(target->host), ":: ::1");
+    }
+    return address.s_addr == INADDR_ANY || ntohl(address.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+}
+
+bool target_is_same(const struct target *a, const struct target *b)
+{
+    return a->port == b->port && text_is_caseless(text_of(plain_host(a)), plain_host(b));
 }
 
 /* ---- look-ups ---- */

@@ -4,6 +4,7 @@
 
 #include "common/base/error.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 
@@ -17,6 +18,12 @@ struct target {
 
 /* Parses "host:port". An IPv6 address needs brackets. ERROR_CONFIG. */
 int target_read(struct target *target, const char *text, struct error *error);
+
+/* True if the host is one that means "this machine" on every machine, such as localhost or 127.0.0.1. */
+bool target_is_local(const struct target *target);
+
+/* True if both have the same port and the same host. Looks up no name, but knows localhost. */
+bool target_is_same(const struct target *a, const struct target *b);
 
 /* Receives the addresses, and frees them with uv_freeaddrinfo. If there are none, `failure` is the reason. */
 typedef void target_resolved_fn(void *owner, struct addrinfo *addresses, const char *failure);

@@ -40,7 +40,21 @@ static void notify(struct learner_process *learner, const struct paxos_operation
     peers_post(&learner->process.peers, ROLE_CLIENT, members_bit(client), "/notification", body, 0);
 }
 
-static void log_command(struct learner_process *learner, bool is_repeat)
+/* Warns unless the command is known to equal the first one with its client and timestamp. A leader checks
+ * that only against the commands that it has decided itself. */
+static void log_repeat(struct learner_process *learner, const struct client_command *command)
+{
+    const struct session name = {command->client, command->timestamp};
+    const struct message message = command_json_message(&learner->reader);
+
+    if (sessions_get_digest(&learner->rule.sessions, name) == command_json_digest(command)) {
+        event_repeat(&learner->process.log, &message);
+    } else {
+        event_clash(&learner->process.log, &message, command_json_explain_clash(&learner->reader));
+    }
+}
+
+static void log_delivery(struct learner_process *learner)
 {
     struct text snapshot = {0};
 
@@ -48,10 +62,6 @@ static void log_command(struct learner_process *learner, bool is_repeat)
         return;
     }
     struct message message = command_json_message(&learner->reader);
-    if (is_repeat) {
-        event_repeat(&learner->process.log, &message);
-        return;
-    }
     if (learner->reader.operation.type == COMMAND_PRINT) {
         struct buffer *all = process_body(&learner->process);
         reads_snapshot(&learner->state.resources, all);
@@ -82,7 +92,8 @@ static bool read_command(struct learner_process *learner, const struct client_co
 void learner_apply(struct learner_process *learner, const struct paxos_action *action)
 {
     bool is_repeat = action->type == PAXOS_REPEATED;
-    bool is_readable = read_command(learner, &action->value->commands[action->command]);
+    const struct client_command *command = &action->value->commands[action->command];
+    bool is_readable = read_command(learner, command);
     uint64_t version = 0;
 
     /* Keep the value once, at its first command. The map requires a ballot; any one will do. */
@@ -94,9 +105,16 @@ void learner_apply(struct learner_process *learner, const struct paxos_action *a
     } else {
         version = learner_state_apply(&learner->state, &learner->reader.operation);
         learner->stats.delivered++;
+        sessions_set_digest(&learner->rule.sessions, (struct session){command->client, command->timestamp},
+                            command_json_digest(command));
     }
-    if (is_readable) {
-        log_command(learner, is_repeat);
-        notify(learner, &learner->reader.operation, action->instance, version);
+    if (!is_readable) {
+        return;
     }
+    if (is_repeat) {
+        log_repeat(learner, command);
+    } else {
+        log_delivery(learner);
+    }
+    notify(learner, &learner->reader.operation, action->instance, version);
 }

@@ -181,22 +181,37 @@ void obstacle_tick(struct proposer_process *proposer, uint64_t now_ms)
 
 /* ---- refusals ---- */
 
-void refusal_send(struct proposer_process *proposer, struct http_exchange *exchange, uint32_t leader,
-                  struct text query)
+/* Appends the leader's "host:port" for a client that has reached this proposer at `asked`. A leader at
+ * localhost runs on this machine, which a client on another one knows only by the host that it has asked. */
+static void add_leader_address(struct buffer *out, const struct target *leader, struct text asked)
 {
-    bool another_leads = leader > 0 && leader <= proposer->process.peers.of[ROLE_PROPOSER].count &&
-                         leader != proposer->process.id;
+    char authority[sizeof leader->authority];
+    struct target own;
 
-    if (another_leads) {
-        const char *address = proposer->process.peers.of[ROLE_PROPOSER].items[leader].client.target.authority;
-        struct buffer *location =
-            process_format(&proposer->process, "http://%s/propose%s", address, query.length > 0 ? "?" : "");
-        buffer_add_text(location, query);
-        http_add_header(exchange, "Location", buffer_text(location));
-        http_fail(exchange, HTTP_TEMPORARY_REDIRECT, "another proposer leads: see Location");
-        proposer->stats.redirected++;
-        return;
+    text_copy(authority, sizeof authority, asked);
+    if (target_is_local(leader) && target_read(&own, authority, NULL) == 0 && !target_is_local(&own)) {
+        int host_length = (int)(strrchr(own.authority, ':') - own.authority);
+        buffer_add_format(out, "%.*s:%u", host_length, own.authority, (unsigned)leader->port);
+    } else {
+        buffer_add_string(out, leader->authority);
     }
+}
+
+static void redirect(struct proposer_process *proposer, struct process_request *request, uint32_t leader)
+{
+    const struct peer *peer = &proposer->process.peers.of[ROLE_PROPOSER].items[leader];
+    struct buffer *location = process_format(&proposer->process, "http://");
+
+    add_leader_address(location, &peer->client.target, request->host);
+    buffer_add_string(location, request->query.length > 0 ? "/propose?" : "/propose");
+    buffer_add_text(location, request->query);
+    http_add_header(request->exchange, "Location", buffer_text(location));
+    http_fail(request->exchange, HTTP_TEMPORARY_REDIRECT, "another proposer leads: see Location");
+    proposer->stats.redirected++;
+}
+
+void refusal_send(struct proposer_process *proposer, struct http_exchange *exchange)
+{
     http_add_header(exchange, "Retry-After", text_of("1"));
     if (obstacle_is_stranded(proposer)) {
         obstacle_fail(proposer, exchange, HTTP_UNAVAILABLE, "the command was not proposed");
@@ -214,7 +229,14 @@ bool refusal_pass_on(struct proposer_process *proposer, struct process_request *
     if (proposer->refusals.count == 0) {
         return false;
     }
-    refusal_send(proposer, request->exchange, proposer->refusals.items[0].number, request->query);
+    uint32_t leader = proposer->refusals.items[0].number;
+    bool another_leads = leader > 0 && leader <= proposer->process.peers.of[ROLE_PROPOSER].count &&
+                         leader != proposer->process.id;
+    if (another_leads) {
+        redirect(proposer, request, leader);
+    } else {
+        refusal_send(proposer, request->exchange);
+    }
     paxos_actions_clear(&proposer->refusals);
     return true;
 }

@@ -77,6 +77,16 @@ size_t value_bytes(const struct value *value)
     return bytes;
 }
 
+bool value_is_same(const struct value *a, const struct value *b)
+{
+    if (a == NULL || b == NULL) {
+        return a == b;
+    }
+    size_t bytes = value_bytes(a); /* value_create puts them into one block */
+    return a->count == b->count && bytes == value_bytes(b) &&
+           memcmp(a->commands[0].bytes, b->commands[0].bytes, bytes) == 0;
+}
+
 /* ---- messages ---- */
 
 struct paxos_message *paxos_message_create(enum paxos_type type, uint32_t from, struct ballot ballot,

@@ -78,6 +78,9 @@ void value_release(struct value *value);
 /* The total size of the commands; 0 for NULL. */
 size_t value_bytes(const struct value *value);
 
+/* True if both have the same commands, byte for byte. Accepts NULL. */
+bool value_is_same(const struct value *a, const struct value *b);
+
 /* ---- messages ---- */
 
 enum paxos_type {

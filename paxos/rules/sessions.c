@@ -43,17 +43,18 @@ static void unlink_oldest(struct sessions *sessions, size_t slot)
     *link = sessions->next[slot];
 }
 
-static bool is_known(const struct sessions *sessions, struct session session)
+/* Returns 1 + the slot of a command, or 0 if it is not known. */
+static uint32_t find_place(const struct sessions *sessions, struct session session)
 {
     if (sessions->capacity == 0) {
-        return false;
+        return 0;
     }
     uint32_t place = sessions->buckets[bucket_of(sessions, session)];
     while (place != 0 && (sessions->ring[place - 1].client != session.client ||
                           sessions->ring[place - 1].timestamp != session.timestamp)) {
         place = sessions->next[place - 1];
     }
-    return place != 0;
+    return place;
 }
 
 /* Doubles the ring. Its entries keep their places, because the ring wraps around only at its full size. */
@@ -63,6 +64,7 @@ static void grow(struct sessions *sessions)
     size_t capacity = old == 0 ? CAPACITY_MIN : 2 * old;
 
     sessions->ring = memory_resize(sessions->ring, capacity * sizeof *sessions->ring);
+    sessions->digests = memory_resize(sessions->digests, capacity * sizeof *sessions->digests);
     sessions->next = memory_resize(sessions->next, capacity * sizeof *sessions->next);
     free(sessions->buckets);
     sessions->buckets = memory_new_zeroed(capacity, sizeof *sessions->buckets);
@@ -78,7 +80,7 @@ bool sessions_note(struct sessions *sessions, uint64_t client, uint64_t timestam
 {
     struct session session = {client, timestamp};
 
-    if (is_known(sessions, session)) {
+    if (find_place(sessions, session) != 0) {
         return false;
     }
     while (sessions->noted >= sessions->capacity && sessions->capacity < SESSIONS_MAX) {
@@ -91,10 +93,27 @@ bool sessions_note(struct sessions *sessions, uint64_t client, uint64_t timestam
     }
     sessions->noted++;
     sessions->ring[slot] = session;
+    sessions->digests[slot] = 0;
     link_in(sessions, slot);
     /* No remembered command is overwritten. */
     INVARIANT(sessions->noted - sessions->forgotten <= sessions->capacity);
     return true;
+}
+
+void sessions_set_digest(struct sessions *sessions, struct session session, uint32_t digest)
+{
+    uint32_t place = find_place(sessions, session);
+
+    if (place != 0) {
+        sessions->digests[place - 1] = digest;
+    }
+}
+
+uint32_t sessions_get_digest(const struct sessions *sessions, struct session session)
+{
+    uint32_t place = find_place(sessions, session);
+
+    return place != 0 ? sessions->digests[place - 1] : 0;
 }
 
 struct session sessions_get(const struct sessions *sessions, uint64_t number)
@@ -114,6 +133,7 @@ void sessions_copy(struct sessions *to, const struct sessions *from)
     sessions_free(to);
     if (from->capacity > 0) {
         to->ring = memory_new(from->capacity * sizeof *to->ring);
+        to->digests = memory_new_zeroed(from->capacity, sizeof *to->digests);
         to->next = memory_new(from->capacity * sizeof *to->next);
         to->buckets = memory_new(from->capacity * sizeof *to->buckets);
         memcpy(to->ring, from->ring, from->capacity * sizeof *to->ring);
@@ -128,6 +148,7 @@ void sessions_copy(struct sessions *to, const struct sessions *from)
 void sessions_free(struct sessions *sessions)
 {
     free(sessions->ring);
+    free(sessions->digests);
     free(sessions->next);
     free(sessions->buckets);
     *sessions = (struct sessions){0};

@@ -49,6 +49,12 @@ int command_json_read(struct command_reader *reader, struct text text, struct er
 /* Fills `command` from a canonical form, without a full parse. Returns false if `bytes` is not canonical. */
 bool command_json_identify(struct text bytes, struct client_command *command);
 
+/* Returns a digest of the canonical form, for sessions_set_digest. It is never 0. */
+uint32_t command_json_digest(const struct client_command *command);
+
+/* Explains why the reader's command has no effect: an earlier one has the same identity. */
+const char *command_json_explain_clash(const struct command_reader *reader);
+
 /* A fast path for the commonest commands, with unescaped ASCII strings and a whole timestamp:
  *
  *     {"clientId":"c1","data":"1","operation":"SET","resource":"x","timestamp":17}

@@ -24,7 +24,7 @@
  *
  * /prepare, /accept and /confirm may have "membership":812 (membership.h), and /learn "acceptors":3, the
  * number of members. A value is an array of commands in their canonical form (command_json.h), whose bytes
- * are kept as they came; null is a no-op. */
+ * are kept as they came; null is a no-op. An acceptor may add a "warning" for people to its answer. */
 #ifndef ORDEM_PAXOS_MESSAGE_JSON_H
 #define ORDEM_PAXOS_MESSAGE_JSON_H
 

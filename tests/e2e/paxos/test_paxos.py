@@ -8,7 +8,7 @@ import sys
 import threading
 
 from ordem import wait_until
-from paxos import Cluster, ballot_of, leading
+from paxos import Cluster, ballot_of, leading, request
 from tap import main
 
 SET = {"operation": "SET", "resource": "x", "data": 1}
@@ -92,6 +92,35 @@ def test_a_follower_sends_clients_to_the_leader():
             )
 
         wait_until(redirected, "a redirection to the leader")
+
+        def keeps_the_host(host):
+            leader, other = cluster.leader(), follower(cluster)
+            _, _, headers = request(
+                other.address, "POST", "/propose", cluster.command(**SET), Host=f"{host}:1"
+            )
+            return headers.get("Location") == f"http://{host}:{leader.port}/propose"
+
+        for host in ("192.168.0.10", "[fd00::10]", "ana.local"):  # as a client on another machine asks
+            wait_until(lambda: keeps_the_host(host), f"a redirection to {host}")
+
+
+def test_a_different_command_with_a_used_timestamp_gets_a_warning():
+    with Cluster(proposers=1, learners=1, TIMEOUT_MS="2000") as cluster:
+        cluster.start()
+        first = cluster.command(**SET)
+        others = [first | {"resource": f"k{i}"} for i in range(4)]
+        for _ in range(2):
+            assert "warning" not in cluster.propose(first)[1]
+
+        status, reply = cluster.propose(others[0])
+        assert (status, reply["repeated"]) == (200, True) and "timestamp" in reply["warning"], reply
+        status, reply = cluster.propose(first | {"data": 2}, query="")
+        assert status == 202 and "timestamp" in reply["warning"], reply
+        wait_until(lambda: len(cluster.leader().events("discard")) == 2, "both warnings in the log")
+
+        replies = in_threads(4, lambda i: cluster.propose(others[i] | {"timestamp": 1000})[1])
+        written = [cluster.read(other["resource"])["version"] > 0 for other in others]
+        assert sum(written) == 1 and written == ["warning" not in reply for reply in replies], replies
 
 
 def test_a_stale_read_comes_from_any_proposer_and_says_how_old_it_is():

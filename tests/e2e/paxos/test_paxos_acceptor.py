@@ -189,6 +189,17 @@ def test_learners_are_notified_and_may_fetch_an_instance_again():
         assert len(first.requests) == notifications, "no other learner is notified"
 
 
+def test_an_acceptor_warns_of_a_second_value_in_one_ballot_and_keeps_the_first():
+    with acceptor() as cluster:
+        member = cluster.start().acceptors[0]
+        for _ in range(2):
+            assert "warning" not in accept(member, 5, 1, [command(1, "first")])[1]
+        for other in ([command(1, "other")], None):
+            assert "another value in this ballot" in accept(member, 5, 1, other)[1]["warning"]
+        assert member.get("/instance/1")[1]["value"] == [command(1, "first")]
+        assert "warning" not in accept(member, 6, 1, [command(1, "other")])[1]
+
+
 def test_an_acceptor_forgets_instances_that_all_learners_have_stored():
     with (
         Learner() as first,
@@ -210,6 +221,9 @@ def test_an_acceptor_forgets_instances_that_all_learners_have_stored():
 
         status, reply = accept(member, 5, 6, [command(6)])
         assert (status, reply["instances"], reply["forgotten"]) == (200, [], 6), reply
+        assert reply["accepted"] is True and "6 is decided and forgotten" in reply["warning"], reply
+        assert "6 is decided and forgotten" in prepare(member, 5, instance=6)[1]["warning"]
+        assert "warning" not in prepare(member, 5, instance=7)[1]
         member.post("/checkpoint", {"learnerId": 1, "instanceId": 10})
         member.post("/checkpoint", {"learnerId": 2, "instanceId": 10})
         member.kill()

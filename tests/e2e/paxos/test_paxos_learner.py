@@ -122,6 +122,25 @@ def test_a_command_is_applied_once_whatever_the_order_of_timestamps():
         assert (answer["version"], answer["timestamp"], answer["instanceId"]) == (2, 3, 2), answer
 
 
+def test_a_learner_warns_of_a_different_command_with_a_used_timestamp_but_not_of_a_retry():
+    with alone() as cluster:
+        learner = cluster.learners[0].start().wait_healthy()
+        decide(learner, 1, [command(1, data="first"), command(1, data="first"), command(1, data="other")])
+        retry, clash = events(learner, "discard", 2)
+        assert (retry["level"], clash["level"], clash["value"]) == ("info", "warning", "other"), clash
+        assert "timestamp" in clash["message"] and value_of(learner, "x") == "first", clash
+
+
+def test_a_learner_warns_of_two_values_in_one_ballot():
+    with alone() as cluster:
+        learner = cluster.learners[0].start().wait_healthy()
+        decide(learner, 1, [command(1)])
+        learn(learner, 1, accepted(2, [command(2, data="one")]))
+        learn(learner, 2, accepted(2, [command(2, data="two")]))
+        (warning,) = events(learner, "fault", 1)
+        assert "ballot 1.1 has two values in instance 2" in warning["message"], warning
+
+
 def test_commands_of_parts_1_to_4_are_logged_with_their_own_fields():
     uuid = "5f1d7a70-9f0d-4a43-bb2b-0f2f7a8b9d10"
     message = {

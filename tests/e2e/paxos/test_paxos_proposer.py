@@ -133,6 +133,8 @@ def test_invalid_settings_are_refused():
             ({"NODE_ID": "3"}, "NODE_ID is 3"),
             ({"NODE_ID": "x"}, "NODE_ID"),
             ({"ACCEPTORS": ""}, "ACCEPTORS"),
+            ({"ACCEPTORS": "127.0.0.1:1,127.0.0.1:2,127.0.0.1:1"}, "twice, in places 1 and 3"),
+            ({"LEARNERS": "localhost:1,127.0.0.1:1"}, "LEARNERS has 127.0.0.1:1 twice"),
             ({"PROPOSERS": "a:b:c"}, "PROPOSERS"),
             ({"TIMEOUT_MS": "60"}, "TIMEOUT_MS"),
             ({"PORT": "70000"}, "PORT"),

@@ -119,7 +119,9 @@ def check_line(cluster, line, wanted):
             raise OutcomeUnknown(line)
         return None if "/propose" in line and status == 503 else [json.loads(printed)]
 
-    if " -d " in line:
+    if "warning" in wanted:  # the page says to wait until the instances are forgotten
+        wait_until(lambda: answer() == wanted, lambda: (line, answer(), wanted))
+    elif " -d " in line:
         (found,) = wait_until(posted, lambda: f"a leader for {line}")
         if found.get("forgotten", 0) > wanted.get("forgotten", 0):
             wanted = wanted | {"forgotten": found["forgotten"]}
