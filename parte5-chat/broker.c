@@ -1,31 +1,37 @@
 /* The broker forwards requests to the servers in turn, so clients need not know the servers.
  *
  *     client (REQ) ---> ROUTER [client][][request]
- *                                  [number][][request] ---> DEALER ---> one of the servers, each in turn
- *                              [client][][answer] <--- [number][][answer] <---
+ *                                  [ticket][][request] ---> DEALER ---> one of the servers, each in turn
+ *                              [client][][answer] <--- [ticket][][answer] <---
  *
- * The ROUTER prefixes each request with its client's address. The broker replaces that address by a request
- * number, which returns with the answer. The answer may come from any server, so servers can forward requests
- * to each other.
+ * The ROUTER prefixes each request with its client's address. The broker replaces that address by a ticket,
+ * which returns with the answer. The answer may come from any server, so servers can forward requests to each
+ * other.
  *
  * A server that disconnects or misses heartbeats gets no more requests, and its open requests are lost. Our
- * clients retry with the same request id. A REQ socket would wait for ever, so the broker itself refuses
- * requests that stay unanswered. Without any server the broker queues ZMQ_WAITING_MAX requests and refuses
- * further ones. */
+ * clients retry with the same request id. A REQ socket would wait for ever, so the broker repeats a request
+ * that has no id (wire/ticket.h), and in the end refuses a request that stays unanswered. Without any server
+ * the broker queues ZMQ_WAITING_MAX requests and refuses further ones. */
 #include "common/base/container_of.h"
+#include "common/base/random.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
 #include "parte5-chat/client/session.h"
 #include "parte5-chat/wire/refusal.h"
+#include "parte5-chat/wire/ticket.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 #include <uthash.h>
 
 #define PENDING_BYTES_MAX ((size_t)64 * 1024 * 1024)
 
-/* A request that waits for its answer. An answer with an unknown number is a duplicate or is late. */
+/* A request that waits for its answer. An answer with an unknown ticket is a duplicate or is late. */
 struct pending_request {
-    uint64_t number, since_ms;
+    struct ticket ticket;
+    uint64_t since_ms;
+    uint64_t repeat_at_ms; /* UINT64_MAX if the broker must not repeat it */
+    bool is_repeated;
     size_t bytes; /* the size of this allocation */
     UT_hash_handle hh;
     size_t count;
@@ -37,8 +43,10 @@ struct chat_broker {
     struct zmq_socket clients, servers;
     struct pending_request *pending; /* a uthash table, the oldest first; owned */
     size_t pending_bytes;
-    uint64_t last_number; /* starts at the wall clock, so no number repeats after a restart */
-    uint64_t answer_ms;   /* the time that servers have for an answer */
+    struct random random;     /* draws the numbers of tickets */
+    uint64_t timeout_ms;      /* REQUEST_TIMEOUT_MS: the time until a repetition */
+    bool may_repeat;          /* the primary recognises repetitions */
+    bool awaits_first_answer; /* no server has answered yet, and the log does not say so yet */
     struct log_limit refusals;
 };
 
@@ -71,28 +79,48 @@ static int check(const struct text *frames, size_t count, struct error *error)
     return code;
 }
 
-/* Sends the request to the servers, with its number as the address, and keeps a copy. */
+static struct ticket draw_ticket(struct chat_broker *broker)
+{
+    const uint64_t number[] = {random_next(&broker->random), random_next(&broker->random)};
+    struct ticket ticket = {.tag = TICKET_TAG, .mark = TICKET_UNREAD};
+
+    memcpy(ticket.number, number, sizeof ticket.number);
+    return ticket;
+}
+
+/* Sends a client's frames to the next server, with the ticket in place of the client's address. */
+static int send_to_server(struct chat_broker *broker, const struct ticket *ticket, const struct text *frames,
+                          size_t count, struct error *error)
+{
+    struct text all[ZMQ_FRAMES_MAX] = {ticket_frame(ticket)};
+
+    memcpy(all + 1, frames + 1, (count - 1) * sizeof *frames);
+    return zmq_socket_send(&broker->servers, all, count, error);
+}
+
+/* Sends a new request to the servers, and keeps a copy. */
 static int forward(struct chat_broker *broker, const struct text *frames, size_t count, struct error *error)
 {
-    uint64_t number = ++broker->last_number;
-    struct text numbered[ZMQ_FRAMES_MAX] = {{(const char *)&number, sizeof number}};
+    struct ticket ticket = draw_ticket(broker);
     size_t bytes = sizeof(struct pending_request) + count * sizeof *frames + texts_length(frames, count);
+    uint64_t now_ms = clock_monotonic_ms();
 
     if (broker->pending_bytes + bytes > PENDING_BYTES_MAX) {
         return error_set(error, ERROR_FULL, "too many requests are waiting for an answer");
     }
-    memcpy(numbered + 1, frames + 1, (count - 1) * sizeof *frames);
-    if (zmq_socket_send(&broker->servers, numbered, count, error) != 0) {
+    if (send_to_server(broker, &ticket, frames, count, error) != 0) {
         return error->code;
     }
     struct pending_request *request = memory_new(bytes);
-    *request = (struct pending_request){.number = number,
-                                        .since_ms = clock_monotonic_ms(),
+    *request = (struct pending_request){.ticket = ticket,
+                                        .since_ms = now_ms,
+                                        .repeat_at_ms =
+                                            broker->may_repeat ? now_ms + broker->timeout_ms : UINT64_MAX,
                                         .bytes = bytes,
                                         .count = count};
     texts_copy(request->frames, (char *)(request->frames + count), frames, count);
     broker->pending_bytes += bytes;
-    HASH_ADD(hh, broker->pending, number, sizeof number, request);
+    HASH_ADD(hh, broker->pending, ticket.number, sizeof ticket.number, request);
     return 0;
 }
 
@@ -112,15 +140,45 @@ static void on_request(struct zmq_socket *socket, const struct text *frames, siz
     }
 }
 
+/* A server that cannot serve a repetition does not know what became of the first attempt. Returns true if the
+ * answer is such a refusal, which must not reach the client as it is. */
+static bool intercept_outage(struct chat_broker *broker, struct pending_request *request, struct text bytes)
+{
+    const struct chat_message *answer = &broker->process.received;
+    char reason[CHAT_REASON_MAX + 1];
+
+    if (process_decode(&broker->process, CHAT_ANSWER, bytes, NULL) != 0 || answer->status != STATUS_ERROR ||
+        !refusal_is_outage(answer)) {
+        return false;
+    }
+    text_copy(reason, sizeof reason, refusal_reason(answer));
+    if (strcmp(reason, CHAT_NO_PRIMARY) != 0) { /* during a takeover, a later repetition may succeed */
+        refuse(broker, request->frames, request->count, reason, true);
+        free_request(broker, request);
+    }
+    return true;
+}
+
 static void on_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct chat_broker *broker = container_of(socket, struct chat_broker, servers);
     struct pending_request *request;
+    struct ticket ticket;
     struct text answer[ZMQ_FRAMES_MAX];
 
-    HASH_FIND(hh, broker->pending, frames[0].bytes, frames[0].length, request);
+    if (!ticket_read(frames[0], &ticket)) {
+        return;
+    }
+    broker->awaits_first_answer = false;
+    if (ticket.mark != TICKET_BACKUP) {
+        broker->may_repeat = ticket.mark == TICKET_PRIMARY;
+    }
+    HASH_FIND(hh, broker->pending, ticket.number, sizeof ticket.number, request);
     if (request == NULL) {
         return; /* a duplicate or late answer */
+    }
+    if (request->is_repeated && intercept_outage(broker, request, frames[count - 1])) {
+        return;
     }
     answer[0] = request->frames[0];
     memcpy(answer + 1, frames + 1, (count - 1) * sizeof *frames);
@@ -128,16 +186,53 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
     free_request(broker, request);
 }
 
-/* Refuses the requests that no server answered in time. A client may repeat one that has a request id. */
+/* A client that sends a request id repeats its requests itself. */
+static bool has_request_id(struct chat_broker *broker, const struct pending_request *request)
+{
+    (void)process_decode(&broker->process, CHAT_REQUEST, request->frames[request->count - 1], NULL);
+    return broker->process.received.request_id.length > 0;
+}
+
+static void repeat(struct chat_broker *broker, struct pending_request *request, uint64_t now_ms)
+{
+    if (!broker->may_repeat || has_request_id(broker, request)) {
+        request->repeat_at_ms = UINT64_MAX;
+        return;
+    }
+    request->repeat_at_ms = now_ms + broker->timeout_ms;
+    request->is_repeated = true;
+    (void)send_to_server(broker, &request->ticket, request->frames, request->count, NULL);
+}
+
+/* The wait for an answer begins anew while requests queue up here: no server is connected, or all are busy.
+ */
+static void repeat_unanswered(struct chat_broker *broker, uint64_t now_ms)
+{
+    for (struct pending_request *request = broker->pending; request != NULL; request = request->hh.next) {
+        if (broker->servers.waiting_count > 0) {
+            request->repeat_at_ms = MAX(request->repeat_at_ms, now_ms + broker->timeout_ms);
+        } else if (now_ms >= request->repeat_at_ms) {
+            repeat(broker, request, now_ms);
+        }
+    }
+}
+
+/* Refuses the requests that no server answered in time. */
 static void refuse_overdue(struct chat_broker *broker, uint64_t now_ms)
 {
+    uint64_t answer_ms = SESSION_TRIES * broker->timeout_ms;
     struct pending_request *request;
 
-    while ((request = broker->pending) != NULL && now_ms - request->since_ms >= broker->answer_ms) {
-        (void)process_decode(&broker->process, CHAT_REQUEST, request->frames[request->count - 1], NULL);
-        bool may_repeat = broker->process.received.request_id.length > 0;
-        refuse(broker, request->frames, request->count, may_repeat ? CHAT_NO_PRIMARY : CHAT_NO_ANSWER, true);
+    while ((request = broker->pending) != NULL && now_ms - request->since_ms >= answer_ms) {
+        const char *why = has_request_id(broker, request) ? CHAT_NO_PRIMARY : CHAT_NO_ANSWER;
+        refuse(broker, request->frames, request->count, why, true);
         free_request(broker, request);
+        if (broker->awaits_first_answer) {
+            broker->awaits_first_answer = false;
+            log_say(&broker->process.log, LOG_WARNING, "discard",
+                    "no server has answered yet: start one; if it first asks for its rank, also start "
+                    "parte5 reference");
+        }
     }
 }
 
@@ -147,6 +242,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     uint64_t suppressed = log_limit_take_suppressed(&broker->refusals, now_ms, false);
 
     refuse_overdue(broker, now_ms);
+    repeat_unanswered(broker, now_ms);
     if (suppressed > 0) {
         log_say(&process->log, LOG_WARNING, "discard", "%llu more questions were refused",
                 (unsigned long long)suppressed);
@@ -157,16 +253,16 @@ int broker_main(void)
 {
     static struct chat_broker broker = {.process = {.role = "broker", .on_tick = on_tick},
                                         .clients = {.on_message = on_request, .on_malformed = on_request},
-                                        .servers = {.on_message = on_answer}};
+                                        .servers = {.on_message = on_answer},
+                                        .awaits_first_answer = true};
     const struct zmq_options clients = {.type = ZMQ_ROUTER, .linger_ms = PROCESS_LINGER_MS};
     const struct zmq_options servers = {.type = ZMQ_DEALER,
                                         .linger_ms = PROCESS_LINGER_MS,
                                         .heartbeat_ms = PROCESS_HEARTBEAT_MS};
     struct chat_process *process = &broker.process;
 
-    broker.answer_ms =
-        SESSION_TRIES * (uint64_t)process_read_int(process, "REQUEST_TIMEOUT_MS", 10, 3600000, 1000);
-    broker.last_number = (uint64_t)clock_wall_us();
+    broker.timeout_ms = (uint64_t)process_read_int(process, "REQUEST_TIMEOUT_MS", 10, 3600000, 1000);
+    broker.random = (struct random){random_hash(text_of(uuid_new().text))};
     process_open(process);
     zmq_hub_copy_received(&process->hub);
     process_listen(process, &broker.clients, clients, "CLIENTS_PORT", 5555);

@@ -18,6 +18,7 @@
 #include "parte5-chat/rules/reference.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -131,6 +132,18 @@ static int rank_members(struct reference_process *reference, struct error *error
 
 /* ---- requests ---- */
 
+/* Our servers report their SERVERS, and send several heartbeats within the time-out. The assignment gives no
+ * interval, so a third-party server that leaves the list may be alive. */
+static void add_advice(struct reference_process *reference, unsigned number)
+{
+    if (reference->server_lists[number][0] == '\0') {
+        log_string(&reference->process.log, "message",
+                   STRING_OF("if its heartbeats are more than %" PRIu64
+                             " ms apart, raise HEARTBEAT_TIMEOUT_MS",
+                             reference->rule.timeout_ms));
+    }
+}
+
 /* Logs a set of servers that have just entered or left the list. */
 static void log_servers(struct reference_process *reference, uint64_t servers, bool are_alive)
 {
@@ -142,6 +155,9 @@ static void log_servers(struct reference_process *reference, uint64_t servers, b
             log_text(log, "server", reference_name(&reference->rule, number));
             log_int(log, "rank", reference->rule.servers[number - 1].rank);
             log_string(log, "reason", are_alive ? "heartbeat" : "no heartbeat");
+            if (!are_alive) {
+                add_advice(reference, number);
+            }
             log_end(log);
         }
     }

@@ -601,6 +601,14 @@ static void show_answer(struct chat_console *client, const struct chat_message *
     }
 }
 
+/* A third-party server may mean that it lacks the service, in words that this client does not recognise. */
+static void explain_refused_join(struct chat_console *client, const struct chat_message *answer)
+{
+    if (client->verb->service == SERVICE_SUBSCRIBE && answer->request_id.length == 0) {
+        hint(client, "%s", _("if the server has no \"subscribe\", let it answer \"unknown service\""));
+    }
+}
+
 static void on_answer(struct chat_session *session, const struct chat_message *answer)
 {
     struct chat_console *client = container_of(session, struct chat_console, session);
@@ -628,6 +636,7 @@ static void on_answer(struct chat_session *session, const struct chat_message *a
         ask_password(client);
     } else {
         refuse(client, why, false);
+        explain_refused_join(client, answer);
     }
     run_queued_lines(client);
 }
@@ -658,6 +667,11 @@ static void on_wait(struct chat_session *session, bool reached_broker)
     }
 }
 
+static void on_notice(struct chat_session *session, const char *sentence)
+{
+    hint(container_of(session, struct chat_console, session), "%s", sentence);
+}
+
 static void on_tick(struct chat_process *process, uint64_t now_ms)
 {
     session_tick(&container_of(process, struct chat_console, process)->session, now_ms);
@@ -672,7 +686,10 @@ int client_main(void)
 {
     static struct chat_console client = {
         .process = {.role = "client", .quiet = true, .on_tick = on_tick, .on_leave = on_leave},
-        .session = {.on_answer = on_answer, .on_publication = on_publication, .on_wait = on_wait},
+        .session = {.on_answer = on_answer,
+                    .on_publication = on_publication,
+                    .on_wait = on_wait,
+                    .on_notice = on_notice},
         .prompt = {.on_line = on_line, .on_secret = on_secret, .on_refused = on_refused, .on_end = on_end}};
     struct chat_process *process = &client.process;
     struct error error;

@@ -1,6 +1,7 @@
 #include "parte5-chat/client/session.h"
 
 #include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
 #include "parte5-chat/wire/refusal.h"
@@ -8,6 +9,7 @@
 #include <stdlib.h>
 
 #define WAIT_FOR_PRIMARY_MS 200
+#define WAIT_FOR_PROXY_MS   2000 /* for the first connection, after the first subscription */
 #define REQUEST_ROOM        4096 /* bytes; avoids a realloc that would leave a copy of a password */
 
 /* ---- requests ---- */
@@ -60,7 +62,7 @@ int session_ask(struct chat_session *session, struct chat_message *request, stru
     return code;
 }
 
-void session_tick(struct chat_session *session, uint64_t now_ms)
+static void tick_request(struct chat_session *session, uint64_t now_ms)
 {
     if (!session->asking) {
         return;
@@ -92,13 +94,37 @@ static void update_token(struct chat_session *session)
     }
 }
 
-/* The course's sheet has no `subscribe` or `leave`: its clients only tell the proxy. So any answer to them
- * counts as a success, unless it repeats the request id, as our servers do. */
-static bool is_unknown_to_server(const struct chat_session *session, const struct chat_message *answer)
+/* Third-party servers may not repeat the request id. Then the service must match, or be that of an error. */
+static bool is_ours(const struct chat_session *session, const struct chat_message *answer)
+{
+    if (answer->request_id.length > 0) {
+        return text_is(answer->request_id, session->request_id.text);
+    }
+    return answer->service == session->service ||
+           (answer->service == SERVICE_ERROR && answer->status != STATUS_OK);
+}
+
+/* The assignment has no `subscribe` or `leave`: its clients only tell the proxy. So a third-party server may
+ * not know these services, and the client then subscribes without its consent. Returns true in that case.
+ * `code` is the result of decoding the answer. */
+static bool subscribes_alone(struct chat_session *session, const struct chat_message *answer, int code)
 {
     bool is_subscription = session->service == SERVICE_SUBSCRIBE || session->service == SERVICE_LEAVE;
 
-    return session->asking && is_subscription && answer->request_id.length == 0;
+    if (!session->asking || !is_subscription || answer->request_id.length > 0 || !is_ours(session, answer)) {
+        return false;
+    }
+    if (code != 0) {
+        session->on_notice(session,
+                           STRING_OF(_("done only at the proxy: the server's answer is not understood: %s"),
+                                     session->unreadable.words));
+        return true;
+    }
+    if (answer->status == STATUS_ERROR && !refusal_has_reason(answer)) {
+        session->on_notice(session, _("done only at the proxy: the server refuses it, and gives no reason"));
+        return true;
+    }
+    return answer->status == STATUS_ERROR && refusal_is_of_service(answer);
 }
 
 static void on_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
@@ -107,7 +133,7 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
     const struct chat_message *received = &session->process->received;
     int code = process_decode(session->process, CHAT_ANSWER, frames[count - 1], &session->unreadable);
 
-    if (is_unknown_to_server(session, received)) {
+    if (subscribes_alone(session, received, code)) {
         forget_request(session);
         session->on_answer(session, &(struct chat_message){session->service, .status = STATUS_OK});
         return;
@@ -117,10 +143,7 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
         return;
     }
     process_follow(session->process, frames[count - 1]);
-    /* Third-party servers may not repeat the id. Then the service must match. */
-    bool is_ours = received->request_id.length > 0 ? text_is(received->request_id, session->request_id.text)
-                                                   : received->service == session->service;
-    if (!session->asking || !is_ours) {
+    if (!session->asking || !is_ours(session, received)) {
         return; /* a late answer */
     }
     uint64_t now_ms = clock_monotonic_ms();
@@ -175,22 +198,86 @@ void session_unsubscribe(struct chat_session *session, struct text topic)
     }
 }
 
+/* Decodes a publication into the process's `received`. */
+static int read_publication(struct chat_session *session, const struct text *frames, size_t count,
+                            struct error *error)
+{
+    if (count == 1) {
+        return error_set(error, ERROR_FIELD_VALUE, "it is one frame, but the topic needs a frame of its own");
+    }
+    int code = process_decode(session->process, CHAT_REQUEST, frames[count - 1], error);
+    if (code != 0) {
+        return code;
+    }
+    process_follow(session->process, frames[count - 1]);
+    /* Third-party servers may publish a message under the service of its request. */
+    enum chat_service service = session->process->received.service;
+    bool is_post = service == SERVICE_PUBLICATION || service == SERVICE_PUBLISH;
+    bool is_private = service == SERVICE_PRIVATE_MESSAGE || service == SERVICE_MESSAGE;
+    if (!is_post && !is_private) {
+        return error_set(error, ERROR_FIELD_VALUE, "its service is \"%s\"", chat_service_name(service));
+    }
+    return 0;
+}
+
+/* Tells the user once about each run of publications with the same fault. */
+static void report_unshown(struct chat_session *session, const struct error *why)
+{
+    process_discard(session->process, why, "a server");
+    if (strcmp(why->text, session->unshown.text) != 0) {
+        session->unshown = *why;
+        session->on_notice(session, STRING_OF(_("a publication cannot be shown: %s"), why->words));
+        session->on_notice(session, _("this client reads two frames: the topic, and a map such as"));
+        session->on_notice(session,
+                           "{\"service\":\"publication\",\"data\":{\"user\":…,\"channel\":…,\"message\":…}}");
+    }
+}
+
 static void on_publication(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct chat_session *session = container_of(socket, struct chat_session, publications);
-    const struct chat_message *received = &session->process->received;
-    /* libzmq also delivers topics that only begin with a subscription. */
-    bool subscribed = session_is_subscribed(session, frames[0]);
+    struct error error;
 
-    if (!subscribed || !process_receive(session->process, CHAT_REQUEST, frames[count - 1], "a server")) {
+    /* libzmq also delivers topics that only begin with a subscription. */
+    if (count > 1 && !session_is_subscribed(session, frames[0])) {
         return;
     }
-    /* Third-party servers may publish a message under the service of its request. */
-    bool is_post = received->service == SERVICE_PUBLICATION || received->service == SERVICE_PUBLISH;
-    bool is_private = received->service == SERVICE_PRIVATE_MESSAGE || received->service == SERVICE_MESSAGE;
-    if (is_post || is_private) {
-        session->on_publication(session, received);
+    if (read_publication(session, frames, count, &error) == 0) {
+        session->on_publication(session, &session->process->received);
+    } else {
+        report_unshown(session, &error);
     }
+}
+
+/* The proxy keeps no publications for a client that is away. So a subscriber is told when it has no
+ * connection, and when it has one again. */
+static void tick_proxy(struct chat_session *session, uint64_t now_ms)
+{
+    struct zmq_connection connection = zmq_socket_connection(&session->publications);
+    bool was_lost = connection.losses > session->proxy_losses;
+
+    session->proxy_losses = connection.losses;
+    if (session->topic_count == 0) {
+        session->proxy_due_ms = now_ms + WAIT_FOR_PROXY_MS;
+        return;
+    }
+    bool is_missing = was_lost || (!connection.is_up && now_ms >= session->proxy_due_ms);
+    if (is_missing && !session->reported_proxy) {
+        session->reported_proxy = true;
+        session->on_notice(session, STRING_OF(_("no proxy at %s (PROXY): messages do not arrive"),
+                                              config_text("PROXY", SESSION_PROXY)));
+    }
+    if (connection.is_up && session->reported_proxy) {
+        session->reported_proxy = false;
+        session->on_notice(session,
+                           _("connected to the proxy: history shows the messages that you have missed"));
+    }
+}
+
+void session_tick(struct chat_session *session, uint64_t now_ms)
+{
+    tick_proxy(session, now_ms);
+    tick_request(session, now_ms);
 }
 
 /* ---- opening and closing ---- */
@@ -199,16 +286,22 @@ void session_open(struct chat_session *session, struct chat_process *process)
 {
     static const char *const encodings[] = {[CHAT_MESSAGEPACK] = "messagepack", [CHAT_JSON] = "json", NULL};
     /* Without a connection, requests stay in the socket's own queue. That reveals a missing broker. */
-    const struct zmq_options requests = {.type = ZMQ_DEALER, .immediate = true};
-    const struct zmq_options publications = {.type = ZMQ_SUB};
+    const struct zmq_options requests = {.type = ZMQ_DEALER,
+                                         .immediate = true,
+                                         .heartbeat_ms = PROCESS_HEARTBEAT_MS};
+    /* Without heartbeats, a socket that only receives never notices that its connection is dead. */
+    const struct zmq_options publications = {.type = ZMQ_SUB,
+                                             .heartbeat_ms = PROCESS_HEARTBEAT_MS,
+                                             .is_watched = true};
 
     session->process = process;
     session->encoding = (enum chat_encoding)process_read_choice(process, "ENCODING", encodings);
     session->timeout_ms = (uint64_t)process_read_int(process, "REQUEST_TIMEOUT_MS", 10, 3600000, 1000);
+    session->proxy_due_ms = clock_monotonic_ms() + WAIT_FOR_PROXY_MS;
     session->requests.on_message = on_answer;
     session->publications.on_message = on_publication;
     process_connect(process, &session->requests, requests, "BROKER", SESSION_BROKER);
-    process_connect(process, &session->publications, publications, "PROXY", "127.0.0.1:5558");
+    process_connect(process, &session->publications, publications, "PROXY", SESSION_PROXY);
 }
 
 void session_free(struct chat_session *session)

@@ -7,6 +7,7 @@
 #include "parte5-chat/secrets/tokens.h"
 
 #define SESSION_BROKER "127.0.0.1:5555" /* the default of BROKER */
+#define SESSION_PROXY  "127.0.0.1:5558" /* the default of PROXY */
 #define SESSION_TRIES  10               /* time-outs before a request is given up */
 
 struct chat_session {
@@ -17,6 +18,10 @@ struct chat_session {
     uint64_t timeout_ms;                 /* the time until a retry */
     char (*topics)[NAME_MAX_LENGTH + 1]; /* the subscriptions; owned */
     size_t topic_count, topic_capacity;
+    uint64_t proxy_due_ms; /* a proxy that is still missing at this time is reported */
+    uint64_t proxy_losses; /* the lost connections to it that were seen so far */
+    bool reported_proxy;   /* the user was told that it is missing */
+    struct error unshown;  /* why the last unreadable publication was not shown */
 
     bool asking;
     struct uuid request_id; /* the same in every retry */
@@ -33,6 +38,8 @@ struct chat_session {
     void (*on_publication)(struct chat_session *, const struct chat_message *publication); /* may be NULL */
     /* Called once for a request that has timed out for the first time. May be NULL. */
     void (*on_wait)(struct chat_session *, bool reached_broker);
+    /* Gets a sentence for the user about a subscription. Needed only with subscriptions. */
+    void (*on_notice)(struct chat_session *, const char *sentence);
 };
 
 /* Reads BROKER, PROXY, ENCODING and REQUEST_TIMEOUT_MS, and connects, or exits. The caller has set the

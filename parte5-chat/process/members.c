@@ -51,3 +51,19 @@ int members_read(struct chat_members *members, const char *fallback, struct erro
     }
     return 0;
 }
+
+int members_check_addresses(const struct chat_members *members, struct error *error)
+{
+    for (unsigned later = 2; later <= members->count; later++) {
+        const struct chat_member *twin = &members->items[later];
+        for (const struct chat_member *first = &members->items[1]; first < twin; first++) {
+            if (target_is_same(&first->address, &twin->address)) {
+                return error_set(
+                    error, ERROR_CONFIG,
+                    "SERVERS has %.100s twice, for %s and %s: each server needs an address of its own",
+                    twin->address.authority, first->name, twin->name);
+            }
+        }
+    }
+    return 0;
+}

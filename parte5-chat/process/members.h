@@ -26,4 +26,7 @@ int members_read(struct chat_members *members, const char *fallback, struct erro
 /* Returns the server's number, or NO_SERVER. */
 unsigned members_find(const struct chat_members *members, struct text name);
 
+/* For servers that connect to each other. ERROR_CONFIG: two have the same address. */
+int members_check_addresses(const struct chat_members *members, struct error *error);
+
 #endif

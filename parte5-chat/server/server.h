@@ -10,6 +10,7 @@
 #ifndef ORDEM_CHAT_SERVER_H
 #define ORDEM_CHAT_SERVER_H
 
+#include "common/net/own_address.h"
 #include "parte5-chat/disk/volume.h"
 #include "parte5-chat/process/bad_network.h"
 #include "parte5-chat/rules/accounts.h"
@@ -121,6 +122,8 @@ struct server {
     struct zmq_socket listener;               /* ZMQ_ROUTER: from other servers */
     struct zmq_socket peers[SERVERS_MAX + 1]; /* ZMQ_DEALER, by number: to other servers */
 
+    struct own_address address; /* this server's entry in SERVERS; watched only if peers connect to it */
+
     struct chat chat;
     struct bully bully;
     struct replication replication;
@@ -157,9 +160,10 @@ struct server {
     struct lock_file lock;
     struct log_limit lock_failures;
     struct takeover takeover;
-    struct coordination lock_retry;    /* the operation to try after a failure */
-    bool lock_failed;                  /* the last operation on leader.lock failed */
-    char broker[PROCESS_ENDPOINT_MAX]; /* only the leader connects to it */
+    struct coordination lock_retry; /* the operation to try after a failure */
+    bool lock_failed;               /* the last operation on leader.lock failed */
+
+    char broker[PROCESS_ENDPOINT_MAX]; /* on a shared volume, only the leader connects to it */
 };
 
 /* Returns the time for time-outs. It stops while NET_HOLD holds messages. */

@@ -9,6 +9,7 @@
 #include "common/config.h"
 #include "common/system/clock.h"
 #include "parte5-chat/wire/refusal.h"
+#include "parte5-chat/wire/ticket.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -24,6 +25,20 @@ struct client_request {
     size_t count;
     bool forwarded; /* it came through a backup */
 };
+
+/* Returns the id by which a retry is recognised: the client's, or else that of the broker's ticket. Without
+ * both, returns a new one. */
+static struct uuid id_of(const struct client_request *request)
+{
+    struct ticket ticket;
+    struct uuid id = {0};
+
+    if (request->message->request_id.length > 0) {
+        text_copy(id.text, sizeof id.text, request->message->request_id);
+        return id;
+    }
+    return ticket_read(request->frames[0], &ticket) ? uuid_from_bytes(ticket.number) : uuid_new();
+}
 
 /* ---- refusals and reads ---- */
 
@@ -245,17 +260,14 @@ void server_answer_write(struct server *server, struct change *change)
 static void submit_write(struct server *server, const struct client_request *request, struct change change)
 {
     struct replication_actions actions = {0};
-    struct uuid fresh;
+    struct uuid id = id_of(request);
     struct error error;
 
     if (server->disk != DISK_WRITABLE) {
         refuse(server, request, server_refusal_reason(server));
         return;
     }
-    if (change.request_id.length == 0) {
-        fresh = uuid_new();
-        change.request_id = text_of(fresh.text);
-    }
+    change.request_id = text_of(id.text);
     struct pending_write *pending = add_pending(server, request, change.request_id);
     if (pending == NULL) {
         refuse(server, request, "too many wait already");
@@ -335,7 +347,8 @@ struct password_request {
     struct password_task task;
     struct server *server;
     enum chat_service service;
-    char request_id[UUID_LENGTH + 1], user[NAME_MAX_LENGTH + 1];
+    struct uuid id;
+    char user[NAME_MAX_LENGTH + 1];
     size_t count;
     struct text frames[ZMQ_FRAMES_MAX]; /* the envelope and the request */
     char *bytes;                        /* the frames' content; owned */
@@ -374,11 +387,11 @@ static bool has_password(const struct password_task *task, struct text password)
 }
 
 /* A retry receives the answer to the first attempt, so it must have the same password. */
-static struct password_request *find_retry(struct password_request *entry, const struct chat_message *message)
+static struct password_request *find_retry(struct password_request *entry, const struct chat_message *message,
+                                           struct uuid id)
 {
-    for (; entry != NULL && message->request_id.length > 0; entry = entry->next) {
-        bool is_same_request = entry->service == message->service &&
-                               text_is(message->request_id, entry->request_id) &&
+    for (; entry != NULL; entry = entry->next) {
+        bool is_same_request = entry->service == message->service && strcmp(id.text, entry->id.text) == 0 &&
                                text_is(message->user, entry->user);
         if (is_same_request && has_password(&entry->task, message->password)) {
             return entry;
@@ -452,9 +465,9 @@ static void check_password(struct server *server, const struct client_request *r
 
     *entry = (struct password_request){.server = server,
                                        .service = message->service,
+                                       .id = id_of(request),
                                        .task.on_done = on_password_checked};
     text_copy(entry->user, sizeof entry->user, message->user);
-    text_copy(entry->request_id, sizeof entry->request_id, message->request_id);
     copy_frames(entry, request);
     DL_APPEND(server->accounts.hashing, entry);
     int code;
@@ -472,7 +485,8 @@ static void check_password(struct server *server, const struct client_request *r
 static void hear_password_request(struct server *server, const struct client_request *request)
 {
     const struct chat_message *message = request->message;
-    struct password_request *retried = find_retry(server->accounts.hashing, message);
+    struct uuid id = id_of(request);
+    struct password_request *retried = find_retry(server->accounts.hashing, message, id);
     bool registers = message->service == SERVICE_REGISTER;
     struct change change;
 
@@ -485,8 +499,7 @@ static void hear_password_request(struct server *server, const struct client_req
     } else if (retried != NULL) { /* the retry may have a new envelope */
         free_frames(retried);
         copy_frames(retried, request);
-    } else if (registers && is_applied(server, message->request_id) &&
-               change_from_request(message, &change)) {
+    } else if (registers && is_applied(server, text_of(id.text)) && change_from_request(message, &change)) {
         submit_write(server, request, change); /* a retry needs no second hash */
     } else if (registers || !refuse_if_throttled(server, request)) {
         check_password(server, request);
@@ -529,9 +542,16 @@ void server_open_accounts(struct server *server, const char *folder)
 void server_hear_client(struct server *server, const struct text *frames, size_t count, bool forwarded)
 {
     struct chat_message *message = &server->process.received;
-    const struct client_request request = {message, frames, count, forwarded};
+    struct text marked[ZMQ_FRAMES_MAX];
+    const struct client_request request = {message, marked, count, forwarded};
+    struct ticket ticket;
     struct error error;
 
+    memcpy(marked, frames, count * sizeof *frames);
+    if (ticket_read(frames[0], &ticket)) { /* the answer tells the broker whether it may repeat requests */
+        ticket.mark = server_leads(server) ? TICKET_PRIMARY : TICKET_BACKUP;
+        marked[0] = ticket_frame(&ticket);
+    }
     if (process_decode(&server->process, CHAT_REQUEST, frames[count - 1], &error) != 0 ||
         process_follow_client(&server->process, frames[count - 1], &error) != 0) {
         process_discard(&server->process, &error, "a client");

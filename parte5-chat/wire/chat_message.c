@@ -380,7 +380,7 @@ static int find_service(struct text name, enum chat_service *service, struct err
                      text_precision(name, 40), name.bytes);
 }
 
-/* The course's sheet has the list of channels in `users`. */
+/* The assignment has the list of channels in `users`. */
 static int read_channels_of_sheet(const struct outer_map *outer, struct chat_message *message,
                                   struct error *error)
 {
@@ -616,7 +616,7 @@ int chat_message_encode(const struct chat_message *message, enum chat_direction 
     struct chat_message both;
     if (message->service == SERVICE_CHANNELS && (sets.needed & FIELD_BIT(FIELD_CODE_CHANNELS))) {
         both = *message;
-        both.users = message->channels; /* where the course's sheet has them */
+        both.users = message->channels; /* where the assignment has them */
         message = &both;
         sets.needed |= FIELD_BIT(FIELD_CODE_USERS);
     }

@@ -1,7 +1,7 @@
 /* The name and the fields of each service.
  *
  * Every message may also have `timestamp`, `clock` and `request_id`, and every answer `status`, `description`
- * and `outcome`. The names follow the course's published format. */
+ * and `outcome`. The names follow the assignment's published format. */
 #include "parte5-chat/wire/chat_message_table.h"
 
 #include "parte5-chat/rules/replication.h"
@@ -35,8 +35,8 @@ static const struct service_fields services[SERVICE_COUNT] = {
     [SERVICE_USERS] = {"users", 0, BIT(AFTER) | BIT(TOKEN), BIT(USERS), BIT(MORE)},
     [SERVICE_CHANNEL] = {"channel", BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), 0},
     [SERVICE_CHANNELS] = {"channels", 0, BIT(AFTER) | BIT(TOKEN), BIT(CHANNELS), BIT(MORE)},
-    [SERVICE_SUBSCRIBE] = {"subscribe", BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), 0},
-    [SERVICE_LEAVE] = {"leave", BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), 0},
+    [SERVICE_SUBSCRIBE] = {"subscribe", BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), BIT(MESSAGE)},
+    [SERVICE_LEAVE] = {"leave", BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), BIT(MESSAGE)},
     [SERVICE_PUBLISH] = {"publish", BIT(USER) | BIT(CHANNEL) | BIT(MESSAGE), BIT(TOKEN), BIT(STATUS),
                          BIT(MESSAGE)},
     [SERVICE_MESSAGE] = {"message", BIT(SRC) | BIT(DST) | BIT(MESSAGE), BIT(TOKEN), BIT(STATUS),
@@ -73,7 +73,7 @@ static const struct service_fields services[SERVICE_COUNT] = {
     [SERVICE_REPLICATE_ACK] = {"replicate_ack", NOTE | BIT(STATUS), BIT(SAID), 0, 0},
     [SERVICE_REPLICATE_REFUSE] = {"replicate_refuse", NOTE, 0, 0, 0},
     [SERVICE_REPLICATE_PING] = {"replicate_ping", NOTE | BIT(COMMITTED) | BIT(COUNTED), BIT(SAID), 0, 0},
-    [SERVICE_ERROR] = {"error", 0, 0, BIT(STATUS), 0},
+    [SERVICE_ERROR] = {"error", 0, 0, BIT(STATUS), BIT(MESSAGE)},
 };
 
 const char *chat_service_name(enum chat_service service)

@@ -11,6 +11,15 @@ bool refusal_translate(struct text reason, struct buffer *out);
 /* Returns the reason of a refusal, from the field that its service uses for it. */
 struct text refusal_reason(const struct chat_message *answer);
 
+/* True if the reason has a letter: a third-party server may give none, or only "?". */
+bool refusal_has_reason(const struct chat_message *answer);
+
+/* True if a third-party server's reason says, in English or Portuguese, that it does not know the service. */
+bool refusal_is_of_service(const struct chat_message *answer);
+
+/* True if the reason is a failure of the chat, and not a fault of the request. */
+bool refusal_is_outage(const struct chat_message *answer);
+
 /* Adds `outcome` to the refusal of a write. `attempted`: a server may have received or stored the write
  * already. */
 void refusal_set_outcome(struct chat_message *answer, bool attempted);

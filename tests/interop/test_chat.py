@@ -3,6 +3,7 @@
 msgpack, and follow only the published formats: they send no request id, no name of an encoding, and no
 optional field."""
 
+import contextlib
 import json
 import sys
 import threading
@@ -367,6 +368,75 @@ def test_our_client_lists_channels_and_joins_one_at_a_server_of_the_sheet():
                 return "[geral] rui: 10\t7" in prompt.shown
 
             wait_until(is_shown, lambda: prompt.shown)
+
+
+@contextlib.contextmanager
+def prompt_at_a_students_server(answer):
+    """Yields our client, after its login, and a socket that publishes to it."""
+    with (
+        Process("broker") as broker,
+        Process("proxy") as proxy,
+        StudentServer(answer, f"tcp://127.0.0.1:{broker.port('SERVERS_PORT')}"),
+        connect(zmq.PUB, proxy.port("SERVERS_PORT")) as publisher,
+    ):
+        addresses = {"BROKER": broker.address("CLIENTS_PORT"), "PROXY": proxy.address("CLIENTS_PORT")}
+        chat = SimpleNamespace(addresses=lambda: addresses)
+        with Prompt(chat, hints=True, REQUEST_TIMEOUT_MS="30000") as prompt:
+            prompt.expect("login ana", "OK")
+            yield prompt, publisher
+
+
+def test_our_client_shows_a_students_refusal_of_join():
+    refusals = {"nada": {"description": "canal não existe"}, "vip": {"message": "banned"}, "mudo": {}}
+
+    def answer(_, data):
+        refusal = refusals.get(data.get("channel"))
+        return {"status": "sucesso"} if refusal is None else {"status": "erro"} | refusal
+
+    with prompt_at_a_students_server(answer) as (prompt, _):
+        advice = 'if the server has no "subscribe", let it answer "unknown service"'
+        prompt.expect("join nada", "refused: canal não existe", advice)
+        prompt.expect("join vip", "refused: banned", advice)
+        prompt.expect("join mudo", "done only at the proxy: the server refuses it, and gives no reason", "OK")
+        prompt.expect("join geral", "OK")
+
+
+def test_our_client_says_once_why_it_cannot_show_a_publication():
+    post = {"user": "rui", "channel": "geral", "message": "oi"}
+    forms = {
+        "service is missing": [b"geral", msgpack.packb(post)],
+        "it is one frame, but the topic needs a frame of its own": [b"geral " + json.dumps(post).encode()],
+        'its service is "users"': [b"geral", msgpack.packb({"service": "users"})],
+    }
+
+    with prompt_at_a_students_server(lambda *_: {"status": "sucesso"}) as (prompt, publisher):
+
+        def is_shown(frames, line):
+            publisher.send_multipart(frames)
+            return line in prompt.shown
+
+        prompt.expect("join geral", "OK")
+        lines = [f"a publication cannot be shown: {why}" for why in forms]
+        for frames, line in zip(forms.values(), lines):
+            wait_until(lambda: is_shown(frames, line), lambda: prompt.shown)
+        right = [b"geral", msgpack.packb({"service": "publication", "data": post})]
+        wait_until(lambda: is_shown(right, "[geral] rui: oi"), lambda: prompt.shown)
+        assert [line for line in prompt.shown if "cannot be shown" in line] == lines, prompt.shown
+
+
+def test_our_client_names_a_proxy_that_is_missing():
+    with (
+        Process("broker") as broker,
+        StudentServer(lambda *_: {"status": "sucesso"}, f"tcp://127.0.0.1:{broker.port('SERVERS_PORT')}"),
+        hold_port() as unused,
+    ):
+        addresses = {
+            "BROKER": broker.address("CLIENTS_PORT"),
+            "PROXY": f"127.0.0.1:{unused.getsockname()[1]}",
+        }
+        with Prompt(SimpleNamespace(addresses=lambda: addresses), hints=True) as prompt:
+            prompt.type("login ana")
+            wait_until(lambda: f"no proxy at {addresses['PROXY']}" in str(prompt.shown), lambda: prompt.shown)
 
 
 def test_our_client_names_what_it_cannot_read_in_an_answer():

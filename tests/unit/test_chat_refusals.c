@@ -1,6 +1,7 @@
 /* parte5-chat/wire/chat_message: errors name their cause, and an invalid request can be answered. */
 #include "parte5-chat/rules/chat.h"
 #include "parte5-chat/rules/names.h"
+#include "parte5-chat/wire/refusal.h"
 
 #include "tests/unit/unit_chat.h"
 
@@ -297,7 +298,36 @@ static void a_timestamp_is_read_as_an_iso_string_or_ignored(void **state)
     }
 }
 
-UNIT_MAIN(TEST(a_timestamp_is_read_as_an_iso_string_or_ignored), TEST(a_wrong_type_in_any_field_is_named),
+static bool is_of_service(const char *reason)
+{
+    return refusal_is_of_service(
+        &(struct chat_message){.status = STATUS_ERROR, .description = text_of(reason)});
+}
+
+static void an_unknown_service_is_told_from_other_reasons(void **state)
+{
+    static const char *const of_service[] = {"Unknown service: subscribe",
+                                             "Serviço não reconhecido",
+                                             "servico invalido",
+                                             "not implemented",
+                                             "Operação inválida",
+                                             "bad request",
+                                             "desconhecido",
+                                             "no such service; try login, users, channel"};
+    static const char *const others[] = {"unknown channel", "Canal suporte não existe", "usuário inválido",
+                                         "banned",          "servidor cheio",           "login first"};
+
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(of_service); i++) {
+        assert_true(is_of_service(of_service[i]));
+    }
+    for (size_t i = 0; i < COUNT_OF(others); i++) {
+        assert_false(is_of_service(others[i]));
+    }
+}
+
+UNIT_MAIN(TEST(an_unknown_service_is_told_from_other_reasons),
+          TEST(a_timestamp_is_read_as_an_iso_string_or_ignored), TEST(a_wrong_type_in_any_field_is_named),
           TEST(a_missing_field_is_named), TEST(an_invalid_name_is_refused_in_any_field),
           TEST(a_malformed_message_is_refused_with_its_cause), TEST(lists_are_checked_item_by_item),
           TEST(a_message_above_the_limit_is_refused),

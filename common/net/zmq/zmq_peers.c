@@ -63,10 +63,17 @@ static bool is_current_endpoint(const struct zmq_peer *peer, const char *text)
     return strcmp(text, current_endpoint(peer).text) == 0 || strcmp(text, mapped.text) == 0;
 }
 
+static void note_connection(struct zmq_peers *peers, bool is_up)
+{
+    peers->connection.losses += peers->connection.is_up && !is_up;
+    peers->connection.is_up = is_up;
+}
+
 static void disconnect(struct zmq_peer *peer)
 {
     if (peer->current.host[0] != '\0') {
         (void)zmq_disconnect(peer->peers->socket, current_endpoint(peer).text);
+        note_connection(peer->peers, false); /* libzmq has no event for this */
         peer->peers->on_used(peer->peers);
     }
     peer->current.host[0] = '\0';
@@ -82,27 +89,35 @@ static int connect_to(struct zmq_peer *peer, const struct address *address)
     return peer->failed ? errno : 0;
 }
 
-/* ---- noticing failed connects ---- */
+/* ---- libzmq's events ---- */
 
-/* Prepares the socket for a peer with several addresses. With ZMQ_IMMEDIATE, messages wait in the owner's
- * queue until an address answers; libzmq would drop them with the address that has failed. */
-static void open_monitor(struct zmq_peers *peers)
+void zmq_peers_watch(struct zmq_peers *peers)
 {
-    const int immediate = 1;
-    const int connect_ms = CONNECT_MS;
+    const int events = ZMQ_EVENT_CONNECTED | ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED |
+                       ZMQ_EVENT_DISCONNECTED;
     const int unlimited = 0; /* a full queue of events would block the I/O thread */
     char name[sizeof "inproc://" + UUID_LENGTH];
 
+    if (peers->monitor != NULL) {
+        return;
+    }
     peers->monitor = zmq_socket(peers->context, ZMQ_PAIR);
     if (peers->monitor == NULL) {
         return; /* out of sockets: the first address must do */
     }
     snprintf(name, sizeof name, "inproc://%s", uuid_new().text);
-    (void)zmq_setsockopt(peers->socket, ZMQ_IMMEDIATE, &immediate, sizeof immediate);
-    (void)zmq_setsockopt(peers->socket, ZMQ_CONNECT_TIMEOUT, &connect_ms, sizeof connect_ms);
-    (void)zmq_socket_monitor(peers->socket, name, ZMQ_EVENT_CONNECTED | ZMQ_EVENT_CONNECT_RETRIED);
+    (void)zmq_socket_monitor(peers->socket, name, events);
     (void)zmq_setsockopt(peers->monitor, ZMQ_RCVHWM, &unlimited, sizeof unlimited);
     (void)zmq_connect(peers->monitor, name);
+}
+
+static void note_attempt(struct zmq_peers *peers, const char *endpoint, bool failed)
+{
+    for (struct zmq_peer *peer = peers->list; peer != NULL; peer = peer->next) {
+        if (is_current_endpoint(peer, endpoint)) {
+            peer->failed = failed;
+        }
+    }
 }
 
 /* An event has two frames: the first begins with its type, and the second is the endpoint. */
@@ -113,12 +128,18 @@ static void read_events(struct zmq_peers *peers)
     while (peers->monitor != NULL && zmq_recv(peers->monitor, &type, sizeof type, ZMQ_DONTWAIT) >= 0) {
         struct endpoint endpoint = {0};
         (void)zmq_recv(peers->monitor, endpoint.text, sizeof endpoint.text - 1, ZMQ_DONTWAIT);
-        for (struct zmq_peer *peer = peers->list; peer != NULL; peer = peer->next) {
-            if (is_current_endpoint(peer, endpoint.text)) {
-                peer->failed = type == ZMQ_EVENT_CONNECT_RETRIED;
-            }
+        if (type == ZMQ_EVENT_HANDSHAKE_SUCCEEDED || type == ZMQ_EVENT_DISCONNECTED) {
+            note_connection(peers, type == ZMQ_EVENT_HANDSHAKE_SUCCEEDED);
+        } else {
+            note_attempt(peers, endpoint.text, type == ZMQ_EVENT_CONNECT_RETRIED);
         }
     }
+}
+
+struct zmq_connection zmq_peers_connection(struct zmq_peers *peers)
+{
+    read_events(peers);
+    return peers->connection;
 }
 
 /* ---- choosing an address ---- */
@@ -142,13 +163,26 @@ static void add_address(struct zmq_peer *peer, const char *host)
     }
 }
 
+/* Prepares the socket for a peer with several addresses. With ZMQ_IMMEDIATE, messages wait in the owner's
+ * queue until an address answers; libzmq would drop them with the address that has failed. */
+static void begin_trying_addresses(struct zmq_peers *peers)
+{
+    const int immediate = 1;
+    const int connect_ms = CONNECT_MS;
+
+    peers->tries_addresses = true;
+    (void)zmq_setsockopt(peers->socket, ZMQ_IMMEDIATE, &immediate, sizeof immediate);
+    (void)zmq_setsockopt(peers->socket, ZMQ_CONNECT_TIMEOUT, &connect_ms, sizeof connect_ms);
+    zmq_peers_watch(peers);
+}
+
 /* Keeps the current address while the name has it and libzmq can connect to it. */
 static void choose_address(struct zmq_peer *peer)
 {
     size_t at = find_address(peer, peer->current.host);
 
-    if (peer->address_count > 1 && peer->peers->monitor == NULL) {
-        open_monitor(peer->peers);
+    if (peer->address_count > 1 && !peer->peers->tries_addresses) {
+        begin_trying_addresses(peer->peers);
     }
     if (peer->address_count > 0 && at == peer->address_count) {
         (void)connect_to(peer, &peer->addresses[0]);

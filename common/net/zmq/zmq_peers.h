@@ -6,13 +6,21 @@
  *
  * - It looks up a name every second, because a restarted container may have a new address. A failed look-up
  *   keeps the last addresses.
- * - If a name has several addresses, it goes on to the next one whenever libzmq fails to connect. */
+ * - If a name has several addresses, it goes on to the next one whenever libzmq fails to connect.
+ *
+ * libzmq reconnects silently. For an owner that asks, this module also watches the connection. */
 #ifndef ORDEM_ZMQ_PEERS_H
 #define ORDEM_ZMQ_PEERS_H
 
 #include "common/net/target.h"
 
 #define ZMQ_RECONNECT_MS 100 /* the first delay before a reconnect */
+
+/* The connection of a socket that has one peer. */
+struct zmq_connection {
+    bool is_up;      /* the peer has completed ZeroMQ's handshake */
+    uint64_t losses; /* how often the connection has ended after that */
+};
 
 struct zmq_peers {
     /* The owner sets these once. */
@@ -23,11 +31,17 @@ struct zmq_peers {
     /* Private. */
 
     struct zmq_peer *list; /* owned */
-    void *monitor;         /* receives the socket's connect events; NULL until a peer has several addresses */
+    void *monitor;         /* receives the socket's connect events; NULL until they are needed */
+    bool tries_addresses;  /* a peer has several addresses */
+    struct zmq_connection connection;
 };
 
 /* Starts connecting to a target. Returns 0, or libzmq's errno for a numeric address that it refuses. */
 int zmq_peers_add(struct zmq_peers *peers, const struct target *target);
+
+/* Call the first before zmq_peers_add, if you will call the second. */
+void zmq_peers_watch(struct zmq_peers *peers);
+struct zmq_connection zmq_peers_connection(struct zmq_peers *peers);
 
 /* Disconnects from the target with this "host:port", if there is one. */
 void zmq_peers_remove(struct zmq_peers *peers, const char *authority);

@@ -261,6 +261,9 @@ static int set_all(const struct zmq_socket *socket)
     if (options->heartbeat_ms > 0) {
         status |= set_option(socket, ZMQ_HEARTBEAT_IVL, options->heartbeat_ms);
         status |= set_option(socket, ZMQ_HEARTBEAT_TIMEOUT, 3 * options->heartbeat_ms);
+        /* An attempt keeps its source address, even if the machine gets another one. TCP tries for minutes.
+         */
+        status |= set_option(socket, ZMQ_CONNECT_TIMEOUT, 3 * options->heartbeat_ms);
     }
     return status | set_by_type(socket);
 }
@@ -391,6 +394,9 @@ int zmq_socket_connect(struct zmq_socket *socket, const char *endpoint, struct e
     if (address_of(endpoint) == NULL || target_read(&target, address_of(endpoint), NULL) != 0) {
         return refuse_endpoint(endpoint, EINVAL, error);
     }
+    if (socket->options.is_watched) {
+        zmq_peers_watch(&socket->peers);
+    }
     int reason = zmq_peers_add(&socket->peers, &target);
     if (reason != 0) {
         return refuse_endpoint(endpoint, reason, error);
@@ -403,6 +409,11 @@ void zmq_socket_disconnect(struct zmq_socket *socket, const char *endpoint)
     if (address_of(endpoint) != NULL) {
         zmq_peers_remove(&socket->peers, address_of(endpoint));
     }
+}
+
+struct zmq_connection zmq_socket_connection(struct zmq_socket *socket)
+{
+    return zmq_peers_connection(&socket->peers);
 }
 
 /* ---- closing ---- */

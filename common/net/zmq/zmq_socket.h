@@ -41,6 +41,7 @@ struct zmq_options {
     /* After three missed heartbeats a peer is disconnected, then retried ten times a second. 0: no
      * heartbeats, and reconnects back off. */
     int heartbeat_ms;
+    bool is_watched; /* the owner calls zmq_socket_connection */
 };
 
 struct zmq_socket;
@@ -94,6 +95,10 @@ int zmq_socket_connect(struct zmq_socket *socket, const char *endpoint, struct e
 /* Does nothing if the socket is not connected to the endpoint. Messages that are queued for this peer are
  * lost. */
 void zmq_socket_disconnect(struct zmq_socket *socket, const char *endpoint);
+
+/* For a socket with `is_watched` that connects to one endpoint. Call it regularly: events queue up meanwhile.
+ */
+struct zmq_connection zmq_socket_connection(struct zmq_socket *socket);
 
 /* Returns the port of the last endpoint, or 0. */
 unsigned zmq_socket_port(const struct zmq_socket *socket);

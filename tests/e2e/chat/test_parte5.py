@@ -90,6 +90,7 @@ def test_the_broker_drops_late_and_repeated_answers():
         answer = ana.answer(True, "publish")
         assert answer["status"] == "erro" and "may have taken effect" in answer["message"], answer
         assert answer["outcome"] == "possibly done", answer
+        wait_until(lambda: "parte5 reference" in str(broker.events("discard")), "the broker's advice")
 
         ana.socket.send(question)
         again = server.socket.recv_multipart()
@@ -100,6 +101,52 @@ def test_the_broker_drops_late_and_repeated_answers():
         ana.socket.send(question)
         server.socket.send_multipart(server.socket.recv_multipart()[:-1] + [b"next"])
         assert ana.socket.recv() == b"next"
+
+
+def answer_as(server, frames, mark, **data):
+    """Answers a request, and returns its ticket with a mark of wire/ticket.h."""
+    peer, ticket, *rest = frames
+    marked = ticket[:7] + bytes([mark]) + ticket[8:]
+    answer = {"service": "login", "data": {"status": "sucesso", "timestamp": 1, "clock": 1} | data}
+    server.socket.send_multipart([peer, marked, *rest[:-1], msgpack.packb(answer)])
+
+
+def test_the_broker_repeats_only_a_request_without_an_id_and_only_to_a_primary_that_recognises_it():
+    unread, backup, primary = range(3)
+    with (
+        Process("broker", REQUEST_TIMEOUT_MS="200") as broker,
+        Socket(zmq.DEALER, broker.endpoint("CLIENTS_PORT")) as ana,
+        Socket(zmq.ROUTER, broker.endpoint("SERVERS_PORT")) as server,
+    ):
+
+        def send(**data):
+            ana.socket.send_multipart([b"", msgpack.packb({"service": "login", "data": data})])
+            while True:  # skips the repetitions of earlier requests
+                frames = server.socket.recv_multipart()
+                if msgpack.unpackb(frames[-1])["data"] == data:
+                    return frames
+
+        def received():
+            return msgpack.unpackb(ana.socket.recv_multipart()[1])["data"]
+
+        def is_repeated(**data):
+            frames = send(**data)
+            repeated = server.socket.poll(600) and server.socket.recv_multipart() == frames
+            answer_as(server, frames, backup)
+            received()
+            return bool(repeated)
+
+        for mark, data in ((unread, {}), (primary, {"request_id": str(uuid.uuid4())})):
+            answer_as(server, send(user=f"sets mark {mark}"), mark)
+            received()
+            assert not is_repeated(user="ana", **data), mark
+
+        frames = send(user="rui")
+        for reason in ("no primary at this moment: try again", "the disk fails: nothing is written any more"):
+            assert server.socket.recv_multipart() == frames
+            answer_as(server, frames, backup, status="erro", description=reason, outcome="not done")
+        refusal = received()
+        assert (refusal["description"], refusal["outcome"]) == (reason, "possibly done"), refusal
 
 
 def test_requests_wait_for_a_server_and_the_excess_is_refused_in_its_encoding():
@@ -206,6 +253,7 @@ def test_the_reference_server_gives_ranks_and_lists_live_servers():
         wait_until(
             lambda: "s1" in [e["server"] for e in reference.events("disconnect")], "a log line about s1"
         )
+        assert "HEARTBEAT_TIMEOUT_MS" in reference.events("disconnect")[0]["message"]
 
         gone = {e["server"] for e in reference.events("disconnect")}
         pauses.append(time.monotonic() - beat_times[-1])

@@ -8,8 +8,12 @@ import signal
 import sys
 import time
 
+import msgpack
+import zmq
+
 import chat_kills
 from chat import Chat
+from chat_client import Socket
 from chat_prompt import Prompt
 from chat_steps import create_ana_and_geral, post, posts_in
 from ordem import wait_until
@@ -43,6 +47,26 @@ def test_a_request_to_a_paused_server_takes_effect_once():
         post(client, "end")
         posts = posts_in(chat.same_data())
         assert posts == [f"{number} {i}" for number in chat.servers for i in range(6)] + ["end"]
+
+
+def test_a_plain_req_client_gets_its_answer_at_a_takeover_and_its_post_is_stored_once():
+    """That client sends no request id. A paused backup keeps the primary from answering."""
+    times = {"HEARTBEAT_TIMEOUT_MS": "4000", "REPLICATION_TIMEOUT_MS": "3000", "REQUEST_TIMEOUT_MS": "3000"}
+    with Chat(**times) as chat, Socket(zmq.REQ, chat.broker.endpoint("CLIENTS_PORT")) as bot:
+        with chat.client() as client:
+            create_ana_and_geral(client)
+        chat.wait_until_in_sync()
+
+        pause(chat.servers[3])
+        data = {"user": "ana", "channel": "geral", "message": "once"}
+        bot.socket.send(msgpack.packb({"service": "publish", "data": data}))
+        wait_until(lambda: posts_in(chat.data(2)), "the post at a backup")
+        chat.servers[1].kill()
+        resume(chat.servers[3])
+
+        answer = bot.answer(True, "publish")
+        assert answer["status"] == "OK" and "request_id" not in answer, answer
+        assert posts_in(chat.same_data()) == ["once"]
 
 
 def test_our_client_waits_for_a_paused_or_restarted_broker():

@@ -350,6 +350,20 @@ def volume_is_removed(composition):
     )
 
 
+def down_with_an_open_client(composition):
+    """The client keeps the volume `group` from being deleted. That must not keep a new chat from starting."""
+    client = f"{PROJECT}-open-client"
+    composition.compose("run", "--detach", "--name", client, "client")
+    composition.compose("down", "--volumes")
+    run("docker", "rm", "--force", client)
+    composition.compose("up", "--detach", "server1")
+    check(
+        "after down -v with an open client, a new chat begins",
+        eventually(lambda: "state=leads" in log_of(SERVERS[0])),
+        log_of(SERVERS[0]),
+    )
+
+
 def shared(composition):
     check_setup(composition, [5555, 5556, 5557, 5558])
     with Person(*composition.command("run", "--rm", "client")[1:]) as ana:
@@ -376,6 +390,7 @@ def shared(composition):
     status, output = composition.compose("run", "--rm", "-T", "demo")
     check("the demo works with accounts, too", status == 0 and "stored all messages" in output, output)
     volume_is_removed(composition)
+    down_with_an_open_client(composition)
     check_shutdown(composition)
 
 

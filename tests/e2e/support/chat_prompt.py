@@ -27,13 +27,15 @@ def typed(chat, *lines, **settings):
 
 
 class Prompt:
-    """A client that keeps running. A thread appends each line of its output to `shown`."""
+    """A client that keeps running. A thread appends each line of its output to `shown`. With `hints`, that
+    includes its standard error."""
 
-    def __init__(self, chat, **settings):
+    def __init__(self, chat, hints=False, **settings):
         self.process = subprocess.Popen(
             [program("parte5"), "client"],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT if hints else None,
             text=True,
             env=os.environ | chat.addresses() | settings,
         )
