@@ -1,16 +1,18 @@
 #!/usr/bin/python3
-"""The section "Several machines" of parts 1 to 4, typed on two network namespaces that share a bridge."""
+"""The page "Several machines", typed on two network namespaces that share a bridge."""
 
 import json
 import pty
 import re
+import subprocess
 import sys
+import threading
 from pathlib import Path
 from typing import NamedTuple
 
 from logs import read_log
 from machines import Machine, classroom
-from ordem import LIMIT, ROOT, wait_until
+from ordem import LIMIT, ROOT, Skip, paused, wait_until
 from tap import main
 
 
@@ -104,6 +106,78 @@ def test_nodes_on_two_machines_share_a_broker():
             check_group(group, first, second, url)
 
 
+def start_as_the_page_says(heading, machines):
+    """Types the exports and the lines for both machines. Returns the members and the client."""
+    exports, *blocks = re.findall(r"```sh\n(.*?)```", "\n".join(several_machines(heading)), re.S)
+    settings = dict(re.findall(r"export (\w+)=(\S+)", exports))
+    processes = [
+        machine.start(line, **settings)
+        for machine, block in zip(machines, blocks, strict=True)
+        for line in block.splitlines()
+    ]
+    *members, client = processes
+    for member in members:
+        wait_for(member, "ready")
+    client.shown = []
+    threading.Thread(target=lambda: client.shown.extend(client.stdout), daemon=True).start()
+    return members, client
+
+
+def type_until(client, line, words):
+    """Types a line, again after each other answer, until the client prints these words."""
+
+    def is_answered():
+        before = len(client.shown)
+        print(line, file=client.stdin, flush=True)
+        wait_until(lambda: len(client.shown) > before, f"an answer to {line}")
+        return words in "".join(client.shown[before:])
+
+    wait_until(is_answered, lambda: client.shown)
+
+
+def change_address(machine, old, new):
+    machine.ip(f"address delete 192.168.0.{old}/24 dev eth0", f"address add 192.168.0.{new}/24 dev eth0")
+
+
+def test_paxos_runs_on_two_machines_and_outlasts_a_new_address_of_its_leader():
+    with classroom() as machines:
+        members, client = start_as_the_page_says("Paxos", machines)
+        first, second = (member for member in members if member.args[-1] == "proposer")
+        with paused(first):
+            type_until(client, "SET x far", '"proposerId":2')
+
+        change_address(machines[1], 11, 12)
+        wait_for_message(second, "has lost the address 192.168.0.11")
+        type_until(client, "GET x", "far")
+
+        change_address(machines[1], 12, 11)
+        with paused(first):
+            type_until(client, "SET y back", '"proposerId":2')
+
+
+def test_the_chat_runs_on_two_machines_and_outlasts_a_new_address():
+    with classroom() as machines:
+        (*_, backup), laptop = start_as_the_page_says("The chat", machines)
+        for line in ("login ana", "create sala", "join sala"):
+            type_until(laptop, line, "OK")
+
+        def reaches_the_laptop(text):
+            ask(machines[0], "build/parte5 client", f"login bia\npub sala {text}\n")
+            return f"[sala] bia: {text}\n" in laptop.shown
+
+        wait_until(lambda: reaches_the_laptop("before"), lambda: laptop.shown)
+        change_address(machines[1], 11, 12)
+        wait_for_message(backup, "has lost the address 192.168.0.11")
+        type_until(laptop, "pub sala mine", "OK")
+        wait_until(lambda: reaches_the_laptop("after"), lambda: laptop.shown)
+        histories = ask(machines[0], "build/parte5 client", "history sala\n" * 4)
+        assert histories.count("ana: mine") == 4, histories  # the stale backup answers none
+
+        change_address(machines[1], 12, 11)
+        copy = machines[1].folder / "data/server2/publications.json"
+        wait_until(lambda: "mine" in copy.read_text(), "the backup catches up")
+
+
 def test_a_part_without_arguments_prints_its_usage_only_on_a_terminal():
     """Prints the usage at a terminal. In a script, or with a name, it starts a node that logs its default
     broker."""
@@ -133,15 +207,53 @@ def test_a_node_follows_the_route_to_another_interface_and_leaves_the_old_one():
     with Machine() as machine:
         plug_in(machine, "wifi", "192.0.2.10", 600)
         node = machine.start("build/parte1")
-        wait_for(node, "ready")
+        assert wait_for(node, "ready")["interface"] == "wifi"
         plug_in(machine, "cable", "198.51.100.10", 100)
-        assert "the route has changed" in wait_for(node, "connect")["message"]
+        assert "the route has changed: joined the group on cable" in wait_for(node, "connect")["message"]
 
         memberships = Path(f"/proc/{node.pid}/net/igmp").read_text()
         interfaces = re.findall(r"^\d+\s+([\w-]+)[^\n]*\n(?:\t[^\n]*\n)*?\s+010000EF", memberships, re.M)
         assert interfaces == ["cable"], memberships
         print("SET x 1", file=node.stdin, flush=True)
         assert wait_for(node, "deliver")["key"] == "x"
+
+
+def wait_for_message(process, words, count=1):
+    def found():
+        return sum(words in event.get("message", "") for event in read_log(process.log)) >= count
+
+    wait_until(found, lambda: f"{words}: {read_log(process.log)}")
+
+
+def test_a_node_outlasts_more_removed_interfaces_than_a_socket_may_have_memberships():
+    with Machine() as machine:
+        limit = f"nsenter -n -t {machine.pid} tee /proc/sys/net/ipv4/igmp_max_memberships"
+        subprocess.run(limit.split(), input=b"2", capture_output=True, check=True)
+        plug_in(machine, "usb0", "192.0.2.10", 100)
+        nodes = [machine.start(f"{named} build/parte1") for named in ("", "MULTICAST_INTERFACE=usb0")]
+        for node in nodes:
+            wait_for(node, "ready")
+
+        for changes in range(1, 4):
+            machine.ip("link delete usb0")
+            for node in nodes:
+                wait_for_message(node, "is gone", changes)
+            plug_in(machine, "usb0", "192.0.2.10", 100)
+            for node in nodes:
+                wait_for_message(node, "joined the group on usb0", changes)
+        for node in nodes:
+            print("SET x 1", file=node.stdin, flush=True)
+        wait_until(lambda: all(len(read_log(node.log, "deliver")) == 2 for node in nodes), "both commands")
+
+
+def test_a_node_warns_of_a_route_into_a_tunnel():
+    with Machine() as machine:
+        if machine.start("ip tuntap add tun0 mode tun").wait(LIMIT) != 0:
+            raise Skip("this machine cannot create a tunnel")
+        machine.ip("link set tun0 up", "address add 10.8.0.2/24 dev tun0", "route add default dev tun0")
+        node = machine.start("build/parte1")
+        assert wait_for(node, "ready")["interface"] == "tun0"
+        wait_for_message(node, "tun0 is a tunnel")
 
 
 def test_a_node_warns_if_its_own_command_does_not_come_back():

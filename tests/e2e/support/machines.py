@@ -20,7 +20,7 @@ class Machine(contextlib.ExitStack):
 
         self.folder = Path(self.enter_context(scratch_folder()))
         (self.folder / "build").mkdir()
-        for name in ("lab", "parte1", "parte2", "parte3", "parte4"):
+        for name in ("lab", "parte1", "parte2", "parte3", "parte4", "parte5", "paxos"):
             (self.folder / "build" / name).symlink_to(program(name))
 
         holder = self.enter_context(
