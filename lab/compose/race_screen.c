@@ -2,8 +2,8 @@
 
 #include "common/base/words.h"
 #include "common/config.h"
+#include "lab/judge/promise.h"
 #include "lab/report/luck.h"
-#include "lab/report/matrix.h"
 
 #include <unistd.h>
 

@@ -1,0 +1,49 @@
+#include "lab/judge/promise.h"
+
+#include "common/base/words.h"
+
+const struct promise_column promise_columns[PROMISE_COUNT] = {
+    [PROMISE_DELIVERY] = {RUN_NETWORK, GUARANTEE_DELIVERY, N_("deliv-\nery")},
+    [PROMISE_NO_DUPLICATES] = {RUN_NETWORK, GUARANTEE_NO_DUPLICATES, N_("no du-\nplicate")},
+    [PROMISE_FIFO] = {RUN_NETWORK, GUARANTEE_FIFO, N_("FIFO\n")},
+    [PROMISE_CAUSAL] = {RUN_NETWORK, GUARANTEE_CAUSAL, N_("causal\norder")},
+    [PROMISE_TOTAL] = {RUN_NETWORK, GUARANTEE_TOTAL, N_("total\norder")},
+    [PROMISE_CONVERGENCE] = {RUN_NETWORK, GUARANTEE_CONVERGENCE, N_("conver-\ngence")},
+    [PROMISE_LINEARIZABLE] = {RUN_NETWORK, GUARANTEE_LINEARIZABLE, N_("linear.\nreads")},
+    [PROMISE_NODE] = {RUN_NODE, GUARANTEE_COUNT, N_("surv.\na node"), N_("survives a node"), "survives_node"},
+    [PROMISE_COORDINATOR] = {RUN_COORDINATOR, GUARANTEE_COUNT, N_("surv.\ncoord."),
+                             N_("survives the coordinator"), "survives_coordinator"},
+    [PROMISE_NO_CREATION] = {RUN_NETWORK, GUARANTEE_NO_CREATION},
+    [PROMISE_GAP_FREE] = {RUN_NETWORK, GUARANTEE_GAP_FREE}};
+
+const char *promise_title(enum promise promise)
+{
+    const struct promise_column *column = &promise_columns[promise];
+    return column->title != NULL ? column->title : guarantee_title(column->guarantee);
+}
+
+const char *promise_name(enum promise promise)
+{
+    const struct promise_column *column = &promise_columns[promise];
+    return column->name != NULL ? column->name : guarantee_name(column->guarantee);
+}
+
+enum promise promise_of(enum guarantee guarantee)
+{
+    enum promise promise = 0;
+
+    while (promise < PROMISE_COUNT && promise_columns[promise].guarantee != guarantee) {
+        promise++;
+    }
+    return promise;
+}
+
+bool part_promises(const struct part_plan *plan, enum guarantee guarantee)
+{
+    return part_plan_keeps(plan, promise_of(guarantee));
+}
+
+const char *promise_head(enum promise promise)
+{
+    return promise_columns[promise].head;
+}
