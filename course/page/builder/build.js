@@ -23,7 +23,7 @@ const STYLES = [
   "course/page/ui/page.css",
   "course/page/ui/course.css",
   "lab/lesson/ui/stage/stage.css",
-  "lab/lesson/ui/stage/bundles.css",
+  "course/page/ui/play/bundles.css",
   "lab/lesson/ui/lesson/lesson.css",
   "course/page/ui/play/play.css",
 ];

@@ -9,7 +9,7 @@
 
 enum lesson_message {
     LESSON_UPKEEP,  /* a heartbeat, a check of the member list, or a learner's request for votes */
-    LESSON_UPDATE,  /* a write for a replica; in Paxos, an Accept */
+    LESSON_UPDATE,  /* a write for a replica; in Paxos, an accept */
     LESSON_FORWARD, /* a write for the broker or the sequencer */
     LESSON_PREPARE,
     LESSON_PROMISE,
@@ -20,7 +20,7 @@ enum lesson_message {
 /* An event has a write's digit and its number, unless its comment says otherwise. */
 enum lesson_event {
     LESSON_HOLDS,
-    LESSON_APPLIES,    /* with the digit 0, the number changes nothing */
+    LESSON_DELIVERS,   /* with the digit 0, the number changes nothing */
     LESSON_REFUSES,    /* only a digit: the node does not take this write from its client */
     LESSON_ANSWERS,    /* the node tells the client that this write is done */
     LESSON_LEADS,      /* neither */
@@ -44,11 +44,10 @@ EXPORT(catchUp) void lesson_catch_up(int node);
 /* Removes the earlier votes from a promise that is in transit. */
 EXPORT(emptyPromise) void lesson_empty_promise(void *message);
 
-/* The imports must not call the module. A message has `writes` writes, and `digit` and `seq` describe the
- * last. A write without a number has a `seq` below 1. Only Paxos has a `ballot` above 0. */
+/* The imports must not call the module. `digit` and `seq` describe the message's write, or the last one that
+ * a promise reports. Without a number, `seq` is below 1. Only Paxos has a `ballot` above 0. */
 IMPORT(send)
-void lesson_send(int from, int to, enum lesson_message kind, void *message, int writes, int digit, int seq,
-                 int ballot);
+void lesson_send(int from, int to, enum lesson_message kind, void *message, int digit, int seq, int ballot);
 
 IMPORT(note) void lesson_note(int process, enum lesson_event event, int digit, int number);
 

@@ -35,7 +35,7 @@ static void note(int process, enum lesson_event event, const struct message *mes
 /* The page keeps the messages until it drops the module, so each gets a reference that is never released. */
 static void send_to(int from, int to, enum lesson_message kind, struct message *message)
 {
-    lesson_send(from, to, kind, message_ref(message), 1, digit_of(message), (int)message->seq, 0);
+    lesson_send(from, to, kind, message_ref(message), digit_of(message), (int)message->seq, 0);
 }
 
 static void send_to_group(int from, struct message *message)
@@ -45,10 +45,10 @@ static void send_to_group(int from, struct message *message)
         return;
     }
     if (from == HUB) {
-        note(HUB, LESSON_APPLIES, message);
+        note(HUB, LESSON_DELIVERS, message);
     }
     for (int node = 0; node < LESSON_NODES; node++) {
-        if (!PART_HAS(LEADER) || node != from) { /* the leader has applied it already */
+        if (!PART_HAS(LEADER) || node != from) { /* the leader has delivered it already */
             send_to(from, node, LESSON_UPDATE, message);
         }
     }
@@ -60,7 +60,7 @@ static void carry_out_actions(int process)
         if (action->type == ACTION_SEND) {
             send_to_group(process, action->message);
         } else if (action->type == ACTION_DELIVER) {
-            note(process, LESSON_APPLIES, action->message);
+            note(process, LESSON_DELIVERS, action->message);
         } else if (action->type == ACTION_HOLD) {
             note(process, LESSON_HOLDS, action->message);
         } else if (action->type == ACTION_REFUSE) {

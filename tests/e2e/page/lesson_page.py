@@ -3,7 +3,7 @@
 STEPS = range(1, 6)  # those that share the visitor's choices
 TAKEOVER = 6
 
-# A node, and the value of the write that it gets. Only node3 gets x = 2 first.
+# A node, and the write that it gets: 1 is x = A, and 2 is x = B. Only node3 gets x = B first.
 ARRIVALS = ((1, 1), (3, 2), (2, 1), (1, 2), (3, 1), (2, 2))
 
 # The lesson has one timer at a time. `ownMove` fires it.
@@ -34,6 +34,10 @@ class Lesson:
         page.show_lesson(prepare)
         self.go(1)
 
+    def reload(self):
+        self.page.browser.send("refresh")
+        self.run("for (let id = setTimeout(() => {}); id > 0; id--) clearTimeout(id);" + HOLD_THE_TIMER)
+
     def go(self, step):
         self.page.press(f"#lesson-steps button:nth-child({step})")
 
@@ -63,8 +67,21 @@ class Lesson:
         )
 
     def values(self):
-        """The digit of each replica."""
+        """The letter of each replica."""
         return "".join(text[-1] for text in self.page.texts("#lesson .column > .card .value"))
+
+    def outlined(self):
+        """For each outline, the numbers of the nodes whose cards lie inside it."""
+        return self.run(
+            """const boxes = (selector) => [...document.querySelectorAll(`#lesson ${selector}`)]
+                .map((each) => [each.classList[1], each.getBoundingClientRect()]);
+            const isInside = (a, b) =>
+                a.left > b.left && a.right < b.right && a.top > b.top && a.bottom < b.bottom;
+            return Object.fromEntries(boxes(".outline").map(([name, outline]) => [
+                name,
+                boxes(".column > .card").flatMap(([, card], i) => (isInside(card, outline) ? [i + 1] : [])),
+            ]))"""
+        )
 
     def verdict(self):
         return self.page.text("#lesson-verdict b")

@@ -4,6 +4,7 @@
 import functools
 import os
 import random
+import re
 import shutil
 import sys
 from itertools import permutations, product
@@ -19,26 +20,45 @@ from web_page import DELETE, DOWN, ENTER, WebPage
 @functools.cache
 def shared_lesson():
     """For the first tests. The later ones open pages of their own."""
-    return Lesson(WebPage(f"file://{ROOT}/docs/lesson.html"))
+    page = WebPage(f"file://{ROOT}/docs/lesson.html")
+    page.browser.resize(*SCREENS[0][:2])
+    return Lesson(page)
 
 
-# Clicks and crashes at random, also while messages travel. Returns the replicas after each move.
+# The names of the clients that are not wholly on the screen.
+FIND_HIDDEN_CLIENTS = """
+    function findHiddenClients() {
+        const boxOf = (selector) => document.querySelector(selector).getBoundingClientRect();
+        const room = boxOf("#lesson-middle");
+        const floor = Math.min(room.bottom, boxOf("#lesson .foot").top, innerHeight);
+        return [...document.querySelectorAll("#lesson .card.below")].flatMap((card) => {
+            const { left, right, top, bottom } = card.getBoundingClientRect();
+            return left >= 0 && right <= innerWidth && top >= room.top && bottom <= floor ? [] : [card.ariaLabel];
+        });
+    }
+"""
+
+# Clicks and causes faults at random, also while messages travel. Returns the screen after each move.
 PLAY_RANDOMLY = """
-    const [draws, crashes] = arguments;
+    const [draws, faults] = arguments;
     const all = (selector) => [...document.querySelectorAll(`#lesson ${selector}`)];
     const pick = (items) => items[Math.floor(draws.pop() * items.length)];
-    const look = () => all(".column > .card").map((card) => ({
-        isDown: card.matches(".down"),
-        applied: [...card.querySelectorAll(".row:last-child .cell:not(.gap) b")]
-            .map((b) => b.textContent.trim()),
-    }));
+    const writes = ".row:last-child .cell:not(.gap) b, .tally .cell:not(.hollow) b";
+    const look = () => ({
+        replicas: all(".column > .card").map((card) => ({
+            isDown: card.matches(".down"),
+            delivered: [...card.querySelectorAll(writes)].map((b) => b.textContent.trim()),
+        })),
+        hidden: findHiddenClients(),
+    });
     const history = [];
     for (let move = 0; ; move++) {
         const moves = all(".place:not([aria-disabled])").map((place) => () => place.click());
+        const buttons = all(".actions button:not([aria-disabled])");
         if (isBusy()) moves.push(ownMove);
-        if (crashes.length > 0 && (move >= crashes[0] || moves.length === 0)) {
-            crashes.shift();
-            pick(all(".crash:not([aria-disabled])")).click();
+        if (faults.length > 0 && buttons.length > 0 && (move >= faults[0] || moves.length === 0)) {
+            faults.shift();
+            pick(buttons).click();
         } else if (moves.length > 0) {
             pick(moves)();
         } else {
@@ -47,6 +67,8 @@ PLAY_RANDOMLY = """
         history.push(look());
     }
 """
+# The width, the height, and whether the code is open. On a phone, the code is below the stage.
+SCREENS = ((1280, 720, False), (1280, 720, True), (390, 844, False))
 RANDOM_RUNS = 4 * int(os.environ.get("SEEDS", "1"))  # in each step
 
 
@@ -58,65 +80,81 @@ def long_the_same_choices_lead_through_all_steps():
     lesson.settle()
     for node, value in ARRIVALS:
         lesson.deliver(node, value)
-    assert (lesson.values(), lesson.verdict(), lesson.count()) == ("221", "The replicas disagree.", 6)
+    assert (lesson.values(), lesson.verdict(), lesson.count()) == ("BBA", "The replicas disagree.", 6)
     lesson.press("main")
     lesson.settle()
-    assert (lesson.values(), lesson.verdict(), lesson.count()) == ("221", "The replicas disagree.", 8)
+    assert (lesson.values(), lesson.verdict(), lesson.count()) == ("BBA", "The replicas disagree.", 8)
 
-    for count, after_crash in ((8, "222"), (4, "222"), (16, "233")):
+    for count, after_crash in ((8, "BBB"), (4, "BBB"), (16, "BCC")):
         lesson.press("main")
-        waits = [page.text("#lesson [data-card=node3] :is(.hollow, .gap)") for _ in lesson.own_moves()]
-        assert "#2 x = 2 needs #1" in waits, waits
-        assert (lesson.values(), lesson.verdict(), lesson.count()) == ("222", "The replicas agree.", count)
+        cards = [page.text("#lesson [data-card=node3]") for _ in lesson.own_moves()]
+        assert any(re.search("#2 x = B .*needs #1", card) for card in cards), cards
+        assert (lesson.values(), lesson.verdict(), lesson.count()) == ("BBB", "The replicas agree.", count)
         lesson.press("main")
         lesson.deliver_all()
-        verdict = "The store survives." if "3" in after_crash else "Everything stops."
+        verdict = "The store survives." if "C" in after_crash else "Everything stops."
         assert (lesson.values(), lesson.verdict()) == (after_crash, verdict)
 
     lesson.press("again")
     assert lesson.values() == "???"
     lesson.settle()
-    assert (lesson.values(), lesson.verdict()) == ("233", "The store survives.")
+    assert (lesson.values(), lesson.verdict()) == ("BCC", "The store survives.")
 
     page.press("#lesson [data-card=node3] .crash")
     lesson.deliver_all()
     assert lesson.verdict() == "Everything stops."
-    assert page.texts("#lesson-steps small") == [
+    results = [
         "disagree · 6 msgs",
         "disagree · 8 msgs",
         "agree, but stop · 8 msgs",
         "agree, but stop · 4 msgs",
         "agree, and go on · 16 msgs",
     ]
+    assert page.texts("#lesson-steps small") == results
     lesson.press("undo")
-    assert (lesson.values(), lesson.verdict()) == ("233", "The store survives.")
+    assert (lesson.values(), lesson.verdict()) == ("BCC", "The store survives.")
 
     lesson.press("main")
     play_the_last_step(lesson)
+    assert page.texts("#onward-recap td b") == [re.search(r"\d+", each)[0] for each in results]
     page.press("#onward-close")
     assert not page.is_shown("#onward")
+
+    lesson.reload()
+    assert page.texts("#lesson-steps small") == [*results, "the promise saves x = A"]
+    page.press("#onward-again")
+    lesson.reload()
+    assert page.texts("#lesson-steps small") == [] and lesson.run("return location.hash") == "#lesson/1"
 
 
 def play_the_last_step(lesson):
     """Does what the screen proposes, up to the dialog that ends the lesson."""
     page = lesson.page
+    assert lesson.values() == "???" and lesson.run("return document.getElementById('lesson-reports').checked")
+    lesson.settle()
+    assert (lesson.values(), lesson.verdict()) == ("A??", "node1 has two votes for #1: a majority.")
+    assert page.text("#lesson .tally.decided.fresh .majority") == "node1 node2"
+    lesson.press("main")
+    lesson.settle()
     lesson.deliver_on(3, 2)
-    assert "I voted for #1 x = 1 promise, ballot 2" in page.text("#lesson [data-seat='node2>node3']")
+    assert "I voted for #1 x = A promise" in page.text("#lesson [data-seat='node2>node3']")
+    assert lesson.outlined() == {"voted": [1, 2], "promised": [2, 3], "shared": [2]}
     lesson.deliver_all()
-    assert (lesson.values(), lesson.verdict()) == ("122", "#1 is x = 1 at all three nodes.")
+    assert (lesson.values(), lesson.verdict()) == ("ABB", "#1 is x = A at all three nodes.")
     lesson.press("main")
     lesson.deliver_on(1, 3)
-    assert lesson.verdict() == "node3 refuses the old leader’s message."
-    lesson.deliver_all()
-    assert (lesson.values(), lesson.verdict()) == ("222", "No write is lost.")
+    assert lesson.verdict() == "node3 refuses the old leader’s “accept”."
+    while page.text("#lesson-buttons .main") == "Go on":
+        lesson.press("main")
+    assert (lesson.values(), lesson.verdict()) == ("BBB", "No write is lost.")
 
     for switch, verdict in (
         ("#lesson-buttons .main", "An acknowledged write is gone."),
-        ("#lesson-empties", "#1 is x = 1 at all three nodes."),
-        ("#lesson-empties", "An acknowledged write is gone."),
+        ("#lesson-reports", "#1 is x = A at all three nodes."),
+        ("#lesson-reports", "An acknowledged write is gone."),
     ):
         page.press(switch)
-        assert lesson.values() == "1??"
+        assert lesson.values() == "A??"
         lesson.deliver_all()
         assert lesson.verdict() == verdict
     lesson.press("main")
@@ -132,7 +170,7 @@ def long_the_keys_of_the_lesson_neither_crash_nor_lose():
     lesson.page.browser.keys(DELETE)
     assert lesson.values() == "???"
     lesson.page.browser.keys(4 * DOWN + ENTER)
-    assert lesson.values() == "2??" and not lesson.page.texts("#lesson .down")
+    assert lesson.values() == "B??" and not lesson.page.texts("#lesson .down")
 
 
 def long_the_code_is_that_of_the_rules_and_marks_what_the_last_click_ran():
@@ -145,6 +183,7 @@ def long_the_code_is_that_of_the_rules_and_marks_what_the_last_click_ran():
             """return [...document.querySelectorAll("#lesson-lines :is(h3, [data-line])")]
                 .map((each) => [each.dataset.line ?? null, each.textContent])"""
         )
+        assert ("marked" in page.text("#lesson-marks")) == bool(page.texts("#lesson-lines mark"))
         assert 5 < len(shown) < (65 if step == TAKEOVER else 45) and page.texts("#lesson-lines .tok-keyword")
         for number, text in shown:
             if number is None:
@@ -157,6 +196,7 @@ def long_the_code_is_that_of_the_rules_and_marks_what_the_last_click_ran():
     lesson.settle()
     lesson.deliver(1, 2)
     marked = page.text("#lesson-lines mark")
+    assert "marked" in page.text("#lesson-marks")
     assert "ACTION_HOLD" in marked and "ACTION_DELIVER" not in marked and "message_number" not in marked
     lesson.deliver(1, 1)
     marked = page.text("#lesson-lines mark")
@@ -166,30 +206,40 @@ def long_the_code_is_that_of_the_rules_and_marks_what_the_last_click_ran():
 
 def check_random_run(lesson, step, history):
     """The expected verdict comes only from the cards."""
-    for replicas in history:
-        longest = max((replica["applied"] for replica in replicas), key=len)
-        assert step < 3 or all(each["applied"] == longest[: len(each["applied"])] for each in replicas)
-    logs = [replica["applied"] for replica in history[-1] if not replica["isDown"]]
+    for state in history:
+        logs = [replica["delivered"] for replica in state["replicas"]]
+        assert step < 3 or all(log == max(logs, key=len)[: len(log)] for log in logs)
+    replicas = history[-1]["replicas"]
+    logs = [replica["delivered"] for replica in replicas if not replica["isDown"]]
+    orders = {tuple(replica["delivered"][:2]) for replica in replicas if len(replica["delivered"]) >= 2}
     writes = lesson.page.texts("#lesson .below .value")
     has_stopped = any(write not in log for write in writes for log in logs)
     has_crash = bool(lesson.page.texts("#lesson .down"))
 
     assert (lesson.verdict() == "Everything stops.") == has_stopped
-    assert ("disagree" in lesson.verdict()) == (not has_stopped and len({log[-1] for log in logs}) > 1)
+    assert ("disagree" in lesson.verdict()) == (not has_stopped and len(orders) > 1)
     assert has_crash or not has_stopped
     assert step < 3 or all(log == logs[0] for log in logs)
     if step == 5 and has_crash:
-        assert has_stopped == (len(logs) < 2) and (has_stopped or "x = 3" in logs[0])
+        assert has_stopped == (len(logs) < 2) and (has_stopped or "x\u00a0=\u00a0C" in logs[0])
+
+
+def play_randomly(lesson, step, seed):
+    """Returns the history of a run, in which no client has left the screen."""
+    chance = random.Random(f"{step}/{seed}")
+    count = 2 if step == TAKEOVER else (0, 1, 1, 2)[seed % 4]
+    lesson.go(step)
+    lesson.press("reset")
+    faults = sorted(chance.randrange(12) for _ in range(count))
+    history = lesson.run(FIND_HIDDEN_CLIENTS + PLAY_RANDOMLY, [chance.random() for _ in range(300)], faults)
+    assert not any(state["hidden"] for state in history), f"step {step}, seed {seed}: a client is hidden"
+    return history
 
 
 def long_any_clicks_and_crashes_get_the_true_result():
     lesson = shared_lesson()
     for step, seed in product(STEPS, range(RANDOM_RUNS)):
-        chance = random.Random(f"{step}/{seed}")
-        crashes = sorted(chance.randrange(12) for _ in range((0, 1, 1, 2)[seed % 4]))
-        lesson.go(step)
-        lesson.press("reset")
-        history = lesson.run(PLAY_RANDOMLY, [chance.random() for _ in range(300)], crashes)
+        history = play_randomly(lesson, step, seed)
         try:
             check_random_run(lesson, step, history)
             ending = lesson.values(), lesson.verdict(), lesson.count()
@@ -198,6 +248,41 @@ def long_any_clicks_and_crashes_get_the_true_result():
             assert (lesson.values(), lesson.verdict(), lesson.count()) == ending
         except AssertionError as error:
             raise AssertionError(f"step {step}, seed {seed}: {lesson.verdict()} {history[-1]}") from error
+
+
+def fill_the_cards(lesson):
+    """Step 5 with its most rows: #1 stays empty, x = A is sent again, and two crashes bring two more writes."""
+    lesson.go(5)
+    lesson.press("reset")
+    lesson.settle()
+    lesson.deliver(3, 2)
+    lesson.page.press("#lesson [data-card=node1] .crash")
+    lesson.settle()
+    lesson.deliver_on(2, 3)
+    lesson.deliver_all()
+    lesson.page.press("#lesson [data-card=node3] .crash")
+    lesson.deliver_all()
+    assert len(lesson.page.texts("#lesson [data-card=node2] .tally")) == 5
+
+
+def long_no_client_leaves_the_screen_in_any_order():
+    lesson = shared_lesson()
+    try:
+        for (width, height, has_code), language in product(SCREENS, ("pt-BR", "en")):
+            lesson.page.browser.resize(width, height)
+            lesson.page.speak(language)
+            if lesson.page.is_shown("#lesson-code") != has_code:
+                lesson.press("code")
+            try:
+                fill_the_cards(lesson)
+                assert lesson.run(FIND_HIDDEN_CLIENTS + "return findHiddenClients()") == []
+                for step, seed in product((*STEPS, TAKEOVER), range(3, RANDOM_RUNS)):  # seed 3: two crashes
+                    play_randomly(lesson, step, seed)
+            except AssertionError as error:
+                raise AssertionError(f"{width}x{height}, code: {has_code}, {language}") from error
+    finally:
+        lesson.page.speak("en")
+        lesson.page.browser.resize(*SCREENS[0][:2])
 
 
 def long_paxos_goes_on_without_any_one_node_and_stops_without_two():
@@ -210,7 +295,7 @@ def long_paxos_goes_on_without_any_one_node_and_stops_without_two():
             lesson.page.press(f"#lesson [data-card=node{node}] .crash")
             lesson.deliver_all()
             assert lesson.verdict() == verdict, (first, second)
-        assert sorted(lesson.values()) == ["2", "3", "3"]
+        assert sorted(lesson.values()) == ["B", "C", "C"]
 
 
 # Tier: submission

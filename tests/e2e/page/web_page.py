@@ -34,6 +34,7 @@ class WebPage:
         """Opens the lesson as a new visitor. Calls `prepare` while no timer of the page is pending."""
         self.browser.send("url", url="about:blank")
         self.browser.send("url", url=self.url)
+        self.browser.run("localStorage.clear()")
         prepare()
 
     def texts(self, selector):

@@ -4,7 +4,7 @@
 const KINDS = /** @type {const} */ (["upkeep", "update", "forward", "prepare", "promise", "vote", "refusal"]);
 const EVENTS = /** @type {const} */ ([
   "holds",
-  "applies",
+  "delivers",
   "refuses",
   "answers",
   "leads",
@@ -19,19 +19,21 @@ const NODES = ["node1", "node2", "node3"];
  * @property {boolean} [hasLeader]
  * @property {boolean} [hasElection] */
 
-/** `SET x VALUE`. Its seq is below 1 until it has one. A no-op of Paxos has the value 0.
+/** `SET x VALUE`. Values count from 1, and the screen shows them as letters. The seq is below 1 until it has one. A no-op of Paxos has the value 0.
  * @typedef {{id: string, value: number, seq: number}} Write */
 
 /** @typedef {object} Route
  * @property {string} from
  * @property {string} to
- * @property {(typeof KINDS)[number] | "request"} kind a request comes from a client
+ * @property {(typeof KINDS)[number] | "request" | "queued"} kind a request comes from a client, and a queued
+ * write is in a queue of the broker
  * @property {number} address in the module's memory
- * @property {number} writes how many it has; the Write is the last
  * @property {number} ballot 0 outside Paxos. In a refusal, the one that its sender has promised
  * @property {number} [place] in its channel, if it waits for the visitor */
 
 /** @typedef {Write & Route} Message */
+
+/** @typedef {"receiverDown" | "brokerDown" | "acrossCut" | "isSlow"} Obstacle */
 
 /** @typedef {object} Process
  * @property {string} id
@@ -40,7 +42,8 @@ const NODES = ["node1", "node2", "node3"];
  * @property {boolean} leads
  * @property {number} promised the ballot
  * @property {Write[]} held
- * @property {Write[]} applied
+ * @property {Write[]} delivered
+ * @property {Message[]} sent also those that were lost, and those to itself
  * @property {Message[]} received all messages that have arrived, also its own */
 
 /** @typedef {object} Client
@@ -61,6 +64,10 @@ export class Cluster {
   counted = [];
   /** @type {Set<number>} The marks of the lines that have run. The owner clears it. */
   marks = new Set();
+  /** @type {Message[]} Those that the last move has brought to their receivers. The owner clears it. */
+  arrivals = [];
+  /** @type {string[]} The ids of the messages that the network has lost on their way. */
+  lost = [];
   /** True once a replica has held a write back. */
   hasHeld = false;
   /** @type {any} The exports of the module. */
@@ -84,7 +91,8 @@ export class Cluster {
       leads: false,
       promised: 0,
       held: [],
-      applied: [],
+      delivered: [],
+      sent: [],
       received: [],
     }));
     this.nodes = this.processes.slice(0, NODES.length);
@@ -107,9 +115,10 @@ export class Cluster {
 
     // The first election of Paxos comes before the lesson.
     while (this.messages.length > 0) {
-      this.deliver(this.messages[0]);
+      this.pass(this.messages[0]);
     }
     this.counted = [];
+    this.arrivals = [];
     this.marks.clear();
   }
 
@@ -125,33 +134,40 @@ export class Cluster {
     return this.nodes.filter(({ isDown }) => !isDown);
   }
 
-  /** The visitor delivers the writes to the replicas, and the request for a promise. The rest needs no click.
+  /** The visitor lets the writes arrive, and the request for a promise. The rest needs no click.
    * @param {Pick<Message, "kind">} message */
   needsClick({ kind }) {
     return kind === "update" || kind === "prepare";
   }
 
-  /** The messages that the visitor can deliver now. */
+  /** The messages that the visitor can let arrive now. */
   offers() {
     return this.messages.filter((each) => this.#canArrive(each) && this.needsClick(each));
   }
 
-  /** True if the message would have to cross a cut. A client stays with its node.
-   * @param {Pick<Message, "from" | "to" | "kind">} message */
-  isAcrossCut({ from, to, kind }) {
-    return kind !== "request" && this.process(from).isCutOff !== this.process(to).isCutOff;
+  /** Why a message cannot arrive now, if it cannot. A client stays on the side of its node.
+   * @param {Pick<Message, "from" | "to" | "kind">} message
+   * @returns {Obstacle | undefined} */
+  findObstacle({ from, to, kind }) {
+    if (this.process(to).isDown) {
+      return "receiverDown";
+    }
+    const isAcrossCut = kind !== "request" && this.process(from).isCutOff !== this.process(to).isCutOff;
+    return isAcrossCut ? "acrossCut" : undefined;
   }
 
-  /** True if all running replicas have applied the last write of each client. */
-  hasAppliedAll() {
-    return this.clients.every((client) => this.#isApplied(client));
+  /** True if all running replicas have delivered the last write of each client. */
+  hasDeliveredAll() {
+    return this.clients.every((client) => this.#isDelivered(client));
   }
 
-  /** @param {Message} message */
-  deliver(message) {
+  /** Gives a message to its receiver.
+   * @param {Message} message */
+  pass(message) {
     const process = this.processes.indexOf(this.process(message.to));
     this.messages = this.messages.filter((each) => each !== message);
     this.processes[process].received.push(message);
+    this.arrivals.push(message);
     this.#arriving = message;
     if (message.kind === "request") {
       this.rules.write(process, message.value);
@@ -159,14 +175,14 @@ export class Cluster {
       this.rules.receive(process, message.address);
     }
     this.#arriving = undefined;
-    this.#deliverUpkeep();
+    this.#passUpkeep();
   }
 
   /** @param {"timeOut" | "catchUp"} timer one of Paxos
    * @param {Process} node */
   fire(timer, node) {
     this.rules[timer](this.nodes.indexOf(node));
-    this.#deliverUpkeep();
+    this.#passUpkeep();
   }
 
   /** The messages that it has sent are still in transit.
@@ -177,21 +193,21 @@ export class Cluster {
   }
 
   /** Returns what happens next without the visitor, if anything. Clients are patient: they act only when
-   * no message can arrive. An election also begins while the visitor holds the old leader's Accepts.
+   * no message can arrive. An election also begins while the visitor holds the old leader's accepts.
    * @returns {(() => void) | undefined} */
   nextEvent() {
-    const automatic = this.messages.filter((each) => this.#canArrive(each) && !this.needsClick(each));
+    const arrival = this.findArrival();
     if (this.#lastValue === 0) {
       return () => this.clients.forEach((client) => this.write(client));
     }
-    if (automatic.length > 0) {
-      return () => automatic.forEach((message) => this.deliver(message));
+    if (arrival) {
+      return arrival;
     }
     if (this.offers().length > 0) {
       return this.#findElection(this.survivors()[0]);
     }
     const [retry] = this.clients.flatMap((client) => this.#findRetry(client) ?? []);
-    if (retry === undefined && this.#afterCrash.owesWrite && this.hasAppliedAll()) {
+    if (retry === undefined && this.#afterCrash.owesWrite && this.hasDeliveredAll()) {
       return () => {
         this.#afterCrash.owesWrite = false;
         this.write(this.clients[1]);
@@ -200,28 +216,34 @@ export class Cluster {
     return retry;
   }
 
+  /** The event in which all messages arrive that need no click, if there are any. */
+  findArrival() {
+    const automatic = this.messages.filter((each) => this.#canArrive(each) && !this.needsClick(each));
+    return automatic.length > 0 ? () => automatic.forEach((message) => this.pass(message)) : undefined;
+  }
+
   // ---- The clients ----
 
   /** @param {Client} client */
-  #isApplied(client) {
-    return this.survivors().every(({ applied }) => applied.some(({ value }) => value === client.value));
+  #isDelivered(client) {
+    return this.survivors().every(({ delivered }) => delivered.some(({ value }) => value === client.value));
   }
 
   /** Sends the next value to the client's node.
    * @param {Client} client */
   write(client) {
     Object.assign(client, { value: ++this.#lastValue, isAnswered: false });
-    this.#request(client, client.node);
+    this.request(client, client.node);
   }
 
   /** It replaces a request that has found its node down.
    * @param {Client} client
    * @param {string} node */
-  #request(client, node) {
+  request(client, node) {
     const { id: from, value } = client;
     Object.assign(client, { node, isRefused: false });
     this.messages = this.messages.filter((each) => each.from !== from);
-    this.#add({ from, to: node, kind: "request", address: 0, writes: 1, value, seq: 0, ballot: 0 });
+    this.#add({ from, to: node, kind: "request", address: 0, value, seq: 0, ballot: 0 });
   }
 
   /** A client turns from a crashed node to a running one, and after a refusal to the leader. If there is no
@@ -231,13 +253,13 @@ export class Cluster {
     const leader = this.nodes.find(({ leads }) => leads);
     const node = this.process(client.node);
     const isInTransit = this.messages.some(({ from }) => from === client.id);
-    const isDropped = this.design.hasElection && node.isDown && !this.#isApplied(client);
+    const isDropped = this.design.hasElection && node.isDown && !this.#isDelivered(client);
 
     if (!client.isRefused && !isInTransit && !isDropped) {
       return undefined;
     }
     if (node.isDown || leader) {
-      return () => this.#request(client, (leader ?? this.survivors()[0]).id);
+      return () => this.request(client, (leader ?? this.survivors()[0]).id);
     }
     return this.#findElection(node);
   }
@@ -257,15 +279,15 @@ export class Cluster {
 
   /** @param {Message} message */
   #canArrive(message) {
-    return !this.process(message.to).isDown && !this.isAcrossCut(message);
+    return this.findObstacle(message) === undefined;
   }
 
   /** These messages arrive at once or never, and are neither shown nor counted. */
-  #deliverUpkeep() {
+  #passUpkeep() {
     this.messages = this.messages.filter((each) => !isUpkeep(each) || this.#canArrive(each));
     const message = this.messages.find(isUpkeep);
     if (message) {
-      this.deliver(message);
+      this.pass(message);
     }
   }
 
@@ -290,14 +312,14 @@ export class Cluster {
   /** A message that is sent across a cut is lost.
    * @param {number[]} numbers */
   #onSend(...numbers) {
-    const [sender, receiver, kind, address, writes, value, seq, ballot] = numbers;
+    const [sender, receiver, kind, address, value, seq, ballot] = numbers;
     const [from, to] = [this.processes[sender].id, this.processes[receiver].id];
-    const content = { from, to, kind: KINDS[kind], address, writes, value, seq, ballot };
-    if (this.isAcrossCut(content)) {
-      return;
-    }
+    const content = { from, to, kind: KINDS[kind], address, value, seq, ballot };
     const message = this.#add(content);
-    if (!isUpkeep(message)) {
+    this.processes[sender].sent.push(message);
+    if (this.findObstacle(message) === "acrossCut") {
+      this.messages.pop();
+    } else if (!isUpkeep(message)) {
       this.counted.push(message);
     }
   }
@@ -308,9 +330,9 @@ export class Cluster {
     const [process, event] = [this.processes[index], EVENTS[kind]];
     const client = this.clients.find((each) => each.value === value);
 
-    if (event === "holds" || event === "applies") {
+    if (event === "holds" || event === "delivers") {
       const write = this.#takeWrite(process, value, number);
-      (event === "holds" ? process.held : process.applied).push(write);
+      (event === "holds" ? process.held : process.delivered).push(write);
       this.hasHeld ||= event === "holds";
     } else if (event === "leads" || event === "stepsDown") {
       process.leads = event === "leads";
@@ -318,7 +340,7 @@ export class Cluster {
       process.promised = number;
     } else if (event === "refuses" && client) {
       client.isRefused = true;
-    } else if (event === "answers" && client) {
+    } else if (event === "answers" && client?.node === process.id) {
       client.isAnswered = true;
     }
   }
@@ -332,7 +354,7 @@ export class Cluster {
   #takeWrite(process, value, seq) {
     const held = process.held.find((each) => each.seq === seq);
     const source = [held, this.#arriving].find((each) => each?.value === value);
-    const isTaken = [...process.held, ...process.applied].some(
+    const isTaken = [...process.held, ...process.delivered].some(
       (each) => each !== held && each.id === source?.id,
     );
 

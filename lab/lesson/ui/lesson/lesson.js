@@ -8,17 +8,24 @@ import { drawAction, toneClass } from "../stage/scenery.js";
 import { Stage } from "../stage/stage.js";
 import { say } from "../words.js";
 import { drawCode } from "./code.js";
+import { findingOf, forgetFindings, noteFinding } from "./findings.js";
 import { judge } from "./outcome.js";
 import { describeCluster } from "./picture.js";
+import { drawRecap } from "./recap.js";
 import { Run, carryOver } from "./run.js";
 import { STEPS, makeCluster } from "./steps.js";
+import { Takeover } from "./takeover.js";
 
 /** @typedef {import("./cluster.js").Cluster} Cluster */
 /** @typedef {import("./outcome.js").Outcome} Outcome */
 /** @typedef {import("./run.js").Choice} Choice */
+/** @typedef {ReturnType<Run["makeOwnMove"]> | "start"} Move */
 
 /** The time until the lesson's own next move. */
-const PAUSE_MS = { start: 300, travel: 1200, announce: 400, nextChoice: 450, held: 1800 };
+const PAUSE_MS = { start: 300, travel: 1200, announce: 400, nextChoice: 450, moment: 2200, story: 3500 };
+
+/** @type {Choice} */
+const CUT = { kind: "cut", to: "node1" };
 
 const MOODS = /** @type {const} */ ({
   disagree: "bad",
@@ -43,16 +50,23 @@ function moduleOf(name) {
   return module;
 }
 
-/** @param {ReturnType<Run["makeOwnMove"]>} move
- * @param {Cluster} cluster after that move */
-function pauseAfter(move, cluster) {
+/** In the last step, each moment has a new sentence to read.
+ * @param {Move} move
+ * @param {Cluster} cluster after that move
+ * @param {Outcome} outcome */
+function pauseAfter(move, cluster, { isMoment }) {
+  if (move === "start") {
+    return cluster instanceof Takeover && isMoment ? PAUSE_MS.story : PAUSE_MS.start;
+  }
   if (move === "announcement") {
     return PAUSE_MS.announce;
   }
-  if (move === "event" || cluster.nextEvent()) {
-    return PAUSE_MS.travel;
+  if (isMoment) {
+    return cluster instanceof Takeover ? PAUSE_MS.story : PAUSE_MS.moment;
   }
-  return cluster.nodes.some(({ held }) => held.length > 0) ? PAUSE_MS.held : PAUSE_MS.nextChoice;
+  const hasSent = cluster.messages.some(({ kind, place }) => kind !== "queued" && place === undefined);
+  const isQueueEmptied = cluster.arrivals.some(({ kind }) => kind === "queued");
+  return hasSent || (move === "event" && !isQueueEmptied) ? PAUSE_MS.travel : PAUSE_MS.nextChoice;
 }
 
 export class Lesson {
@@ -64,19 +78,22 @@ export class Lesson {
   /** @type {Choice[]} The visitor's, in the last run that had any. The last step has no part in them. */
   #choices = [];
   #timer = 0;
-  #switch = /** @type {HTMLInputElement} */ (part("lesson-empties"));
-  /** @type {{result?: import("./outcome.js").Result, count?: number}[]} What each tab shows. */
-  #findings = STEPS.map(() => ({}));
+  #switch = /** @type {HTMLInputElement} */ (part("lesson-reports"));
 
   constructor() {
     this.stage = new Stage(part("lesson-stage"), ([picked], wantsLoss) => {
       const message = this.#run.cluster.offers().find(({ id }) => id === picked?.id);
       if (message && !wantsLoss) {
-        this.#choose({ kind: message.kind, to: message.to, value: message.value, id: message.id });
+        this.#letArrive(message);
       }
     });
-    this.#switch.onchange = () => this.#start([]);
+    this.#switch.onchange = () => this.#startAtCut(this.#switch.checked);
     part("onward-close").onclick = () => this.#onward.close();
+    part("onward-again").onclick = () => {
+      forgetFindings();
+      this.#choices = [];
+      this.#go(0);
+    };
   }
 
   /** The dialog that ends the lesson. */
@@ -92,7 +109,7 @@ export class Lesson {
    * @param {number} step */
   open(step = this.step) {
     if (this.#runs > 0 && step === this.step) {
-      this.#show(PAUSE_MS.start);
+      this.#show("start");
     } else {
       this.#go(STEPS[step] ? step : 0);
     }
@@ -111,7 +128,7 @@ export class Lesson {
     this.pause();
     this.step = step;
     this.#choices = carryOver(this.#choices);
-    this.#switch.checked = false;
+    this.#switch.checked = true;
     this.#start(this.#isTakeover ? [] : this.#choices);
     recordAddress();
   }
@@ -125,21 +142,50 @@ export class Lesson {
   #start(replay) {
     this.#run = new Run(this.#makeCluster(), replay);
     this.#runs++;
-    this.#show(PAUSE_MS.start);
+    this.#show("start");
+  }
+
+  /** The switch makes no difference before the cut, so the visitor need not watch that again.
+   * @param {boolean} reportsVotes */
+  #startAtCut(reportsVotes) {
+    this.#switch.checked = reportsVotes;
+    this.#run = new Run(this.#makeCluster(), [CUT]);
+    this.#run.skipReplay();
+    this.#runs++;
+    this.#show("start");
+  }
+
+  /** @param {import("./cluster.js").Message} message */
+  #letArrive({ kind, to, value, id }) {
+    this.#choose({ kind, to, value, id });
+  }
+
+  /** Makes the lesson's own next move now, or else lets the oldest message arrive. */
+  #goOn() {
+    if (this.#run.hasOwnMove()) {
+      this.#show(this.#run.makeOwnMove());
+    } else {
+      this.#letArrive(this.#run.cluster.offers()[0]);
+    }
+  }
+
+  #end() {
+    patch(part("onward-recap"), drawRecap());
+    this.#onward.showModal();
   }
 
   /** @param {Choice} choice */
   #choose(choice) {
     this.#run.choose(choice);
     this.#keepChoices();
-    this.#show(choice.kind === "crash" ? PAUSE_MS.nextChoice : PAUSE_MS.travel);
+    this.#show("choice");
   }
 
   #undo() {
     this.#run = this.#run.undo(this.#makeCluster());
     this.#runs++;
     this.#keepChoices();
-    this.#show(PAUSE_MS.travel);
+    this.#show("event");
   }
 
   #keepChoices() {
@@ -148,30 +194,10 @@ export class Lesson {
     }
   }
 
-  #emptyPromises() {
-    this.#switch.checked = true;
-    this.#start([]);
-  }
-
-  /** A tab keeps the most that the visitor has shown, and the count of a run without a crash.
-   * @param {import("./outcome.js").Result} result */
-  #noteResult(result) {
-    const { findings } = STEPS[this.step];
-    const kept = this.#findings[this.step];
-    const { processes, counted } = this.#run.cluster;
-
-    if (findings.indexOf(result) > findings.findIndex((each) => each === kept.result)) {
-      kept.result = result;
-    }
-    if (!this.#isTakeover && !processes.some(({ isDown }) => isDown)) {
-      kept.count = counted.length;
-    }
-  }
-
   // ---- Drawing ----
 
-  /** @param {number} pause until the lesson's own next move */
-  #show(pause) {
+  /** @param {Move} move that has led to this state */
+  #show(move) {
     const run = this.#run;
     const { cluster } = run;
     const { name, design } = STEPS[this.step];
@@ -180,12 +206,15 @@ export class Lesson {
 
     clearTimeout(this.#timer);
     if (run.hasOwnMove()) {
-      this.#timer = window.setTimeout(() => this.#show(pauseAfter(run.makeOwnMove(), cluster)), pause);
+      const pause = pauseAfter(move, cluster, outcome);
+      this.#timer = window.setTimeout(() => this.#show(run.makeOwnMove()), pause);
     }
     if (result) {
-      this.#noteResult(result);
+      const hasFault = this.#isTakeover || cluster.processes.some(({ isDown }) => isDown);
+      noteFinding(this.step, result, hasFault ? undefined : cluster.counted.length);
     }
     part("lesson").dataset.step = name;
+    part("lesson").classList.toggle("has-votes", design.hasElection === true);
     part("lesson-stage").setAttribute("aria-busy", String(run.hasOwnMove()));
     part("lesson-title").textContent = say(`${name}Title`);
     part("lesson-text").textContent = say(`${name}Text`);
@@ -196,7 +225,8 @@ export class Lesson {
     patch(part("lesson-verdict"), sketch("b", { class: result && MOODS[result] }, head), ` ${text}`);
     this.#drawSteps();
     if (name !== "takeover") {
-      this.#drawMeter(cluster, say(`${name}Count`));
+      const votes = cluster.counted.filter(({ kind }) => kind === "vote");
+      this.#drawMeter(cluster, say(`${name}Count`, votes.length));
     }
     this.#drawButtons(outcome);
     if (!part("lesson-code").hidden) {
@@ -207,7 +237,7 @@ export class Lesson {
 
   #drawSteps() {
     const buttons = STEPS.map(({ name }, step) => {
-      const { result, count } = this.#findings[step];
+      const { result, count } = findingOf(step);
       const words = [
         result && result !== "lost" && say(`${result}Result`),
         count && say("fewMessages", count),
@@ -227,7 +257,10 @@ export class Lesson {
    * @param {string} caption says which messages count */
   #drawMeter({ counted }, caption) {
     const dots = counted.map(({ kind, value }, i) =>
-      sketch("i", { key: `${this.#runs}/${i}`, class: toneClass(kind === "promise" ? 0 : value) }),
+      sketch("i", {
+        key: `${this.#runs}/${i}`,
+        class: classes(toneClass(kind === "promise" ? 0 : value), kind === "vote" && "hollow"),
+      }),
     );
     patch(
       part("lesson-meter"),
@@ -237,25 +270,39 @@ export class Lesson {
     );
   }
 
+  /** The lesson ends when the visitor has seen the last step with both positions of the switch.
+   * @param {Outcome} outcome
+   * @returns {Pick<StageAction, "label" | "perform">} */
+  #findTakeoverAction({ result, move }) {
+    if (move) {
+      return { label: say(`${move}Leader`), perform: () => this.#choose({ kind: move, to: "node1" }) };
+    }
+    if (result === undefined) {
+      return { label: say("goOn"), perform: () => this.#goOn() };
+    }
+    if (result === "safe") {
+      return { label: say("withoutVote"), perform: () => this.#startAtCut(false) };
+    }
+    if (findingOf(this.step).result !== "safe") {
+      return { label: say("withVote"), perform: () => this.#startAtCut(true) };
+    }
+    return { label: say("onward"), perform: () => this.#end() };
+  }
+
   /** @param {Outcome} outcome
    * @returns {Pick<StageAction, "label" | "perform">} */
-  #findMainAction({ result, victim, move }) {
+  #findMainAction(outcome) {
+    const { result, victim } = outcome;
     const { name } = STEPS[this.step];
+    if (name === "takeover") {
+      return this.#findTakeoverAction(outcome);
+    }
     if (victim) {
       const label = say(victim === "sequencer" ? "crashSequencer" : "crashLeader");
       return { label, perform: () => this.#choose({ kind: "crash", to: victim }) };
     }
-    if (move === "reconnect") {
-      return { label: say("reconnectLeader"), perform: () => this.#choose({ kind: move, to: "node1" }) };
-    }
-    if (result === "safe") {
-      return { label: say("emptyPromises"), perform: () => this.#emptyPromises() };
-    }
     if (result === "lucky" || (result === "stop" && name === "paxos")) {
       return { label: say("tryAgain"), perform: () => this.#start([]) };
-    }
-    if (name === "takeover") {
-      return { label: say("onward"), perform: () => this.#onward.showModal() };
     }
     return { label: say(result ? `${name}After` : "nextStep"), perform: () => this.#go(this.step + 1) };
   }
@@ -265,7 +312,7 @@ export class Lesson {
     const showsCode = !part("lesson-code").hidden;
     const toggleCode = () => {
       part("lesson-code").hidden = showsCode;
-      this.#show(PAUSE_MS.nextChoice);
+      this.#show("event");
       part("lesson-code").scrollIntoView({ block: "nearest" }); // on a phone, it is below the stage
     };
     const actions = [
@@ -298,20 +345,26 @@ export class Lesson {
   /** @param {Cluster} cluster */
   #drawCode({ marks }) {
     patch(part("lesson-lines"), drawCode(this.step, marks));
-    reveal(part("lesson-lines"), [...part("lesson-lines").querySelectorAll("mark")].at(-1));
+    const marked = [...part("lesson-lines").querySelectorAll("mark")];
+    part("lesson-marks").textContent = say(marked.length > 0 ? "markedLines" : "noMarkedLines");
+    reveal(part("lesson-lines"), marked.at(-1));
   }
 
-  /** The button on a card: a crash, or in the last step the end of the cut.
+  /** The button on a card: a crash, or in the last step the cut and its end.
    * @param {import("./cluster.js").Process} process
    * @param {Outcome} outcome
    * @returns {StageAction[]} */
   #findCardActions(process, { victim }) {
-    const { id, isDown, isCutOff } = process;
-    const survivors = this.#run.cluster.survivors();
+    const { cluster } = this.#run;
+    const { id, isDown } = process;
+    const survivors = cluster.survivors();
 
-    if (this.#isTakeover) {
-      const perform = () => this.#choose({ kind: "reconnect", to: id });
-      return isCutOff ? [{ key: "reconnect", label: say("reconnect"), look: "reconnect", perform }] : [];
+    if (cluster instanceof Takeover) {
+      const kind = id === CUT.to ? cluster.findFault() : undefined;
+      const look = classes(kind, kind === "cut" && "danger");
+      return kind
+        ? [{ key: kind, label: say(kind), look, perform: () => this.#choose({ kind, to: id }) }]
+        : [];
     }
     const isLast = survivors.length === 1 && survivors[0] === process;
     const crash = {

@@ -1,8 +1,10 @@
 /* Explains the state of a cluster, and proposes the visitor's next move. */
 import { say } from "../words.js";
-import { missingAt, nameOf } from "./picture.js";
+import { describePaxos } from "./paxos_outcome.js";
+import { missingAt, nameOf, wordValue } from "./picture.js";
 import { Takeover } from "./takeover.js";
 import { judgeTakeover } from "./takeover_outcome.js";
+import { FIRST_BALLOT } from "./votes.js";
 
 /** @typedef {import("./cluster.js").Cluster} Cluster */
 
@@ -11,9 +13,10 @@ import { judgeTakeover } from "./takeover_outcome.js";
 /** @typedef {object} Outcome
  * @property {string} head
  * @property {string} text
- * @property {Result} [result] if no further delivery can change it
+ * @property {Result} [result] if no further arrival can change it
  * @property {string} [victim] the process whose crash is the next question
- * @property {"reconnect"} [move] that the visitor should make next */
+ * @property {"cut" | "reconnect"} [move] that the visitor should make next
+ * @property {boolean} [isMoment] the lesson waits before its own next move, so that the visitor can read it */
 
 /** The process that decides the order.
  * @param {Cluster} cluster */
@@ -21,41 +24,45 @@ function findOrderer({ design, nodes }) {
   return design.hub === "sequencer" ? design.hub : nodes.find(({ leads }) => leads)?.id;
 }
 
+/** @param {Cluster} cluster */
+function findTask(cluster) {
+  if (cluster.design.hasElection) {
+    return "chooseAccept";
+  }
+  if (cluster.design.hub === "broker") {
+    return "chooseQueued";
+  }
+  return findOrderer(cluster) ? "chooseNumbered" : "chooseArrival";
+}
+
 /** @param {Cluster} cluster
  * @param {boolean} isReplay
  * @returns {Outcome} */
 function describeRunning(cluster, isReplay) {
-  const { design, messages } = cluster;
+  const { design } = cluster;
+  const news = design.hasElection ? describePaxos(cluster) : undefined;
   const holder = cluster.survivors().find((node) => missingAt(node) !== undefined);
   const crashed = cluster.processes.findLast(({ isDown }) => isDown);
-  const election = messages.find(
-    ({ kind, to }) => /prepare|promise/.test(kind) && !cluster.process(to).isDown,
-  );
-  const newest = messages.at(-1);
 
-  if (newest?.kind === "refusal" && cluster.process(newest.to).isDown) {
-    return { head: say("refusesAccept", newest.from), text: say("whyRefusalOfDead", newest.to) };
-  }
-  if (election && findOrderer(cluster) === undefined) {
-    const candidate = election.kind === "prepare" ? election.from : election.to;
-    return {
-      head: say("election", candidate),
-      text: say(election.kind === "prepare" ? "whyElection" : "promiseComes"),
-    };
+  if (news) {
+    return news;
   }
   if (holder) {
     const [waiting, missing] = [holder.held[0].seq, Number(missingAt(holder))];
-    return { head: say("holds", holder.id, waiting), text: say("whyHolds", waiting, missing) };
+    return {
+      head: say("holds", holder.id, waiting),
+      text: say("whyHolds", waiting, missing),
+      isMoment: true,
+    };
   }
   if (crashed) {
-    const text = cluster.offers().length > 0 ? say("deliverRest") : say("goesOnWriting");
-    return { head: say("isDown", nameOf(crashed.id)), text };
+    const text = cluster.offers().length > 0 ? say("clickRest") : say("goesOnWriting");
+    return { head: say(crashed.id === design.hub ? "hubIsDown" : "isDown", nameOf(crashed.id)), text };
   }
   if (isReplay) {
     return { head: say("replaying"), text: say("whyReplaying") };
   }
-  const numbered = design.hasElection ? "chooseAccept" : "chooseNumbered";
-  return { head: say("youAreTheNetwork"), text: say(findOrderer(cluster) ? numbered : "chooseArrival") };
+  return { head: say("youAreTheNetwork"), text: say(findTask(cluster)) };
 }
 
 /** @param {Cluster} cluster */
@@ -66,6 +73,22 @@ function explainStop({ design }) {
   return say(design.hub ? `${design.hub}Gone` : "leaderGone");
 }
 
+/** Without a rule for the order. A write after a crash replaces all values, but not the orders before it.
+ * @param {Cluster} cluster
+ * @returns {Outcome} */
+function describeLuck({ nodes, clients, processes }) {
+  const firstWrites = nodes.map(({ delivered }) => delivered.filter(({ value }) => value <= clients.length));
+  const orders = firstWrites.filter(({ length }) => length === clients.length).map(([{ value }]) => value);
+  const last = wordValue(clients[1].value);
+
+  if (new Set(orders).size > 1) {
+    return { result: "disagree", head: say("hidesDisagreement", last), text: say("whyHidden") };
+  }
+  const hasCrash = processes.some(({ isDown }) => isDown);
+  const text = hasCrash ? say("whyOverwritten", last) : say("whyLuck");
+  return { result: "lucky", head: say("agreeByLuck"), text };
+}
+
 /** @param {Cluster} cluster
  * @returns {Outcome} */
 function describeAgreement(cluster) {
@@ -74,10 +97,13 @@ function describeAgreement(cluster) {
   const hasCrash = processes.some(({ isDown }) => isDown);
 
   if (design.hasElection && hasCrash) {
-    return { result: "survive", head: say("survives"), text: say("whySurvives", clients[1].value) };
+    const leader = cluster.nodes.find(({ leads, promised }) => leads && promised > FIRST_BALLOT);
+    const last = wordValue(clients[1].value);
+    const text = leader ? say("whySurvivesLeader", last, leader.id) : say("whySurvives", last);
+    return { result: "survive", head: say("survives"), text };
   }
   if (victim === undefined) {
-    return { result: "lucky", head: say("agreeByLuck"), text: say(hasCrash ? "whyOverwritten" : "whyLuck") };
+    return describeLuck(cluster);
   }
   const agreement = { result: /** @type {const} */ ("agree"), head: say("agree"), victim };
   if (hasCrash) {
@@ -99,14 +125,15 @@ export function judge(cluster, isReplay) {
   if (cluster.nextEvent() !== undefined || cluster.offers().length > 0) {
     return describeRunning(cluster, isReplay);
   }
-  if (!cluster.hasAppliedAll()) {
+  if (!cluster.hasDeliveredAll()) {
     return { result: "stop", head: say("stops"), text: explainStop(cluster) };
   }
-  if (
-    new Set(cluster.survivors().map(({ applied }) => applied.findLast(({ value }) => value > 0)?.value))
-      .size > 1
-  ) {
-    return { result: "disagree", head: say("disagree"), text: say("whyDisagree") };
+  const values = cluster
+    .survivors()
+    .map(({ delivered }) => delivered.findLast(({ value }) => value > 0)?.value);
+  if (new Set(values).size > 1) {
+    const text = say(cluster.design.hub === "broker" ? "whyQueuesDiffer" : "whyDisagree");
+    return { result: "disagree", head: say("disagree"), text };
   }
   return describeAgreement(cluster);
 }

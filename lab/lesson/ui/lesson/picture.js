@@ -1,11 +1,18 @@
 /* Describes the cluster of a step for the stage. */
 import { say } from "../words.js";
+import { Broker } from "./broker.js";
 import { Takeover } from "./takeover.js";
+import { MAJORITY, countVotes, findFirstVoters, findPromisers } from "./votes.js";
 
 /** @typedef {import("./cluster.js").Cluster} Cluster */
+/** @typedef {import("./cluster.js").Message} Message */
+/** @typedef {import("./cluster.js").Process} Process */
 
-/** @param {number} value */
-const wordValue = (value) => (value > 0 ? `x = ${value}` : say("noOp"));
+const PROMISE_TONE = 4; // only the write after a second crash shares it
+
+/** Nodes, numbers and ballots are digits, so a value is a letter.
+ * @param {number} value */
+export const wordValue = (value) => (value > 0 ? `x\u00a0=\u00a0${"ABCDEF"[value - 1]}` : say("noOp"));
 
 /** @param {import("./cluster.js").Write} write
  * @returns {Token} */
@@ -18,69 +25,61 @@ export function nameOf(id) {
   return id === "broker" || id === "sequencer" ? say(id) : id;
 }
 
-/** @param {import("./cluster.js").Message} message
+// ---- Messages ----
+
+/** In Paxos, a message that waits for a click names its kind, and in the last step also its ballot.
+ * @param {Cluster} cluster
+ * @param {Message} message
  * @returns {Token} */
-function tokenOfMessage(message) {
-  const { id, kind, value, seq, writes } = message;
-  const numbers = writes > 1 ? `#${seq - writes + 1}–${seq}` : `#${seq}`;
-  if (kind === "prepare") {
-    return { id, label: kind, look: "hollow" };
-  }
-  if (kind === "promise" || kind === "refusal") {
-    return { id, label: say(kind), look: "note" };
+function tokenOfMessage(cluster, message) {
+  const { id, kind, value, seq, ballot } = message;
+  const withBallot = (/** @type {string} */ name) =>
+    cluster instanceof Takeover ? say("withBallot", name, ballot) : name;
+
+  if (!cluster.design.hasElection || kind === "request") {
+    return tokenOf(message);
   }
   if (kind === "vote") {
-    return { id, label: say("vote", numbers), tone: value, look: "note" };
+    return { id, label: say("vote", seq), tone: value, look: "note" };
   }
-  return writes > 1 ? { id, label: numbers } : tokenOf(message);
-}
-
-/** In the last step, each message names its kind and its ballot.
- * @param {import("./cluster.js").Message} message
- * @returns {Token} */
-function tokenWithBallot(message) {
-  const { id, kind, value, seq, writes, ballot } = message;
-  switch (kind) {
-    case "prepare":
-      return { id, detail: say("withBallot", kind, ballot), label: say("mayILead") };
-    case "promise": {
-      const label = writes > 0 ? say("iVoted", seq, value) : say("iDidNotVote");
-      return { id, detail: say("withBallot", say(kind), ballot), label, tone: value };
-    }
-    case "refusal":
-      return { id, detail: say(kind), label: say("iPromised", ballot) };
-    case "update":
-      return { ...tokenOf(message), detail: say("withBallot", "Accept", ballot) };
-    case "vote":
-      return { ...tokenOf(message), detail: say("withBallot", say("aVote"), ballot), look: "hollow" };
-    default:
-      return { ...tokenOf(message), look: "note" }; // client B's request needs no click
+  if (kind === "update") {
+    return { ...tokenOf(message), detail: withBallot("accept") };
   }
+  if (kind === "prepare") {
+    return { id, detail: withBallot(kind), label: say("mayILead"), tone: PROMISE_TONE };
+  }
+  if (!cluster.needsClick(message)) {
+    return { id, label: say(kind === "promise" ? kind : "refusal"), tone: PROMISE_TONE, look: "note" };
+  }
+  if (kind === "promise") {
+    const label = seq > 0 ? say("iVoted", seq, wordValue(value)) : say("iDidNotVote");
+    return { id, detail: say(kind), label, tone: value || PROMISE_TONE };
+  }
+  return { id, detail: say("refusal"), label: say("iPromised", ballot), tone: PROMISE_TONE };
 }
 
 /** @param {Cluster} cluster
- * @param {import("./cluster.js").Message} message */
-function findObstacle(cluster, message) {
-  if (cluster.process(message.to).isDown) {
-    return say("receiverDown", nameOf(message.to));
-  }
-  return cluster.isAcrossCut(message) ? say("acrossCut") : undefined;
-}
-
-/** @param {Cluster} cluster
- * @param {import("./cluster.js").Message} message
+ * @param {Message} message
  * @returns {StageMessage} */
 function describeMessage(cluster, message) {
   const { from, to, place } = message;
-  const token = cluster instanceof Takeover ? tokenWithBallot(message) : tokenOfMessage(message);
+  const token = tokenOfMessage(cluster, message);
   const words = [token.detail && `${token.detail}:`, token.tag, token.label].filter(Boolean).join(" ");
-  const whole = say("deliver", words, nameOf(from), nameOf(to));
-  return { ...token, from, to, place, whole, obstacle: findObstacle(cluster, message) };
+  const whole = say("letArrive", words, nameOf(from), nameOf(to));
+  const obstacle = cluster.findObstacle(message);
+  return { ...token, from, to, place, whole, obstacle: obstacle && say(obstacle, nameOf(to)) };
 }
+
+/** The messages of Paxos for a crashed node would only pile up, so the stage shows them as lost.
+ * @param {Cluster} cluster
+ * @param {Message} message */
+const isFutile = (cluster, { ballot, to }) => ballot > 0 && cluster.process(to).isDown;
+
+// ---- Nodes ----
 
 /** Only these channels get a wire. A node that forwards a write after a crash gets its wires then.
  * @param {Cluster} cluster
- * @param {import("./cluster.js").Process} node */
+ * @param {Process} node */
 function receiversOf({ design, nodes, clients, counted }, { id, leads }) {
   const ids = nodes.map((each) => each.id);
   const hasSent = counted.some(({ from }) => from === id);
@@ -91,111 +90,179 @@ function receiversOf({ design, nodes, clients, counted }, { id, leads }) {
   return hasSent || clients.some(({ node }) => node === id) ? receivers : [];
 }
 
+/** A channel from a node that leads, or may come to lead, has room for two writes.
+ * @param {Cluster} cluster
+ * @param {Process} node */
+function placesOf(cluster, { id }) {
+  if (cluster instanceof Takeover) {
+    return id === "node3" ? 2 : 1; // node1 has only one write
+  }
+  return cluster.design.hasLeader && id !== "node3" ? 2 : 1;
+}
+
 /** The number for which a replica waits, if it holds a later one.
- * @param {import("./cluster.js").Process} node */
-export function missingAt({ held, applied }) {
-  const next = applied.length + 1;
+ * @param {Process} node */
+export function missingAt({ held, delivered }) {
+  const next = delivered.length + 1;
   return held.length > 0 && held.every(({ seq }) => seq > next) ? next : undefined;
 }
 
-/** For each number, the votes of the highest ballot that have reached this node.
+/** The writes that a replica holds back, and those that it has delivered.
  * @param {Cluster} cluster
- * @param {import("./cluster.js").Process} node
- * @returns {Token[]} */
-function talliesAt({ nodes }, { id, received }) {
-  const votes = received.filter(({ kind, writes }) => kind === "vote" && writes > 0);
-  const numbers = [...new Set(votes.map(({ seq }) => seq))].sort((a, b) => a - b);
-
-  return numbers.map((seq) => {
-    const ofNumber = votes.filter((vote) => vote.seq === seq);
-    const ballot = Math.max(...ofNumber.map((vote) => vote.ballot));
-    const counted = ofNumber.filter((vote) => vote.ballot === ballot);
-    const voters = new Set(counted.map(({ from }) => from)).size;
-    const write = tokenOf({ id: `${id} #${seq} ${ballot} ${voters}`, value: counted[0].value, seq });
-    const look = voters > nodes.length / 2 ? undefined : "hollow";
-    return { ...write, detail: say("tally", ballot, voters, nodes.length), look };
-  });
-}
-
-/** The writes that a node has, and may not apply yet.
- * @param {Cluster} cluster
- * @param {import("./cluster.js").Process} node */
-function describeWaiting(cluster, node) {
-  if (cluster instanceof Takeover) {
-    return { name: say("votes"), cells: talliesAt(cluster, node) };
-  }
-  const cells = node.held.map((write) => ({ ...tokenOf(write), look: /** @type {const} */ ("hollow") }));
-  return { name: say(cluster.design.hasElection ? "accepted" : "heldBack"), cells };
-}
-
-/** @param {Cluster} cluster
- * @param {import("./cluster.js").Process} node */
-function describeNode(cluster, node) {
-  const { design } = cluster;
-  const value = node.applied.findLast((write) => write.value > 0)?.value;
+ * @param {Process} node */
+function describeLines({ design }, node) {
   const missing = missingAt(node);
-  const applied = node.applied.map(tokenOf);
+  const held = node.held.map((write) => ({ ...tokenOf(write), look: /** @type {const} */ ("hollow") }));
+  const delivered = node.delivered.map(tokenOf);
   const isNumbered = design.hasLeader || design.hub === "sequencer";
 
   if (missing !== undefined) {
-    applied.push({ id: `${node.id} gap`, label: say("needs", missing), look: "gap" });
+    delivered.push({ id: `${node.id} gap`, label: say("needs", missing), look: "gap" });
+  }
+  return [
+    ...(isNumbered ? [{ name: say("heldBack"), cells: held }] : []),
+    { name: say("delivered"), cells: delivered },
+  ];
+}
+
+/** The status says what the rules have done, and the votes explain it.
+ * @param {Cluster} cluster
+ * @param {Process} node
+ * @param {Message[]} votes for one number
+ * @returns {Tally} */
+function describeTally(cluster, node, votes) {
+  const [{ seq, value, ballot }] = votes;
+  const isDelivered = seq <= node.delivered.length;
+  const write = tokenOf({ id: `${node.id} #${seq} ${ballot}`, value, seq });
+  let status = cluster instanceof Takeover ? say("inBallot", ballot) : say("needsVote");
+
+  if (isDelivered) {
+    status = say("isDelivered");
+  } else if (votes.length >= MAJORITY) {
+    status = say("needs", node.delivered.length + 1);
   }
   return {
+    write: { ...write, look: isDelivered ? undefined : "hollow" },
+    votes,
+    places: cluster.nodes.length,
+    majority: MAJORITY,
+    status,
+    isFresh: cluster.arrivals.includes(votes[MAJORITY - 1]),
+  };
+}
+
+/** A copy that has left the queue stays in it as a trace.
+ * @param {Broker} cluster
+ * @param {Process} node */
+function describeQueue({ entered, messages }, { id }) {
+  const cells = entered
+    .filter(({ to }) => to === id)
+    .map((copy) => {
+      const trace = { id: `${copy.id} trace`, look: /** @type {const} */ ("gone") };
+      return { ...tokenOf(copy), ...(messages.includes(copy) ? {} : trace) };
+    });
+  return { name: say("queueOf", id), cells };
+}
+
+/** @param {Cluster} cluster
+ * @param {Process} node
+ * @returns {Pick<StageProcess, "to"> & Partial<StageProcess>} */
+function describeNode(cluster, node) {
+  const { hasElection } = cluster.design;
+  const value = node.delivered.findLast((write) => write.value > 0)?.value;
+  const rows = countVotes(node).map((votes) => describeTally(cluster, node, votes));
+
+  return {
     to: receiversOf(cluster, node),
-    places: design.hasLeader ? 2 : 1,
+    places: placesOf(cluster, node),
     role: node.leads ? say("leader") : undefined,
     note: cluster instanceof Takeover ? say("promisedBallot", node.promised) : undefined,
     value: { label: value === undefined ? "x = ?" : wordValue(value), tone: value },
-    lines: [
-      ...(isNumbered ? [describeWaiting(cluster, node)] : []),
-      { name: say("applied"), cells: applied },
-    ],
+    queue: cluster instanceof Broker ? describeQueue(cluster, node) : undefined,
+    ...(hasElection ? { tallies: { name: say("votes"), rows } } : { lines: describeLines(cluster, node) }),
   };
 }
 
 /** @param {Cluster} cluster
- * @param {import("./cluster.js").Process} hub */
-function describeHub({ nodes }, { id, applied }) {
+ * @param {Process} hub */
+function describeHub({ nodes }, { id, delivered }) {
   return {
     position: /** @type {const} */ ("above"),
     to: nodes.map((node) => node.id),
     places: 2,
-    lines: [{ name: say(id === "broker" ? "copied" : "numbered"), cells: applied.map(tokenOf) }],
+    lines: id === "sequencer" ? [{ name: say("numbered"), cells: delivered.map(tokenOf) }] : [],
   };
 }
 
-/** @param {import("./cluster.js").Client} client
+// ---- Clients and outlines ----
+
+/** A client of Paxos that a node turns away tries again, so it only waits.
+ * @param {Cluster} cluster
+ * @param {import("./cluster.js").Client} client
+ * @returns {Pick<StageProcess, "role" | "mood">} */
+function describeAnswer(cluster, { value, node, isRefused, isAnswered }) {
+  if (!cluster.design.hasElection) {
+    return isRefused ? { role: say("refused"), mood: "bad" } : {};
+  }
+  if (isAnswered) {
+    return { role: say("answered"), mood: "good" };
+  }
+  return value > 0 && !cluster.process(node).isDown ? { role: say("waits") } : {};
+}
+
+/** In the last step, each client stands below its node.
+ * @param {Cluster} cluster
+ * @param {import("./cluster.js").Client} client
  * @param {number} index
  * @returns {StageProcess} */
-function describeClient({ id, value, node, isRefused }, index) {
+function describeClient(cluster, client, index) {
+  const { id, value, node } = client;
   const shown = value || index + 1; // before its first write
   return {
     id,
     name: say("client", id),
     position: "below",
+    column: cluster instanceof Takeover ? cluster.nodes.indexOf(cluster.process(node)) : undefined,
     to: [node],
-    role: isRefused ? say("refused") : undefined,
-    mood: isRefused ? "bad" : undefined,
     value: { label: wordValue(shown), tone: shown },
+    ...describeAnswer(cluster, client),
   };
 }
 
-/** In the last step, each client stands below its node, and shows whether it has its answer.
+/** An election comes only after node1 has failed, so the members of each outline are neighbours. An outline
+ * ends with the crash of a member, because the others are then no majority.
  * @param {Cluster} cluster
- * @param {import("./cluster.js").Client} client
- * @param {number} index
- * @returns {StageProcess} */
-function describeWaitingClient(cluster, client, index) {
-  return {
-    ...describeClient(client, index),
-    column: cluster.nodes.findIndex(({ id }) => id === client.node),
-    role: say(client.isAnswered ? "answered" : "waits"),
+ * @returns {Outline[]} */
+function describeOutlines(cluster) {
+  const { nodes } = cluster;
+  /** @type {(members: Process[], look: Omit<Outline, "first" | "last">) => Outline[]} */
+  const around = (members, look) => {
+    const [first, last] = [members[0], members[members.length - 1]].map((each) => nodes.indexOf(each));
+    const isWhole = members.length > 0 && members.every(({ isDown }) => !isDown);
+    return isWhole ? [{ first, last, ...look }] : [];
   };
+  if (cluster instanceof Broker) {
+    return [{ key: "broker", first: 0, last: nodes.length - 1 }];
+  }
+  const voters = cluster instanceof Takeover ? findFirstVoters(cluster) : [];
+  const promisers = findPromisers(cluster);
+  const shared = voters.filter((node) => promisers.includes(node));
+  const sizeOf = (/** @type {Process[]} */ { length }) =>
+    say(length >= MAJORITY ? "aMajority" : "oneOfThree");
+  return [
+    ...around(voters, { key: "voted", label: say("haveVoted"), detail: sizeOf(voters), tone: 1 }),
+    ...around(promisers, {
+      key: "promised",
+      label: say("havePromised"),
+      detail: sizeOf(promisers),
+      tone: PROMISE_TONE,
+    }),
+    ...around(shared, { key: "shared", label: say("inBoth") }),
+  ];
 }
 
-/** It leaves out the votes for a crashed node, which would only pile up.
- * @param {Cluster} cluster
- * @param {(process: import("./cluster.js").Process) => Partial<StageProcess>} decorate
+/** @param {Cluster} cluster
+ * @param {(process: Process) => Partial<StageProcess>} decorate
  * @returns {Omit<StageState, "run">} */
 export function describeCluster(cluster, decorate) {
   const processes = cluster.processes.map((process) => ({
@@ -207,15 +274,13 @@ export function describeCluster(cluster, decorate) {
     ...(cluster.nodes.includes(process) ? describeNode(cluster, process) : describeHub(cluster, process)),
     ...decorate(process),
   }));
-  const clients = cluster.clients.map((client, index) =>
-    cluster instanceof Takeover
-      ? describeWaitingClient(cluster, client, index)
-      : describeClient(client, index),
-  );
+  const clients = cluster.clients.map((client, index) => describeClient(cluster, client, index));
+  const futile = cluster.messages.filter((message) => isFutile(cluster, message));
+  const onWires = cluster.messages.filter((each) => each.kind !== "queued" && !futile.includes(each));
   return {
     processes: [...processes, ...clients],
-    messages: cluster.messages
-      .map((message) => describeMessage(cluster, message))
-      .filter(({ look, obstacle }) => look !== "note" || obstacle === undefined),
+    messages: onWires.map((message) => describeMessage(cluster, message)),
+    outlines: describeOutlines(cluster),
+    lost: [...cluster.lost, ...futile.map(({ id }) => id)],
   };
 }

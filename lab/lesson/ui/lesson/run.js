@@ -5,27 +5,27 @@ import { Takeover } from "./takeover.js";
 /** @typedef {import("./cluster.js").Message} Message */
 
 /** @typedef {object} Choice
- * @property {Message["kind"] | "crash" | "reconnect"} kind of the message to deliver, or what else to do
+ * @property {Message["kind"] | "crash" | "cut" | "reconnect"} kind of the message to let arrive, or what else to do
  * @property {string} to the process
  * @property {number} [value] of the message
  * @property {string} [id] of the message. Like `events`, it fits only the step in which the choice was made
  * @property {number} [events] how many had happened by themselves */
 
 /** @param {Choice} choice */
-const isDelivery = ({ kind }) => kind !== "crash" && kind !== "reconnect";
+const isArrival = ({ kind }) => kind !== "crash" && kind !== "cut" && kind !== "reconnect";
 
-/** The deliveries before the first crash, in a form that fits other steps.
+/** The arrivals before the first crash, in a form that fits other steps.
  * @param {Choice[]} choices
  * @returns {Choice[]} */
 export function carryOver(choices) {
-  const crash = choices.findIndex((choice) => !isDelivery(choice));
+  const crash = choices.findIndex((choice) => !isArrival(choice));
   return choices.slice(0, crash < 0 ? undefined : crash).map(({ kind, to, value }) => ({ kind, to, value }));
 }
 
 export class Run {
   /** @type {Choice[]} */
   made = [];
-  /** @type {string | undefined} The id of the message that the replay delivers next. */
+  /** @type {string | undefined} The id of the message that the replay lets arrive next. */
   announced;
   #events = 0;
   #replay;
@@ -49,10 +49,18 @@ export class Run {
   undo(cluster) {
     const run = new Run(cluster, this.made.slice(0, -1));
     const events = this.made.at(-1)?.events ?? 0;
-    while (run.#replay.length > 0 || run.#events < events) {
+    run.skipReplay();
+    while (run.#events < events) {
       run.makeOwnMove();
     }
     return run;
+  }
+
+  /** Makes all moves up to the last choice of the replay. */
+  skipReplay() {
+    while (this.#replay.length > 0) {
+      this.makeOwnMove();
+    }
   }
 
   hasOwnMove() {
@@ -69,6 +77,7 @@ export class Run {
     const event = this.cluster.nextEvent();
     const isChoiceDue = this.#replay[0]?.events === this.#events;
     if (event && !isChoiceDue) {
+      this.cluster.arrivals = [];
       event();
       this.#events++;
       return "event";
@@ -87,9 +96,9 @@ export class Run {
     return "choice";
   }
 
-  /** A replay skips the deliveries that this step does not have. */
+  /** A replay skips the arrivals that this step does not have. */
   #findNextChoice() {
-    return this.#replay.find((choice) => !isDelivery(choice) || this.#findMessage(choice));
+    return this.#replay.find((choice) => !isArrival(choice) || this.#findMessage(choice));
   }
 
   /** @param {Choice} choice */
@@ -105,10 +114,13 @@ export class Run {
     const message = this.#findMessage(choice);
 
     cluster.marks.clear();
+    cluster.arrivals = [];
     if (message) {
-      cluster.deliver(message);
+      cluster.pass(message);
     } else if (choice.kind === "crash") {
       cluster.crash(choice.to);
+    } else if (choice.kind === "cut" && cluster instanceof Takeover) {
+      cluster.cut();
     } else if (choice.kind === "reconnect" && cluster instanceof Takeover) {
       cluster.reconnect();
     } else {

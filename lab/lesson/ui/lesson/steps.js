@@ -1,4 +1,5 @@
 /* The steps of the lesson. */
+import { Broker } from "./broker.js";
 import { Cluster } from "./cluster.js";
 import { Takeover } from "./takeover.js";
 
@@ -22,7 +23,10 @@ export const STEPS = [
 
 /** @param {Step} step
  * @param {WebAssembly.Module} module of its design
- * @param {boolean} emptiesPromises the switch of the last step */
-export function makeCluster({ name, design }, module, emptiesPromises) {
-  return name === "takeover" ? new Takeover(design, module, emptiesPromises) : new Cluster(design, module);
+ * @param {boolean} reportsVotes the switch of the last step */
+export function makeCluster({ name, design }, module, reportsVotes) {
+  if (name === "takeover") {
+    return new Takeover(design, module, reportsVotes);
+  }
+  return design.hub === "broker" ? new Broker(design, module) : new Cluster(design, module);
 }

@@ -1,18 +1,54 @@
 /* Explains each state of the last step. */
 import { say } from "../words.js";
+import { describeMajority } from "./paxos_outcome.js";
+import { findFirstVoters } from "./votes.js";
 
 /** @typedef {import("./takeover.js").Takeover} Takeover */
 /** @typedef {import("./outcome.js").Outcome} Outcome */
 
 /** @param {Takeover} cluster
  * @returns {Outcome} */
-function describeElection({ messages, emptiesPromises }) {
-  const promise = messages.find(({ kind }) => kind === "promise");
-  if (promise === undefined) {
+function describeFirstWrite(cluster) {
+  const voters = findFirstVoters(cluster).length;
+
+  if (cluster.findFault() === "cut") {
+    return { head: say("hasMajority", "node1", 1), text: say("onlyLeaderKnows"), move: "cut" };
+  }
+  if (voters === 0) {
+    return { head: say("firstWrite"), text: say("whyFirstWrite"), isMoment: cluster.clients[0].value === 0 };
+  }
+  if (voters === 1) {
+    return { head: say("leaderVotes"), text: say("whyLeaderVotes"), isMoment: true };
+  }
+  return { head: say("secondVotes"), text: say("whySecondVotes"), isMoment: true };
+}
+
+/** @param {Takeover} cluster
+ * @returns {Outcome} */
+function describeElection(cluster) {
+  if (cluster.find("prepare", "node3", "node2")) {
     return { head: say("asksFirst"), text: say("whyAsksFirst") };
   }
-  const text = say(emptiesPromises ? "whyEmptyPromise" : "whyPromise");
-  return { head: say("hasPromised", promise.from), text };
+  if (cluster.find("promise", "node2", "node3")) {
+    return { head: say("isInBoth"), text: say(cluster.reportsVotes ? "whyPromise" : "whyEmptyPromise") };
+  }
+  return { head: say("isAlone"), text: say("whyAlone"), isMoment: cluster.clients[1].value === 0 };
+}
+
+/** What node3 proposes, while the others have yet to deliver it.
+ * @param {Takeover} cluster
+ * @returns {Outcome} */
+function describeProposals(cluster) {
+  const [, node2] = cluster.nodes;
+  const isMoment = cluster.arrivals.some(({ kind }) => kind === "promise");
+
+  if (!cluster.reportsVotes) {
+    return { head: say("takesNumber"), text: say("whyTakesNumber"), isMoment };
+  }
+  if (node2.delivered.length === 0) {
+    return { head: say("keepsNumber"), text: say("whyKeepsNumber"), isMoment };
+  }
+  return { head: say("getsNextNumber"), text: say("whyNextNumber") };
 }
 
 /** @param {Takeover} cluster
@@ -24,40 +60,37 @@ function describeReturn(cluster) {
     return { head: say("bothKept"), text: say("whyReconnect"), move: "reconnect" };
   }
   if (cluster.find("update", "node1", "node3")) {
-    return { head: say(node1.leads ? "returnsAsLeader" : "stepsDown"), text: say("deliverLateAccept") };
-  }
-  if (cluster.find("refusal", "node3", "node1")) {
-    return { head: say("refusesAccept", "node3"), text: say("whyRefusal") };
+    return { head: say(node1.leads ? "returnsAsLeader" : "stepsDown"), text: say("clickLateAccept") };
   }
   if (cluster.nextEvent() !== undefined || cluster.offers().length > 0) {
-    const isBehind = !cluster.hasAppliedAll();
-    return { head: say("stepsDown"), text: say(isBehind ? "whyCatchUp" : "deliverRest") };
+    const text = say(cluster.hasDeliveredAll() ? "clickRest" : "whyCatchUp");
+    return { head: say("stepsDown"), text, isMoment: true };
   }
   return { result: "safe", head: say("isSafe"), text: say("whySafe") };
 }
 
-/** The results come from what the nodes have applied, and not from the switch.
+/** The results come from what the nodes have delivered, and not from the switch.
  * @param {Takeover} cluster
  * @returns {Outcome} */
 export function judgeTakeover(cluster) {
   const [node1, ...others] = cluster.nodes;
-  const hasRival = (/** @type {typeof node1} */ { applied }) =>
-    applied.length > 0 && applied[0].value !== node1.applied[0].value;
+  const hasRival = (/** @type {typeof node1} */ { delivered }) =>
+    delivered.length > 0 && delivered[0].value !== node1.delivered[0].value;
 
+  if (cluster.isBeforeCut) {
+    return describeFirstWrite(cluster);
+  }
   if (!cluster.process("node3").leads) {
     return describeElection(cluster);
   }
   if (others.every(hasRival)) {
     return { result: "lost", head: say("isLost"), text: say("whyLost") };
   }
-  if (others.every(({ applied }) => applied.length === cluster.clients.length)) {
+  if (cluster.find("refusal", "node3", "node1")) {
+    return { head: say("refusesAccept", "node3"), text: say("whyRefusal") };
+  }
+  if (others.every(({ delivered }) => delivered.length === cluster.clients.length)) {
     return describeReturn(cluster);
   }
-  if (cluster.emptiesPromises) {
-    return { head: say("takesNumber"), text: say("whyTakesNumber") };
-  }
-  const promises = cluster
-    .process("node3")
-    .received.filter(({ kind, writes }) => kind === "promise" && writes > 0);
-  return { head: say("keepsNumber"), text: say("whyKeepsNumber", promises[0].from) };
+  return describeMajority(cluster) ?? describeProposals(cluster);
 }

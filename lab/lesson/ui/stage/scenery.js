@@ -71,9 +71,57 @@ function drawFacts(facts) {
   return sketch("dl", { key: "facts", class: "facts", tabindex: 0 }, rows);
 }
 
+/** @param {{name: string, cells: Token[]}} line
+ * @param {string} kind its class */
+function drawLine({ name, cells }, kind) {
+  return sketch(
+    "div",
+    { key: name, class: kind },
+    sketch("span", { class: "caption" }, name),
+    sketch("div", {}, ...cells.map((cell) => drawToken(cell, "cell"))),
+  );
+}
+
+/** A narrow card shows only the number of a voter.
+ * @param {Tally["votes"][number] | undefined} vote */
+function drawVote(vote) {
+  if (vote === undefined) {
+    return sketch("span", { class: "vote" });
+  }
+  const number = numberOf(vote.from);
+  const attributes = { key: vote.id, class: "vote cast", "data-id": vote.id };
+  return sketch("span", attributes, sketch("span", {}, vote.from.slice(0, -number.length)), `${number} `);
+}
+
+/** The places that make a majority form one group.
+ * @param {Tally} tally */
+function drawTally({ write, votes, places, majority, status, isFresh }) {
+  const drawn = Array.from({ length: places }, (_, index) => drawVote(votes[index]));
+  const looks = classes(
+    "tally",
+    toneClass(write.tone),
+    votes.length >= majority && "decided",
+    isFresh && "fresh",
+  );
+  return sketch(
+    "div",
+    { key: write.id, class: looks },
+    drawToken(write, "cell"),
+    sketch("span", { class: "majority" }, drawn.slice(0, majority)),
+    drawn.slice(majority),
+    sketch("span", { key: "status", class: "status" }, status),
+  );
+}
+
+/** @param {NonNullable<StageProcess["tallies"]>} tallies */
+function drawTallies({ name, rows }) {
+  const caption = sketch("span", { class: "caption" }, name);
+  return sketch("div", { key: "tallies", class: "tallies" }, caption, rows.map(drawTally));
+}
+
 /** @param {StageProcess} process */
 function drawCard(process) {
-  const { id, name, value, lines = [], facts = [], actions = [], choice } = process;
+  const { id, name, value, lines = [], tallies, facts = [], actions = [], choice } = process;
   const role = process.isDown ? say("down") : process.role;
   const looks = classes(
     "card",
@@ -84,14 +132,6 @@ function drawCard(process) {
     process.isCutOff && "cut-off",
   );
   const shownValue = value && sketch("span", { key: value.label, "data-id": id + value.label }, value.label);
-  const rows = lines.map((line) =>
-    sketch(
-      "div",
-      { key: line.name, class: "row" },
-      sketch("span", { class: "caption" }, line.name),
-      sketch("div", {}, ...line.cells.map((cell) => drawToken(cell, "cell"))),
-    ),
-  );
   return sketch(
     "div",
     { key: id, class: looks, "data-card": id, role: "group", "aria-label": name },
@@ -106,7 +146,8 @@ function drawCard(process) {
     value && sketch("p", { key: "value", class: `value ${toneClass(value.tone)}` }, shownValue),
     choice && drawChoice(choice),
     sketch("div", { key: "actions", class: "actions" }, ...actions.map((each) => drawAction(each, name))),
-    rows,
+    lines.map((line) => drawLine(line, "row")),
+    tallies && drawTallies(tallies),
     facts.length > 0 && drawFacts(facts),
   );
 }
@@ -141,7 +182,11 @@ export class Scenery {
       sketch("div", { key: hub.id, class: "hub" }, this.#drawPorch(hub, nodes), drawCard(hub));
 
     return nodes.map((node, index) => {
-      const net = [...(index === middle ? hubs.map(drawHub) : []), this.#drawDoor(node, lanes)];
+      const net = [
+        ...(index === middle ? hubs.map(drawHub) : []),
+        this.#drawDoor(node, lanes),
+        node.queue && drawLine(node.queue, "queue"),
+      ];
       const client = clients.find(({ column }, position) => (column ?? position) === index);
       const under = [this.#drawPorch(node, clients, client), client && drawCard(client)];
       return sketch(
@@ -152,6 +197,20 @@ export class Scenery {
         clients.length > 0 && sketch("div", { key: "under", class: "under" }, under),
       );
     });
+  }
+
+  drawOutlines() {
+    return (this.state.outlines ?? []).map(({ key, first, last, label, detail, tone }) =>
+      sketch(
+        "div",
+        {
+          key,
+          class: classes("outline", key, toneClass(tone)),
+          style: `grid-column: ${first + 1} / ${last + 2}`,
+        },
+        label && sketch("p", {}, sketch("b", {}, label), detail && sketch("span", {}, ` · ${detail}`)),
+      ),
+    );
   }
 
   /** @param {StageMessage} message */
@@ -256,9 +315,10 @@ export class Scenery {
     const seats = lanes.map((lane) => {
       const channel = channelOf({ from: lane.id, to: id });
       const isBundle = hasBundles && this.channel(lane.id, id).length > 1;
+      const style = `--places: ${lane.places ?? 1}`;
       return sketch(
         "div",
-        { key: lane.id, class: classes("seat", isBundle && "bundle"), "data-seat": channel },
+        { key: lane.id, class: classes("seat", isBundle && "bundle"), "data-seat": channel, style },
         lane.to.includes(id) && (hasBundles ? this.#drawBundle(lane.id, id) : this.#drawPlaces(lane, id)),
         hasBundles && lane.id === id && this.#drawKnob(id),
       );

@@ -70,7 +70,7 @@ export class Stage {
 
     this.root.classList.toggle("bundles", hasBundles);
     this.root.style.setProperty("--columns", String(scenery.at(undefined).length));
-    patch(this.#floor, scenery.drawColumns());
+    patch(this.#floor, scenery.drawColumns(), scenery.drawOutlines());
     if (focused && !focused.isConnected) {
       home?.querySelector("button")?.focus({ preventScroll: true });
     }

@@ -8,10 +8,23 @@ interface StageState {
   processes: StageProcess[];
   /** Oldest first. */
   messages: StageMessage[];
+  outlines?: Outline[];
   /** The messages that have gone without arriving. */
   lost?: string[];
   /** The message that is about to be delivered. */
   next?: string;
+}
+
+/** A line around the cards of neighbouring nodes, or around the network above them. */
+interface Outline {
+  /** Also its class. */
+  key: string;
+  /** The indexes of its first and its last node. */
+  first: number;
+  last: number;
+  label?: string;
+  detail?: string;
+  tone?: number;
 }
 
 /** A message, or a cell on a card. A cell with the id of a message continues that message's path. */
@@ -23,7 +36,20 @@ interface Token {
   detail?: string;
   /** From 1; without one, the token is grey. */
   tone?: number;
-  look?: "hollow" | "gap" | "note";
+  look?: "hollow" | "gap" | "note" | "gone";
+}
+
+/** A write, and a place for the vote of each node. The votes fill them in the order of their arrival. */
+interface Tally {
+  write: Token;
+  /** A vote with the id of a message continues that message's path. */
+  votes: { id: string; from: string }[];
+  places: number;
+  /** The number of votes that is enough. */
+  majority: number;
+  status: string;
+  /** The last move has completed its majority. */
+  isFresh?: boolean;
 }
 
 interface StageMessage extends Token {
@@ -59,6 +85,9 @@ interface StageProcess {
   mood?: "good" | "bad";
   value?: { label: string; tone?: number };
   lines?: { name: string; cells: Token[] }[];
+  tallies?: { name: string; rows: Tally[] };
+  /** It stands between the door and the card. */
+  queue?: { name: string; cells: Token[] };
   facts?: Fact[];
   actions?: StageAction[];
   choice?: { label: string; options: string[]; chosen: number; choose: (index: number) => void };
