@@ -263,11 +263,11 @@ const char *board_explain_violation(const struct board *board, const struct boar
                           earlier->label, later->label);
         return _("promises kept");
     case BREACH_LOWER_ACCEPT:
-        buffer_add_format(out, _("%s promised ballot %s, and later accepted the lower ballot %s."), process,
+        buffer_add_format(out, _("%s promised ballot %s, and later voted in the lower ballot %s."), process,
                           earlier->label, later->label);
         return _("promises kept");
     case BREACH_OMISSION:
-        buffer_add_format(out, _("%s accepted %s in instance %s, but its promise for ballot %s omits that."),
+        buffer_add_format(out, _("%s voted for %s in instance %s, but its promise for ballot %s omits that."),
                           process, earlier->text, instance, later->label);
         return _("accepted values kept");
     case BREACH_TWO_VALUES:
@@ -275,11 +275,11 @@ const char *board_explain_violation(const struct board *board, const struct boar
                           later->label, earlier->text, later->text);
         return _("agreement");
     case BREACH_UNDECIDED:
-        buffer_add_format(out, _("%s applied %s, which no majority has accepted in one ballot."), process,
+        buffer_add_format(out, _("%s delivered %s without a majority of votes in one ballot."), process,
                           later->text);
         return _("agreement");
     default:
-        buffer_add_format(out, _("In instance %s, one majority accepted %s and another %s."), instance,
+        buffer_add_format(out, _("In instance %s, one majority voted for %s and another for %s."), instance,
                           earlier->text, later->text);
         return _("agreement");
     }

@@ -129,18 +129,18 @@ function drawReplica(state, card) {
 const acceptorsOf = (state) => state.cards.filter((card) => card.role === "acceptor");
 const ballotOf = (card) => card.facts.find((fact) => fact.name === "ballot");
 
-/* Shows the promises for the proposer's ballot, and the acceptances of its latest instance. */
+/* Shows the promises for the proposer's ballot, and the votes for its latest instance. */
 function drawTallies(state, card, ballot) {
   const tallies = card.tallies.filter((tally) => tally.label === ballot);
   const promises = tallies.find((tally) => tally.kind === "promise");
-  const acceptances = tallies.filter((tally) => tally.kind === "accepted");
-  const latest = acceptances.sort((a, b) => a.detail - b.detail).at(-1);
+  const votes = tallies.filter((tally) => tally.kind === "accepted");
+  const latest = votes.sort((a, b) => a.detail - b.detail).at(-1);
   const total = acceptorsOf(state).length;
   const draw = (title, count) =>
     drawFact(2 * count > total ? "enough" : "", title, say("outOf", count, total));
   return [
     draw(say("promises"), promises?.number ?? 0),
-    latest && draw(say("acceptances", latest.detail), latest.number),
+    latest && draw(say("votes", latest.detail), latest.number),
   ];
 }
 
@@ -160,7 +160,7 @@ function drawLearner(state, card) {
     card,
     drawHead(state, card),
     card.transit.length > 0 && drawNetwork(state, card),
-    card.transit.length === 0 && drawSection(state, card, "log", say("applied"), "delivered"),
+    card.transit.length === 0 && drawSection(state, card, "log", say("delivered"), "delivered"),
     box("div", "state", ...drawStore(state, card)),
   );
 }

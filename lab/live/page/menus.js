@@ -1,6 +1,8 @@
 /* The teacher's commands. An entry of a menu is {label, action, key}. An action is a line of a scene, which
  * the server performs, or it begins with "!" and the page performs it. */
 
+const ENTRY_KEYS = "123456789acdefghjkmnpqrstuvwxyz"; // B chooses the entry that has the focus
+
 let lastWrite = 0; // the number of the latest write that this page has sent
 
 const isUp = (card) => card.state === "up" || card.state === "starting";
@@ -93,7 +95,8 @@ function menuOfCard(state, card) {
 function menuOfMessages(state, verb) {
   const messages = messagesOf(state).filter((message) => verb === "lose" || !isBlocked(message));
   return messages.map((message) => {
-    const content = state.exercise ? message.text : `${message.kind} ${message.detail || message.text}`;
+    const kind = state.part === "paxos" ? sayKind(message.kind) : message.kind;
+    const content = state.exercise ? message.text : `${kind} ${message.detail || message.text}`;
     return {
       label: `${message.from} → ${message.card.name}: ${content}`,
       action: `${verb} @${message.id}`,
@@ -158,7 +161,7 @@ function openDialog(title, ...children) {
 
 function openMenu(title, entries) {
   const draw = ({ label, action, key, write }, index) => {
-    const entry = button(action, "entry", keyCap(key ?? MESSAGE_KEYS[index] ?? ""), label);
+    const entry = button(action, "entry", keyCap(key ?? ENTRY_KEYS[index] ?? ""), label);
     if (write) entry.dataset.write = write;
     return entry;
   };

@@ -22,7 +22,9 @@ function fill(id, ...children) {
 
 function drawHold(state) {
   if (!state.hold) return null;
-  const text = state.hold === "all" ? say("holdsAll") : say("holds", state.hold.replaceAll(",", ", "));
+  const nameOf = (kind) => (KIND_WORDS[kind] === "vote" ? `${say("vote")} (${kind})` : kind);
+  const kinds = state.hold.split(",").map(nameOf).join(", ");
+  const text = state.hold === "all" ? say("holdsAll") : say("holds", kinds);
   return box("span", "hold", text);
 }
 

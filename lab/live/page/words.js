@@ -12,7 +12,6 @@ const WORDS = {
   transit: ["in transit", "em trânsito"],
   queued: ["waits in the broker", "espera no broker"],
   delivered: ["delivered", "entregues"],
-  applied: ["applied", "aplicados"],
   numbered: ["numbered", "numerados"],
   stored: ["stored", "gravadas"],
   heldBack: ["hold-back queue", "fila de retenção"],
@@ -32,8 +31,10 @@ const WORDS = {
 
   /* Paxos */
   refusal: ["refused: promised", "recusa: prometeu"],
+  promise: ["promise", "promessa"],
+  vote: ["vote", "voto"],
   promises: ["promises", "promessas"],
-  acceptances: ["accepted #{0}", "aceitaram #{0}"],
+  votes: ["votes for #{0}", "votos na #{0}"],
   outOf: ["{0} of {1}", "{0} de {1}"],
   promised: ["promised", "prometeu"],
   instance: ["instance #{0}", "instância #{0}"],
@@ -66,8 +67,8 @@ const WORDS = {
   undecided: ["Nothing is decided yet", "Nada foi decidido ainda"],
   decided: ["Decided: {0}", "Decidido: {0}"],
   majority: [
-    "A majority accepted the value of #{0} in ballot {1}. No violation so far.",
-    "A maioria aceitou o valor da #{0} na proposta {1}. Nenhuma violação até agora.",
+    "A majority voted for the value of #{0} in ballot {1}. No violation so far.",
+    "A maioria votou no valor da #{0} na proposta {1}. Nenhuma violação até agora.",
   ],
   twoPrimaries: ["Two primaries: {0}", "Dois primários: {0}"],
   twoHistories: [
@@ -143,6 +144,11 @@ function say(word, ...values) {
   if (!Object.hasOwn(WORDS, word)) return word;
   return WORDS[word][language === "pt" ? 1 : 0].replace(/\{(\d)\}/g, (_, index) => values[index]);
 }
+
+/* The lesson's word for a kind of message of Paxos. A vote has one kind for proposers, and one for learners. */
+const KIND_WORDS = { promise: "promise", accepted: "vote", learn: "vote", refused: "refusal" };
+
+const sayKind = (kind) => (Object.hasOwn(KIND_WORDS, kind) ? say(KIND_WORDS[kind]) : kind);
 
 function sayOrdinal(number) {
   if (language === "pt") return `${number}º`;

@@ -154,8 +154,8 @@ def long_a_value_written_on_one_page_is_read_on_another():
     wait_until(reads_stale, lambda: f"a stale read that shows the write: {text(browser, '#answer')!r}")
 
     def learner_shows():  # the page shows the learner only after polling it
-        _, applied, figures = tile(browser, "learner-1")[1].partition("applied\n")
-        return applied and int(figures.split("\n")[0].replace(",", "")) >= instance
+        _, label, figures = tile(browser, "learner-1")[1].partition("delivered\n")
+        return label and int(figures.split("\n")[0].replace(",", "")) >= instance
 
     wait_until(learner_shows, "the learner's tile is updated")
     assert browser.errors() == []
