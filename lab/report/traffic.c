@@ -289,8 +289,9 @@ static bool is_cause(const struct traffic_event *cause, const struct traffic_eve
     return same(message->kind, "prepare") && cause->type == TRAFFIC_TIMEOUT && same(cause->node, event->node);
 }
 
-/* A message that was not held is logged only when it arrives, which may be long after its cause. Returns the
- * latest cause, unless that has sent such a message to this receiver already; otherwise `at`. */
+/* Finds the start of an arrow whose send is in no log. Only its arrival, the event `at`, is logged. The arrow
+ * starts at the latest event that makes its sender send such a message. Returns `at` if there is no such
+ * event, or if an arrow of this kind to this receiver starts there already. */
 static size_t find_cause(const struct flights *flights, size_t at, const char *receiver)
 {
     const struct traffic_event *events = flights->traffic->events;
@@ -441,7 +442,9 @@ static const char *find_post(const struct traffic *traffic, const struct flight 
 
     for (const struct traffic_event *event = traffic->events; event < traffic->events + traffic->count;
          event++) {
-        bool is_better = post[0] == '\0' || event < flight->line; /* a server may log it after sending */
+        /* The last delivery before the message counts. Without one, the first after it does: a server may log
+         * a delivery only after it has sent the message. */
+        bool is_better = post[0] == '\0' || event < flight->line;
         if (event->type == TRAFFIC_DELIVER && same(event->node, flight->from) && is_better &&
             event->message.number == flight->line->message.number) {
             post = event->message.text;

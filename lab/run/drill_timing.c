@@ -1,3 +1,4 @@
+/* Holds a drill's clock until the group is ready for the next event. drill_timing.h has the rule. */
 #include "lab/run/drill_timing.h"
 
 #define SILENCE_MS 10000
@@ -32,14 +33,9 @@ static bool lacks_evidence(const struct drill_timing *timing, struct clients *cl
     return in_ms <= BEFORE_KILL_MS && !is_under_way(clients);
 }
 
-bool drill_must_wait(struct drill_timing *timing, struct clients *clients, const struct schedule_event *next,
-                     int64_t in_ms)
+/* Measures the time in which the member is down, beginning anew with each kill. */
+static void follow_outage(struct drill_timing *timing, bool is_down, uint64_t now_ms, bool is_stalled)
 {
-    /* The members' time-outs also run while the lab is paused, so this is not the host's clock. */
-    uint64_t now_ms = uv_now(&clients->group->host->loop);
-    bool is_down = next->action == SCHEDULE_RESTART;
-    bool is_stalled = group_is_stalled(clients->group);
-
     if (is_down && !timing->is_down) {
         *timing = (struct drill_timing){.outage = patience_begin(now_ms)};
     }
@@ -47,17 +43,37 @@ bool drill_must_wait(struct drill_timing *timing, struct clients *clients, const
     if (is_down) {
         patience_add(&timing->outage, now_ms, is_stalled);
     }
-    if (!timing->is_waiting || clients->answered != timing->answered) {
+}
+
+/* Measures the time without an answer, while the drill waits. Each answer begins it anew. */
+static void follow_silence(struct drill_timing *timing, bool waits, unsigned answered, uint64_t now_ms,
+                           bool is_stalled)
+{
+    if (!timing->is_waiting || answered != timing->answered) {
         timing->silence = patience_begin(now_ms);
-        timing->answered = clients->answered;
+        timing->answered = answered;
     }
-    timing->is_waiting = lacks_evidence(timing, clients, in_ms);
-    if (!timing->is_waiting) {
-        return false;
+    timing->is_waiting = waits;
+    if (waits) {
+        patience_add(&timing->silence, now_ms, is_stalled);
+        timing->has_stopped = timing->silence.counted_ms > SILENCE_MS;
     }
-    patience_add(&timing->silence, now_ms, is_stalled);
-    timing->has_stopped = timing->silence.counted_ms > SILENCE_MS;
-    return !patience_is_over(&timing->silence, SILENCE_MS);
+}
+
+void drill_observe(struct drill_timing *timing, struct clients *clients, const struct schedule_event *next,
+                   int64_t in_ms)
+{
+    /* The members' time-outs also run while the lab is paused, so this is not the host's clock. */
+    uint64_t now_ms = uv_now(&clients->group->host->loop);
+    bool is_stalled = group_is_stalled(clients->group);
+
+    follow_outage(timing, next->action == SCHEDULE_RESTART, now_ms, is_stalled);
+    follow_silence(timing, lacks_evidence(timing, clients, in_ms), clients->answered, now_ms, is_stalled);
+}
+
+bool drill_must_wait(const struct drill_timing *timing)
+{
+    return timing->is_waiting && !patience_is_over(&timing->silence, SILENCE_MS);
 }
 
 bool drill_was_slow(const struct drill_timing *timing)

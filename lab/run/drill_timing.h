@@ -20,10 +20,12 @@ struct drill_timing {
     bool has_stopped;        /* the group left the clients without an answer, although it could work */
 };
 
-/* Call it in each turn until the last event. `next` is the first that has not happened, due in `in_ms`.
- * Returns true if the drill's clock must stand still, so that no event happens and no command becomes due. */
-bool drill_must_wait(struct drill_timing *timing, struct clients *clients, const struct schedule_event *next,
-                     int64_t in_ms);
+/* Call it in each turn until the last event. `next` is the first that has not happened, due in `in_ms`. */
+void drill_observe(struct drill_timing *timing, struct clients *clients, const struct schedule_event *next,
+                   int64_t in_ms);
+
+/* True if the drill's clock must stand still, so that no event happens and no command becomes due. */
+bool drill_must_wait(const struct drill_timing *timing);
 
 /* True if the machine may be the reason why commands failed while the member was down. */
 bool drill_was_slow(const struct drill_timing *timing);

@@ -9,7 +9,8 @@
 #include "lab/run/broker.h"
 #include "lab/run/keeper.h"
 
-#define RUN_HOST_TURN_MS 20 /* short enough for a person */
+/* The usual wait of one run_host_turn. The lab then reacts to a key or a signal without a visible delay. */
+#define RUN_HOST_TURN_MS 20
 
 struct run_host {
     uv_loop_t loop;

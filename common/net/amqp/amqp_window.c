@@ -78,9 +78,11 @@ void amqp_window_rewind(struct amqp_window *window, bool blamed)
 {
     struct amqp_job *job;
 
+    /* The broker does not say which job made it close the channel. At first, all sent jobs are suspects, and
+     * are sent again one at a time. If it closes again, the one job that was sent is the cause, and fails. */
     if (blamed && window->suspects == 0) {
         DL_COUNT(window->sent, job, window->suspects);
-    } else if (blamed && window->sent != NULL) { /* the only suspect that was sent */
+    } else if (blamed && window->sent != NULL) {
         complete(window, &window->sent, window->sent, ERROR_BROKER);
     }
     DL_CONCAT(window->sent, window->waiting);

@@ -182,7 +182,8 @@ static void reorder(struct property_result *result, unsigned property)
 
 /* ---- searching ---- */
 
-/* The stage weighs more than the length of the story, because an earlier stage has milder faults. */
+/* Returns true if a failing run is a simpler example than the one found so far. A run of an earlier stage is
+ * simpler, because its faults are milder. Within one stage, the run with the shorter story is simpler. */
 static bool is_simpler(unsigned stage, size_t length, const struct property_result *than)
 {
     return than->tally.broken == 0 || stage < than->smallest.stage ||
