@@ -60,6 +60,18 @@ static int64_t seq_of(const struct history *history, uint32_t command)
     return seq != LOG_RECORD_NO_NUMBER ? seq : REGISTER_NO_SEQ;
 }
 
+/* The value that a read returns for a key that is not set. */
+static uint32_t value_of_nothing(const struct history *history)
+{
+    return names_find(&history->texts, text_of("null"));
+}
+
+/* The value that a read returns after this write. */
+static uint32_t value_written(const struct history *history, const struct command_record *write)
+{
+    return write->effect == EFFECT_REMOVES ? value_of_nothing(history) : write->value;
+}
+
 /* Skips an unanswered read, and a refused write that was not delivered. Any other write without an "ok" may
  * take effect at any time, or never. */
 static void add_access(struct read_check *check, const struct history *history, const uint32_t *moments,
@@ -69,10 +81,10 @@ static void add_access(struct read_check *check, const struct history *history, 
     const struct command_record *record =
         request != NULL ? history_command_at(history, request->invoke) : &history->commands[command];
     bool ok = request != NULL && request->status == OPERATION_OK;
-    bool is_write = record->type == COMMAND_SET;
+    bool is_write = command_overwrites(record);
     bool may_happen = ok || history->commands[command].delivery != HISTORY_NONE ||
                       (request != NULL && request->status == OPERATION_UNKNOWN);
-    bool counts = (is_write && may_happen) || (record->type == COMMAND_GET && ok);
+    bool counts = (is_write && may_happen) || (record->effect == EFFECT_READS && ok);
 
     if (record->key == NAMES_NONE || !counts) {
         return;
@@ -83,12 +95,12 @@ static void add_access(struct read_check *check, const struct history *history, 
     }
     struct register_operation operation = {.completed = REGISTER_NEVER,
                                            .seq = seq_of(history, command),
-                                           .value = record->value,
+                                           .value = value_written(history, record),
                                            .is_write = is_write};
     if (request != NULL) {
         operation.invoked = moments[request->invoke];
         operation.completed = ok ? moments[request->complete] : REGISTER_NEVER;
-        operation.value = is_write ? record->value : request->value;
+        operation.value = is_write ? operation.value : request->value;
     }
     int64_t order = (int64_t)record->key << 32 | operation.invoked;
     check->accesses[check->count++] = (struct key_access){order, command, record->key, request, operation};
@@ -129,12 +141,11 @@ void judge_on_progress(void (*draw)(unsigned done, unsigned total))
 static void judge_key(const struct history *history, struct key_history *key, uint64_t configurations_max)
 {
     struct register_operation *operations = memory_new(key->count * sizeof *operations);
-    uint32_t initial = names_find(&history->texts, text_of("null"));
 
     for (size_t i = 0; i < key->count; i++) {
         operations[i] = key->accesses[i].operation;
     }
-    register_judge(operations, key->count, initial, configurations_max, &key->found);
+    register_judge(operations, key->count, value_of_nothing(history), configurations_max, &key->found);
     free(operations);
 }
 
@@ -206,7 +217,7 @@ static bool may_hold_more(const struct judging *judging)
 static void explain_request(struct buffer *story, const struct history *history, int64_t command)
 {
     const struct operation *request = history_operation_of(history, command);
-    bool is_write = history_command_at(history, request->invoke)->type == COMMAND_SET;
+    bool is_write = command_overwrites(history_command_at(history, request->invoke));
 
     sentence_add(story, history, is_write ? _("{1}'s {2}") : _("{1}'s {2}, which read {3},"),
                  the_process(request->client), the_command(command), the_value(request->value));
@@ -256,8 +267,8 @@ static void explain_unwritten(struct verdict *verdict, const struct key_access *
     for (size_t i = 0; i < history->operation_count; i++) {
         const struct operation *request = &history->operations[i];
         const struct command_record *command = &history->commands[request->command];
-        bool sets_value = command->type == COMMAND_SET && command->key == read->key &&
-                          command->value == read->operation.value;
+        bool sets_value = command_overwrites(command) && command->key == read->key &&
+                          value_written(history, command) == read->operation.value;
         if (sets_value && request->status == OPERATION_ERROR && request->invoke < read->request->complete) {
             verdict_explain(verdict, _(", although {1}'s SET of that value was refused"),
                             the_process(request->client));

@@ -31,9 +31,10 @@ void verdict_cite_lines(struct verdict *verdict, const uint32_t *events, size_t 
 
 void verdict_doubt_effect(struct verdict *verdict, uint32_t command)
 {
-    verdict_doubt_that(
-        verdict, _("the effect of command {1} is unknown: it is not GET, PRINT, or SET with key and value"),
-        the_text(names_text(&verdict->history->uuids, command)));
+    verdict_doubt_that(verdict,
+                       _("the effect of command {1} is unknown: the judge does not know its type, or it "
+                         "lacks its key or value"),
+                       the_text(names_text(&verdict->history->uuids, command)));
 }
 
 const char *verdict_sign(const struct verdict *verdict)

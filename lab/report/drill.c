@@ -135,7 +135,7 @@ static void count_missing(struct drill *drill, uint32_t process)
     for (size_t i = 0; i < history->operation_count; i++) {
         const struct operation *operation = &history->operations[i];
         const struct command_record *command = &history->commands[operation->command];
-        bool acknowledged = operation->status == OPERATION_OK && command->type == COMMAND_SET;
+        bool acknowledged = operation->status == OPERATION_OK && command_overwrites(command);
         if (!acknowledged || command_is_in_state(command, history->processes[process].installed) ||
             history_delivery(history, process, operation->command) != HISTORY_NONE ||
             history_cut_of(history, process, operation->command) != NULL) {

@@ -5,7 +5,7 @@
  *   columns   see enum column. Kind and flags are bytes; time and cause are distances. A, B and C hold a
  *             fault's name and delay, a completion's status, latency and value, a delivery's altered
  *             value, or the target and text of a line without a command
- *   commands  type (byte; 3: named), number, sender, key, value, name; then the UUIDs
+ *   commands  number, sender, key, value, type; then the UUIDs
  *   texts     lengths, then bytes
  *
  * Numbers are LEB128. Optional ones are stored as n + 1, or 0. Signed ones are zigzag-coded (0, -1, 1, -2,
@@ -23,7 +23,6 @@
 
 #define FLAG_REPEATED 1
 #define FLAG_LOST     2
-#define OTHER_TYPE    3
 
 enum column {
     COLUMN_KIND,
@@ -153,15 +152,12 @@ static uint32_t command_number(struct block *block, uint32_t number)
         const struct command_record *command = &history->commands[number];
         struct buffer *out = &block->columns[COLUMN_NEW_COMMANDS];
         *known = (struct short_number){block->number, block->command_count++};
-        buffer_add_char(out, command->type >= 0 ? command->type : OTHER_TYPE);
         add_varint(out, zigzag((int64_t)number - block->last_command));
         block->last_command = number;
         add_varint(out, text_number(block, command->sender));
         add_varint(out, text_number(block, command->key));
         add_varint(out, text_number(block, command->value));
-        if (command->type < 0) {
-            add_varint(out, text_number(block, command->type_name));
-        }
+        add_varint(out, text_number(block, command->type_name));
         add_uuid(block, names_text(&history->uuids, number));
     }
     return known->number + 1;

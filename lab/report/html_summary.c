@@ -234,7 +234,7 @@ static void add_keys(const struct drawn_run *run, const char *name, const struct
         document_add_text(row, NULL, key);
         for (size_t r = 0; r < run->report->judgement.replica_count; r++) {
             uint32_t event = keys[i].last_set[r];
-            if (event == HISTORY_NONE) {
+            if (history_value_at(history, event) == NAMES_NONE) {
                 document_add(row, NULL, cJSON_CreateNull());
                 continue;
             }

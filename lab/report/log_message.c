@@ -63,7 +63,7 @@ static void add_command(struct log_message *message, const cJSON *command)
         APPEND(message->text, logged_string(command, "value"));
     } else {
         APPEND(message->text, logged_string(command, "command_type"));
-        APPEND(message->text, logged_is(command, "command_type", "GET") ? " " : "");
+        APPEND(message->text, logged_member(command, "key") != NULL ? " " : "");
         APPEND(message->text, logged_string(command, "key"));
     }
 }

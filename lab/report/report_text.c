@@ -171,8 +171,10 @@ static void print_table_head(const struct page *page, const char *first, size_t 
 
 static struct text final_value(const struct history *history, uint32_t last_set)
 {
-    if (last_set != HISTORY_NONE) {
-        return history_text(history, history_value_at(history, last_set));
+    uint32_t value = history_value_at(history, last_set);
+
+    if (value != NAMES_NONE) {
+        return history_text(history, value);
     }
     return text_of(_("not set"));
 }

@@ -5,11 +5,30 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#pragma GCC diagnostic error "-Wswitch" /* a new type of change must get its case */
+
 const char *change_type_name(enum change_type type)
 {
-    static const char *const names[CHANGE_TYPE_COUNT] = {"register", "login",   "channel", "subscribe",
-                                                         "leave",    "publish", "message", "reign"};
-    return names[type];
+    switch (type) {
+    case CHANGE_REGISTER:
+        return "register";
+    case CHANGE_LOGIN:
+        return "login";
+    case CHANGE_CHANNEL:
+        return "channel";
+    case CHANGE_SUBSCRIBE:
+        return "subscribe";
+    case CHANGE_LEAVE:
+        return "leave";
+    case CHANGE_PUBLISH:
+        return "publish";
+    case CHANGE_MESSAGE:
+        return "message";
+    case CHANGE_REIGN:
+    case CHANGE_TYPE_COUNT:
+        break;
+    }
+    return "reign";
 }
 
 static struct text copy_into(char **room, struct text text)

@@ -8,6 +8,7 @@
 
 #define CHANGE_NO_SEQ 0 /* sequence numbers start at 1 */
 
+/* To add a write, put it before CHANGE_REIGN. The compiler then names each place that must know it. */
 enum change_type {
     CHANGE_REGISTER,
     CHANGE_LOGIN,

@@ -20,6 +20,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#pragma GCC diagnostic error "-Wswitch" /* a new type of change must get its case */
+
 static void free_topics(struct chat_topic **table)
 {
     struct chat_topic *topic = *table;
@@ -131,9 +133,16 @@ int chat_check(const struct chat *chat, const struct change *change, struct erro
         return check_new_user(chat, change, error);
     case CHANGE_CHANNEL:
         return check_new_channel(chat, change, error);
-    default:
+    case CHANGE_SUBSCRIBE:
+    case CHANGE_LEAVE:
+    case CHANGE_PUBLISH:
+    case CHANGE_MESSAGE:
         return check_parties(chat, change, error);
+    case CHANGE_REIGN:
+    case CHANGE_TYPE_COUNT:
+        break;
     }
+    return 0;
 }
 
 /* ---- applying ---- */
@@ -172,7 +181,10 @@ static void take_effect(struct chat *chat, struct change *change)
             change_list_add(&chat_find(chat->users, change->target)->messages, change);
         }
         break;
-    default: /* the proxy keeps the subscriptions */
+    case CHANGE_SUBSCRIBE: /* the proxy keeps the subscriptions */
+    case CHANGE_LEAVE:
+    case CHANGE_REIGN:
+    case CHANGE_TYPE_COUNT:
         break;
     }
 }

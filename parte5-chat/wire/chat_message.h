@@ -104,6 +104,8 @@ enum chat_service {
     SERVICE_COUNT,
 };
 
+_Static_assert((int)SERVICE_USERS == (int)CHANGE_REIGN, "each change that a client causes needs its service");
+
 enum chat_status {
     STATUS_NONE,
     STATUS_OK,    /* "sucesso" or "OK", depending on the service */

@@ -8,7 +8,7 @@ bool change_from_request(const struct chat_message *request, struct change *fiel
 {
     bool is_private = request->service == SERVICE_MESSAGE;
 
-    if (request->service > SERVICE_MESSAGE) { /* the last write in the enum */
+    if (request->service >= SERVICE_USERS) { /* the first service after the writes */
         return false;
     }
     *fields = (struct change){.type = (enum change_type)request->service,
@@ -68,18 +68,28 @@ static const enum chat_service note_services[] = {
     [NOTE_ACK] = SERVICE_REPLICATE_ACK,     [NOTE_REFUSE] = SERVICE_REPLICATE_REFUSE,
     [NOTE_PING] = SERVICE_REPLICATE_PING};
 
-/* The services for a note with a single change. */
-static const enum chat_service change_services[] = {
-    [CHANGE_REGISTER] = SERVICE_REPLICATE_CHANGES, [CHANGE_LOGIN] = SERVICE_REPLICATE_LOGIN,
-    [CHANGE_CHANNEL] = SERVICE_REPLICATE_CHANNEL,  [CHANGE_SUBSCRIBE] = SERVICE_REPLICATE_CHANGES,
-    [CHANGE_LEAVE] = SERVICE_REPLICATE_CHANGES,    [CHANGE_PUBLISH] = SERVICE_REPLICATE_PUBLISH,
-    [CHANGE_MESSAGE] = SERVICE_REPLICATE_MESSAGE,  [CHANGE_REIGN] = SERVICE_REPLICATE_CHANGES};
+/* The service for a note with a single change. The assignment names four of them. */
+static enum chat_service service_of_change(enum change_type type)
+{
+    switch (type) {
+    case CHANGE_LOGIN:
+        return SERVICE_REPLICATE_LOGIN;
+    case CHANGE_CHANNEL:
+        return SERVICE_REPLICATE_CHANNEL;
+    case CHANGE_PUBLISH:
+        return SERVICE_REPLICATE_PUBLISH;
+    case CHANGE_MESSAGE:
+        return SERVICE_REPLICATE_MESSAGE;
+    default:
+        return SERVICE_REPLICATE_CHANGES;
+    }
+}
 
 struct chat_message message_from_note(const struct replication_note *note)
 {
     bool single = note->type == NOTE_CHANGES && !note->whole && note->changes.count == 1;
     enum chat_service service =
-        single ? change_services[note->changes.items[0]->type] : note_services[note->type];
+        single ? service_of_change(note->changes.items[0]->type) : note_services[note->type];
 
     return (struct chat_message){.service = service,
                                  .status = note->type == NOTE_ACK ? STATUS_OK : STATUS_NONE,

@@ -6,6 +6,8 @@
 
 #include "parte5-chat/rules/replication.h"
 
+#pragma GCC diagnostic error "-Wswitch" /* a new service must get its case */
+
 const struct field chat_fields[FIELD_COUNT] = {
 #define X(code, name, kind, member, least, most)                                                             \
     [FIELD_CODE_##code] = {name, sizeof(name) - 1, kind, offsetof(struct chat_message, member), least, most},
@@ -23,77 +25,146 @@ const struct field chat_fields[FIELD_COUNT] = {
  * `token` and `password`, and a chat with passwords refuses a request that lacks them. */
 #define IGNORABLE (BIT(TIMESTAMP) | BIT(COORDINATOR) | BIT(TOKEN) | BIT(PASSWORD))
 
-struct service_fields {
+struct service {
     const char *name;
-    uint64_t request, request_optional;
+    uint64_t request, request_optional; /* the fields that a request must have, and those that it may have */
     uint64_t answer, answer_optional;
+    bool says_sucesso; /* its status for success is "sucesso", and not "OK" */
 };
 
-static const struct service_fields services[SERVICE_COUNT] = {
-    [SERVICE_LOGIN] = {"login", BIT(USER), BIT(PASSWORD), BIT(STATUS), BIT(TOKEN)},
-    [SERVICE_REGISTER] = {"register", BIT(USER) | BIT(PASSWORD), 0, BIT(STATUS), 0},
-    [SERVICE_USERS] = {"users", 0, BIT(AFTER) | BIT(TOKEN), BIT(USERS), BIT(MORE)},
-    [SERVICE_CHANNEL] = {"channel", BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), 0},
-    [SERVICE_CHANNELS] = {"channels", 0, BIT(AFTER) | BIT(TOKEN), BIT(CHANNELS), BIT(MORE)},
-    [SERVICE_SUBSCRIBE] = {"subscribe", BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), BIT(MESSAGE)},
-    [SERVICE_LEAVE] = {"leave", BIT(CHANNEL), BIT(USER) | BIT(TOKEN), BIT(STATUS), BIT(MESSAGE)},
-    [SERVICE_PUBLISH] = {"publish", BIT(USER) | BIT(CHANNEL) | BIT(MESSAGE), BIT(TOKEN), BIT(STATUS),
-                         BIT(MESSAGE)},
-    [SERVICE_MESSAGE] = {"message", BIT(SRC) | BIT(DST) | BIT(MESSAGE), BIT(TOKEN), BIT(STATUS),
-                         BIT(MESSAGE)},
-    [SERVICE_HISTORY] = {"history", 0, BIT(CHANNEL) | BIT(USER) | BIT(LIMIT) | BIT(BEFORE) | BIT(TOKEN),
-                         BIT(MESSAGES), 0},
-    [SERVICE_TIME] = {"time", 0, BIT(TOKEN), BIT(TIME), 0},
+static struct service define_service(enum chat_service service)
+{
+    switch (service) {
+    case SERVICE_LOGIN:
+        return (struct service){"login",
+                                .request = BIT(USER),
+                                .request_optional = BIT(PASSWORD),
+                                .answer = BIT(STATUS),
+                                .answer_optional = BIT(TOKEN),
+                                .says_sucesso = true};
+    case SERVICE_REGISTER:
+        return (struct service){"register", .request = BIT(USER) | BIT(PASSWORD), .answer = BIT(STATUS),
+                                .says_sucesso = true};
+    case SERVICE_USERS:
+        return (struct service){"users", .request_optional = BIT(AFTER) | BIT(TOKEN), .answer = BIT(USERS),
+                                .answer_optional = BIT(MORE)};
+    case SERVICE_CHANNEL:
+        return (struct service){"channel", .request = BIT(CHANNEL),
+                                .request_optional = BIT(USER) | BIT(TOKEN), .answer = BIT(STATUS),
+                                .says_sucesso = true};
+    case SERVICE_CHANNELS:
+        return (struct service){"channels", .request_optional = BIT(AFTER) | BIT(TOKEN),
+                                .answer = BIT(CHANNELS), .answer_optional = BIT(MORE)};
+    case SERVICE_SUBSCRIBE:
+        return (struct service){"subscribe",
+                                .request = BIT(CHANNEL),
+                                .request_optional = BIT(USER) | BIT(TOKEN),
+                                .answer = BIT(STATUS),
+                                .answer_optional = BIT(MESSAGE),
+                                .says_sucesso = true};
+    case SERVICE_LEAVE:
+        return (struct service){"leave",
+                                .request = BIT(CHANNEL),
+                                .request_optional = BIT(USER) | BIT(TOKEN),
+                                .answer = BIT(STATUS),
+                                .answer_optional = BIT(MESSAGE),
+                                .says_sucesso = true};
+    case SERVICE_PUBLISH:
+        return (struct service){"publish", .request = BIT(USER) | BIT(CHANNEL) | BIT(MESSAGE),
+                                .request_optional = BIT(TOKEN), .answer = BIT(STATUS),
+                                .answer_optional = BIT(MESSAGE)};
+    case SERVICE_MESSAGE:
+        return (struct service){"message", .request = BIT(SRC) | BIT(DST) | BIT(MESSAGE),
+                                .request_optional = BIT(TOKEN), .answer = BIT(STATUS),
+                                .answer_optional = BIT(MESSAGE)};
+    case SERVICE_HISTORY:
+        return (struct service){"history",
+                                .request_optional =
+                                    BIT(CHANNEL) | BIT(USER) | BIT(LIMIT) | BIT(BEFORE) | BIT(TOKEN),
+                                .answer = BIT(MESSAGES)};
+    case SERVICE_TIME:
+        return (struct service){"time", .request_optional = BIT(TOKEN), .answer = BIT(TIME)};
 
-    [SERVICE_PUBLICATION] = {"publication", BIT(USER) | BIT(CHANNEL) | BIT(MESSAGE), BIT(SEQ) | BIT(EPOCH), 0,
-                             0},
-    [SERVICE_PRIVATE_MESSAGE] = {"private_message", BIT(SRC) | BIT(DST) | BIT(MESSAGE), BIT(SEQ) | BIT(EPOCH),
-                                 0, 0},
-    [SERVICE_SERVERS] = {"servers", BIT(COORDINATOR), BIT(FROM) | BIT(EPOCH), 0, 0},
+    case SERVICE_PUBLICATION:
+        return (struct service){"publication", .request = BIT(USER) | BIT(CHANNEL) | BIT(MESSAGE),
+                                .request_optional = BIT(SEQ) | BIT(EPOCH)};
+    case SERVICE_PRIVATE_MESSAGE:
+        return (struct service){"private_message", .request = BIT(SRC) | BIT(DST) | BIT(MESSAGE),
+                                .request_optional = BIT(SEQ) | BIT(EPOCH)};
+    case SERVICE_SERVERS:
+        return (struct service){"servers", .request = BIT(COORDINATOR),
+                                .request_optional = BIT(FROM) | BIT(EPOCH)};
 
-    [SERVICE_RANK] = {"rank", BIT(USER), BIT(MESSAGE), BIT(RANK), 0},
-    [SERVICE_LIST] = {"list", 0, 0, BIT(LIST), 0},
-    [SERVICE_HEARTBEAT] = {"heartbeat", BIT(USER), BIT(MESSAGE), 0, 0},
+    case SERVICE_RANK:
+        return (struct service){"rank", .request = BIT(USER), .request_optional = BIT(MESSAGE),
+                                .answer = BIT(RANK)};
+    case SERVICE_LIST:
+        return (struct service){"list", .answer = BIT(LIST)};
+    case SERVICE_HEARTBEAT:
+        return (struct service){"heartbeat", .request = BIT(USER), .request_optional = BIT(MESSAGE)};
 
-    [SERVICE_CLOCK] = {"clock", 0, BIT(FROM) | BIT(EPOCH) | BIT(ROUND), BIT(TIME),
-                       BIT(FROM) | BIT(EPOCH) | BIT(ROUND)},
-    [SERVICE_CORRECT] = {"correct", BIT(EPOCH) | BIT(ROUND) | BIT(ADD), BIT(FROM), BIT(STATUS), 0},
-    [SERVICE_ELECTION] = {"election", 0, BIT(COORDINATOR) | BIT(FROM) | BIT(EPOCH), BIT(ELECTION),
-                          BIT(FROM) | BIT(EPOCH)},
-    [SERVICE_GIVE_UP] = {"give_up", BIT(MESSAGE), 0, BIT(STATUS), BIT(MESSAGE)},
+    case SERVICE_CLOCK:
+        return (struct service){"clock", .request_optional = BIT(FROM) | BIT(EPOCH) | BIT(ROUND),
+                                .answer = BIT(TIME), .answer_optional = BIT(FROM) | BIT(EPOCH) | BIT(ROUND)};
+    case SERVICE_CORRECT:
+        return (struct service){"correct", .request = BIT(EPOCH) | BIT(ROUND) | BIT(ADD),
+                                .request_optional = BIT(FROM), .answer = BIT(STATUS)};
+    case SERVICE_ELECTION:
+        return (struct service){"election", .request_optional = BIT(COORDINATOR) | BIT(FROM) | BIT(EPOCH),
+                                .answer = BIT(ELECTION), .answer_optional = BIT(FROM) | BIT(EPOCH)};
+    case SERVICE_GIVE_UP:
+        return (struct service){"give_up", .request = BIT(MESSAGE), .answer = BIT(STATUS),
+                                .answer_optional = BIT(MESSAGE)};
 
-    [SERVICE_REPLICATE_LOGIN] = {"replicate_login", NOTE_CHANGES, BIT(WHOLE), 0, 0},
-    [SERVICE_REPLICATE_CHANNEL] = {"replicate_channel", NOTE_CHANGES, BIT(WHOLE), 0, 0},
-    [SERVICE_REPLICATE_PUBLISH] = {"replicate_publish", NOTE_CHANGES, BIT(WHOLE), 0, 0},
-    [SERVICE_REPLICATE_MESSAGE] = {"replicate_message", NOTE_CHANGES, BIT(WHOLE), 0, 0},
-    [SERVICE_REPLICATE_CHANGES] = {"replicate_changes", NOTE_CHANGES, BIT(WHOLE), 0, 0},
-    [SERVICE_REPLICATE_ASK] = {"replicate_ask", NOTE, 0, 0, 0},
-    [SERVICE_REPLICATE_ANSWER] = {"replicate_answer", NOTE, BIT(COUNTED) | BIT(COMMITTED), 0, 0},
-    [SERVICE_REPLICATE_FETCH] = {"replicate_fetch", NOTE, 0, 0, 0},
-    [SERVICE_REPLICATE_ACK] = {"replicate_ack", NOTE | BIT(STATUS), BIT(SAID), 0, 0},
-    [SERVICE_REPLICATE_REFUSE] = {"replicate_refuse", NOTE, 0, 0, 0},
-    [SERVICE_REPLICATE_PING] = {"replicate_ping", NOTE | BIT(COMMITTED) | BIT(COUNTED), BIT(SAID), 0, 0},
-    [SERVICE_ERROR] = {"error", 0, 0, BIT(STATUS), BIT(MESSAGE)},
-};
+    case SERVICE_REPLICATE_LOGIN:
+        return (struct service){"replicate_login", .request = NOTE_CHANGES, .request_optional = BIT(WHOLE)};
+    case SERVICE_REPLICATE_CHANNEL:
+        return (struct service){"replicate_channel", .request = NOTE_CHANGES, .request_optional = BIT(WHOLE)};
+    case SERVICE_REPLICATE_PUBLISH:
+        return (struct service){"replicate_publish", .request = NOTE_CHANGES, .request_optional = BIT(WHOLE)};
+    case SERVICE_REPLICATE_MESSAGE:
+        return (struct service){"replicate_message", .request = NOTE_CHANGES, .request_optional = BIT(WHOLE)};
+    case SERVICE_REPLICATE_CHANGES:
+        return (struct service){"replicate_changes", .request = NOTE_CHANGES, .request_optional = BIT(WHOLE)};
+    case SERVICE_REPLICATE_ASK:
+        return (struct service){"replicate_ask", .request = NOTE};
+    case SERVICE_REPLICATE_ANSWER:
+        return (struct service){"replicate_answer", .request = NOTE,
+                                .request_optional = BIT(COUNTED) | BIT(COMMITTED)};
+    case SERVICE_REPLICATE_FETCH:
+        return (struct service){"replicate_fetch", .request = NOTE};
+    case SERVICE_REPLICATE_ACK:
+        return (struct service){"replicate_ack", .request = NOTE | BIT(STATUS),
+                                .request_optional = BIT(SAID)};
+    case SERVICE_REPLICATE_REFUSE:
+        return (struct service){"replicate_refuse", .request = NOTE};
+    case SERVICE_REPLICATE_PING:
+        return (struct service){"replicate_ping", .request = NOTE | BIT(COMMITTED) | BIT(COUNTED),
+                                .request_optional = BIT(SAID)};
+    case SERVICE_ERROR:
+    case SERVICE_COUNT:
+        break;
+    }
+    return (struct service){"error", .answer = BIT(STATUS), .answer_optional = BIT(MESSAGE)};
+}
 
 const char *chat_service_name(enum chat_service service)
 {
-    return services[service].name;
+    return define_service(service).name;
 }
 
 struct field_sets chat_field_sets(enum chat_service service, enum chat_direction direction, bool refused)
 {
-    const struct service_fields *fields = &services[service];
-    bool between_servers = (fields->request | fields->request_optional) & BIT(FROM);
+    struct service fields = define_service(service);
+    bool between_servers = (fields.request | fields.request_optional) & BIT(FROM);
     uint64_t common = ALWAYS | (between_servers ? BIT(TO_RANK) : 0);
 
     if (direction == CHAT_REQUEST) {
-        return (struct field_sets){fields->request, fields->request | fields->request_optional | common,
-                                   IGNORABLE & ~fields->request};
+        return (struct field_sets){fields.request, fields.request | fields.request_optional | common,
+                                   IGNORABLE & ~fields.request};
     }
-    return (struct field_sets){refused ? BIT(STATUS) : fields->answer,
-                               fields->answer | fields->answer_optional | common | ALL_ANSWERS,
-                               BIT(TIMESTAMP)};
+    return (struct field_sets){refused ? BIT(STATUS) : fields.answer,
+                               fields.answer | fields.answer_optional | common | ALL_ANSWERS, BIT(TIMESTAMP)};
 }
 
 struct field_sets chat_item_sets(enum field_kind kind)
@@ -116,8 +187,5 @@ struct field_sets chat_item_sets(enum field_kind kind)
 
 const char *chat_success(enum chat_service service)
 {
-    bool as_login = service == SERVICE_LOGIN || service == SERVICE_REGISTER || service == SERVICE_CHANNEL ||
-                    service == SERVICE_SUBSCRIBE || service == SERVICE_LEAVE;
-
-    return as_login ? "sucesso" : "OK";
+    return define_service(service).says_sucesso ? "sucesso" : "OK";
 }

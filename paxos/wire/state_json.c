@@ -6,6 +6,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#pragma GCC diagnostic error "-Wswitch" /* a new type of command must get its case */
+
 #define TIMESTAMP_MAX 9007199254740992.0 /* 2^53, the largest integer that JSON readers represent exactly */
 #define SESSIONS_PAGE 8192               /* remembered commands in one page */
 

@@ -157,7 +157,7 @@ static void a_read_of_a_refused_value_is_a_violation(void **state)
     made_end(&made);
 }
 
-/* A program may have more commands than SET. No log shows the effect of DEL or APPEND. */
+/* A program may have more commands than SET. No log shows the effect of APPEND. */
 static void an_unknown_command_may_have_set_any_value(void **state)
 {
     (void)state;
@@ -165,12 +165,58 @@ static void an_unknown_command_may_have_set_any_value(void **state)
 
     begin(&made);
     made_call(&made, "client1", &set_a, "ok", NULL);
-    made_line(
-        &made, "node1", "deliver",
-        ",\"message_uuid\":\"of-its-own\",\"sender_id\":\"node1\",\"command_type\":\"DEL\",\"key\":\"x\"");
+    made_line(&made, "node1", "deliver",
+              ",\"message_uuid\":\"of-its-own\",\"sender_id\":\"node1\",\"command_type\":\"APPEND\","
+              "\"key\":\"x\"");
     made_call(&made, "client1", &get_1, "ok", "null");
     made_expect(&made, GUARANTEE_LINEARIZABLE, OUTCOME_UNKNOWN);
     made_end(&made);
+}
+
+/* The parts have no command that removes a key. This judges the logs as if the traits said that of one. */
+static const struct judgement *judge_as_removal(struct made_logs *made, uint32_t command)
+{
+    made_judge(made);
+    judgement_free(&made->judgement);
+    made->history.commands[command].effect = EFFECT_REMOVES;
+    judge(&made->history, &made->judgement);
+    return &made->judgement;
+}
+
+/* x is set and then removed. node3 applies the two commands in the order of `at_node3`. */
+static void expect_of_removal(const char *at_node3, const char *read, enum outcome convergence,
+                              enum outcome linearizable)
+{
+    const struct made_command writes[] = {{1, "node1", "x", "a"}, {2, "node1", "x", "ignored"}};
+    const struct made_command get = {3, "node2", "x"};
+    struct made_logs made;
+
+    made_start_all(&made, "parte2");
+    for (size_t i = 0; i < COUNT_OF(writes); i++) {
+        made_set_safely(&made, &writes[i]);
+        made_deliver(&made, "node1", &writes[i]);
+        made_deliver(&made, "node2", &writes[i]);
+    }
+    for (const char *number = at_node3; *number != '\0'; number++) {
+        made_deliver(&made, "node3", &writes[*number - '1']);
+    }
+    made_call(&made, "client1", &get, "ok", read);
+    made_wait_ms(&made, 1000);
+    for (size_t i = 0; i < MADE_NODES; i++) {
+        made_line(&made, made_nodes[i], "stop", ",\"keys\":0");
+    }
+    const struct judgement *judgement = judge_as_removal(&made, 1);
+    assert_int_equal(judgement->verdicts[GUARANTEE_CONVERGENCE].outcome, convergence);
+    assert_int_equal(judgement->verdicts[GUARANTEE_LINEARIZABLE].outcome, linearizable);
+    made_end(&made);
+}
+
+static void a_removed_key_is_one_that_was_never_set(void **state)
+{
+    (void)state;
+    expect_of_removal("12", "null", OUTCOME_HOLDS, OUTCOME_HOLDS);
+    expect_of_removal("", "null", OUTCOME_HOLDS, OUTCOME_HOLDS);
+    expect_of_removal("21", "\"a\"", OUTCOME_VIOLATED, OUTCOME_VIOLATED);
 }
 
 /* Another client may have set the key, and no replica's log excludes that. */
@@ -297,6 +343,7 @@ UNIT_MAIN(cmocka_unit_test(an_overwritten_value_is_stale),
           cmocka_unit_test(the_search_finds_a_violation_that_no_single_read_shows),
           cmocka_unit_test(a_read_of_a_refused_value_is_a_violation),
           cmocka_unit_test(an_unknown_command_may_have_set_any_value),
+          cmocka_unit_test(a_removed_key_is_one_that_was_never_set),
           cmocka_unit_test(without_logs_of_replicas_an_unexplained_value_is_unknown),
           cmocka_unit_test(the_story_is_about_the_first_key_with_a_violation),
           cmocka_unit_test(a_concurrent_write_may_be_read_or_not),

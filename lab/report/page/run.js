@@ -6,7 +6,6 @@ const BLOCKS_AT_ONCE = 5; /* a view that needs more blocks shows density */
 const BLOCKS_KEPT = 12; /* of one run */
 const FLAG_REPEATED = 1;
 const FLAG_LOST = 2;
-const TYPES = ["SET", "GET", "PRINT"]; /* other types are stored as text */
 const STATUS = ["", "ok", "error", "unknown"];
 
 /* ---- texts ---- */
@@ -117,10 +116,9 @@ function readCommands(reader, count) {
   const commands = [];
   let number = 0;
   for (let i = 0; i < count; i++) {
-    const [type] = reader.raw(1);
     number += unzigzag(reader.next());
     const command = { number, sender: reader.next(), key: reader.next(), value: reader.next() };
-    command.type = TYPES[type] ?? reader.next();
+    command.type = reader.next();
     commands.push(command);
   }
   for (const command of commands) command.uuid = readUuid(reader);
@@ -145,7 +143,7 @@ function readTexts(reader, count) {
 function resolveTexts(block, command) {
   for (const field of ["sender", "key", "value"]) command[field] = textOf(block, command[field]);
   if (typeof command.uuid === "number") command.uuid = textOf(block, command.uuid);
-  if (typeof command.type === "number") command.type = textOf(block, command.type) ?? "";
+  command.type = textOf(block, command.type) ?? "";
 }
 
 /* Returns an object with an array for each column. `first` is the rank of the block's first event. A missing
