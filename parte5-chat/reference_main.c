@@ -202,9 +202,10 @@ static void compare_lists(struct reference_process *reference, const struct chat
     for (unsigned i = 1; i <= reference->rule.count; i++) {
         struct text other = text_of(reference->server_lists[i]);
         if ((alive & SERVER_BIT(i)) && other.length > 0 && !text_equal(other, list)) {
-            snprintf(reference->warning, sizeof reference->warning,
-                     "SERVERS differs: here it has %.*s, but a live %s has %s", (int)list.length, list.bytes,
-                     reference->rule.servers[i - 1].name, reference->server_lists[i]);
+            const char *warning =
+                STRING_OF("SERVERS differs: here it has %.*s, but a live %s has %s", (int)list.length,
+                          list.bytes, reference->rule.servers[i - 1].name, reference->server_lists[i]);
+            text_copy(reference->warning, sizeof reference->warning, text_of(warning));
             text_make_printable(reference->warning); /* a name may have been cut */
             answer->description = text_of(reference->warning);
         }

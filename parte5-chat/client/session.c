@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #define WAIT_FOR_PRIMARY_MS 200
-#define WAIT_FOR_PROXY_MS   2000 /* for the first connection, after the first subscription */
+#define WAIT_FOR_PROXY_MS   3000 /* for the first connection, after the first subscription */
 #define REQUEST_ROOM        4096 /* bytes; avoids a realloc that would leave a copy of a password */
 
 /* ---- requests ---- */

@@ -381,7 +381,8 @@ def prompt_at_a_students_server(answer):
     ):
         addresses = {"BROKER": broker.address("CLIENTS_PORT"), "PROXY": proxy.address("CLIENTS_PORT")}
         chat = SimpleNamespace(addresses=lambda: addresses)
-        with Prompt(chat, hints=True, REQUEST_TIMEOUT_MS="30000") as prompt:
+        of_a_slow_machine = ("no proxy at", "connected to the proxy")
+        with Prompt(chat, hints=True, skipped=of_a_slow_machine, REQUEST_TIMEOUT_MS="30000") as prompt:
             prompt.expect("login ana", "OK")
             yield prompt, publisher
 

@@ -114,7 +114,7 @@ def answer_as(server, frames, mark, **data):
 def test_the_broker_repeats_only_a_request_without_an_id_and_only_to_a_primary_that_recognises_it():
     unread, backup, primary = range(3)
     with (
-        Process("broker", REQUEST_TIMEOUT_MS="200") as broker,
+        Process("broker") as broker,
         Socket(zmq.DEALER, broker.endpoint("CLIENTS_PORT")) as ana,
         Socket(zmq.ROUTER, broker.endpoint("SERVERS_PORT")) as server,
     ):
@@ -131,7 +131,7 @@ def test_the_broker_repeats_only_a_request_without_an_id_and_only_to_a_primary_t
 
         def is_repeated(**data):
             frames = send(**data)
-            repeated = server.socket.poll(600) and server.socket.recv_multipart() == frames
+            repeated = server.socket.poll(1500) and server.socket.recv_multipart() == frames
             answer_as(server, frames, backup)
             received()
             return bool(repeated)

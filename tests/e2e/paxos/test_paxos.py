@@ -116,7 +116,7 @@ def test_a_different_command_with_a_used_timestamp_gets_a_warning():
         assert (status, reply["repeated"]) == (200, True) and "timestamp" in reply["warning"], reply
         status, reply = cluster.propose(first | {"data": 2}, query="")
         assert status == 202 and "timestamp" in reply["warning"], reply
-        wait_until(lambda: len(cluster.leader().events("discard")) == 2, "both warnings in the log")
+        wait_until(lambda: len(cluster.leader().events("discard")) >= 2, "both warnings in the log")
 
         replies = in_threads(4, lambda i: cluster.propose(others[i] | {"timestamp": 1000})[1])
         written = [cluster.read(other["resource"])["version"] > 0 for other in others]

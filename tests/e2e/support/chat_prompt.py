@@ -28,9 +28,10 @@ def typed(chat, *lines, **settings):
 
 class Prompt:
     """A client that keeps running. A thread appends each line of its output to `shown`. With `hints`, that
-    includes its standard error."""
+    includes its standard error. It skips the lines that begin with one of `skipped`."""
 
-    def __init__(self, chat, hints=False, **settings):
+    def __init__(self, chat, hints=False, skipped=(), **settings):
+        self.skipped = skipped
         self.process = subprocess.Popen(
             [program("parte5"), "client"],
             stdin=subprocess.PIPE,
@@ -52,7 +53,8 @@ class Prompt:
 
     def _read(self):
         for line in self.process.stdout:
-            self.shown.append(line.removesuffix("\n"))
+            if not line.startswith(self.skipped):
+                self.shown.append(line.removesuffix("\n"))
 
     def type(self, line):
         print(line, file=self.process.stdin, flush=True)
