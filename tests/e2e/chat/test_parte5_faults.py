@@ -13,10 +13,10 @@ import zmq
 
 import chat_kills
 from chat import Chat
-from chat_client import Socket
+from chat_client import Socket, context
 from chat_prompt import Prompt
 from chat_steps import create_ana_and_geral, post, posts_in
-from ordem import wait_until
+from ordem import LIMIT, wait_until
 from tap import main
 
 
@@ -67,6 +67,26 @@ def test_a_plain_req_client_gets_its_answer_at_a_takeover_and_its_post_is_stored
         answer = bot.answer(True, "publish")
         assert answer["status"] == "OK" and "request_id" not in answer, answer
         assert posts_in(chat.same_data()) == ["once"]
+
+
+def test_the_primary_takes_a_ticket_for_a_request_id_but_no_other_address():
+    with Chat(1) as chat, context.socket(zmq.DEALER) as broker:
+        with chat.client() as client:
+            create_ana_and_geral(client)
+        broker.rcvtimeo = broker.sndtimeo = LIMIT * 1000
+        port = broker.bind_to_random_port("tcp://127.0.0.1")
+        chat.servers[1].stop()
+        chat.start_server(1, BROKER=f"127.0.0.1:{port}")
+        chat.leader()
+
+        ticket, marked = (b"ticket\0" + mark + b"n" * 16 for mark in (b"\0", b"\2"))
+        foreign = b"x" * len(ticket)
+        for text, address, returned in 2 * [("once", ticket, marked)] + 2 * [("twice", foreign, foreign)]:
+            data = {"user": "ana", "channel": "geral", "message": text}
+            broker.send_multipart([address, b"", msgpack.packb({"service": "publish", "data": data})])
+            *envelope, answer = broker.recv_multipart()
+            assert envelope == [returned, b""] and msgpack.unpackb(answer)["data"]["status"] == "OK", answer
+        assert posts_in(chat.data(1)) == ["once", "twice", "twice"]
 
 
 def test_our_client_waits_for_a_paused_or_restarted_broker():
