@@ -4,17 +4,19 @@
 The name of a patch is PART.LEVEL, for a model, or PART.LEVEL.right-WHAT or PART.LEVEL.wrong-WHAT. A patch
 whose first line begins with "After the model" applies to the result of that task's model."""
 
+import json
 import subprocess
 import sys
 from pathlib import Path
 
-from ordem import ROOT, scratch_folder, wait_until
+from ordem import ROOT, lab, scratch_folder, wait_until
 from short_group import compile_short, head_of
 from short_tasks import TASKS, Terminals
 from tap import main
 
 MODELS = sorted(Path(ROOT, "course/repairs").glob("*.patch"))
 OTHERS = sorted(Path(ROOT, "course/tests/repairs").glob("*.patch"))
+FIRST_LEVEL = {"parte3": "order", "parte4": "order", "paxos": "order", "parte5": "crash"}
 
 
 def task_of(patch):
@@ -48,6 +50,43 @@ def test_each_patch_applies_and_compiles_without_warnings():
         line = ["cc", "-Wall", "-Wextra", "-Werror", "-fsyntax-only", f"-I{ROOT}", "-xc", "-"]
         done = subprocess.run(line, input=patched(patch), capture_output=True, text=True)
         assert done.returncode == 0, (patch.name, done.stderr)
+
+
+def test_each_task_has_another_right_repair_and_two_mistakes():
+    for task in TASKS:
+        kinds = [patch.name.split(".")[2].split("-")[0] for patch in OTHERS if task_of(patch) == task]
+        assert kinds.count("right") >= 1 and kinds.count("wrong") >= 2, (task, kinds)
+
+
+def holds(patch, level):
+    """Returns the lab's verdict on a level."""
+    part, _ = task_of(patch)
+    with scratch_folder() as folder:
+        source = Path(folder, "short.c")
+        source.write_text(patched(patch))
+        status, out, err = lab("try", part, "--rule", str(source), "--level", level, "--json")
+    assert status in (0, 1), (patch.name, out, err)
+    outcome = json.loads(out)["guarantees"][level]["outcome"]
+    assert outcome == ("holds", "violated")[status], (patch.name, out)
+    return status == 0
+
+
+def long_each_model_holds_at_its_level_and_at_the_first():
+    for patch in MODELS:
+        part, level = task_of(patch)
+        assert holds(patch, level) and holds(patch, FIRST_LEVEL[part]), patch.name
+
+
+def long_each_right_repair_in_other_habits_holds():
+    refuted = [
+        patch.name for patch in OTHERS if ".right-" in patch.name and not holds(patch, task_of(patch)[1])
+    ]
+    assert refuted == [], refuted
+
+
+def long_each_mistake_is_found():
+    missed = [patch.name for patch in OTHERS if ".wrong-" in patch.name and holds(patch, task_of(patch)[1])]
+    assert missed == [], missed
 
 
 def long_each_model_survives_the_failure_that_the_page_causes_by_hand():
