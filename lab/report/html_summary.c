@@ -389,7 +389,7 @@ static void add_price_rows(cJSON *parent, const char *name, const struct price_r
 /* Only `receive` lines show whether a message arrived later after all, or twice. */
 static void add_faults(const struct drawn_run *run, cJSON *traffic)
 {
-    struct price_row rows[] = {{N_("lost by the simulated network")}, {N_("arrived a second time")}};
+    struct price_row rows[] = {{N_("lost for good by the simulated network")}, {N_("arrived a second time")}};
     bool logs_receipts = false;
 
     for (size_t i = 0; i < run->history->event_count; i++) {

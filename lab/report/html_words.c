@@ -132,7 +132,7 @@ static const struct {
     {"unlogged", N_("not logged")},
     {"messages_note", N_("A message counts once for each receiver.")},
     {"messages_other", N_("The logs contain only the messages that carry a command.")},
-    {"messages_datagrams", N_("One multicast reaches every node, also its sender.")},
+    {"messages_datagrams", N_("One multicast is addressed to every node, also its sender.")},
     {"messages_broker", N_("The logs contain only the messages that carry a command: no confirmation of "
                            "RabbitMQ, no heartbeat, and no recovery.")},
     {"messages_paxos",
