@@ -44,6 +44,7 @@ void recorder_begin(bool on);
 void recorder_event(enum recorder_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void recorder_act(enum recorder_level level, const char *member, const char *sentence); /* for any name */
 void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text);
+void recorder_loss(enum recorder_level level, const char *from, const char *to, struct text text);
 
 /* Records the action of `lab live` that causes the following events. */
 void recorder_scene(const char *format, ...) __attribute__((format(printf, 1, 2)));

@@ -14,6 +14,7 @@
 struct recorder_item {
     enum recorder_level level;
     bool is_action;                      /* an action of a scene, not an event */
+    bool is_lost;                        /* a message that never arrives */
     char from[NAME_SIZE], to[NAME_SIZE]; /* `to` is empty for a sentence */
     char text[160];
 };
@@ -95,14 +96,22 @@ void recorder_act(enum recorder_level level, const char *member, const char *sen
     record(&item);
 }
 
-void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text)
+static void record_message(struct recorder_item item, const char *from, const char *to, struct text text)
 {
-    struct recorder_item item = {.level = level};
-
     text_copy(item.from, sizeof item.from, text_of(from));
     text_copy(item.to, sizeof item.to, text_of(to));
     text_copy(item.text, sizeof item.text, text);
     record(&item);
+}
+
+void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text)
+{
+    record_message((struct recorder_item){.level = level}, from, to, text);
+}
+
+void recorder_loss(enum recorder_level level, const char *from, const char *to, struct text text)
+{
+    record_message((struct recorder_item){.level = level, .is_lost = true}, from, to, text);
 }
 
 void recorder_scene(const char *format, ...)
@@ -244,7 +253,9 @@ void recorder_add_story(struct buffer *out, size_t lines_max)
 
 static void draw_item(struct diagram *diagram, const struct recorder_item *item)
 {
-    if (item->to[0] != '\0') {
+    if (item->is_lost) {
+        diagram_lose(diagram, diagram_send(diagram, item->from, item->to, item->text));
+    } else if (item->to[0] != '\0') {
         diagram_arrive(diagram, diagram_send(diagram, item->from, item->to, item->text));
     } else if (item->from[0] != '\0') {
         diagram_mark(diagram, item->from, DIAGRAM_EVENT, item->text + strlen(item->from));

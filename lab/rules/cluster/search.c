@@ -25,7 +25,7 @@
 #define FAILURES_MAX   25 /* a share ends a stage after this many failing runs, because they are slow */
 #define REORDER_PASSES 2  /* each pass tries to move every step to every place */
 #define RUN_SECONDS    2  /* of processor time */
-#define SHRINK_SECONDS 20 /* the replay of a random schedule also shrinks it */
+#define LONG_SECONDS   20 /* of a costly run, and of the replay of a random schedule, which also shrinks it */
 
 /* The limits for a costly engine. Usually only the count is reached, so a seed gives the same answer again.
  * The times are a share's processor time: with them, a search takes at most ten seconds on two cores. */
@@ -88,8 +88,9 @@ static bool may_replay(void)
 static unsigned run_current(unsigned fatal, bool recorded)
 {
     bool shrinks = share->current.replays && !is_script(&share->current);
+    bool is_long = shrinks || search->engine->is_costly;
 
-    setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = shrinks ? SHRINK_SECONDS : RUN_SECONDS},
+    setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = is_long ? LONG_SECONDS : RUN_SECONDS},
               NULL);
     recorder.tolerated = is_script(&share->current) ? ~fatal : 0;
     recorder_begin(recorded);

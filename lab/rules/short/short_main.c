@@ -52,11 +52,13 @@ static void prepare(struct trial *trial, unsigned number)
         trial->properties[p] = (struct cluster_property){trial->level->name, trial->level->title};
     }
     trial->task = (struct cluster_task){wanted.name, .properties = trial->properties};
-    trial->engine = (struct cluster_engine){run_one,
-                                            {wanted.part->runs},
-                                            .scripted_stages = 1,
-                                            .is_costly = true,
-                                            .decisive = 1U << FAILURE_CRASH | 1U << FAILURE_DISAGREEMENT};
+    trial->engine =
+        (struct cluster_engine){run_one,
+                                {wanted.part->runs},
+                                .scripted_stages = 1,
+                                .legend = N_("An arrow is the moment at which a message arrives."),
+                                .is_costly = true,
+                                .decisive = 1U << FAILURE_CRASH | 1U << FAILURE_DISAGREEMENT};
     trial->search = cluster_search_new((struct cluster_search){.engine = &trial->engine,
                                                                .task = &trial->task,
                                                                .program = wanted.program,
@@ -105,9 +107,10 @@ static void print_level(const struct trial *trial)
     fflush(stdout);
 }
 
-static void print_command(const char *option, const char *level)
+/* Ends the line of a command. */
+static void print_option(const char *option, const char *level)
 {
-    printf("%s try %s --short %s %s", config_text(TRY_LAB_VARIABLE, "lab"), wanted.name, option, level);
+    printf(" %s %s", option, level);
     if (wanted.rule[0] != '\0') {
         try_print_argument(stdout, "--rule", wanted.rule);
     }
@@ -118,18 +121,20 @@ static void print_story(const struct trial *trial)
 {
     const struct property_result *failure = failure_of(trial);
     const char *level = trial->level->name;
+    const char *command = STRING_OF("%s try %s --short", config_text(TRY_LAB_VARIABLE, "lab"), wanted.name);
     struct buffer finding = {0};
 
     wrap_paragraph(&finding, "  ✗ ", STRING_OF("%s.", failure->finding));
     printf(_("\n  The smallest run found that breaks \"%s\":\n"), level);
     printf("%s%s\n", failure->story, buffer_string(&finding));
     buffer_free(&finding);
-    fputs(_("  All steps: "), stdout);
-    print_command("--again", level);
+    printf("  %s\n", _(trial->engine.legend));
+    printf(_("  All steps: %s"), command);
+    print_option("--again", level);
     printf(_("  Picture:   %s\n"), cluster_saved_path(trial->search, level, ".html"));
     if (wanted.level[0] == '\0' && wanted.part->levels[1].name != NULL) {
-        fputs(_("  One level: "), stdout);
-        print_command("--level", level);
+        printf(_("  One level: %s"), command);
+        print_option("--level", level);
     }
 }
 

@@ -1,5 +1,5 @@
 /* Private to the runs of parts 1 to 4 and of Paxos: their steps (stores.c), and the choice of these
- * (stores_choice.c). */
+ * (stores_choice.c, stores_duel.c). */
 #ifndef ORDEM_SHORT_STORES_H
 #define ORDEM_SHORT_STORES_H
 
@@ -15,6 +15,7 @@ enum {
     DO_RESTART, /* the process is killed, and starts again */
     DO_DOOM,    /* the same, within the process's next step; `message` is the order's `dies_at` */
     DO_LOSE,    /* all messages in transit are lost */
+    DO_DEAFEN,  /* for `message` seconds, all messages for the process are lost */
 };
 
 /* Takes a step, and appends it to the run. An impossible step does nothing. */
@@ -23,7 +24,17 @@ void stores_take(struct cluster_step step);
 /* Returns the step in which a packet arrives. */
 struct cluster_step stores_arrival_of(size_t packet);
 
-/* Chooses the steps of a new run from its seed, and takes them. */
+/* True if the kind of a packet, such as SET or prepare, is one of these words. It also fills in the
+ * packet's `value` and `ballot`. */
+bool stores_has_kind(size_t packet, const char *kinds);
+
+/* These choose the steps of a new run, and take them. */
 void stores_choose(void);
+void stores_choose_duel(void);
+
+/* Their random numbers, from the run's seed. */
+unsigned stores_below(unsigned bound);
+bool stores_happens(unsigned percent);
+#define ONE_OF(...) ((unsigned[]){__VA_ARGS__})[stores_below(COUNT_OF(((unsigned[]){__VA_ARGS__})))]
 
 #endif
