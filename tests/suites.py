@@ -53,7 +53,8 @@ SUITES: dict[str, Callable[[Test], bool]] = {
 
 def source_of(program: str) -> str:
     """Returns the text of a Python test, or of the C file from which a test program was built."""
-    c_files = [os.path.join(ROOT, folder, *program.split("/")[-2:]) + ".c" for folder in TEST_FOLDERS]
+    below_tests = program.rpartition("tests/")[2]
+    c_files = [os.path.join(ROOT, folder, below_tests + ".c") for folder in TEST_FOLDERS]
     for path in (*c_files, program):
         if os.path.isfile(path):
             with open(path, encoding="utf-8", errors="replace") as file:

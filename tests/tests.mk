@@ -4,7 +4,9 @@
 test_folders := $(wildcard tests course/tests)
 in_test_folders = $(wildcard $(addsuffix /$(1),$(test_folders)))
 
-unit_tests := $(patsubst %.c,$(OUT)/%,$(call in_test_folders,unit/test_*.c))
+# unit/ has the folders of the sources.
+unit_sources := $(sort $(foreach folder,$(call in_test_folders,unit),$(shell find $(folder) -name 'test_*.c')))
+unit_tests := $(patsubst %.c,$(OUT)/%,$(unit_sources))
 sim_tests := $(patsubst %.c,$(OUT)/%,$(wildcard tests/sim/test_*.c))
 script_tests := $(call in_test_folders,e2e/*/test_*.py) $(wildcard tests/interop/test_*.py)
 paxos_sims := $(filter %/test_paxos,$(sim_tests))
@@ -87,7 +89,7 @@ test_programs := $(unit_tests) $(sim_tests) $(tool_programs) $(bench_programs)
 # rules of Paxos. Both define store_commit, so no test links both.
 paxos_sources := $(wildcard paxos/rules/*.c paxos/wire/*.c) paxos/process/log_book.c
 chat_disk_sources := $(wildcard parte5-chat/disk/*.c) parte5-chat/process/members.c
-chat_tests := $(filter $(OUT)/tests/unit/test_chat_% %/make_history,$(test_programs))
+chat_tests := $(filter $(OUT)/tests/unit/parte5-chat/% %/make_history,$(test_programs))
 $(chat_tests): $(call objects,$(chat_disk_sources))
 $(filter-out $(chat_tests),$(test_programs)): $(OUT)/libpaxos.a
 $(OUT)/libpaxos.a: $(call objects,$(paxos_sources)) tests/tests.mk
@@ -105,7 +107,7 @@ sim_sources := $(filter-out tests/sim/test_%,$(wildcard tests/sim/*.c)) parte1-m
 $(filter-out $(chat_sims) $(paxos_sims),$(sim_tests)): $(call objects,$(sim_sources))
 
 # -O0 compiles three times faster. Simulations run long enough to need optimisation.
-$(call objects,$(call in_test_folders,unit/*.c) $(call in_test_folders,tools/*.c)): CFLAGS += -O0
+$(call objects,$(unit_sources) $(call in_test_folders,tools/*.c)): CFLAGS += -O0
 
 # ---- the fuzzers ----
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Tests lists of members: a proposer with a partial list decides nothing, a cluster can move, and members can
-be replaced while all are stopped. tests/unit/test_paxos_members.c and the simulation test the rules."""
+be replaced while all are stopped. tests/unit/paxos/rules/ and the simulation test the rules."""
 
 import shutil
 import subprocess

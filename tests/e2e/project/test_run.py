@@ -8,7 +8,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from ordem import LIMIT, ROOT, SUPPORT, alive, wait_until
+from ordem import HAS_COURSE, LIMIT, ROOT, SUPPORT, TEST_FOLDERS, alive, wait_until
 from tap import main
 
 HEAD = f"""#!{sys.executable}
@@ -152,10 +152,45 @@ def test_make_runs_one_test_in_c():
             command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=5 * LIMIT
         )
 
-    names = re.findall(r"cmocka_unit_test\((\w+)", Path(ROOT, "tests/unit/test_uuid.c").read_text())
+    source = Path(ROOT, "tests/unit/common/base/test_uuid.c").read_text()
+    names = re.findall(r"cmocka_unit_test\((\w+)", source)
     assert make("test_uuid").stdout.endswith(f"\n{len(names)} passed, 0 failed\n")
     assert make(names[0]).stdout.endswith("\n1 passed, 0 failed\n")
     assert make("no such test").returncode != 0
+
+
+def test_only_takes_a_folder_of_the_sources():
+    acceptor = "build/tests/unit/paxos/rules/test_paxos_acceptor"
+    pages = "build/tests/unit/paxos/wire/test_paxos_pages"
+    chat = "build/tests/sim/test_chat_rules"
+    judge = "build/tests/sim/test_judge_seq"
+    parte1 = "build/tests/sim/test_parte1"
+    search = "build/course/tests/unit/engine/search/test_search"
+    cases = {
+        "paxos/rules": [acceptor],
+        "./paxos/": [acceptor, pages],
+        "lab/judge": [judge],
+        "parte1-multicast/": [parte1],
+        "unit/test_paxos_p": [pages],
+        "tests/sim": [chat, judge, parte1],
+    }
+    if HAS_COURSE:
+        cases["course/engine"] = [search]
+    for text, wanted in cases.items():
+        command = [f"{ROOT}/tests/run", "--list", "--suite", "quick"]
+        environment = os.environ | {"ONLY": text, "ORDEM_TESTS": "", "BUILD": "build"}
+        listed = subprocess.check_output(
+            [*command, acceptor, pages, chat, judge, parte1, search], env=environment, text=True
+        )
+        assert listed.split() == wanted, (text, listed)
+
+
+def test_each_folder_of_unit_tests_is_a_folder_of_the_sources():
+    for tests in TEST_FOLDERS:
+        units = Path(ROOT, tests, "unit")
+        for source in units.rglob("test_*.c"):
+            folder = source.parent.relative_to(units)
+            assert folder.parts and (units.parent.parent / folder).is_dir(), source
 
 
 def test_help_describes_the_selection():
