@@ -422,6 +422,8 @@ def test_a_bad_message_is_ignored():
     bad = [b"", b"{", b"[1]", b"null", b"[" * 60000, json.dumps(good).encode().replace(b"x", b"\xff")]
     bad += [json.dumps({name: good[name] for name in good if name != lacking}).encode() for lacking in good]
     bad += [json.dumps(good | change).encode() for change in ({"key": 1}, {"sender_id": "\x1b[2J"})]
+    controls = [{"control": "x"}, *({"control": kind, "sender_id": "bia"} for kind in ("", 1, "\x1b[2J"))]
+    bad += [json.dumps(each).encode() for each in controls]
     with Group("parte1") as group:
         ana = group.short("ana")
         group.send_datagrams(*bad, json.dumps(good).encode())
