@@ -2,20 +2,22 @@
 """Tests the repairs of the short programs: the models in course/repairs/, and course/tests/repairs/.
 
 The name of a patch is PART.LEVEL, for a model, or PART.LEVEL.right-WHAT or PART.LEVEL.wrong-WHAT. A patch
-whose first line begins with "After the model" applies to the result of that task's model."""
+whose first line begins with "After the model" applies to the result of that task's model. Those in the
+folder 1.6.0/ apply to the short.c of that release."""
 
 import json
 import subprocess
 import sys
 from pathlib import Path
 
-from ordem import ROOT, lab, scratch_folder, wait_until
+from ordem import ROOT, Skip, lab, scratch_folder, wait_until
 from short_group import compile_short, head_of
 from short_tasks import TASKS, Terminals
 from tap import main
 
 MODELS = sorted(Path(ROOT, "course/repairs").glob("*.patch"))
 OTHERS = sorted(Path(ROOT, "course/tests/repairs").glob("*.patch"))
+RELEASED = sorted(Path(ROOT, "course/tests/repairs/1.6.0").glob("*.patch"))
 FIRST_LEVEL = {"parte3": "order", "parte4": "order", "paxos": "order", "parte5": "crash"}
 
 
@@ -27,29 +29,47 @@ def model_of(part, level):
     return Path(ROOT, f"course/repairs/{part}.{level}.patch")
 
 
+def released_text(path):
+    done = subprocess.run(["git", "show", f"67692197:{path}"], cwd=ROOT, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise Skip("this copy lacks the commit of 1.6.0")
+    return done.stdout
+
+
 def patched(patch):
     """Returns the text of the part's short.c after the patch."""
     part, level = task_of(patch)
-    original = Path(head_of(part)[0])
+    path = Path(head_of(part)[0]).relative_to(ROOT)
+    original = released_text(path) if patch in RELEASED else Path(ROOT, path).read_text()
     patches = [model_of(part, level), patch] if patch.read_text().startswith("After the model") else [patch]
     with scratch_folder() as folder:
-        copy = Path(folder, original.relative_to(ROOT))
+        copy = Path(folder, path)
         copy.parent.mkdir()
-        copy.write_text(original.read_text())
+        copy.write_text(original)
         for each in patches:
             done = subprocess.run(["git", "apply", each], cwd=folder, capture_output=True, text=True)
             assert done.returncode == 0, (each.name, done.stderr)
-        assert copy.read_text() != original.read_text(), patch.name
+        assert copy.read_text() != original, patch.name
         return copy.read_text()
+
+
+def compile_all(patches):
+    for patch in patches:
+        line = ["cc", "-Wall", "-Wextra", "-Werror", "-fsyntax-only", f"-I{ROOT}", "-xc", "-"]
+        done = subprocess.run(line, input=patched(patch), capture_output=True, text=True)
+        assert done.returncode == 0, (patch.name, done.stderr)
 
 
 # No sanitizer: it runs only the compiler
 def test_each_patch_applies_and_compiles_without_warnings():
     assert sorted(map(task_of, MODELS)) == sorted(TASKS)
-    for patch in MODELS + OTHERS:
-        line = ["cc", "-Wall", "-Wextra", "-Werror", "-fsyntax-only", f"-I{ROOT}", "-xc", "-"]
-        done = subprocess.run(line, input=patched(patch), capture_output=True, text=True)
-        assert done.returncode == 0, (patch.name, done.stderr)
+    compile_all(MODELS + OTHERS)
+
+
+# No sanitizer: it runs only the compiler
+def test_edited_copies_of_1_6_0_compile():
+    assert RELEASED
+    compile_all(RELEASED)
 
 
 def test_each_task_has_another_right_repair_and_two_mistakes():
@@ -87,6 +107,11 @@ def long_each_right_repair_in_other_habits_holds():
 def long_each_mistake_is_found():
     missed = [patch.name for patch in OTHERS if ".wrong-" in patch.name and holds(patch, task_of(patch)[1])]
     assert missed == [], missed
+
+
+def long_edited_copies_of_1_6_0_get_the_verdicts_in_their_names():
+    wrong = [patch.name for patch in RELEASED if holds(patch, task_of(patch)[1]) != (".right" in patch.name)]
+    assert wrong == [], wrong
 
 
 def long_each_model_survives_the_failure_that_the_page_causes_by_hand():
