@@ -22,7 +22,7 @@ import { Takeover } from "./takeover.js";
 /** @typedef {ReturnType<Run["makeOwnMove"]> | "start"} Move */
 
 /** The time until the lesson's own next move. */
-const PAUSE_MS = { start: 300, travel: 1200, announce: 400, nextChoice: 450, moment: 2200, story: 3500 };
+const PAUSE_MS = { start: 300, travel: 1200, announce: 400, nextChoice: 450, held: 1800, reading: 3200 };
 
 /** @type {Choice} */
 const CUT = { kind: "cut", to: "node1" };
@@ -50,19 +50,19 @@ function moduleOf(name) {
   return module;
 }
 
-/** In the last step, each moment has a new sentence to read.
+/** Paxos has a new sentence for each moment, and the other steps only tell of a write that is held back.
  * @param {Move} move
  * @param {Cluster} cluster after that move
  * @param {Outcome} outcome */
 function pauseAfter(move, cluster, { isMoment }) {
-  if (move === "start") {
-    return cluster instanceof Takeover && isMoment ? PAUSE_MS.story : PAUSE_MS.start;
-  }
   if (move === "announcement") {
     return PAUSE_MS.announce;
   }
   if (isMoment) {
-    return cluster instanceof Takeover ? PAUSE_MS.story : PAUSE_MS.moment;
+    return cluster.design.hasElection ? PAUSE_MS.reading : PAUSE_MS.held;
+  }
+  if (move === "start") {
+    return PAUSE_MS.start;
   }
   const hasSent = cluster.messages.some(({ kind, place }) => kind !== "queued" && place === undefined);
   const isQueueEmptied = cluster.arrivals.some(({ kind }) => kind === "queued");

@@ -51,7 +51,7 @@ function describeElection(cluster) {
   const isPrepare = message.kind === "prepare";
   const candidate = cluster.process(isPrepare ? message.from : message.to);
   const text = isPrepare ? say("whyElection") : say("promiseComes", message.from);
-  return candidate.isDown ? undefined : { head: say("election", candidate.id), text };
+  return candidate.isDown ? undefined : { head: say("election", candidate.id), text, isMoment: !isPrepare };
 }
 
 /** @param {Cluster} cluster

@@ -40,12 +40,12 @@ function describeElection(cluster) {
  * @returns {Outcome} */
 function describeProposals(cluster) {
   const [, node2] = cluster.nodes;
-  const isMoment = cluster.arrivals.some(({ kind }) => kind === "promise");
 
   if (!cluster.reportsVotes) {
-    return { head: say("takesNumber"), text: say("whyTakesNumber"), isMoment };
+    return { head: say("takesNumber"), text: say("whyTakesNumber") };
   }
   if (node2.delivered.length === 0) {
+    const isMoment = cluster.arrivals.some(({ kind }) => kind === "promise");
     return { head: say("keepsNumber"), text: say("whyKeepsNumber"), isMoment };
   }
   return { head: say("getsNextNumber"), text: say("whyNextNumber") };
@@ -92,5 +92,7 @@ export function judgeTakeover(cluster) {
   if (others.every(({ delivered }) => delivered.length === cluster.clients.length)) {
     return describeReturn(cluster);
   }
-  return describeMajority(cluster) ?? describeProposals(cluster);
+  const news = describeMajority(cluster) ?? describeProposals(cluster);
+  const hasAccept = cluster.offers().some(({ kind }) => kind === "update");
+  return hasAccept ? { ...news, text: `${news.text} ${say("clickAccept")}` } : news;
 }

@@ -225,7 +225,7 @@ export const LESSON_WORDS = {
   ],
   isInBoth: ["node2 is in both majorities.", "O node2 está nas duas maiorias."],
   whyPromise: [
-    "Any two majorities share a node. This one voted for x\u00a0=\u00a0A, and its promise says so. Click it.",
+    "Any two majorities share a node. This one voted for x\u00a0=\u00a0A, and its promise says so. Click the promise.",
     "Duas maiorias sempre têm um nó em comum. Este votou em x\u00a0=\u00a0A, e a promessa diz isso. Clique nela.",
   ],
   whyEmptyPromise: [
@@ -237,8 +237,8 @@ export const LESSON_WORDS = {
     "O node3 lidera e mantém x\u00a0=\u00a0A como #1.",
   ],
   whyKeepsNumber: [
-    "It knows of that write only from node2’s promise, and asks for new votes. Click an “accept”.",
-    "Ele só soube dessa escrita pela promessa do node2, e pede novos votos. Clique em um “accept”.",
+    "It knows of that write only from node2’s promise, and asks for new votes.",
+    "Ele só soube dessa escrita pela promessa do node2, e pede novos votos.",
   ],
   getsNextNumber: [
     "x\u00a0=\u00a0B gets the next number, #2.",
@@ -247,8 +247,8 @@ export const LESSON_WORDS = {
   whyNextNumber: ["It needs two votes, like every write.", "Ela precisa de dois votos, como toda escrita."],
   takesNumber: ["node3 leads, and takes #1 to be free.", "O node3 lidera e acha que a #1 está livre."],
   whyTakesNumber: [
-    "No promise reported a vote, so #1 goes to x\u00a0=\u00a0B. Click its “accept”.",
-    "Nenhuma promessa informou voto, e a #1 vai para x\u00a0=\u00a0B. Clique no “accept”.",
+    "No promise reported a vote, so #1 goes to x\u00a0=\u00a0B.",
+    "Nenhuma promessa informou voto, e a #1 vai para x\u00a0=\u00a0B.",
   ],
   bothKept: ["#1 is x\u00a0=\u00a0A at all three nodes.", "A #1 é x\u00a0=\u00a0A nos três nós."],
   whyReconnect: [
