@@ -55,7 +55,7 @@ function badge(state, name) {
 
 function paxosContent(state, item) {
   if (item.kind) {
-    const kind = sayKind(item.kind);
+    const kind = item.kind === "refused" ? say("refusal") : sayKind(item.kind);
     return { owner: item.from, tone: item.label, kind, ballot: item.label, text: item.detail };
   }
   const request = state.requests.find((each) => each.uuid === item.name);

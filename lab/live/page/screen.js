@@ -22,8 +22,7 @@ function fill(id, ...children) {
 
 function drawHold(state) {
   if (!state.hold) return null;
-  const nameOf = (kind) => (KIND_WORDS[kind] === "vote" ? `${say("vote")} (${kind})` : kind);
-  const kinds = state.hold.split(",").map(nameOf).join(", ");
+  const kinds = [...new Set(state.hold.split(",").map(sayKind))].join(", ");
   const text = state.hold === "all" ? say("holdsAll") : say("holds", kinds);
   return box("span", "hold", text);
 }

@@ -146,7 +146,7 @@ function say(word, ...values) {
 }
 
 /* The lesson's word for a kind of message of Paxos. A vote has one kind for proposers, and one for learners. */
-const KIND_WORDS = { promise: "promise", accepted: "vote", learn: "vote", refused: "refusal" };
+const KIND_WORDS = { promise: "promise", accepted: "vote", learn: "vote" };
 
 const sayKind = (kind) => (Object.hasOwn(KIND_WORDS, kind) ? say(KIND_WORDS[kind]) : kind);
 

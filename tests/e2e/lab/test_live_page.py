@@ -8,11 +8,23 @@ import sys
 import tempfile
 
 from browser import visit
-from live import ENTER, FIRST, PAGE_DOWN, PAGE_UP, Live, see, text_of, with_scene
+from live import ENTER, FIRST, PAGE_DOWN, PAGE_UP, Live, bundled_scenes, see, text_of, with_scene
 from ordem import ROOT, lab, wait_until
 from tap import main
 
 # ---- during a lesson ----
+
+
+def long_each_scene_has_its_own_key_in_the_menu():
+    with Live() as live:
+        browser = visit(live.address)
+        see(browser, "#title", "1/6")
+        browser.keys("s")
+        keys = text_of(browser, "#menu .entry:not(:last-child) kbd").split("|")
+        assert len(set(keys) - {""}) == len(bundled_scenes()), keys
+
+        browser.keys(keys[-1].lower())
+        live.until(lambda state: state["scene"] == len(keys) - 1)
 
 
 # Tier: submission
