@@ -6,11 +6,11 @@ TAKEOVER = 6
 # A node, and the write that it gets: 1 is x = A, and 2 is x = B. Only node3 gets x = B first.
 ARRIVALS = ((1, 1), (3, 2), (2, 1), (1, 2), (3, 1), (2, 2))
 
-# The lesson has one timer at a time. `ownMove` fires it.
+# The lesson has one timer at a time, and `ownMove` fires it. The course's page may clear one of its own.
 HOLD_THE_TIMER = """
     let pending = null;
-    window.setTimeout = (fire, pause) => void (pending = { fire, pause });
-    window.clearTimeout = () => (pending = null);
+    window.setTimeout = (fire, pause) => (pending = { fire, pause });
+    window.clearTimeout = (timer) => (pending = timer === pending ? null : pending);
     window.nextPause = () => pending?.pause;
     window.ownMove = () => {
         const { fire } = pending;

@@ -285,6 +285,21 @@ def long_no_client_leaves_the_screen_in_any_order():
         lesson.page.browser.resize(*SCREENS[0][:2])
 
 
+def long_the_votes_stay_inside_their_cards_at_any_width():
+    find_overflows = """return [...document.querySelectorAll("#lesson .tally > *")].filter((each) =>
+        each.getBoundingClientRect().right > each.closest(".card").getBoundingClientRect().right).length"""
+    lesson = shared_lesson()
+    fill_the_cards(lesson)
+    try:
+        lesson.page.speak("pt-BR")  # its words are longer
+        for width in range(360, 1400, 20):
+            lesson.page.browser.resize(width, 720)
+            assert lesson.run(find_overflows) == 0, width
+    finally:
+        lesson.page.speak("en")
+        lesson.page.browser.resize(*SCREENS[0][:2])
+
+
 def long_paxos_goes_on_without_any_one_node_and_stops_without_two():
     lesson = shared_lesson()
     for first, second in permutations((1, 2, 3), 2):

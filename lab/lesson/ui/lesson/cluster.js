@@ -19,7 +19,8 @@ const NODES = ["node1", "node2", "node3"];
  * @property {boolean} [hasLeader]
  * @property {boolean} [hasElection] */
 
-/** `SET x VALUE`. Values count from 1, and the screen shows them as letters. The seq is below 1 until it has one. A no-op of Paxos has the value 0.
+/** `SET x VALUE`. Values count from 1, and the screen shows them as letters. A no-op of Paxos has the value
+ * 0. The seq is below 1 until the write has one.
  * @typedef {{id: string, value: number, seq: number}} Write */
 
 /** @typedef {object} Route

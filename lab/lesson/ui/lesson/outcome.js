@@ -16,7 +16,7 @@ import { FIRST_BALLOT } from "./votes.js";
  * @property {Result} [result] if no further arrival can change it
  * @property {string} [victim] the process whose crash is the next question
  * @property {"cut" | "reconnect"} [move] that the visitor should make next
- * @property {boolean} [isMoment] the lesson waits before its own next move, so that the visitor can read it */
+ * @property {boolean} [isMoment] the lesson waits before its own next move, so that the visitor can read */
 
 /** The process that decides the order.
  * @param {Cluster} cluster */

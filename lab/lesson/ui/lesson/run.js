@@ -5,7 +5,7 @@ import { Takeover } from "./takeover.js";
 /** @typedef {import("./cluster.js").Message} Message */
 
 /** @typedef {object} Choice
- * @property {Message["kind"] | "crash" | "cut" | "reconnect"} kind of the message to let arrive, or what else to do
+ * @property {Message["kind"] | "crash" | "cut" | "reconnect"} kind of the message, or what else to do
  * @property {string} to the process
  * @property {number} [value] of the message
  * @property {string} [id] of the message. Like `events`, it fits only the step in which the choice was made

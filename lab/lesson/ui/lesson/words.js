@@ -42,8 +42,10 @@ export const LESSON_WORDS = {
     "Os dois clientes precisam escrever no node1. Ele entrega cada escrita e a envia aos outros dois.",
   ],
   paxosText: [
-    "The leader’s “accept” asks a node to vote. Each vote goes to all nodes. Two votes of three decide a write.",
-    "O “accept” do líder pede o voto de um nó. Cada voto vai a todos os nós. Dois votos de três decidem a escrita.",
+    "The leader’s “accept” asks a node to vote. Each vote goes to all nodes. Two votes of " +
+      "three decide a write.",
+    "O “accept” do líder pede o voto de um nó. Cada voto vai a todos os nós. Dois votos " +
+      "de três decidem a escrita.",
   ],
   takeoverText: [
     "node1 decides a write, and is cut off. The next leader has never heard of it. Each attempt to lead has " +
@@ -225,8 +227,10 @@ export const LESSON_WORDS = {
   ],
   isInBoth: ["node2 is in both majorities.", "O node2 está nas duas maiorias."],
   whyPromise: [
-    "Any two majorities share a node. This one voted for x\u00a0=\u00a0A, and its promise says so. Click the promise.",
-    "Duas maiorias sempre têm um nó em comum. Este votou em x\u00a0=\u00a0A, e a promessa diz isso. Clique nela.",
+    "Any two majorities share a node. This one voted for x\u00a0=\u00a0A, and its promise " +
+      "says so. Click the promise.",
+    "Duas maiorias sempre têm um nó em comum. Este votou em x\u00a0=\u00a0A, e a promessa " +
+      "diz isso. Clique nela.",
   ],
   whyEmptyPromise: [
     "But this time, its promise hides the vote for x\u00a0=\u00a0A. Click the promise.",
@@ -345,7 +349,8 @@ export const LESSON_WORDS = {
   ],
   isLost: ["An acknowledged write is gone.", "Uma escrita confirmada sumiu."],
   whyLost: [
-    "Client A got OK, but node2 and node3 have x\u00a0=\u00a0B as #1. So a promise must report earlier votes.",
+    "Client A got OK, but node2 and node3 have x\u00a0=\u00a0B as #1. So a promise must " +
+      "report earlier votes.",
     "O cliente A recebeu OK, mas a #1 é x\u00a0=\u00a0B no node2 e no node3. Por isso a promessa precisa " +
       "informar os votos.",
   ],
