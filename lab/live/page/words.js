@@ -145,7 +145,7 @@ function say(word, ...values) {
   return WORDS[word][language === "pt" ? 1 : 0].replace(/\{(\d)\}/g, (_, index) => values[index]);
 }
 
-/* The lesson's word for a kind of message of Paxos. A vote has one kind for proposers, and one for learners. */
+/* The lesson's words for messages of Paxos. A vote has one kind for proposers, and one for learners. */
 const KIND_WORDS = { promise: "promise", accepted: "vote", learn: "vote" };
 
 const sayKind = (kind) => (Object.hasOwn(KIND_WORDS, kind) ? say(KIND_WORDS[kind]) : kind);

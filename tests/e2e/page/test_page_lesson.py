@@ -33,7 +33,8 @@ FIND_HIDDEN_CLIENTS = """
         const floor = Math.min(room.bottom, boxOf("#lesson .foot").top, innerHeight);
         return [...document.querySelectorAll("#lesson .card.below")].flatMap((card) => {
             const { left, right, top, bottom } = card.getBoundingClientRect();
-            return left >= 0 && right <= innerWidth && top >= room.top && bottom <= floor ? [] : [card.ariaLabel];
+            const isShown = left >= 0 && right <= innerWidth && top >= room.top && bottom <= floor;
+            return isShown ? [] : [card.ariaLabel];
         });
     }
 """
@@ -251,7 +252,7 @@ def long_any_clicks_and_crashes_get_the_true_result():
 
 
 def fill_the_cards(lesson):
-    """Step 5 with its most rows: #1 stays empty, x = A is sent again, and two crashes bring two more writes."""
+    """Step 5 with its most rows: #1 stays empty, x = A is sent again, and each crash brings a write."""
     lesson.go(5)
     lesson.press("reset")
     lesson.settle()

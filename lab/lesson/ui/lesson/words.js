@@ -48,8 +48,8 @@ export const LESSON_WORDS = {
       "de três decidem a escrita.",
   ],
   takeoverText: [
-    "node1 decides a write, and is cut off. The next leader has never heard of it. Each attempt to lead has " +
-      "a number, its ballot.",
+    "node1 decides a write, and is cut off. The next leader has never heard of it. " +
+      "Each attempt to lead has a number, its ballot.",
     "O node1 decide uma escrita e fica isolado. O próximo líder nunca soube dela. Cada tentativa de " +
       "liderar é uma proposta numerada.",
   ],
