@@ -39,14 +39,6 @@ void argument_quote(const char *argument, struct buffer *out)
 }
 #endif
 
-void arguments_quote(const struct arguments *list, struct buffer *out)
-{
-    for (size_t i = 0; i < list->count; i++) {
-        buffer_add_char(out, ' ');
-        argument_quote(list->items[i], out);
-    }
-}
-
 void arguments_free(struct arguments *list)
 {
     for (size_t i = 0; i < list->count; i++) {

@@ -15,9 +15,6 @@ void arguments_add(struct arguments *list, const char *const *more);
 /* Appends one argument as a user must type it into a shell: in quotes, if it needs them. */
 void argument_quote(const char *argument, struct buffer *out);
 
-/* Appends each argument in this way, with a space before it. */
-void arguments_quote(const struct arguments *list, struct buffer *out);
-
 void arguments_free(struct arguments *list);
 
 #endif

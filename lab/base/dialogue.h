@@ -17,12 +17,12 @@ enum dialogue_status {
 /* Initialise it with zeros. */
 struct dialogue {
     int pid;                 /* 0 if it does not run */
-    struct buffer questions; /* the caller appends whole lines, and dialogue_read sends them */
+    struct buffer questions; /* the caller appends whole lines, and the next read sends them */
     struct buffer errors;    /* the end of its standard error */
     int exit_status;
     int end_signal; /* 0 if no signal ended it */
 
-    /* The other fields are private. */
+    /* Only the functions dialogue_… use the other fields. */
     size_t line_max;
     struct coprocess *child;
     struct buffer answers;
@@ -44,24 +44,14 @@ struct dialogue_options {
 /* Returns 0 or an errno: ENOENT if the program is not installed. */
 int dialogue_start(struct dialogue *dialogue, const struct dialogue_options *options);
 
-/* Reads the next answer, which is valid until the next call. After any other status, only dialogue_interrupt
- * and dialogue_stop may follow. The program has dialogue_patience_ms() of processor time. */
-enum dialogue_status dialogue_read(struct dialogue *dialogue, struct text *line);
-
-/* As dialogue_read, but returns DIALOGUE_WAITS after `patience_ms` of real time, and sets no exit status. */
+/* Reads the next answer, which is valid until the next call. Returns DIALOGUE_WAITS after `patience_ms` of
+ * real time. It sets no exit status. */
 enum dialogue_status dialogue_read_within(struct dialogue *dialogue, int64_t patience_ms, struct text *line);
+
+/* Waits up to `timeout_ms` until it can send questions, or collect answers or errors, and does that. */
+void dialogue_exchange(struct dialogue *dialogue, int timeout_ms);
 
 /* The bytes that have arrived after the last answer. */
 struct text dialogue_unread(const struct dialogue *dialogue);
-
-/* Asks the program to end, and returns what it writes in the next moment. dialogue_read may take its lines.
- */
-struct text dialogue_interrupt(struct dialogue *dialogue);
-
-/* Kills the program, if it runs. The dialogue may be started again. */
-void dialogue_stop(struct dialogue *dialogue);
-
-/* The processor time that a program has for one answer: 5 s, or RULE_PATIENCE_MS. */
-int64_t dialogue_patience_ms(void);
 
 #endif

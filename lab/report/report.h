@@ -37,9 +37,6 @@ static inline void report_free(struct report *report)
  * diverge. */
 void report_text(const struct report *report, FILE *out, bool colour);
 
-/* Prints the counterexample of one violated guarantee. */
-void report_counterexample(const struct report *report, enum guarantee guarantee, FILE *out, bool colour);
-
 /* "holds", "violated" or "unknown", for programs. */
 const char *outcome_name(enum outcome outcome);
 

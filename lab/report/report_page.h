@@ -34,4 +34,7 @@ void page_print_line(const struct page *page, struct text text, size_t column, s
 void page_print_entry(const struct page *page, enum style style, const char *sign, const char *title,
                       struct text sentence);
 
+/* Prints the counterexample of one violated guarantee of `page->report`. It is in report_text.c. */
+void page_print_counterexample(struct page *page, enum guarantee guarantee);
+
 #endif

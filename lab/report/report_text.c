@@ -103,7 +103,7 @@ static void print_evidence(struct page *page, uint32_t number, size_t place_widt
 
 /* ---- counterexamples ---- */
 
-static void print_counterexample(struct page *page, enum guarantee guarantee)
+void page_print_counterexample(struct page *page, enum guarantee guarantee)
 {
     const struct verdict *verdict = &page->report->judgement.verdicts[guarantee];
     size_t width = PLACE_WIDTH;
@@ -117,15 +117,6 @@ static void print_counterexample(struct page *page, enum guarantee guarantee)
     for (size_t i = 0; i < verdict->evidence_count; i++) {
         print_evidence(page, verdict->evidence[i], width);
     }
-}
-
-void report_counterexample(const struct report *report, enum guarantee guarantee, FILE *out, bool colour)
-{
-    struct page page = page_on(out, colour);
-
-    page.report = report;
-    print_counterexample(&page, guarantee);
-    buffer_free(&page.scratch);
 }
 
 /* ---- tables with a column for each replica ---- */
@@ -464,7 +455,7 @@ static void print_proofs(struct page *page)
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         if (judgement->verdicts[g].outcome == OUTCOME_VIOLATED) {
             fputc('\n', page->out);
-            print_counterexample(page, g);
+            page_print_counterexample(page, g);
         }
     }
     if (judgement->difference_count > 0) {

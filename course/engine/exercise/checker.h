@@ -6,7 +6,7 @@
 #include "course/engine/base/fatal_error.h"
 #include "course/engine/base/table.h"
 #include "course/engine/exercise/observations.h"
-#include "lab/base/dialogue.h"
+#include "course/engine/system/patient_dialogue.h"
 
 /* The observations that prove a violation, by their indexes. A checker's program names none. */
 struct run_proof {

@@ -16,7 +16,7 @@
 #include "course/engine/exercise/exercise.h"
 #include "course/engine/program/reaction.h"
 #include "course/engine/program/solution.h"
-#include "lab/base/dialogue.h"
+#include "course/engine/system/patient_dialogue.h"
 
 #define HOST_COPIES 256
 

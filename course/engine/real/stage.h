@@ -5,7 +5,7 @@
 
 #include "course/engine/base/fatal_error.h"
 #include "course/engine/exercise/exercise.h"
-#include "lab/base/dialogue.h"
+#include "course/engine/system/patient_dialogue.h"
 
 enum real_event_kind {
     REAL_START,

@@ -1,5 +1,6 @@
 /* The page has no script: what was run, the verdicts, the costs with their charts, and the requests and
  * the diagram of some runs. */
+#include "course/engine/real_command/chart.h"
 #include "course/engine/real_command/real_report.h"
 
 #include "common/base/words.h"
@@ -7,7 +8,6 @@
 #include "course/engine/base/body.h"
 #include "course/engine/real_command/real_figures.h"
 #include "course/engine/real_command/real_words.h"
-#include "lab/diagram/chart.h"
 #include "lab/diagram/diagram.h"
 #include "lab/diagram/html.h"
 

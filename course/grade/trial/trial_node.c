@@ -140,15 +140,9 @@ static bool is_idle_at(const struct exercise *exercise, const struct level_resul
 static void add_own_files(struct buffer *out, const struct result *result)
 {
     const char *name = strchr(result->main, '/') != NULL ? "src" : result->main;
-    struct arguments files = {0};
 
-    if (text_is_name(text_of(name), NAME_MAX, "._")) {
-        buffer_add_format(out, " %s", name);
-        return;
-    }
-    arguments_add(&files, LIST_OF(name));
-    arguments_quote(&files, out);
-    arguments_free(&files);
+    buffer_add_char(out, ' ');
+    argument_quote(name, out);
 }
 
 static void add_story(const struct grading *grading, const struct result *result,

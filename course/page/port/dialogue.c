@@ -1,5 +1,5 @@
 /* dialogue.h in a browser. A program is a function of the page, which answers all questions in one call. */
-#include "lab/base/dialogue.h"
+#include "course/engine/system/patient_dialogue.h"
 
 #include "course/page/port/imports.h"
 

@@ -1,5 +1,4 @@
-/* An order.c whose functions do nothing. Students get the lines of their part, from the second #include on
- * (task_read_skeleton). */
+/* An order.c whose functions do nothing. A handout has the lines of its part, from the second #include on. */
 #include "lab/plan/abilities.h"
 
 #include "order.h"

@@ -13,7 +13,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define SOURCE_MAX  (256 * 1024)
 #define NO_COMPILER 127 /* exit statuses of the scripts */
 #define NO_HEADERS  126
 
@@ -94,53 +93,6 @@ int task_choose_short(struct task *task, struct error *error)
     path_format(task->own_rule, "%s/%s/short.c", task->top, task->folder);
     snprintf(task->library, sizeof task->library, "libshort-engine.a");
     return 0;
-}
-
-static unsigned ability_in(struct text condition)
-{
-    static const struct {
-        const char *condition;
-        unsigned ability;
-    } known[] = {{"PART_HAS(NUMBERS)", HAS_NUMBERS},
-                 {"PART_HAS(SEQUENCER)", HAS_SEQUENCER},
-                 {"PART_HAS(LEADER)", HAS_LEADER}};
-
-    for (size_t i = 0; i < COUNT_OF(known); i++) {
-        if (text_is(condition, known[i].condition)) {
-            return known[i].ability;
-        }
-    }
-    return 0;
-}
-
-/* The parts share one skeleton. Appends the lines that its conditions select for one part. */
-static void add_lines_of_part(struct buffer *out, const char *code, const char *part)
-{
-    bool selected = true;
-
-    for (struct text rest = text_of(code); rest.length > 0;) {
-        struct text line = text_take(&rest, '\n');
-        if (text_skip(&line, "#if ") || text_skip(&line, "#elif ")) {
-            selected = part_has(text_of(part), ability_in(line));
-        } else if (text_is(line, "#endif")) {
-            selected = true;
-        } else if (selected) {
-            buffer_add_format(out, "%.*s\n", (int)line.length, line.bytes);
-        }
-    }
-}
-
-void task_read_skeleton(const struct task *task, struct buffer *out)
-{
-    struct buffer all = {0};
-
-    if (task->is_exercise) {
-        file_read(task->own_rule, SOURCE_MAX, out);
-        return;
-    }
-    file_read(PATH_OF("%s/lab/rules/kit/skeleton.c", task->top), SOURCE_MAX, &all);
-    add_lines_of_part(out, strstr(buffer_string(&all), "#include \"order.h\""), task->name);
-    buffer_free(&all);
 }
 
 /* ---- building ---- */

@@ -25,9 +25,6 @@ int task_find(struct task *task, const char *name, struct error *error);
 /* Makes a part's task that of its short program. ERROR_CONFIG for any other task. */
 int task_choose_short(struct task *task, struct error *error);
 
-/* Fills an empty buffer with the code that students start with. */
-void task_read_skeleton(const struct task *task, struct buffer *out);
-
 /* Brings the task's library up to date. ERROR_PROCESS. */
 int task_make(const struct task *task, struct error *error);
 

@@ -1,4 +1,4 @@
-#include "lab/diagram/chart.h"
+#include "course/engine/real_command/chart.h"
 
 #include "common/base/words.h"
 #include "lab/diagram/diagram.h"
