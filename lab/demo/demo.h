@@ -56,9 +56,11 @@ unsigned demo_count_seeds(const struct demo *demo);
 /* Adds the runs that measure one row of the matrix. A failure sets `demo->error`. */
 void demo_plan_row(struct demo *demo, size_t row);
 
-/* Compares a cell with its part's plan: a promise must hold, and an expected violation must occur. */
-enum demo_outcome demo_judge_cell(const struct demo *demo, const struct matrix_row *row,
-                                  enum promise promise);
+/* Compares a cell with its part's plan: each of `keeps` must hold, and each of `must_break` be violated. */
+enum demo_outcome demo_judge_cell(const struct matrix_row *row, enum promise promise);
+
+/* True if the cell lacks its ✗ of the README's table, and demo_judge_cell accepts that. */
+bool demo_misses_violation(const struct matrix_row *row, enum promise promise);
 
 /* ---- demo_output.c ---- */
 

@@ -57,7 +57,8 @@ struct part_plan {
     const char *title;                   /* of its row in the demo's table; NULL if it has none */
     unsigned abilities;                  /* of a part with an order.c: its line in abilities.h */
     unsigned keeps;                      /* its promises, as bits: 1 << PROMISE_… */
-    unsigned breaks;                     /* the guarantees that runs violate; each demo must show that */
+    unsigned breaks;                     /* the guarantees that runs violate */
+    unsigned must_break;                 /* those of `breaks` without whose violation `lab demo` fails */
     unsigned keeps_with_wait;            /* those of `breaks` that it keeps if all clients use --wait */
     const char *program;                 /* NULL: the same as `name` */
     const char *first_role, *other_role; /* of node1 and of the other nodes; NULL: "node" */

@@ -347,10 +347,29 @@ def long_a_drill_that_shows_nothing_is_named_and_may_be_allowed():
         assert re.search(r"Not measured: parte1 \(survives a node\)\. .* too slow \(load \d+,", words), words
 
 
-def test_a_missing_violation_is_not_as_expected():
-    script = f'#!/bin/sh\nexec "{program("parte1")}" "$@"\n'
-    status, words = demo_of_mock("parte1", script, "--duplicate", "0")
-    assert status == 1 and "Not as expected: parte1 (no duplicates)." in words, words
+def demo_of_parte1(*options: str) -> tuple[int, str]:
+    return demo_of_mock("parte1", f'#!/bin/sh\nexec "{program("parte1")}" "$@"\n', *options)
+
+
+def test_a_cell_that_held_by_luck_is_named_and_keeps_the_status():
+    status, words = demo_of_parte1("--duplicate", "0", "--allow-slow")
+    assert status == 0 and "As expected" not in words, words
+    assert "by luck, or because of your options or edits: parte1 (no duplicates)." in words, words
+
+
+def long_a_cell_that_held_by_luck_keeps_the_outcome():
+    status, words = demo_of_parte1("--duplicate", "0", "--json")
+    demo = json.loads(words)
+    cells = demo["rows"][0]["cells"]
+    was_slow = cells["survives_node"]["outcome"] == "unknown"
+    assert cells["no_duplicates"]["outcome"] == "holds", cells
+    assert (status, demo["outcome"]) == ((2, "cannot_tell") if was_slow else (0, "as_promised")), demo
+
+
+def long_the_demo_fails_without_the_lost_message_of_parte1():
+    status, words = demo_of_parte1("--loss", "0", "--duplicate", "0")
+    assert status == 1 and "Not as expected: parte1 (delivery)." in words, words
+    assert "edits: parte1 (no duplicates" in words, words
 
 
 # Tier: edit
