@@ -22,6 +22,7 @@ STEP = re.compile(
 )
 
 EXCERPT = "…\n"  # an output that begins so shows only the failing run
+PAGES_WITH_NEW_CODE = ("architecture", "node", "tasks")  # they show C that the reader adds
 LANGUAGES = {"": "C.UTF-8", ".pt-BR": "pt_BR.UTF-8"}
 
 
@@ -103,6 +104,27 @@ def test_step_4_quotes_the_real_rule():
         page = Path(ROOT, f"docs/break{language}.md").read_text(encoding="utf-8")
         (quote,) = [step["body"] for step in STEP.finditer(page) if step["kind"] == "c"]
         assert quote in Path(ROOT, "parte3-sequencer/order.c").read_text(encoding="utf-8")
+
+
+def without_indentation(code):
+    return re.sub(r"^ +", "", code, flags=re.M)
+
+
+def test_every_quote_in_c_is_in_a_program():
+    programs = [path for top in ("parte*-*", "paxos") for path in Path(ROOT).glob(f"{top}/**/*.c")]
+    code = without_indentation("".join(path.read_text(encoding="utf-8") for path in programs))
+    patterns = ("*.md", "docs/*.md", "p*/*.md", "course/*.md", "course/docs/*.md")
+    quotes = [
+        (page.name, step["body"])
+        for pattern in patterns
+        for page in Path(ROOT).glob(pattern)
+        for step in STEP.finditer(page.read_text(encoding="utf-8"))
+        if step["kind"] == "c" and page.name.partition(".")[0] not in PAGES_WITH_NEW_CODE
+    ]
+    assert len(quotes) >= 10, quotes
+    for name, quote in quotes:
+        for function in re.split(r"(?<=\n}\n)\n", quote):  # a quote may omit what lies between two functions
+            assert without_indentation(function) in code, f"{name}:\n{function}"
 
 
 # No sanitizer: the pages show the ordinary build.
