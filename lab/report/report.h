@@ -37,6 +37,10 @@ static inline void report_free(struct report *report)
  * diverge. */
 void report_text(const struct report *report, FILE *out, bool colour);
 
+/* Prints the counterexample of one violated guarantee of `page->report`. */
+struct page;
+void report_print_counterexample(struct page *page, enum guarantee guarantee);
+
 /* "holds", "violated" or "unknown", for programs. */
 const char *outcome_name(enum outcome outcome);
 

@@ -8,7 +8,7 @@
 enum style { STYLE_PLAIN, STYLE_GOOD, STYLE_BAD, STYLE_DOUBT, STYLE_STRONG, STYLE_FAINT };
 
 struct page {
-    const struct report *report; /* only for report_text.c */
+    const struct report *report; /* only for report_text and report_print_counterexample */
     FILE *out;
     bool colour;
     size_t width; /* the terminal's columns; 0 if `out` is no terminal */
@@ -33,8 +33,5 @@ void page_print_line(const struct page *page, struct text text, size_t column, s
 /* Prints "  ✗ total order: " and a wrapped sentence with its full stop. `sign` is two columns wide. */
 void page_print_entry(const struct page *page, enum style style, const char *sign, const char *title,
                       struct text sentence);
-
-/* Prints the counterexample of one violated guarantee of `page->report`. It is in report_text.c. */
-void page_print_counterexample(struct page *page, enum guarantee guarantee);
 
 #endif

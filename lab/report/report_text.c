@@ -103,7 +103,7 @@ static void print_evidence(struct page *page, uint32_t number, size_t place_widt
 
 /* ---- counterexamples ---- */
 
-void page_print_counterexample(struct page *page, enum guarantee guarantee)
+void report_print_counterexample(struct page *page, enum guarantee guarantee)
 {
     const struct verdict *verdict = &page->report->judgement.verdicts[guarantee];
     size_t width = PLACE_WIDTH;
@@ -455,7 +455,7 @@ static void print_proofs(struct page *page)
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         if (judgement->verdicts[g].outcome == OUTCOME_VIOLATED) {
             fputc('\n', page->out);
-            page_print_counterexample(page, g);
+            report_print_counterexample(page, g);
         }
     }
     if (judgement->difference_count > 0) {
