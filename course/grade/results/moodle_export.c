@@ -40,12 +40,16 @@ static cJSON *fill_worksheet(const cJSON *gradebook, const struct student_list *
     return sheet;
 }
 
-/* Moodle requires three of these columns, named in the teacher's language. */
-static cJSON *make_worksheet(const cJSON *gradebook)
+/* Moodle requires three of these columns, named in the teacher's language. A submission from Moodle has its
+ * owner's number, also if the list lacks that student. */
+static cJSON *make_worksheet(const cJSON *gradebook, const struct student_list *list)
 {
     cJSON *sheet = csv_parse(_("Identifier,Full name,Grade,Maximum grade,Last modified (grade)"), ',');
 
     for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+        if (gradebook_lacks_owner(gradebook, line, list) && gradebook_moodle_id(gradebook, line) == 0) {
+            continue;
+        }
         cJSON *row = csv_add_row(sheet);
         csv_add_cell(row, STRING_OF(_("Participant %lu"), gradebook_moodle_id(gradebook, line)));
         csv_add_cell(row, gradebook_shown_name(gradebook, line));
@@ -91,14 +95,12 @@ static int write_feedback_zip(const cJSON *gradebook, const char *out, struct er
 int moodle_export(const cJSON *gradebook, const struct student_list *list, const char *out,
                   struct error *error)
 {
-    cJSON *students = gradebook_of_students(gradebook, list);
-    cJSON *sheet = list->is_worksheet ? fill_worksheet(students, list) : make_worksheet(students);
+    cJSON *sheet = list->is_worksheet ? fill_worksheet(gradebook, list) : make_worksheet(gradebook, list);
     int code = csv_write(sheet, PATH_OF("%s/moodle.csv", out), true, error);
 
-    if (code == 0) {
-        code = write_feedback_zip(students, out, error);
-    }
     cJSON_Delete(sheet);
-    cJSON_Delete(students);
-    return code;
+    if (code != 0) {
+        return code;
+    }
+    return write_feedback_zip(gradebook, out, error);
 }

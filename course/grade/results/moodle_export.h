@@ -5,8 +5,7 @@
 
 #include "course/grade/class/student_list.h"
 
-/* If the list is Moodle's worksheet, moodle.csv is a copy of it with the grades. Both files omit a
- * submission without an owner. ERROR_FILE. */
+/* If the list is Moodle's worksheet, moodle.csv is a copy of it with the grades. ERROR_FILE. */
 int moodle_export(const cJSON *gradebook, const struct student_list *list, const char *out,
                   struct error *error);
 
