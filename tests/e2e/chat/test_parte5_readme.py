@@ -252,11 +252,16 @@ def fields_of(code):
 def services():
     """Returns the required and the allowed fields of each service, in the request and in the answer."""
     declared = set(re.findall(r"^    (SERVICE_\w+)", read("wire/chat_message.h"), re.M)) - {"SERVICE_COUNT"}
-    rows = re.findall(
-        r'^    \[(SERVICE_\w+)\] = \{"(\w+)",(.*?)\},\n', read("wire/chat_message_table.c"), re.S | re.M
-    )
-    assert {service for service, _, _ in rows} == declared and len(rows) > 25
-    return {name: [fields_of(part) for part in " ".join(code.split()).split(",")] for _, name, code in rows}
+    source = read("wire/chat_message_table.c")
+    rows = re.findall(r'case (SERVICE_\w+):\s+return \(struct service\)\{"(\w+)"(.*?)\};', source, re.S)
+    assert {service for service, _, _ in rows} == declared - {"SERVICE_ERROR"} and len(rows) > 25
+
+    def masks_of(code):
+        values = dict(re.findall(r"\.(\w+) = ([^,]*)", code))
+        masks = ("request", "request_optional", "answer", "answer_optional")
+        return [fields_of(values.get(mask, "")) for mask in masks]
+
+    return {name: masks_of(code) for _, name, code in rows}
 
 
 def documented_fields():
@@ -278,8 +283,6 @@ def test_the_tables_of_messages_are_those_of_the_program():
     table = documented_fields()
     note = fields_of("NOTE")  # the page lists the fields of all notes once
     for service, (required, optional, answered, may_be_answered) in services().items():
-        if service == "error":
-            continue
         cells = table[service] + [set()]
         if service.startswith("replicate_"):
             cells, required = [cells[0] - note], required - note
