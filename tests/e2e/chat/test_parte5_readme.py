@@ -257,7 +257,7 @@ def services():
     assert {service for service, _, _ in rows} == declared - {"SERVICE_ERROR"} and len(rows) > 25
 
     def masks_of(code):
-        values = dict(re.findall(r"\.(\w+) = ([^,]*)", code))
+        values = dict(re.findall(r"\.(\w+) =([^,]*)", code))
         masks = ("request", "request_optional", "answer", "answer_optional")
         return [fields_of(values.get(mask, "")) for mask in masks]
 
