@@ -177,14 +177,15 @@ static const char *name_rule(void)
 void setting_require_name(const char *variable, const char *name)
 {
     cJSON *text = cJSON_CreateString(name);
+    bool is_utf8 = json_is_utf8(text);
 
-    if (!json_is_utf8(text)) {
+    cJSON_Delete(text);
+    if (!is_utf8) {
         die(variable, _("it is not valid UTF-8"));
     }
     if (!is_name_or_empty(name)) {
         die(variable, name_rule());
     }
-    cJSON_Delete(text);
 }
 
 static bool is_uuid_or_empty(const char *id)
