@@ -23,11 +23,15 @@ class Panel {
       { className: "panel" },
       make("h3", {}, logText(run.name), " ", make("small", {}, this.describeSize())),
       verdicts,
-      make("div", { className: "frame" }, this.canvas, this.tip),
-      this.story,
-      this.note,
-      make("div", { className: "frame" }, this.overview),
-      this.pinned,
+      make(
+        "div",
+        {},
+        make("div", { className: "frame" }, this.canvas, this.tip),
+        this.story,
+        this.note,
+        make("div", { className: "frame" }, this.overview),
+        this.pinned,
+      ),
     );
     this.drawing = new Drawing(this.canvas, run, view);
     this.controls = new Controls(this);

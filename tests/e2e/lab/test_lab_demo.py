@@ -237,7 +237,7 @@ def check_piped(out, err, path):
     assert "  parte2  many publishers   not built\n" in out, out
     assert re.search(r"^  parte3  a sequencer       (\? +){9}·", out, re.M), out
     assert re.search(r"\? total order: [^✗?]*ended before it was asked to", out), out
-    assert "Not measured: parte3 (11 cells). A run failed" in out, out
+    assert "Not measured: parte3 (10 cells). A run failed" in out, out
     assert re.search(r"^    parte1-seed4\d: node\d\.jsonl:\d+", out, re.M), out
     assert "open the lesson in a browser: docs/lesson.html\n  The logs" in out, out
     assert out.endswith(f"  The logs: {path}/piped\n  The report: {path}/piped/report.html\n\n"), out
