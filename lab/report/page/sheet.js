@@ -99,7 +99,7 @@ class Sheet {
    * counterexample's sentence must fit. */
   freeHeight() {
     const frame = this.canvas.parentElement;
-    const panel = frame.parentElement;
+    const panel = frame.closest(".panel");
     const top = Math.min(TOP_MAX, frame.getBoundingClientRect().top + window.scrollY);
     const selector = panel.matches(":only-child") ? ".story" : ".story p";
     const stories = [...(panel.parentElement?.querySelectorAll(selector) ?? [])];
