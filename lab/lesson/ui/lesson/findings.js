@@ -1,4 +1,4 @@
-/* What the visitor has shown in each step. The tabs display it, and the browser keeps it. */
+/* The visitor's results in each step. The tabs display them, and the browser stores them. */
 import { load, save } from "../storage.js";
 import { STEPS } from "./steps.js";
 

@@ -50,7 +50,7 @@ function moduleOf(name) {
   return module;
 }
 
-/** Paxos has a new sentence for each moment, and the other steps only tell of a write that is held back.
+/** Paxos has a new sentence for each moment, and the other steps only report a write that is held back.
  * @param {Move} move
  * @param {Cluster} cluster after that move
  * @param {Outcome} outcome */
