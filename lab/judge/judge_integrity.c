@@ -84,7 +84,10 @@ static void explain_altered(struct verdict *verdict, uint32_t second)
     uint32_t sender = history_command_at(history, second)->sender;
 
     verdict_cite(verdict, first, second);
-    verdict_explain(verdict, _("command {1} was altered: {2} logged {3}, and {4} logged {5}"),
+    verdict_explain(verdict,
+                    history->events[second].kind == EVENT_DISCARD
+                        ? _("two commands have the id {1}: {2} logged {3}, and {4} discarded {5} as a repeat")
+                        : _("command {1} was altered: {2} logged {3}, and {4} logged {5}"),
                     the_text(names_text(&history->uuids, command)), the_writer(first), the_logged(first),
                     the_writer(second), the_logged(second));
     if (sender != history_command_at(history, first)->sender) {
@@ -92,16 +95,28 @@ static void explain_altered(struct verdict *verdict, uint32_t second)
     }
 }
 
+/* Counts each altered command once, although many lines may contradict its first. */
+static void find_altered(const struct history *history, struct verdict *verdict)
+{
+    bool *is_counted = memory_new_zeroed(history->command_count + 1, sizeof *is_counted);
+
+    for (size_t i = 0; i < history->variant_count; i++) {
+        uint32_t line = history->variants[i].first_event;
+        uint32_t command = history->events[line].command;
+        if (!is_counted[command] && verdict_break(verdict)) {
+            explain_altered(verdict, line);
+        }
+        is_counted[command] = true;
+    }
+    free(is_counted);
+}
+
 void judge_no_creation(struct judging *judging, struct verdict *verdict)
 {
     const struct history *history = judging->history;
     uint64_t unlogged = 0; /* send lines are not numbered, so a lost one leaves no trace */
 
-    for (size_t i = 0; i < history->variant_count; i++) {
-        if (verdict_break(verdict)) {
-            explain_altered(verdict, history->variants[i].first_event);
-        }
-    }
+    find_altered(history, verdict);
     for (uint32_t c = 0; c < history->command_count; c++) {
         const struct command_record *command = &history->commands[c];
         if (command->delivery == HISTORY_NONE || command->operation != HISTORY_NONE ||

@@ -537,6 +537,21 @@ def test_deliveries_that_a_copied_store_replaced_are_counted():
     assert found["delivery"]["finding"] == expected, found
 
 
+def test_an_altered_command_counts_once_however_many_lines_show_it():
+    sent = "a start; b start; c start; a send a1; a deliver a1; "
+    altered = 'b receive a1 value="z"; b deliver a1 value="z"; c deliver a1 value="z"; '
+    found = judge(text=log(sent + altered + "a stop; b stop; c stop"))["no_creation"]
+    assert found["finding"] == "1 command was delivered unsent or altered", found
+
+
+def test_a_discarded_command_with_the_id_of_another_is_named_so():
+    delivered = "a start; b start; a deliver c1 seq=1; b deliver c1 seq=1; "
+    discarded = 'a discard c1 key="y"; b discard c1 key="y"; '
+    found = judge(text=log(delivered + discarded + "a stop; b stop", "paxos"))["no_creation"]
+    assert found["outcome"] == "violated" and found["story"].startswith("two commands have the id c1"), found
+    assert 'a discarded SET y="c1" as a repeat' in found["story"], found
+
+
 def test_a_running_chat_server_that_is_behind_does_not_end_differently():
     started = 'a start role="server"; b start role="server"; a deliver c1 seq=1; b deliver c1 seq=1; '
     found = judge(text=log(started + "a deliver c2 seq=2", "parte5"))
