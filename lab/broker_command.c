@@ -149,7 +149,8 @@ static void announce(const struct run_host *host, const char *address)
         fprintf(stderr, _("lab: %s is a loopback address, which other machines cannot reach\n"), address);
     }
     if (isatty(STDERR_FILENO)) {
-        fputs(_("RabbitMQ runs until Ctrl-C. Commands: kill [N], start [N], pause [N], resume [N], folder\n"),
+        fputs(_("RabbitMQ runs until Ctrl-C.\n"
+                "Commands: kill [N], start [N], pause [N], resume [N], folder\n"),
               stderr);
     }
 }
