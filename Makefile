@@ -97,7 +97,7 @@ lessons: ## the rule's changes from part to part; PART=parte3: one of them
 
 # The rules of the other folders. A handout or a Docker image has only some of these files.
 -include common/short/short.mk
--include lab/lab.mk tests/tests.mk $(wildcard lab/*/*.mk lab/rules/*/*.mk) course/course.mk
+-include lab/lab.mk tests/tests.mk $(wildcard lab/*/*.mk lab/sim/*/*.mk) course/course.mk
 -include course/tests/tests.mk $(wildcard tools/*.mk)
 
 # The headers that each object was compiled from. Another make may be writing the files of other goals.

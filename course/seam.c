@@ -8,7 +8,7 @@
 #include "course/grade/grade.h"
 #include "course/live/exercise_cast.h"
 #include "lab/base/encoding.h"
-#include "lab/rules/try/try_build.h"
+#include "lab/sim/try/try_build.h"
 
 #include <stdlib.h>
 #include <unistd.h>

@@ -12,9 +12,9 @@ $(net_library): $(call objects,$(net_sources)) $(llhttp_objects)
 $(core_library) $(net_library): lab/lab.mk
 	$(archive)
 
-# The other folders of lab/rules are linked with a student's rule.
+# The other folders of lab/sim are linked with a student's rule.
 lab_sources := $(filter-out lab/base/% lab/seam/%,$(call sources_in,lab))
-lab_sources += $(wildcard lab/live/scene/*.c lab/rules/try/*.c)
+lab_sources += $(wildcard lab/live/scene/*.c lab/sim/try/*.c)
 lab_library := $(OUT)/liblab.a
 
 # The code of the chat that needs no network. The lab's clients use it to speak the chat's protocol.
@@ -62,12 +62,12 @@ $(OUT)/obj/group/main.o: lab/main.c $(compiler) | ready
 # ---- the simulation of parts 1 to 4 ----
 
 # The simulated environment, without the file that is linked into each simulated process.
-model_sources := $(filter-out %/inside.c,$(wildcard lab/rules/parts/*.c))
+model_sources := $(filter-out %/inside.c,$(wildcard lab/sim/parts/*.c))
 model_library := $(OUT)/libmodel.a
 $(model_library): $(call objects,$(model_sources)) lab/lab.mk
 	$(archive)
 
-# libtry-PART.a is a part's real program without its rule and its I/O. The script lab/rules/kit/compile links it
+# libtry-PART.a is a part's real program without its rule and its I/O. The script lab/sim/harness/compile links it
 # with a rule and the simulation.
 try_parts := $(patsubst ABILITIES_%,%,$(filter ABILITIES_parte%,$(file <lab/plan/abilities.h)))
 try_libraries := $(foreach part,$(try_parts),$(OUT)/libtry-$(part).a)
@@ -79,16 +79,16 @@ $(try_libraries): lab/lab.mk | $(model_library) $(lab_library) $(core_library)
 
 define simulation_rules
 $(OUT)/libtry-$(1).a: $(call objects,$(call simulated_sources,$(1))) \
-	$(addprefix $(OUT)/obj/$(1)/,kit/checks.o parts/inside.o)
+	$(addprefix $(OUT)/obj/$(1)/sim/,harness/checks.o parts/inside.o)
 
 # A real node whose rule is another program.
 $(OUT)/$(1)-program: $(call objects,$(filter-out %/order.c,$(call sources_of,$(1)))) \
-		$(OUT)/obj/$(1)/kit/order_program.o $(net_library) $(core_library)
+		$(OUT)/obj/$(1)/sim/harness/order_program.o $(net_library) $(core_library)
 	$$(link)
 
-# These files of lab/rules include "order.h", so they are compiled once for each part.
-$(OUT)/obj/$(1)/%.o: CPPFLAGS += -iquote $(call folder_of,$(1)) -DPART=$(1)
-$(OUT)/obj/$(1)/%.o: lab/rules/%.c $(compiler) | ready
+# These files of lab/sim include "order.h", so they are compiled once for each part.
+$(OUT)/obj/$(1)/sim/%.o: CPPFLAGS += -iquote $(call folder_of,$(1)) -DPART=$(1)
+$(OUT)/obj/$(1)/sim/%.o: lab/sim/%.c $(compiler) | ready
 	$$(compile)
 endef
 $(foreach part,$(try_parts),$(eval $(call simulation_rules,$(part))))

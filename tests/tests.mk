@@ -116,7 +116,7 @@ fuzz_flags := -std=c11 -gline-tables-only -O1 -fno-sanitize-recover=all
 fuzzed_sources := $(core_sources) $(net_sources) $(lab_sources) $(paxos_sources) $(chat_sources)
 
 # No fuzzer links these parts of the lab.
-not_fuzzed := compose demo play rules run
+not_fuzzed := compose demo play run sim
 fuzzed_sources := $(filter-out $(not_fuzzed:%=lab/%/%) $(wildcard lab/*.c lab/live/*.c),$(fuzzed_sources))
 
 build/fuzz/libfuzzed.a: $(patsubst %.c,build/fuzz/obj/%.o,$(fuzzed_sources))

@@ -33,5 +33,5 @@ build/lint/%.ok: %.c .clang-tidy
 	$(Q)touch $@
 
 # These files include the "order.h" of a part.
-build/lint/lab/rules/kit/%.ok build/lint/lab/rules/parts/inside.ok: CPPFLAGS += -iquote parte4-leader -DPART=parte4
+build/lint/lab/sim/harness/%.ok build/lint/lab/sim/parts/inside.ok: CPPFLAGS += -iquote parte4-leader -DPART=parte4
 build/lint/lab/lesson/nodes/%.ok: CPPFLAGS += -iquote parte3-sequencer -DPART=parte3

@@ -11,8 +11,8 @@
 #include "course/engine/world/calm.h"
 #include "lab/base/rule_program.h"
 #include "lab/base/subprocess.h"
-#include "lab/rules/try/try.h"
 #include "lab/seam/course.h"
+#include "lab/sim/try/try.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@ live_folder := $(or $(call folder_of,$(LIVE_PART)),paxos)
 live_sources := $(call sources_of,$(live_folder))
 live_libraries := $(filter $(OUT)/obj/$(live_folder)/%,$(pages)) $(net_library) $(core_library)
 live_flags = $(CPPFLAGS) -std=c11 $(ALL_LDFLAGS) $(if $(filter paxos,$(live_folder)),-include paxos/rules/kept.h)
-live_rest = lab/rules/kit/ignore_invariants.c $(live_libraries) $(library_libs) -lm
+live_rest = lab/sim/harness/ignore_invariants.c $(live_libraries) $(library_libs) -lm
 
 # The rule is one file, in place of one source.
 live_replaced := $(filter $(live_sources),$(or $(value LIVE_REPLACES),$(live_folder)/order.c))

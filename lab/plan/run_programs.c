@@ -42,7 +42,7 @@ int run_find_program(const struct part_plan *plan, char *out, size_t size, struc
 /* Shortens `folder` to the top of the sources. */
 static bool go_up_to_sources(char *folder)
 {
-    while (access(PATH_OF("%s/lab/rules/try/try.h", folder), R_OK) != 0) {
+    while (access(PATH_OF("%s/lab/sim/try/try.h", folder), R_OK) != 0) {
         char *slash = strrchr(folder, '/');
         if (slash == NULL) {
             return false;

@@ -1,6 +1,6 @@
 /* The chat's rules must survive many random schedules, and the simulation must find each known bug.
  * SIM_SEED=123 runs only that seed, and SIM_SHOW=1 prints its events. */
-#include "lab/rules/chat/chat_world.h"
+#include "lab/sim/chat/chat_world.h"
 #include "tests/unit/unit.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* Paxos must survive 20,000 random schedules (PAXOS_SCHEDULES=N for another number, PAXOS_SEED=S for one),
  * and keep its invariants in all of them. Each known bug (PAXOS_VARIANT) must be found within 10,000. A
  * failing schedule is shrunk and printed. */
-#include "lab/rules/paxos/paxos_world.h"
+#include "lab/sim/paxos/paxos_world.h"
 #include "tests/unit/unit.h"
 
 #include "lab/base/processors.h"

@@ -128,7 +128,7 @@ def long_each_documented_bug_is_found():
 def variants(simulation):
     """The number and the name of each known bug of a simulation."""
     body = re.search(
-        r"enum \w+_variant \{(.*?)\};", read(ROOT, f"lab/rules/{simulation}/{simulation}_world.h"), re.S
+        r"enum \w+_variant \{(.*?)\};", read(ROOT, f"lab/sim/{simulation}/{simulation}_world.h"), re.S
     ).group(1)
     return [
         (number, name)

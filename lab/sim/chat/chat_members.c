@@ -1,0 +1,380 @@
+/* The servers of the simulated chat. A server does in memory what the real one does around the rules. */
+#include "lab/sim/chat/chat_world.h"
+
+#include "common/invariant.h"
+
+#include <assert.h>
+#include <sys/param.h>
+
+#define HOPS_MAX   2   /* how often a request is forwarded */
+#define RESTART_MS 700 /* after a crash between two actions */
+
+/* ---- the reference server ---- */
+
+/* A heartbeat is answered with the list, as if the server had asked for both at once. */
+static void handle_heartbeat(struct chat_world *world, const struct chat_server *server)
+{
+    if (!world->reference_down) {
+        reference_tick(&world->reference, world->now_ms);
+        reference_heartbeat(&world->reference, text_of(server->name));
+        const struct notice list = {.type = NOTICE_LIST, .servers = reference_list(&world->reference)};
+        chat_send(world, CHAT_REFERENCE, server->number,
+                  &(struct chat_event){.kind = EVENT_NOTICE, .notice = list});
+    }
+}
+
+/* ---- servers: the election or the lease ---- */
+
+static void do_coordination(struct chat_world *world, struct chat_server *server, struct coordinations *list);
+static void do_replication(struct chat_world *world, struct chat_server *server,
+                           struct replication_actions *list);
+
+static void handle_notice(struct chat_world *world, struct chat_server *server, const struct notice *notice)
+{
+    struct coordinations list = {0};
+    uint64_t now_ms = chat_local_ms(world, server);
+
+    if (world->options.leased) {
+        lease_hear(&server->lease, notice, now_ms, &list);
+    } else {
+        bully_hear(&server->bully, notice, now_ms, &list);
+    }
+    do_coordination(world, server, &list);
+}
+
+static void do_coordination(struct chat_world *world, struct chat_server *server, struct coordinations *list)
+{
+    for (size_t i = 0; i < list->count && server->up && !server->full; i++) {
+        const struct coordination *action = &list->items[i];
+        struct replication_actions actions = {0};
+        switch (action->type) {
+        case COORDINATION_SEND:
+            chat_send(world, server->number, action->to,
+                      &(struct chat_event){.kind = EVENT_NOTICE, .notice = action->notice});
+            break;
+        case COORDINATION_READ_LOCK:
+        case COORDINATION_SWAP_LOCK:
+            chat_send(world, server->number, VOLUME,
+                      &(struct chat_event){.kind = EVENT_LOCK, .on_lock = *action});
+            break;
+        case COORDINATION_LEAD:
+            RECORD(RECORD_MESSAGE, _("server%u starts to take over, in epoch %lld"), server->number,
+                   (long long)action->epoch);
+            replication_lead(&server->replication, action->epoch, &actions);
+            do_replication(world, server, &actions);
+            break;
+        case COORDINATION_STEP_DOWN:
+            RECORD(RECORD_MAIN, _("server%u steps down"), server->number);
+            replication_step_down(&server->replication);
+            break;
+        }
+    }
+    coordination_free(list);
+}
+
+/* ---- servers: the replication ---- */
+
+static void answer(struct chat_world *world, const struct chat_server *server, const struct change *change,
+                   bool refused)
+{
+    struct chat_request request;
+
+    if (!chat_request_of(change, &request)) {
+        return;
+    }
+    if (!refused && !world->acknowledged[request.client][request.number]) {
+        RECORD(RECORD_MAIN, _("server%u acknowledges request %u of client%u"), server->number, request.number,
+               request.client);
+        world->acknowledged[request.client][request.number] = true;
+        world->acknowledged_seq = MAX(change->seq, world->acknowledged_seq);
+        for (unsigned i = 1; i <= world->options.servers; i++) {
+            chat_check_reader(world, &world->servers[i]);
+        }
+    }
+    world->refused[request.client][request.number] |= refused;
+    chat_send(world, server->number, CHAT_CLIENT + request.client,
+              &(struct chat_event){.kind = EVENT_ANSWER, .request = request});
+}
+
+/* A server that was paused during its takeover may lead after its successor has started. The other
+ * servers then reject it. */
+static void begin_leading(struct chat_world *world, const struct chat_server *server)
+{
+    RECORD(RECORD_MAIN, _("%s is the primary"), server->name);
+    if (server->replication.epoch > world->last_epoch && chat_may_serve(world, server)) {
+        world->last_epoch = server->replication.epoch;
+        if (!world->options.split) { /* a split continues until two primaries accept writes */
+            chat_check_requests(world, server);
+        }
+    }
+}
+
+static void do_action(struct chat_world *world, struct chat_server *server, struct replication_action *action)
+{
+    const char *name = server->name;
+
+    switch (action->type) {
+    case REPLICATION_SEND:
+        chat_send_note(world, server->number, action);
+        break;
+    case REPLICATION_CUT:
+        RECORD(RECORD_MAIN, _("%s discards its changes after number %lld"), name,
+               (long long)action->note.seq);
+        while (server->disk.count > (size_t)action->note.seq) {
+            change_unref(server->disk.items[--server->disk.count]);
+        }
+        break;
+    case REPLICATION_WAITING:
+        RECORD(RECORD_MAIN, _("%s waits for servers that may have newer changes"), name);
+        break;
+    case REPLICATION_PROMISE:
+        /* A promise survives a crash. With a lease, the volume keeps the epoch instead. */
+        INVARIANT(world->options.leased || action->note.epoch > server->promised);
+        server->promised = action->note.epoch;
+        break;
+    case REPLICATION_RECORD:
+        INVARIANT(action->change->seq == (int64_t)server->disk.count + 1); /* the disk has no gap */
+        change_list_add(&server->disk, action->change);
+        break;
+    case REPLICATION_ANSWER:
+        /* A server flushes a change before it acknowledges the change. */
+        INVARIANT(action->change->seq <= (int64_t)server->disk.count);
+        answer(world, server, action->change, false);
+        break;
+    case REPLICATION_PUBLISH:
+        chat_send(world, server->number, CHAT_SUBSCRIBER,
+                  &(struct chat_event){.kind = EVENT_PUBLICATION, .change = change_ref(action->change)});
+        break;
+    case REPLICATION_LEADING:
+        begin_leading(world, server);
+        break;
+    case REPLICATION_DEPOSED:
+        RECORD(RECORD_DETAIL, _("%s learns of epoch %lld"), name, (long long)action->note.epoch);
+        handle_notice(world, server, &(struct notice){.type = NOTICE_DEPOSED, .epoch = action->note.epoch});
+        break;
+    case REPLICATION_DROPPED:
+        RECORD(RECORD_DETAIL, _("%s stops waiting for server%u"), name, action->to);
+        break;
+    case REPLICATION_RETURNED:
+        RECORD(RECORD_DETAIL, _("%s counts server%u as in sync"), name, action->to);
+        break;
+    }
+}
+
+/* Between any two actions the server may crash, or its disk may be full. */
+static void do_replication(struct chat_world *world, struct chat_server *server,
+                           struct replication_actions *list)
+{
+    for (size_t i = 0; i < list->count && server->up && !server->full; i++) {
+        if (!chat_fails(world, 1000) || !chat_tolerates_crash(world)) {
+            do_action(world, server, &list->items[i]);
+        } else if (!world->options.leased && chat_fails(world, 2)) {
+            server->full = true;
+        } else {
+            chat_server_crash(server);
+            chat_return_later(world, server, RESTART_MS);
+        }
+    }
+    replication_actions_free(list);
+}
+
+static void record_copy(const struct chat_world *world, const struct chat_server *server,
+                        const struct replication_note *note)
+{
+    struct chat_request request;
+    char text[80];
+
+    if (recorder.on && note->from != VOLUME &&
+        chat_request_of(note->changes.items[note->changes.count - 1], &request)) {
+        snprintf(text, sizeof text, _("copy of request %u of client%u"), request.number, request.client);
+        recorder_message(RECORD_MESSAGE, world->servers[note->from].name, server->name, text_of(text));
+    }
+}
+
+static void handle_note(struct chat_world *world, struct chat_server *server, const struct chat_event *event)
+{
+    struct replication_actions actions = {0};
+    struct replication_note note = event->note; /* the event still owns the changes */
+
+    if (world->options.variant == CHAT_SKIPS_FETCH && note.type == NOTE_ANSWER) {
+        return;
+    }
+    if (world->options.variant == CHAT_TRUSTS_PINGS && note.type == NOTE_PING && note.counted) {
+        note.ack_ms = (int64_t)server->replication.last_tick_ms;
+    }
+    if (note.changes.count > 0) {
+        if (world->loses_copies) {
+            return;
+        }
+        record_copy(world, server, &note);
+    }
+    replication_hear(&server->replication, &note, chat_local_ms(world, server), &actions);
+    do_replication(world, server, &actions);
+    if (server->up && note.type == NOTE_PING && !world->options.leased) {
+        handle_notice(world, server,
+                      &(struct notice){.type = NOTICE_COORDINATOR, .from = note.from, .epoch = note.epoch});
+    }
+}
+
+/* ---- servers: requests ---- */
+
+static void submit(struct chat_world *world, struct chat_server *server, const struct chat_request *request)
+{
+    struct replication_actions actions = {0};
+    struct change *change = chat_request_change(world, request);
+    int code = replication_submit(&server->replication, change, &actions, NULL);
+
+    RECORD(RECORD_MESSAGE, _("server%u gets request %u of client%u"), server->number, request->number,
+           request->client);
+    chat_check_sole_writer(world, server);
+    if (code != 0 || world->options.variant == CHAT_ANSWERS_EARLY) {
+        answer(world, server, change, code != 0);
+    }
+    do_replication(world, server, &actions);
+    change_unref(change);
+}
+
+/* A server that does not lead forwards the request. */
+static void handle_request(struct chat_world *world, struct chat_server *server,
+                           const struct chat_request *request)
+{
+    bool serves = chat_may_serve(world, server) || world->options.variant == CHAT_CHECKS_LEASE_LATE;
+    unsigned leader = world->options.leased ? server->lease.lock.owner : server->bully.coordinator;
+    if (serves && replication_leads(&server->replication)) {
+        submit(world, server, request);
+    } else if (leader != NO_SERVER && leader != server->number && request->hops < HOPS_MAX) {
+        struct chat_request forwarded = *request;
+        forwarded.hops++;
+        chat_send(world, server->number, leader,
+                  &(struct chat_event){.kind = EVENT_REQUEST, .request = forwarded});
+    }
+}
+
+/* ---- servers: ticks, starts and crashes ---- */
+
+static void tick_later(struct chat_world *world, const struct chat_server *server, uint64_t delay_ms)
+{
+    chat_later(world, delay_ms,
+               &(struct chat_event){.kind = EVENT_TICK, .to = server->number, .life = server->life});
+}
+
+static void tick(struct chat_world *world, struct chat_server *server)
+{
+    struct coordinations list = {0};
+    struct replication_actions actions = {0};
+    uint64_t now_ms = chat_local_ms(world, server);
+
+    if (world->options.leased) {
+        lease_tick(&server->lease, now_ms, &list);
+    } else {
+        bully_tick(&server->bully, now_ms, &list);
+        chat_send(world, server->number, CHAT_REFERENCE, &(struct chat_event){.kind = EVENT_HEARTBEAT});
+    }
+    do_coordination(world, server, &list);
+    if (server->up && !server->full) {
+        replication_tick(&server->replication, now_ms, &actions);
+        do_replication(world, server, &actions);
+    }
+    if (server->up) {
+        tick_later(world, server, CHAT_TICK_MS);
+    }
+}
+
+/* With a lease, the server replicates to the volume. Otherwise it replicates to the other servers. */
+static struct replication_options replication_options_of(const struct chat_world *world,
+                                                         const struct chat_server *server)
+{
+    static const struct text names[SERVERS_MAX + 1] = {{"", 0},        {"server1", 7}, {"server2", 7},
+                                                       {"server3", 7}, {"server4", 7}, {"server5", 7}};
+    enum chat_variant variant = world->options.variant;
+    struct replication_options options = {.self = server->number,
+                                          .patience_ms = CHAT_PATIENCE_MS,
+                                          .majority = world->options.majority};
+
+    if (world->options.leased) {
+        options.peers = SERVER_BIT(VOLUME);
+        options.never_drops = true;
+        return options;
+    }
+    options.peers = chat_all_servers(world) & ~SERVER_BIT(server->number);
+    options.promised = server->promised;
+    if (variant != CHAT_IGNORES_IN_SYNC && variant != CHAT_SKIPS_FETCH) {
+        options.names = names;
+    }
+    return options;
+}
+
+/* Starts the rules from the state on the disk. */
+static void start_rules(struct chat_world *world, struct chat_server *server)
+{
+    uint64_t now_ms = chat_local_ms(world, server);
+    bool ignores_drift = world->options.variant == CHAT_IMPATIENT_LEASE;
+    struct bully_options bully = {server->number, chat_all_servers(world), CHAT_TIMEOUT_MS,
+                                  .answer_ms = CHAT_PATIENCE_MS};
+    struct lease_options lease = {server->number, CHAT_LEASE_MS, ignores_drift ? 0 : CHAT_DRIFT_PPM};
+    struct replication_options replication = replication_options_of(world, server);
+
+    chat_free(&server->chat);
+    for (size_t i = 0; i < server->disk.count; i++) {
+        chat_apply(&server->chat, server->disk.items[i]);
+    }
+    bully_init(&server->bully, &bully, now_ms);
+    lease_init(&server->lease, &lease, now_ms);
+    replication_init(&server->replication, &replication, &server->chat, now_ms);
+    server->full = false;
+}
+
+void chat_server_start(struct chat_world *world, struct chat_server *server)
+{
+    assert(!server->up);
+    server->up = true;
+    start_rules(world, server);
+    tick_later(world, server, random_below(&world->random, CHAT_TICK_MS));
+}
+
+void chat_server_crash(struct chat_server *server)
+{
+    if (server->up) {
+        RECORD(RECORD_MAIN, _("server%u crashes"), server->number);
+        server->up = server->paused = false;
+        server->life++;
+        chat_free(&server->chat);
+    }
+}
+
+/* ---- events ---- */
+
+static void handle_at_server(struct chat_world *world, struct chat_server *server,
+                             const struct chat_event *event)
+{
+    assert(server->up && !server->paused && event->life == server->life);
+    if (event->kind == EVENT_TICK) {
+        tick(world, server);
+    } else if (event->kind == EVENT_NOTE) {
+        handle_note(world, server, event);
+    } else if (event->kind == EVENT_NOTICE) {
+        handle_notice(world, server, &event->notice);
+    } else {
+        handle_request(world, server, &event->request);
+    }
+    if (server->up && server->full) { /* The real server also reloads its state from the disk. */
+        RECORD(RECORD_MAIN, _("server%u has a full disk for a moment"), server->number);
+        start_rules(world, server);
+    }
+    chat_check_reader(world, server);
+}
+
+void chat_handle(struct chat_world *world, const struct chat_event *event)
+{
+    if (event->to >= CHAT_CLIENT) {
+        chat_client_handle(world, event);
+    } else if (event->to == CHAT_SUBSCRIBER) {
+        chat_subscriber_handle(world, event->change);
+    } else if (event->to == CHAT_REFERENCE) {
+        handle_heartbeat(world, &world->servers[event->from]);
+    } else if (event->to == VOLUME) {
+        chat_volume_handle(world, event);
+    } else {
+        handle_at_server(world, &world->servers[event->to], event);
+    }
+}

@@ -1,0 +1,104 @@
+/* The part of the simulation that is linked into each copy of the program. Compiled once for each part, which
+ * PART names. */
+#include "lab/plan/abilities.h"
+#include "lab/sim/harness/checks.h"
+#include "lab/sim/parts/simulation.h"
+
+int main(int argc, char **argv); /* of the real program */
+
+__attribute__((constructor)) void inside_register(void)
+{
+    sim.part_name = PART_NAME;
+    process_register(main, checks_reset_statics);
+}
+
+/* ---- update_log.h: a disk that survives a crash. A write is a step of its own. ---- */
+
+#if PART_HAS(LEADER)
+#include "common/actions.h"
+#include "update_log.h"
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
+struct sim_disk {
+    struct update_log *log;
+    struct buffer state; /* a snapshot of all updates up to state_seq */
+    struct buffer ids;   /* the ids of the last updates in `state` */
+    int64_t state_seq, epoch;
+    struct actions updates; /* those after the snapshot */
+    size_t written;         /* the number of updates that survive a crash */
+};
+
+int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder, struct kv_store *store,
+                    struct recent *applied, struct error *error)
+{
+    if (sim.current->disk == NULL) {
+        sim.current->disk = sim_allocate(sizeof *sim.current->disk);
+    }
+    struct sim_disk *disk = sim.current->disk;
+    disk->log = log;
+    disk->updates.count = disk->written;
+    log->applied = applied;
+    log->epoch = disk->epoch;
+    log->seq = disk->state_seq;
+    recent_restore(applied, buffer_text(&disk->ids));
+    if (disk->state.length > 0 && kv_store_restore(store, buffer_text(&disk->state), error) != 0) {
+        return error->code;
+    }
+    for (size_t i = 0; i < disk->written; i++) {
+        const struct message *update = disk->updates.items[i].message;
+        log->seq++;
+        if (update->seq != log->seq) {
+            return error_set(error, ERROR_FILE, "the numbers of the recorded updates are not consecutive");
+        }
+        kv_store_apply(store, update);
+        recent_add(applied, update->message_uuid, update->seq);
+    }
+    store->ordem_local = 0;
+    return 0;
+}
+
+static void finish_write(void *argument)
+{
+    struct sim_disk *disk = argument;
+
+    sim.current->open.write = NULL;
+    disk->written = disk->updates.count;
+    disk->epoch = disk->log->epoch;
+    disk->log->journal.on_written(&disk->log->journal);
+}
+
+void update_log_append(struct update_log *log, const struct message *update)
+{
+    actions_add(&sim.current->disk->updates, ACTION_RECORD, message_new(update));
+    log->seq = update->seq;
+    sim.current->open.write = finish_write;
+}
+
+void update_log_begin_epoch(struct update_log *log, int64_t epoch)
+{
+    log->epoch = epoch;
+    sim.current->open.write = finish_write;
+}
+
+int update_log_replace(struct update_log *log, int64_t epoch, int64_t seq, const struct kv_store *store,
+                       struct error *error)
+{
+    *sim.current->disk = (struct sim_disk){.log = log, .state_seq = seq, .epoch = epoch};
+    kv_store_snapshot((struct kv_store *)store, &sim.current->disk->state);
+    recent_write(log->applied, &sim.current->disk->ids);
+    log->seq = seq;
+    log->epoch = epoch;
+    sim.current->open.write = NULL;
+    return 0;
+}
+
+void journal_leave(struct journal *journal)
+{
+    sim.current->open.write = NULL;
+}
+
+void update_log_close(struct update_log *log)
+{
+}
+#endif

@@ -1,0 +1,444 @@
+/* One simulated run. The processes start. In the chaos that follows, a seed chooses among all possible steps,
+ * faults included. Then the run heals: all processes return and all messages arrive. Last, the processes get
+ * SIGTERM.
+ *
+ * Only the steps of the chaos are recorded. The other phases always take the first possible step. */
+#include "lab/sim/parts/simulation.h"
+
+#include "common/base/words.h"
+#include "common/loop/runtime.h"
+
+#define STEPS_MAX 20000 /* a longer run counts as endless */
+
+#define DISGUISE_ODDS 6 /* one run in so many of an exercise is disguised */
+
+#define ROUND_MS 500  /* between two ticks while the run heals */
+#define QUIET_MS 4000 /* healing ends after this time without a log line */
+/* Healing also ends after this time without a delivery. It is longer than a leader waits for a state. */
+#define STUCK_MS     15000
+#define LONG_WAIT_MS 36000 /* longer than a node of Parte 3 waits for a missing command */
+
+static struct scheduler {
+    struct random random;
+    unsigned steps;
+    bool has_faults, may_wait_long, deleted_queue;
+    size_t replayed;
+} scheduler;
+
+/* ---- the possible steps ---- */
+
+/* With `repairs`, processes may start, resume and connect. */
+static void offer_work(bool repairs)
+{
+    offers_clear();
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        if (process->up && !process->paused) {
+            network_offer(process, repairs);
+            if (process->open.write != NULL) {
+                sim_offer(12, STEP_WRITE, process, 0);
+            }
+        } else if (repairs && process->paused) {
+            sim_offer(2, STEP_RESUME, process, 0);
+        } else if (repairs && (sim.chaos || !process->absent)) {
+            sim_offer(process->started ? 8 : 3, STEP_START, process, 0);
+        }
+        if (!sim.chaos && offers_exist()) {
+            return;
+        }
+    }
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        if (process->up && !process->paused) {
+            clients_offer(process);
+        }
+    }
+}
+
+static void offer_faults(void)
+{
+    bool crashes = sim.trial->run.faults >= TRY_CRASHES;
+    bool all_may_die = crashes;
+
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        all_may_die = all_may_die && network_may_kill(process);
+        if (process->up && !process->paused) {
+            network_offer_faults(process);
+            sim_offer(1, STEP_PAUSE, process, 0);
+            if (process->holds && scheduler.may_wait_long) {
+                sim_offer(60, STEP_WAIT, process, 0);
+            }
+            if ((crashes || process->number >= SIM_NODES) && network_may_kill(process)) {
+                sim_offer(process->open.write != NULL ? 6 : 2, STEP_KILL, process, 0);
+            }
+        }
+    }
+    if (all_may_die) {
+        sim_offer(1, STEP_KILL_ALL, sim.processes, 0);
+    }
+}
+
+/* ---- taking a step ---- */
+
+static void log_lab(const char *event, const struct sim_process *process)
+{
+    sim_log("lab", event, "\"target\":\"%s\"", process->name);
+}
+
+/* Closes the connections of a process that has exited or was killed. */
+static void clean_up(struct sim_process *process)
+{
+    if (!process->up) {
+        network_drop(process);
+        clients_drop(process);
+        process->open = (struct sim_handles){0};
+        process->paused = false;
+        sim.changed_ms = sim.now_ms;
+    }
+}
+
+static void kill_process(struct sim_process *process)
+{
+    if (process->up) {
+        log_lab("kill", process);
+        process->up = false;
+        clean_up(process);
+    }
+}
+
+static void start_process(struct sim_process *process)
+{
+    if (process->started) {
+        log_lab("restart", process);
+    }
+    sim.changed_ms = sim.now_ms;
+    process_start(process);
+    if (!process->up) {
+        sim.trial->result.problem = N_("a node cannot start again with the updates on its disk");
+        process->absent = true;
+    }
+    clean_up(process);
+}
+
+static void tick(void *argument)
+{
+    struct runtime *runtime = argument;
+
+    runtime->on_tick(runtime, sim.now_ms);
+}
+
+static void terminate(void *argument)
+{
+    struct runtime *runtime = argument;
+
+    runtime->on_signal(runtime, "SIGTERM");
+}
+
+static void pass_time(unsigned ms)
+{
+    sim.now_ms += ms;
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        if (process->up && !process->paused) {
+            process_call(process, tick, process->open.runtime);
+            clean_up(process);
+        }
+    }
+}
+
+static void take_step(struct try_step step);
+static void wait_without_repairs(unsigned ms);
+
+/* All other processes pause, while a node with a gap waits for a long time. */
+static void wait_alone(const struct sim_process *process)
+{
+    for (struct sim_process *other = sim.processes; other < sim.processes + sim.count; other++) {
+        if (other != process && other->up && !other->paused) {
+            take_step((struct try_step){STEP_PAUSE, other->number});
+        }
+    }
+    scheduler.may_wait_long = false;
+    sim.chaos = false;
+    wait_without_repairs(LONG_WAIT_MS);
+    sim.chaos = true;
+}
+
+static void take_step(struct try_step step)
+{
+    struct sim_process *process = &sim.processes[step.process];
+
+    sim.step_random = (struct random){step.seed};
+    scheduler.steps++;
+    sim.trial->result.endless |= scheduler.steps > STEPS_MAX;
+    scheduler.deleted_queue |= step.kind == STEP_DELETE_QUEUE;
+    switch (step.kind) {
+    case STEP_START:
+        start_process(process);
+        break;
+    case STEP_KILL:
+        kill_process(process);
+        break;
+    case STEP_KILL_ALL:
+        for (struct sim_process *each = sim.processes; each < sim.processes + sim.count; each++) {
+            kill_process(each);
+        }
+        break;
+    case STEP_PAUSE:
+    case STEP_RESUME:
+        process->paused = step.kind == STEP_PAUSE;
+        log_lab(process->paused ? "pause" : "resume", process);
+        break;
+    case STEP_TICK:
+        pass_time(sim.is_disguised ? ROUND_MS : RUNTIME_TICK_MS);
+        break;
+    case STEP_WAIT:
+        wait_alone(process);
+        break;
+    case STEP_WRITE:
+        process_call(process, process->open.write, process->disk);
+        clean_up(process);
+        break;
+    case STEP_SUBMIT:
+    case STEP_RETRY:
+        process_call(process, clients_take_step, &step);
+        clean_up(process);
+        break;
+    default:
+        process_call(process, network_take_step, &step);
+        clean_up(process);
+    }
+}
+
+/* Takes steps until all processes are idle. */
+static void settle(bool repairs)
+{
+    for (offer_work(repairs); offers_exist() && !sim.trial->result.endless; offer_work(repairs)) {
+        take_step(*offers_choose_first());
+    }
+}
+
+static void wait_without_repairs(unsigned ms)
+{
+    for (unsigned waited = 0; waited < ms; waited += RUNTIME_TICK_MS) {
+        pass_time(RUNTIME_TICK_MS);
+        settle(false);
+    }
+}
+
+/* ---- the phases of a run ---- */
+
+static const char *role_of(unsigned process, unsigned leaders)
+{
+    if (process >= SIM_NODES) {
+        return "sequencer";
+    }
+    if (!sim_has(HAS_LEADER)) {
+        return "node";
+    }
+    return process < leaders ? "leader" : "follower";
+}
+
+/* The second sequencer always starts later. With crashes, one in four of the other processes does. */
+static bool starts_late(unsigned process, enum try_faults faults)
+{
+    if (process > SIM_NODES) {
+        return true;
+    }
+    return sim_has(HAS_NUMBERS) && faults >= TRY_CRASHES && random_below(&scheduler.random, 4) == 0;
+}
+
+static void begin(struct try_trial *trial)
+{
+    static const char *const names[] = {"node1", "node2", "node3", "sequencer", "sequencer2"};
+    enum try_faults faults = trial->run.faults;
+    bool calm = faults == TRY_DELAYS || faults == TRY_GAP;
+    unsigned leaders = faults == TRY_TWO_LEADERS ? 2 : 1;
+
+    sim = (struct simulation){.part_name = sim.part_name,
+                              .abilities = sim.abilities,
+                              .is_exercise = sim.is_exercise,
+                              .trial = trial,
+                              .count = SIM_NODES,
+                              .now_ms = 1000};
+    sim.is_disguised = sim.is_exercise && random_mix(trial->run.seed, 2) % DISGUISE_ODDS == 0;
+    scheduler = (struct scheduler){.random = {random_mix(trial->run.seed, 1)}};
+    scheduler.has_faults = !calm;
+    scheduler.may_wait_long = faults == TRY_CRASHES && random_below(&scheduler.random, 2) == 0;
+    sim_free_all();
+    network_begin();
+    clients_begin();
+    if (sim_has(HAS_SEQUENCER)) {
+        sim.count += calm ? 1 : 2;
+    }
+    for (unsigned i = 0; i < sim.count; i++) {
+        bool late = starts_late(i, faults);
+        sim.processes[i] =
+            (struct sim_process){.number = i, .name = names[i], .role = role_of(i, leaders), .absent = late};
+        if (!late) {
+            start_process(&sim.processes[i]);
+        }
+    }
+    settle(true);
+    if (sim_has(HAS_LEADER)) {
+        wait_without_repairs(3 * RUNTIME_TICK_MS); /* the leader listens before it leads */
+    }
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        process->absent = process->number > SIM_NODES;
+    }
+    enum try_faults first_with_recovery = sim_has(HAS_LEADER) ? TRY_GAP : TRY_CRASHES;
+    sim.no_recovery = faults < first_with_recovery;
+}
+
+/* True if the chaos ends now. One in four runs with two leaders ends it while the follower waits for the
+ * state of a new epoch, so the second leader disappears during that wait. */
+static bool ends_early(const struct try_run *run)
+{
+    const struct sim_process *follower = &sim.processes[SIM_NODES - 1];
+
+    return run->faults == TRY_TWO_LEADERS && run->seed % 4 == 0 && follower->asks &&
+           follower->epoch != MESSAGE_NO_EPOCH;
+}
+
+/* Returns NULL if no step is left. */
+static const struct try_step *choose_step(struct try_trial *trial)
+{
+    if (!offers_exist()) {
+        return NULL;
+    }
+    if (trial->replay != NULL) {
+        return offers_choose_recorded(trial->replay, &scheduler.replayed);
+    }
+    if (trial->path != NULL) {
+        return offers_choose_on_path(trial->path);
+    }
+    return offers_choose_randomly(&scheduler.random);
+}
+
+static void run_chaos(struct try_trial *trial)
+{
+    struct try_run *run = &trial->run;
+    size_t most = 60 + 24 * run->commands;
+    unsigned odds = 2U << random_below(&scheduler.random, 4); /* one step in this many may be a fault */
+
+    sim.chaos = true;
+    while (run->count < most && !trial->result.endless && !ends_early(run)) {
+        bool with_faults = trial->replay != NULL || random_below(&scheduler.random, odds) == 0;
+        offer_work(true);
+        if (offers_exist() || run->faults >= TRY_CRASHES) {
+            if (scheduler.has_faults && with_faults) {
+                offer_faults();
+            }
+            if (trial->path == NULL) {
+                sim_offer(run->faults >= TRY_CRASHES ? 4 : 1, STEP_TICK, sim.processes, 0);
+            }
+        }
+        const struct try_step *step = choose_step(trial);
+        if (step == NULL) {
+            break;
+        }
+        run->steps[run->count++] = *step;
+        take_step(*step);
+    }
+    sim.chaos = false;
+}
+
+static void heal(void)
+{
+    const struct try_result *result = &sim.trial->result;
+    unsigned quiet_ms = sim.no_recovery ? 2 * ROUND_MS : QUIET_MS;
+    unsigned stuck_ms = sim.no_recovery ? QUIET_MS : STUCK_MS;
+    uint64_t logged_ms = sim.now_ms;
+
+    settle(true);
+    sim.changed_ms = sim.now_ms;
+    while (sim.now_ms < logged_ms + quiet_ms && sim.now_ms < sim.changed_ms + stuck_ms && !result->endless) {
+        size_t length = result->log_length;
+        pass_time(ROUND_MS);
+        settle(true);
+        if (result->log_length > length) {
+            logged_ms = sim.now_ms;
+        }
+    }
+}
+
+/* The functions check_… end a run. Each returns a problem that the judge cannot see, or NULL. */
+
+/* A node that crashed or lost its queue may get a command only as part of a state. A waiting client then
+ * times out and retries. */
+static const char *check_clients(void)
+{
+    heal();
+    if (!sim_has(HAS_NUMBERS) || sim.calls.answered == sim.calls.submitted) {
+        return NULL;
+    }
+    if (scheduler.deleted_queue || sim.calls.answered + sim.calls.repeating == sim.calls.submitted) {
+        wait_without_repairs(LONG_WAIT_MS);
+    }
+    return sim.calls.answered < sim.calls.submitted ? N_("a client never gets an answer") : NULL;
+}
+
+/* node2 has lost the first command. It must deliver all later ones. */
+static const char *check_gap(void)
+{
+    sim.trial->result.excused =
+        ~(TRY_BIT(GUARANTEE_NO_DUPLICATES) | TRY_BIT(GUARANTEE_NO_CREATION) | TRY_BIT(GUARANTEE_TOTAL));
+    wait_without_repairs(LONG_WAIT_MS);
+    if (sim.processes[1].deliveries + 1 < sim.calls.submitted) {
+        return N_("a node does not deliver the commands after one that is lost for good (ACTION_RECOVER, "
+                  "then order_give_up)");
+    }
+    return NULL;
+}
+
+/* Two leaders may lose each other's updates. But one must remain, and all nodes must follow it. */
+static const char *check_leaders(void)
+{
+    sim.trial->result.excused = ~0U;
+    if (sim.trial->run.seed % 2 == 0) { /* the second leader leaves for good, and the first is restarted */
+        kill_process(&sim.processes[0]);
+        kill_process(&sim.processes[1]);
+        sim.processes[0].absent = sim.processes[1].absent = true;
+        /* Let the follower connect before the leader starts. Otherwise the leader may need a second start. */
+        settle(true);
+        sim.processes[0].absent = false;
+    }
+    heal();
+    unsigned ok = sim.calls.ok;
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        if (process->up) {
+            take_step((struct try_step){STEP_SUBMIT, process->number});
+        }
+    }
+    heal();
+    if (sim.calls.ok != ok + 1) {
+        return N_("two leaders were started, and in the end none or both accept writes");
+    }
+    if (!clients_see_equal_stores()) {
+        return N_("two leaders were started, and in the end the stores differ");
+    }
+    return NULL;
+}
+
+void sim_run(struct try_trial *trial)
+{
+    const char *problem = NULL;
+    unsigned deliveries = 0;
+
+    begin(trial);
+    run_chaos(trial);
+    if (trial->run.faults == TRY_GAP && sim.no_recovery) {
+        problem = check_gap();
+    } else if (trial->run.faults == TRY_TWO_LEADERS) {
+        problem = check_leaders();
+    } else {
+        problem = check_clients();
+    }
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        deliveries += process->deliveries;
+        /* After the second signal, a node does not wait for its clients. */
+        for (int signals = 0; signals < 2 && process->up && !trial->result.endless; signals++) {
+            process_call(process, terminate, process->open.runtime);
+        }
+    }
+    settle(false);
+    if (trial->result.problem == NULL && deliveries > 0) {
+        trial->result.problem = problem;
+    }
+}

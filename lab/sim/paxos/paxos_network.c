@@ -1,0 +1,133 @@
+#include "lab/sim/paxos/paxos_network.h"
+
+#include "lab/sim/paxos/paxos_bugs.h"
+#include "lab/sim/paxos/paxos_commit.h"
+#include "lab/sim/paxos/paxos_members.h"
+#include "lab/sim/paxos/paxos_stores.h"
+
+#include <assert.h>
+
+#define CHANCES 64 /* `loss` and `again` of the fault mix are chances in this many */
+
+/* ---- describing ---- */
+
+/* "promise 2.1 [1: x=7 (1.2)]": in instance 1, the acceptor has accepted x=7 under ballot 1.2. */
+static void describe_message(const struct paxos_message *message, struct buffer *out)
+{
+    buffer_add_string(out, paxos_type_name(message->type));
+    if (message->ballot.round > 0) {
+        buffer_add_format(out, " %llu.%u", (unsigned long long)message->ballot.round,
+                          message->ballot.proposer);
+    }
+    for (size_t i = 0; i < message->count; i++) {
+        const struct proposal *proposal = &message->proposals[i];
+        buffer_add_format(out, " [%llu:%s", (unsigned long long)proposal->instance,
+                          proposal->value == NULL ? " no-op" : "");
+        for (size_t c = 0; proposal->value != NULL && c < proposal->value->count; c++) {
+            unsigned number = (unsigned)proposal->value->commands[c].timestamp;
+            unsigned resource = world.operations[(number - 1) % WORLD_OPERATIONS].resource;
+            buffer_add_format(out, " %c=%u", 'x' + (int)resource, number);
+        }
+        if (ballot_compare(proposal->ballot, message->ballot) != 0) {
+            buffer_add_format(out, " (%llu.%u)", (unsigned long long)proposal->ballot.round,
+                              proposal->ballot.proposer);
+        }
+        buffer_add_char(out, ']');
+    }
+}
+
+static void describe_store_message(const struct store_message *message, struct buffer *out)
+{
+    static const char *const types[] = {
+        [STORES_PREPARE] = "prepare",     [STORES_COMMIT] = "commit",       [STORES_COMPARE] = "finished",
+        [STORES_COMPLETE] = "complete",   [STORES_STATE] = "state",         [STORES_COPY] = "copy from store",
+        [STORES_GET_STATE] = "get state", [STORES_DOUBT] = "get outcome",   [STORES_OUTCOME] = "committed",
+        [STORES_READ] = "read",           [STORES_VALUE] = "value of write"};
+    static const char *const answers[] = {
+        [STORE_READY] = "ready", [STORE_BUSY] = "busy", [STORE_DONE] = "done", [STORE_UNKNOWN] = "unknown"};
+
+    buffer_add_format(out, "%s %llu",
+                      message->type == STORES_ANSWER ? answers[message->answer] : types[message->type],
+                      (unsigned long long)message->last);
+}
+
+static void record_packet(const struct paxos_packet *packet, bool lost)
+{
+    bool is_main; /* the packet belongs to one of the two phases of Paxos or of a commit */
+    struct buffer text = {0};
+
+    if (packet->message != NULL) {
+        is_main = packet->message->type <= PAXOS_NACK;
+        describe_message(packet->message, &text);
+    } else {
+        is_main = packet->stores.type <= STORES_ANSWER;
+        describe_store_message(&packet->stores, &text);
+    }
+    if (lost) {
+        buffer_add_string(&text, _(", lost"));
+    } else if (packet->again) {
+        buffer_add_string(&text, _(", again"));
+    }
+    enum recorder_level level = is_main && !lost ? RECORD_MESSAGE : RECORD_DETAIL;
+    recorder_message(level, packet->from->name, packet->to->name, buffer_text(&text));
+    buffer_free(&text);
+}
+
+/* ---- delivering ---- */
+
+static void member_receive(struct paxos_member *member, struct paxos_message *message, uint64_t draw)
+{
+    if (distort_receive(member, message)) {
+        return;
+    }
+    if (member->role == TO_PROPOSERS) {
+        proposer_receive(&member->proposer, message, draw, &world.actions);
+        proposer_propose(&member->proposer, &world.actions);
+    } else if (member->role == TO_LEARNERS) {
+        learner_receive(&member->learner, message, &world.actions);
+    } else {
+        acceptor_receive(&member->acceptor, message, &world.actions);
+    }
+    member_perform(member);
+}
+
+static void receive_packet(const struct paxos_packet *packet, uint64_t draw)
+{
+    if (packet->message != NULL) {
+        struct paxos_message *message = distort_message(packet);
+        member_receive(packet->to, message, draw);
+        paxos_message_release(message);
+    } else if (packet->to->role == STORE_ROLE) {
+        stores_receive(packet);
+    } else {
+        commit_receive(packet);
+    }
+}
+
+void network_deliver(size_t place, uint64_t draw, bool skipped)
+{
+    struct paxos_packet packet = world.packets[place];
+    unsigned luck = (unsigned)(draw % CHANCES);
+    bool is_unlucky = world.step < packet.from->cut_until[packet.to->place] || luck < world.mix.loss;
+    bool lost = !packet.to->up || (is_unlucky && !world.healing);
+    bool stays = !world.healing && !lost && luck >= CHANCES - world.mix.again;
+
+    assert(place < world.packets_count);
+    world.work++;
+    if (stays) {
+        world.packets[place].again = true;
+    } else {
+        world.packets_count--;
+        memmove(&world.packets[place], &world.packets[place + 1],
+                (world.packets_count - place) * sizeof packet);
+    }
+    if (recorder.on && !skipped) {
+        record_packet(&packet, lost);
+    }
+    if (!lost && !skipped) {
+        receive_packet(&packet, draw / CHANCES);
+    }
+    if (!stays) {
+        paxos_message_release(packet.message);
+    }
+}

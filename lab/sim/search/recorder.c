@@ -1,0 +1,304 @@
+/* Records the events of a simulated run, and presents them as a story, a picture and a scene. */
+#include "lab/sim/search/cluster.h"
+
+#include "common/invariant.h"
+#include "common/memory.h"
+#include "lab/diagram/diagram.h"
+
+#include <ctype.h>
+
+#define NAME_SIZE    48
+#define STORY_WIDTH  76
+#define PICTURE_ROWS 150
+
+struct recorder_item {
+    enum recorder_level level;
+    bool is_action;                      /* an action of a scene, not an event */
+    bool is_lost;                        /* a message that never arrives */
+    char from[NAME_SIZE], to[NAME_SIZE]; /* `to` is empty for a sentence */
+    char text[160];
+};
+
+static struct {
+    struct recorder_item *items;
+    size_t count, capacity;
+} recorded, lines; /* select_lines fills `lines` */
+
+struct recorder recorder;
+
+/* ---- recording ---- */
+
+static const char *line_of(const struct recorder_item *item)
+{
+    static char line[sizeof *item + 8];
+
+    snprintf(line, sizeof line, "%s → %s: %s", item->from, item->to, item->text);
+    return item->to[0] != '\0' ? line : item->text;
+}
+
+static void record(const struct recorder_item *item)
+{
+    if (recorder.on) {
+        *memory_add(recorded.items, recorded.count, recorded.capacity) = *item;
+        if (recorder.echo != NULL && !item->is_action) {
+            fprintf(recorder.echo, "    %s\n", line_of(item));
+        }
+    }
+}
+
+static void on_failed_invariant(const char *file, int line, const char *condition)
+{
+    if (recorder.failed_invariant[0] != '\0') {
+        return;
+    }
+    snprintf(recorder.failed_invariant, sizeof recorder.failed_invariant, _("%s:%d: an invariant fails: %s"),
+             basename(file), line, condition);
+    RECORD(RECORD_DETAIL, "%s", recorder.failed_invariant);
+    if (recorder.invariants_end_run) {
+        recorder_violation(CLUSTER_PROPERTIES, "%s", recorder.failed_invariant);
+    }
+}
+
+void recorder_begin(bool on)
+{
+    recorder = (struct recorder){.on = on,
+                                 .echo = recorder.echo,
+                                 .tolerated = recorder.tolerated,
+                                 .invariants_end_run = recorder.invariants_end_run};
+    recorded.count = 0;
+    invariant_handler = on_failed_invariant;
+}
+
+void recorder_event(enum recorder_level level, const char *format, ...)
+{
+    struct recorder_item item = {.level = level};
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(item.text, sizeof item.text, format, arguments);
+    va_end(arguments);
+    size_t length = strcspn(item.text, " ");
+    bool starts_with_member = length > 0 && isdigit((unsigned char)item.text[length - 1]);
+    if (starts_with_member && length < NAME_SIZE) {
+        memcpy(item.from, item.text, length);
+    }
+    record(&item);
+}
+
+void recorder_act(enum recorder_level level, const char *member, const char *sentence)
+{
+    struct recorder_item item = {.level = level};
+
+    if (strncmp(sentence, member, strlen(member)) == 0) {
+        text_copy(item.from, sizeof item.from, text_of(member));
+    }
+    text_copy(item.text, sizeof item.text, text_cut(text_of(sentence), sizeof item.text - 1));
+    record(&item);
+}
+
+static void record_message(struct recorder_item item, const char *from, const char *to, struct text text)
+{
+    text_copy(item.from, sizeof item.from, text_of(from));
+    text_copy(item.to, sizeof item.to, text_of(to));
+    text_copy(item.text, sizeof item.text, text);
+    record(&item);
+}
+
+void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text)
+{
+    record_message((struct recorder_item){.level = level}, from, to, text);
+}
+
+void recorder_loss(enum recorder_level level, const char *from, const char *to, struct text text)
+{
+    record_message((struct recorder_item){.level = level, .is_lost = true}, from, to, text);
+}
+
+void recorder_scene(const char *format, ...)
+{
+    if (recorder.on) {
+        struct recorder_item item = {.is_action = true};
+        va_list arguments;
+        va_start(arguments, format);
+        vsnprintf(item.text, sizeof item.text, format, arguments);
+        va_end(arguments);
+        record(&item);
+    }
+}
+
+void recorder_violation(unsigned property, const char *format, ...)
+{
+    va_list arguments;
+
+    if (recorder.failed) {
+        return;
+    }
+    recorder.violated |= 1U << property;
+    if ((recorder.tolerated & 1U << property) == 0) {
+        va_start(arguments, format);
+        vsnprintf(recorder.finding, sizeof recorder.finding, format, arguments);
+        va_end(arguments);
+        recorder.property = property;
+        recorder.failed = true;
+        recorder.on = false;
+    }
+}
+
+/* ---- the story ---- */
+
+/* Joins equal messages from one sender, or to one receiver, into one line. */
+static bool join(struct recorder_item *line, const struct recorder_item *item)
+{
+    bool same_sender = strcmp(line->from, item->from) == 0;
+    bool same_receiver = strcmp(line->to, item->to) == 0;
+    char *names = same_sender ? line->to : line->from;
+    const char *name = same_sender ? item->to : item->from;
+    size_t length = strlen(names);
+    bool is_same_message = item->to[0] != '\0' && strcmp(line->text, item->text) == 0;
+    bool fits = length + strlen(", ") + strlen(name) < NAME_SIZE;
+
+    if (!is_same_message || same_sender == same_receiver || !fits) {
+        return false;
+    }
+    stpcpy(stpcpy(names + length, ", "), name);
+    return true;
+}
+
+static bool is_named_in_finding(const char *member)
+{
+    return member[0] != '\0' && strstr(recorder.finding, member) != NULL;
+}
+
+/* Evidence repeats if a member sends one answer to several receivers. */
+static bool is_shown(const struct recorder_item *item)
+{
+    if (item->level != RECORD_EVIDENCE) {
+        return item->level > RECORD_DETAIL;
+    }
+    bool is_repeated = lines.count > 0 && strcmp(lines.items[lines.count - 1].text, item->text) == 0;
+    return is_named_in_finding(item->from) && !is_repeated;
+}
+
+/* Fills `lines` with the recorded events that a story shows. Returns their number. */
+static size_t select_lines(bool joined)
+{
+    lines.count = 0;
+    for (size_t i = 0; i < recorded.count; i++) {
+        const struct recorder_item *item = &recorded.items[i];
+        if (!is_shown(item)) {
+            continue;
+        }
+        bool is_joined = joined && lines.count > 0 && join(&lines.items[lines.count - 1], item);
+        if (!is_joined) {
+            *memory_add(lines.items, lines.count, lines.capacity) = *item;
+        }
+    }
+    return lines.count;
+}
+
+size_t recorder_length(void)
+{
+    return select_lines(true);
+}
+
+/* Repetitions are the least useful lines. Lines about a member that the finding names are the most useful
+ * ones. */
+static unsigned weight_of(size_t index)
+{
+    const struct recorder_item *line = &lines.items[index];
+    bool is_named = is_named_in_finding(line->from) || is_named_in_finding(line->to);
+
+    if (line->level == RECORD_EVIDENCE) {
+        return RECORD_EVIDENCE;
+    }
+    for (size_t i = index > RECORDER_STORY_LINES ? index - RECORDER_STORY_LINES : 0; i < index; i++) {
+        const struct recorder_item *earlier = &lines.items[i];
+        if (strcmp(earlier->text, line->text) == 0 && strcmp(earlier->from, line->from) == 0 &&
+            strcmp(earlier->to, line->to) == 0) {
+            return RECORD_DETAIL;
+        }
+    }
+    return is_named ? RECORD_MAIN : line->level;
+}
+
+void recorder_add_story(struct buffer *out, size_t lines_max)
+{
+    const size_t ending = 3; /* the last lines always stay */
+    size_t count = select_lines(true);
+    size_t excess = count > lines_max ? count - lines_max + 1 : 0;
+    size_t left_out = 0;
+
+    /* A line that is left out gets the level RECORD_DETAIL. */
+    for (unsigned weight = RECORD_DETAIL; weight <= RECORD_MAIN; weight++) {
+        for (size_t i = 0; left_out < excess && i + ending < lines.count; i++) {
+            if (lines.items[i].level != RECORD_DETAIL && weight_of(i) == weight) {
+                lines.items[i].level = RECORD_DETAIL;
+                left_out++;
+            }
+        }
+    }
+    if (left_out > 0) {
+        buffer_add_format(out, _("    (%zu lines are left out; the picture has more)\n"), left_out);
+    }
+    for (size_t i = 0; i < lines.count; i++) {
+        const char *line = line_of(&lines.items[i]);
+        size_t length = text_of_width(text_of(line), STORY_WIDTH - 1).length;
+        if (lines.items[i].level != RECORD_DETAIL) {
+            buffer_add_format(out, "    %.*s%s\n", (int)length, line, line[length] != '\0' ? "…" : "");
+        }
+    }
+}
+
+/* ---- the picture ---- */
+
+static void draw_item(struct diagram *diagram, const struct recorder_item *item)
+{
+    if (item->is_lost) {
+        diagram_lose(diagram, diagram_send(diagram, item->from, item->to, item->text));
+    } else if (item->to[0] != '\0') {
+        diagram_arrive(diagram, diagram_send(diagram, item->from, item->to, item->text));
+    } else if (item->from[0] != '\0') {
+        diagram_mark(diagram, item->from, DIAGRAM_EVENT, item->text + strlen(item->from));
+    } else {
+        diagram_mark(diagram, NULL, DIAGRAM_EVENT, item->text);
+    }
+}
+
+void recorder_add_picture(struct buffer *out, const char *title, const char *legend)
+{
+    size_t count = select_lines(false);
+    size_t first = count > PICTURE_ROWS ? count - PICTURE_ROWS : 0;
+    struct diagram diagram = {0};
+    struct buffer heading = {0};
+    struct buffer paragraph = {0};
+
+    for (size_t i = first; i < lines.count; i++) {
+        draw_item(&diagram, &lines.items[i]);
+    }
+    buffer_add_format(&heading, "✗ %s: %s", title, recorder.finding);
+    buffer_add_format(&paragraph, "%s %s", legend, first > 0 ? _("Only the end of the run is shown.") : "");
+    diagram_write_page(&diagram, buffer_string(&heading), buffer_string(&paragraph), out);
+    diagram_free(&diagram);
+    buffer_free(&heading);
+    buffer_free(&paragraph);
+}
+
+/* ---- the scene: the first event after some actions is the caption of their step ---- */
+
+void recorder_add_scene(struct buffer *out)
+{
+    struct buffer actions = {0};
+
+    for (size_t i = 0; i < recorded.count; i++) {
+        const struct recorder_item *item = &recorded.items[i];
+        if (item->is_action) {
+            buffer_add_format(&actions, "  %s\n", item->text);
+        } else if (actions.length > 0 && item->level != RECORD_DETAIL && item->level != RECORD_EVIDENCE) {
+            buffer_add_format(out, "step %s\n%.*s", line_of(item), (int)actions.length, actions.bytes);
+            buffer_clear(&actions);
+        }
+    }
+    buffer_add_format(out, "step ✗ %s\n", recorder.finding);
+    buffer_add_text(out, buffer_text(&actions));
+    buffer_free(&actions);
+}

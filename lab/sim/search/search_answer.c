@@ -1,0 +1,123 @@
+/* The answer of `lab try paxos` and `lab try parte5`, as text or as JSON. */
+#include "lab/sim/search/search.h"
+
+#include "common/config.h"
+#include "common/system/file.h"
+#include "lab/base/program_image.h"
+
+#include <inttypes.h>
+
+#define TITLE_WIDTH 26 /* columns */
+
+const char *cluster_saved_path(const struct cluster_search *search, const char *name, const char *extension)
+{
+    static char path[PATH_MAX];
+
+    return path_format(path, "%s.found/%s%s", search->program, name, extension);
+}
+
+const char *cluster_scene_obstacle(const struct cluster_search *search, unsigned property)
+{
+    if (search->sum.of[property].smallest.stage > 0) {
+        return _("lab live cannot repeat the faults and the timing of this run");
+    }
+    bool is_visible = (search->engine->scene_properties & 1U << property) != 0;
+    return is_visible ? NULL : _("lab live cannot show this violation");
+}
+
+/* Prefers the earlier stage, and then the shorter story. Stories that are shown in full count as equal. */
+static bool is_clearer(const struct property_result *result, const struct property_result *than)
+{
+    if (result->smallest.stage != than->smallest.stage) {
+        return result->smallest.stage < than->smallest.stage;
+    }
+    return than->length > RECORDER_STORY_LINES && result->length < than->length;
+}
+
+unsigned cluster_find_shown(const struct cluster_search *search)
+{
+    unsigned shown = CLUSTER_PROPERTIES;
+
+    for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
+        const struct property_result *result = &search->sum.of[p];
+        if (result->tally.broken > 0 && search->engine->is_costly) {
+            return p;
+        }
+        if (result->tally.broken > 0 &&
+            (shown == CLUSTER_PROPERTIES || is_clearer(result, &search->sum.of[shown]))) {
+            shown = p;
+        }
+    }
+    return shown;
+}
+
+static void print_smallest(const struct cluster_search *search, unsigned property)
+{
+    const struct cluster_property *about = &search->task->properties[property];
+    const struct property_result *result = &search->sum.of[property];
+    const char *lab = config_text(TRY_LAB_VARIABLE, "lab");
+
+    printf(_("\n  The smallest run found that breaks \"%s\":\n"), _(about->title));
+    printf("%s  ✗ %s.\n\n", result->story, result->finding);
+    if (search->engine->legend != NULL) {
+        printf("  %s\n", _(search->engine->legend));
+    }
+    printf(_("  All steps: %s try %s --again %s"), lab, search->task->name, about->name);
+    if (search->rule[0] != '\0') {
+        try_print_argument(stdout, "--rule", search->rule);
+    }
+    printf(_("\n  Picture:   %s\n"), cluster_saved_path(search, about->name, ".html"));
+    if (cluster_scene_obstacle(search, property) == NULL) {
+        printf(_("  Scene:     %s live %s\n"), program_lab_for_live(lab),
+               cluster_saved_path(search, about->name, ".scene"));
+    } else {
+        printf(_("  No scene:  %s\n"), cluster_scene_obstacle(search, property));
+    }
+}
+
+void cluster_print_text(const struct cluster_search *search)
+{
+    static const char *const marks[] = {"✓", "✗", "?"};
+
+    printf(_("\n  %s: %" PRIu64 " runs with crashes, delays and lost messages\n\n"),
+           search->rule[0] != '\0' ? search->rule : search->task->name, search->sum.runs);
+    for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
+        struct try_tally tally = search->sum.of[p].tally;
+        const char *title = _(search->task->properties[p].title);
+        printf("  %s %s%*s", marks[try_outcome(tally)], title, TITLE_WIDTH - (int)text_width(text_of(title)),
+               "");
+        if (tally.broken > 0) {
+            printf(_("broken in %" PRIu64 " of %" PRIu64 " runs"), tally.broken, tally.broken + tally.held);
+        } else {
+            printf(_("held in %" PRIu64 " runs"), tally.held);
+        }
+        putchar('\n');
+    }
+    if (cluster_find_shown(search) < CLUSTER_PROPERTIES) {
+        print_smallest(search, cluster_find_shown(search));
+    }
+    putchar('\n');
+}
+
+void cluster_print_json(const struct cluster_search *search)
+{
+    cJSON *document = cJSON_CreateObject();
+
+    cJSON_AddStringToObject(document, "part", search->task->name);
+    document_add_unsigned(document, "runs", search->sum.runs);
+    cJSON *guarantees = cJSON_AddObjectToObject(document, "guarantees");
+    for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
+        const struct property_result *result = &search->sum.of[p];
+        const char *name = search->task->properties[p].name;
+        cJSON *item = try_add_tally(guarantees, name, true, result->tally);
+        if (result->tally.broken > 0) {
+            cJSON_AddStringToObject(item, "story", result->finding);
+            cJSON_AddStringToObject(item, "run", result->story);
+            cJSON_AddStringToObject(item, "picture", cluster_saved_path(search, name, ".html"));
+            if (cluster_scene_obstacle(search, p) == NULL) {
+                cJSON_AddStringToObject(item, "scene", cluster_saved_path(search, name, ".scene"));
+            }
+        }
+    }
+    document_print(stdout, document);
+}

@@ -1,0 +1,302 @@
+/* A run of the short chat. Its three servers are real; chat_clients.c is the broker and the clients.
+ *
+ * The chat relies on time, so no server is slow: messages take no time, and timers expire when they are due.
+ * Only the answers are judged, so a repair may use any messages and any files:
+ *
+ *   - While at most one server is dead or cut off, a post is acknowledged within a minute.
+ *   - In the end, the history has each acknowledged post once, and after those that were acknowledged before
+ *     it was typed. */
+#include "lab/sim/short/chat.h"
+
+#include <sys/param.h> /* MAX, MIN */
+
+#define EXITS_MAX          60
+#define FIRST_LEVEL_ONE_IN 6
+
+static struct chat {
+    unsigned exits;
+    uint64_t settled_at_us;
+    struct cluster_step doom; /* waits for the next step, if its `message` is not 0 */
+    bool has_doom_struck;
+} chat;
+
+/* ---- the servers ---- */
+
+/* The servers start at slightly different times, so their heartbeats have different orders. */
+static void start_dead_servers(void)
+{
+    uint64_t bits = random_mix(world.run->seed, world.processes[0].lives);
+
+    for (unsigned i = 0; i < world.count; i++) {
+        unsigned server = (unsigned)((bits + i) % world.count);
+
+        if (!is_running(server)) {
+            mailbox->now_us += random_mix(bits, server) % (100 * MS);
+            world_start(server);
+            chat.settled_at_us = mailbox->now_us + SETTLED;
+        }
+    }
+}
+
+static void kill_all(void)
+{
+    for (unsigned server = 0; server < world.count; server++) {
+        if (is_running(server)) {
+            world_kill(server);
+        }
+    }
+    mailbox->now_us += 500 * MS;
+    start_dead_servers();
+}
+
+/* A server that exits is started again at once, as its user would do. */
+void chat_after_step(unsigned server, enum step_end end)
+{
+    if (end == STEP_KILLED) {
+        chat.has_doom_struck = true;
+    }
+    if (end == STEP_KILLED && world.level->kills_all) {
+        TELL("", _("the other servers are killed at the same moment"));
+        kill_all();
+    } else if (end == STEP_ENDED && ++chat.exits == EXITS_MAX) {
+        recorder_violation(FAILURE_STALL, _("%s exits again and again"), name_of(server));
+    } else if (end == STEP_ENDED) {
+        world_start(server);
+    }
+}
+
+static void receive(size_t packet)
+{
+    unsigned server = world.packets[packet].to;
+
+    chat_after_step(server, world_receive(packet));
+}
+
+/* ---- time ---- */
+
+/* Takes the next message, timer or repeated request. Returns false if none is due until then. */
+static bool take_next_event(uint64_t until_us)
+{
+    unsigned server = world_next_timer();
+    uint64_t timer_us = server != NO_PROCESS ? world.processes[server].timer_due_us : NO_TIMER;
+    uint64_t asking_us = clients_next_asking_us();
+
+    if (world.packet_count > 0) {
+        receive(0);
+    } else if (timer_us <= asking_us && timer_us <= until_us) {
+        chat_after_step(server, world_run_timer(server));
+    } else if (asking_us <= until_us) {
+        mailbox->now_us = MAX(mailbox->now_us, asking_us);
+        clients_ask_again();
+    } else {
+        mailbox->now_us = MAX(mailbox->now_us, until_us);
+        return false;
+    }
+    return true;
+}
+
+/* Lets time pass, until it is over or `is_done` is true. That may be NULL. */
+static void pass_time(uint64_t us, bool (*is_done)(void))
+{
+    uint64_t until_us = mailbox->now_us + us;
+    unsigned in_a_row = 0;
+
+    while (!recorder.failed && (is_done == NULL || !is_done()) && take_next_event(until_us)) {
+        in_a_row = world.packet_count > 0 ? in_a_row + 1 : 0;
+        if (in_a_row == PACKETS_MAX) {
+            world_fail_of_storm();
+        }
+    }
+}
+
+static bool is_all_answered(void)
+{
+    return clients_next_asking_us() == NO_TIMER;
+}
+
+static void await_answers(void)
+{
+    pass_time(PATIENCE, is_all_answered);
+    if (!is_all_answered()) {
+        clients_fail_of_stall();
+    }
+}
+
+/* ---- steps ---- */
+
+static bool are_all_running(void)
+{
+    for (unsigned server = 0; server < world.count; server++) {
+        if (!is_running(server)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A single server dies only when the others have had time to get all posts. */
+bool chat_may_kill(void)
+{
+    bool is_settled = are_all_running() && mailbox->now_us >= chat.settled_at_us;
+
+    return world.level->kills_all || (world.level->killed != 0 && is_settled);
+}
+
+static void kill_server(unsigned server)
+{
+    if (world.level->kills_all) {
+        TELL("", _("all servers are killed"));
+        kill_all();
+    } else {
+        TELL(name_of(server), _("%s is killed"), name_of(server));
+        world_kill(server);
+    }
+}
+
+static bool crosses_cut(const struct packet *packet, unsigned server)
+{
+    return packet->from == server || packet->to == server;
+}
+
+static void cut_off(unsigned server)
+{
+    TELL(name_of(server), _("%s is cut off from the other servers"), name_of(server));
+    world.cut_off = server;
+    world_lose(crosses_cut, server);
+}
+
+static bool is_whole(void)
+{
+    return are_all_running() && world.cut_off == NO_PROCESS;
+}
+
+static void mend(void)
+{
+    if (world.cut_off != NO_PROCESS) {
+        TELL(name_of(world.cut_off), _("%s reaches the other servers again"), name_of(world.cut_off));
+        story_note_change(world.cut_off);
+        world.cut_off = NO_PROCESS;
+    }
+    start_dead_servers();
+}
+
+static size_t oldest_for(unsigned server)
+{
+    size_t packet = 0;
+
+    while (packet < world.packet_count && world.packets[packet].to != server) {
+        packet++;
+    }
+    return packet;
+}
+
+/* Only at the level cut do two clients post. Returns false for an impossible step. */
+static bool try_step(struct cluster_step step)
+{
+    unsigned server = step.to % world.count;
+    unsigned client = world.level->cuts ? step.from % CLIENTS : 0;
+
+    if (step.kind == DO_POST && clients_can_post(client)) {
+        clients_post(client);
+    } else if (step.kind == DO_RECEIVE && oldest_for(server) < world.packet_count) {
+        receive(oldest_for(server));
+    } else if (step.kind == DO_WAIT) {
+        pass_time(MIN(step.message * MS, PATIENCE), NULL);
+    } else if (step.kind == DO_AWAIT && !is_all_answered()) {
+        await_answers();
+    } else if (step.kind == DO_KILL && chat_may_kill()) {
+        kill_server(server);
+    } else if (step.kind == DO_CUT && world.level->cuts && is_whole()) {
+        cut_off(server);
+    } else if (step.kind == DO_MEND && !is_whole()) {
+        mend();
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* A doom counts only if a server has reached its moment. */
+bool chat_take(struct cluster_step step)
+{
+    struct cluster_step doom = chat.doom;
+    bool is_single = step.kind == DO_POST || step.kind == DO_RECEIVE;
+
+    chat.doom = step.kind == DO_DOOM ? step : (struct cluster_step){0};
+    chat.has_doom_struck = false;
+    world.dies_at = is_single && chat_may_kill() ? doom.message : 0;
+    if (!recorder.failed && try_step(step)) {
+        if (chat.has_doom_struck) {
+            world_note(doom);
+        }
+        world_note(step);
+    }
+    world.dies_at = 0;
+    return chat.has_doom_struck;
+}
+
+/* ---- the run ---- */
+
+static bool has_primary(void)
+{
+    return clients_next_server() != NO_PROCESS;
+}
+
+/* The story begins when a server takes requests. If none does, the first post says so. */
+static void begin(void)
+{
+    story_hide_repetitions(true);
+    story_mute(true);
+    start_dead_servers();
+    pass_time(PATIENCE, has_primary);
+    pass_time(500 * MS, NULL);
+    story_mute(false);
+    chat.settled_at_us = 0;
+    for (unsigned server = 0; server < world.count; server++) {
+        if (world_listener(server, ADDRESS_REQUESTS) != NULL) {
+            TELL(name_of(server), _("%s has connected to the broker, and so gets requests"), name_of(server));
+        }
+    }
+}
+
+/* The wait lets two primaries meet, so that the history comes from the one that remains. */
+static void end_calmly(void)
+{
+    if (recorder.failed) {
+        return;
+    }
+    mend();
+    await_answers();
+    pass_time(1000 * MS, NULL);
+    if (!recorder.failed) {
+        clients_ask_for_history();
+        await_answers();
+    }
+    if (!recorder.failed) {
+        clients_post(0);
+        await_answers();
+    }
+}
+
+/* A chat that never elects a second primary would survive cuts, and with one file also restarts. So some runs
+ * of each level have the faults of the first level instead. */
+void chat_run(const struct short_part *part, struct cluster_run *run)
+{
+    const struct cluster_run script = *run;
+
+    chat = (struct chat){0};
+    clients_begin();
+    world_begin(part, run, clients_on_act);
+    if (random_mix(run->seed, 0) % FIRST_LEVEL_ONE_IN == 0) {
+        world.level = &part->levels[0];
+    }
+    begin();
+    for (size_t i = 0; script.replays && i < script.count; i++) {
+        chat_take(script.steps[i]);
+    }
+    if (!script.replays) {
+        chat_choose();
+    }
+    end_calmly();
+    world_end();
+}

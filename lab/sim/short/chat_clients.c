@@ -1,0 +1,245 @@
+/* The chat's clients and its broker. They post, repeat their requests, and judge the history. */
+#include "lab/sim/short/chat.h"
+
+#include <assert.h>
+
+#define POSTS_MAX    20
+#define ASK_AGAIN    (2000 * MS) /* as a short client does */
+#define HISTORY      POSTS_MAX   /* the number of the request for the history; that of a post is its index */
+#define NO_REQUEST   (HISTORY + 1)
+#define REQUEST_SIZE 256
+
+static const char *const client_names[CLIENTS] = {"ana", "bia"};
+
+struct client {
+    unsigned request; /* that waits for its answer, or NO_REQUEST */
+    uint64_t asks_at_us;
+};
+
+struct post {
+    unsigned client;
+    uint32_t earlier; /* a bit for each post that was acknowledged before this one was typed */
+};
+
+static struct chat {
+    struct client clients[CLIENTS];
+    struct post posts[POSTS_MAX]; /* the text of posts[0] is A */
+    unsigned post_count;
+    uint32_t acknowledged; /* a bit for each post */
+    unsigned last_asked;   /* the broker gives each request to the next server */
+} chat;
+
+void clients_begin(void)
+{
+    chat = (struct chat){.clients = {{NO_REQUEST}, {NO_REQUEST}}};
+}
+
+static char text_of_post(unsigned post)
+{
+    return (char)('A' + post);
+}
+
+/* ---- judging the history ---- */
+
+/* Returns post_count for a post that no client has typed. */
+static unsigned post_in(const cJSON *item)
+{
+    const char *text = content_string(item, "message");
+    unsigned post = (unsigned)(text[0] - 'A');
+
+    if (post >= chat.post_count || text[1] != '\0') {
+        return chat.post_count;
+    }
+    bool has_its_user = strcmp(content_string(item, "user"), client_names[chat.posts[post].client]) == 0;
+    return has_its_user ? post : chat.post_count;
+}
+
+static void judge_history(const cJSON *answer, const char *server)
+{
+    const cJSON *items = cJSON_GetObjectItemCaseSensitive(answer, "messages");
+    const cJSON *item;
+    uint32_t listed = 0;
+    unsigned too_early = POSTS_MAX;
+
+    cJSON_ArrayForEach(item, items)
+    {
+        unsigned post = post_in(item);
+
+        if (post == chat.post_count) {
+            recorder_violation(FAILURE_DISAGREEMENT,
+                               _("The history of %s has a text or a user that was never typed"), server);
+            return;
+        }
+        if ((listed & 1U << post) != 0) {
+            recorder_violation(FAILURE_DISAGREEMENT, _("The history of %s has the post %c twice"), server,
+                               text_of_post(post));
+        }
+        if ((chat.posts[post].earlier & ~listed) != 0 && too_early == POSTS_MAX) {
+            too_early = post;
+        }
+        listed |= 1U << post;
+    }
+    if ((chat.acknowledged & ~listed) != 0) {
+        recorder_violation(FAILURE_DISAGREEMENT,
+                           _("The post %c was acknowledged, and the history of %s lacks it"),
+                           text_of_post((unsigned)__builtin_ctz(chat.acknowledged & ~listed)), server);
+    } else if (too_early != POSTS_MAX) {
+        recorder_violation(FAILURE_DISAGREEMENT,
+                           _("The history of %s has the post %c before one that was acknowledged earlier"),
+                           server, text_of_post(too_early));
+    }
+}
+
+/* ---- the clients and the broker ---- */
+
+static unsigned client_of(unsigned request)
+{
+    return request < chat.post_count ? chat.posts[request].client : 0;
+}
+
+/* An answer does not repeat the text of its post, so the story adds it: "publish A: OK". */
+static void tell_answer(unsigned server, unsigned request, struct text bytes)
+{
+    char words[CONTENT_WORDS_SIZE];
+    struct text rest = text_of(content_words(bytes, words));
+    bool is_of_post = request < chat.post_count && text_skip(&rest, "publish ");
+
+    story_tell_message(name_of(server), client_names[client_of(request)],
+                       is_of_post ? STRING_OF("publish %c: %s", text_of_post(request), rest.bytes) : words);
+}
+
+/* After any answer but OK, a client asks again. A short client does so after "possibly done", and its user
+ * after a refusal. */
+static void on_answer(unsigned server, unsigned request, struct text bytes)
+{
+    struct client *client = &chat.clients[client_of(request)];
+    cJSON *answer = content_parse(bytes);
+    bool is_ok = text_is_one_of(text_of(content_string(answer, "status")), "OK sucesso");
+
+    if (client->request == request && is_ok) {
+        story_note_change(NO_PROCESS);
+    }
+    tell_answer(server, request, bytes);
+    if (client->request == request && is_ok) {
+        client->request = NO_REQUEST;
+        if (request == HISTORY) {
+            judge_history(answer, name_of(server));
+        } else {
+            chat.acknowledged |= 1U << request;
+        }
+    }
+    cJSON_Delete(answer);
+}
+
+void clients_on_act(unsigned server, const struct act *act, struct text bytes)
+{
+    if (act->kind == ACT_SEND && strcmp(act->address, ADDRESS_ANSWERS) == 0) {
+        on_answer(server, act->number, bytes);
+    } else if (act->kind == ACT_LISTEN && strcmp(act->address, ADDRESS_REQUESTS) == 0) {
+        TELL(name_of(server), _("%s connects to the broker, and so gets requests"), name_of(server));
+    }
+}
+
+unsigned clients_next_server(void)
+{
+    for (unsigned i = 1; i <= world.count; i++) {
+        unsigned server = (chat.last_asked + i) % world.count;
+        if (world_listener(server, ADDRESS_REQUESTS) != NULL) {
+            return server;
+        }
+    }
+    return NO_PROCESS;
+}
+
+static struct text write_request(unsigned request, char json[REQUEST_SIZE])
+{
+    const char *fields = STRING_OF("\"user\":\"%s\",\"channel\":\"geral\",\"clock\":1,"
+                                   "\"request_id\":\"00000000-0000-4000-8000-%012u\"",
+                                   client_names[client_of(request)], request + 1);
+
+    if (request == HISTORY) {
+        snprintf(json, REQUEST_SIZE, "{\"service\":\"history\",\"data\":{%.150s}}", fields);
+    } else {
+        snprintf(json, REQUEST_SIZE, "{\"service\":\"publish\",\"data\":{%.150s,\"message\":\"%c\"}}", fields,
+                 text_of_post(request));
+    }
+    return text_of(json);
+}
+
+static void ask(unsigned client)
+{
+    unsigned request = chat.clients[client].request;
+    unsigned server = clients_next_server();
+    char json[REQUEST_SIZE];
+    char words[CONTENT_WORDS_SIZE];
+
+    chat.clients[client].asks_at_us = mailbox->now_us + ASK_AGAIN;
+    if (server != NO_PROCESS) {
+        struct step_order order = {ORDER_RECEIVE, world_listener(server, ADDRESS_REQUESTS)->number, request};
+        struct text bytes = write_request(request, json);
+
+        chat.last_asked = server;
+        story_tell_message(client_names[client], name_of(server), content_words(bytes, words));
+        chat_after_step(server, world_order(server, order, bytes));
+    }
+}
+
+/* Returns the waiting client that asks again first, or CLIENTS. */
+static unsigned next_client(void)
+{
+    unsigned first = CLIENTS;
+
+    for (unsigned c = 0; c < CLIENTS; c++) {
+        bool waits = chat.clients[c].request != NO_REQUEST;
+        if (waits && (first == CLIENTS || chat.clients[c].asks_at_us < chat.clients[first].asks_at_us)) {
+            first = c;
+        }
+    }
+    return first;
+}
+
+bool clients_can_post(unsigned client)
+{
+    return chat.clients[client].request == NO_REQUEST && chat.post_count + 1 < POSTS_MAX;
+}
+
+void clients_post(unsigned client)
+{
+    const char *name = client_names[client];
+
+    TELL(name, _("%s types the post %c"), name, text_of_post(chat.post_count));
+    chat.posts[chat.post_count] = (struct post){client, .earlier = chat.acknowledged};
+    chat.clients[client].request = chat.post_count++;
+    ask(client);
+}
+
+void clients_ask_for_history(void)
+{
+    chat.clients[0].request = HISTORY;
+    ask(0);
+}
+
+uint64_t clients_next_asking_us(void)
+{
+    return next_client() != CLIENTS ? chat.clients[next_client()].asks_at_us : NO_TIMER;
+}
+
+void clients_ask_again(void)
+{
+    unsigned client = next_client();
+
+    assert(client < CLIENTS);
+    ask(client);
+}
+
+void clients_fail_of_stall(void)
+{
+    unsigned request = chat.clients[next_client()].request;
+
+    if (request == HISTORY) {
+        recorder_violation(FAILURE_STALL, _("No server answers the request for the history within a minute"));
+    } else {
+        recorder_violation(FAILURE_STALL, _("No server acknowledges the post %c within a minute"),
+                           text_of_post(request));
+    }
+}

@@ -1,0 +1,159 @@
+/* A process's side of the mailbox: it reports its acts, and waits for orders. */
+#include "lab/sim/short/inside/inside.h"
+
+#include "common/short/short.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#define LISTENERS_MAX 32
+#define STEP_US       500000 /* of processor time; then SIGPROF reports an endless loop */
+
+int main(int argc, char **argv); /* the student's */
+
+struct short_life inside_life;
+
+static struct listener {
+    inside_receiver *receive;
+    void *context;
+} listeners[LISTENERS_MAX];
+static unsigned listener_count;
+
+static unsigned moments; /* of this step, at which the process could have been killed */
+
+void inside_refuse(const char *reason)
+{
+    fprintf(stderr, "%s\n", reason);
+    abort();
+}
+
+/* ---- acts ---- */
+
+static void report(struct act act, const char *bytes)
+{
+    struct mailbox *mailbox = inside_life.mailbox;
+
+    if (act.length > MAILBOX_MESSAGE_MAX) {
+        inside_refuse(_("A message has more than 64 KiB."));
+    }
+    if (mailbox->act_count == MAILBOX_ACTS_MAX || mailbox->byte_count + act.length > MAILBOX_BYTES_MAX) {
+        inside_refuse(_("One step sends or delivers without end. Does a loop not stop?"));
+    }
+    act.start = mailbox->byte_count;
+    memcpy(mailbox->bytes + act.start, bytes, act.length);
+    mailbox->byte_count += act.length;
+    mailbox->acts[mailbox->act_count++] = act;
+}
+
+/* This is a real kill -9: what the process has not flushed to its files is lost. */
+static void die_if_ordered(void)
+{
+    if (++moments == inside_life.mailbox->order.dies_at) {
+        inside_life.mailbox->has_killed_itself = true;
+        raise(SIGKILL);
+    }
+}
+
+/* An output is reported even if the process dies just before it, so that the story can name it. The engine
+ * knows from `dies_at` that it has not happened. */
+void inside_output(struct act act, const char *bytes)
+{
+    report(act, bytes);
+    die_if_ordered();
+    die_if_ordered();
+}
+
+char *inside_print(const cJSON *message)
+{
+    char *json = cJSON_PrintUnformatted(message);
+
+    if (json == NULL) {
+        inside_refuse(_("The message or the command is NULL, or its memory was freed."));
+    }
+    return json;
+}
+
+/* The linker sends the student's calls of node_deliver here. */
+void __real_node_deliver(cJSON *command);
+void __wrap_node_deliver(cJSON *command);
+
+void __wrap_node_deliver(cJSON *command)
+{
+    char *json = inside_print(command);
+
+    inside_output((struct act){ACT_DELIVER, .length = strlen(json)}, json);
+    free(json);
+    __real_node_deliver(command);
+}
+
+/* ---- listeners ---- */
+
+/* Returns listener_count if there is none. */
+static unsigned find_listener(const void *context)
+{
+    unsigned number = 0;
+
+    while (number < listener_count && listeners[number].context != context) {
+        number++;
+    }
+    return number;
+}
+
+void inside_listen(const char *address, inside_receiver *receive, void *context)
+{
+    struct act act = {ACT_LISTEN, .number = find_listener(context)};
+
+    if (act.number == LISTENERS_MAX) {
+        inside_refuse(_("This process listens at too many queues or sockets."));
+    }
+    if (act.number == listener_count) {
+        listeners[listener_count++] = (struct listener){receive, context};
+    }
+    snprintf(act.address, sizeof act.address, "%s", address);
+    report(act, "");
+}
+
+void inside_stop_listening(const void *context)
+{
+    report((struct act){ACT_STOP_LISTENING, .number = find_listener(context)}, "");
+}
+
+void inside_receive(const struct step_order *order)
+{
+    const struct listener *listener = &listeners[order->listener];
+
+    listener->receive(listener->context, inside_life.mailbox->input, order->length, order->request);
+}
+
+/* ---- steps ---- */
+
+static void begin_step(void)
+{
+    moments = 0;
+    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_usec = STEP_US}, NULL);
+}
+
+const struct step_order *inside_await_order(uint64_t timer_due_us)
+{
+    char byte = 0;
+
+    inside_life.mailbox->timer_due_us = timer_due_us;
+    if (write(inside_life.socket, &byte, 1) != 1 || read(inside_life.socket, &byte, 1) != 1) {
+        _exit(EXIT_FAILURE); /* the engine has ended */
+    }
+    begin_step();
+    return &inside_life.mailbox->order;
+}
+
+void inside_run(struct short_life life)
+{
+    char *arguments[] = {"./short", strdup(life.role), NULL};
+
+    inside_life = life;
+    begin_step();
+    exit(main(2, arguments));
+}

@@ -1,0 +1,292 @@
+/* libuv's loop, timers and standard input. The loop takes one step for each order of the engine.
+ *
+ * A timer of 0 ms runs in the step that has started it. Any other timer needs an order, even if it is
+ * overdue: so the engine can make a process as slow as it likes. */
+#include "lab/sim/short/inside/inside.h"
+
+#include "common/short/short.h"
+
+#include <string.h>
+
+#define TIMERS_MAX 1024
+
+static uv_loop_t the_loop;
+static bool is_stopped;
+
+uv_loop_t *uv_default_loop(void)
+{
+    return &the_loop;
+}
+
+void uv_stop(uv_loop_t *loop)
+{
+    (void)loop;
+    is_stopped = true;
+}
+
+/* ---- time ---- */
+
+uint64_t uv_now(const uv_loop_t *loop)
+{
+    (void)loop;
+    return inside_life.mailbox->now_us / 1000;
+}
+
+void uv_update_time(uv_loop_t *loop)
+{
+    (void)loop;
+}
+
+uint64_t uv_hrtime(void)
+{
+    return ++inside_life.mailbox->now_us * 1000;
+}
+
+void uv_sleep(unsigned msec)
+{
+    inside_life.mailbox->now_us += msec * UINT64_C(1000);
+}
+
+/* ---- timers ---- */
+
+/* The running timers, in the order in which they expire. */
+static struct running {
+    uv_timer_t *timer;
+    uint64_t due_us; /* 0 for a timer of 0 ms */
+} running[TIMERS_MAX];
+static size_t running_count;
+
+/* Returns running_count if the timer does not run. */
+static size_t find_timer(const void *timer)
+{
+    size_t place = 0;
+
+    while (place < running_count && running[place].timer != timer) {
+        place++;
+    }
+    return place;
+}
+
+int uv_timer_init(uv_loop_t *loop, uv_timer_t *handle)
+{
+    uv_timer_stop(handle);
+    *handle = (uv_timer_t){.data = handle->data, .loop = loop, .type = UV_TIMER};
+    return 0;
+}
+
+int uv_timer_stop(uv_timer_t *handle)
+{
+    size_t place = find_timer(handle);
+
+    if (place < running_count) {
+        running_count--;
+        memmove(&running[place], &running[place + 1], (running_count - place) * sizeof *running);
+    }
+    return 0;
+}
+
+int uv_timer_start(uv_timer_t *handle, uv_timer_cb cb, uint64_t timeout, uint64_t repeat)
+{
+    const uint64_t longest_ms = UINT32_MAX; /* a negative time means never */
+    uint64_t wait_us = (timeout < longest_ms ? timeout : longest_ms) * 1000;
+    uint64_t due_us = timeout > 0 ? inside_life.mailbox->now_us + wait_us : 0;
+
+    if (handle->type != UV_TIMER) {
+        inside_refuse(_("A timer was started before uv_timer_init, or before node_start."));
+    }
+    uv_timer_stop(handle);
+    if (running_count == TIMERS_MAX) {
+        inside_refuse(_("This process has started too many timers."));
+    }
+    handle->timer_cb = cb;
+    handle->repeat = repeat;
+
+    size_t place = running_count++;
+    for (; place > 0 && running[place - 1].due_us > due_us; place--) {
+        running[place] = running[place - 1];
+    }
+    running[place] = (struct running){handle, due_us};
+    return 0;
+}
+
+int uv_timer_again(uv_timer_t *handle)
+{
+    if (handle->repeat > 0) {
+        uv_timer_start(handle, handle->timer_cb, handle->repeat, handle->repeat);
+    }
+    return 0;
+}
+
+int uv_is_active(const uv_handle_t *handle)
+{
+    return find_timer(handle) < running_count;
+}
+
+/* As in libuv, the callback runs after the caller has returned. */
+static uv_handle_t *closing;
+
+void uv_close(uv_handle_t *handle, uv_close_cb close_cb)
+{
+    uv_timer_stop((uv_timer_t *)handle);
+    handle->close_cb = close_cb;
+    handle->next_closing = closing;
+    closing = handle;
+}
+
+static void finish_closing(void)
+{
+    while (closing != NULL) {
+        uv_handle_t *handle = closing;
+
+        closing = handle->next_closing;
+        if (handle->close_cb != NULL) {
+            handle->close_cb(handle);
+        }
+    }
+}
+
+static void run_first_timer(void)
+{
+    uv_timer_t *timer = running[0].timer;
+
+    uv_timer_stop(timer);
+    uv_timer_again(timer);
+    timer->timer_cb(timer);
+}
+
+/* ---- standard input ---- */
+
+static uv_stream_t *keyboard;
+
+uv_handle_type uv_guess_handle(uv_file file)
+{
+    (void)file;
+    return UV_TTY;
+}
+
+int uv_tty_init(uv_loop_t *loop, uv_tty_t *tty, uv_file fd, int readable)
+{
+    (void)fd;
+    (void)readable;
+    tty->loop = loop;
+    return 0;
+}
+
+int uv_read_start(uv_stream_t *stream, uv_alloc_cb alloc_cb, uv_read_cb read_cb)
+{
+    keyboard = stream;
+    keyboard->alloc_cb = alloc_cb;
+    keyboard->read_cb = read_cb;
+    return 0;
+}
+
+static void type_line(const char *line, size_t length)
+{
+    for (size_t i = 0; keyboard != NULL && i < length; i++) {
+        uv_buf_t buffer;
+
+        keyboard->alloc_cb((uv_handle_t *)keyboard, 1, &buffer);
+        buffer.base[0] = line[i];
+        keyboard->read_cb(keyboard, 1, &buffer);
+    }
+}
+
+/* ---- the handles with which chat_wire.c watches its sockets ---- */
+
+static uv_prepare_t *before_wait;
+static bool is_woken;
+
+int uv_prepare_init(uv_loop_t *loop, uv_prepare_t *prepare)
+{
+    prepare->loop = loop;
+    return 0;
+}
+
+int uv_prepare_start(uv_prepare_t *prepare, uv_prepare_cb cb)
+{
+    before_wait = prepare;
+    before_wait->prepare_cb = cb;
+    return 0;
+}
+
+int uv_async_init(uv_loop_t *loop, uv_async_t *async, uv_async_cb async_cb)
+{
+    (void)async_cb; /* only Ctrl-C has one */
+    async->loop = loop;
+    return 0;
+}
+
+int uv_async_send(uv_async_t *async)
+{
+    (void)async;
+    is_woken = true;
+    return 0;
+}
+
+int uv_poll_init(uv_loop_t *loop, uv_poll_t *handle, int fd)
+{
+    (void)fd;
+    handle->loop = loop;
+    return 0;
+}
+
+int uv_poll_start(uv_poll_t *handle, int events, uv_poll_cb cb)
+{
+    (void)events; /* each order wakes the loop */
+    handle->poll_cb = cb;
+    return 0;
+}
+
+/* ---- the loop ---- */
+
+/* Does all that needs no further message and no time. */
+static void finish_step(void)
+{
+    for (bool has_work = true; has_work;) {
+        while (running_count > 0 && running[0].due_us == 0) {
+            run_first_timer();
+        }
+        finish_closing();
+        is_woken = false;
+        if (before_wait != NULL) {
+            before_wait->prepare_cb(before_wait);
+        }
+        has_work = is_woken || (running_count > 0 && running[0].due_us == 0);
+    }
+}
+
+int uv_run(uv_loop_t *loop, uv_run_mode mode)
+{
+    (void)loop;
+    if (mode != UV_RUN_DEFAULT) {
+        inside_refuse(_("The simulation cannot wait inside a function. Return, and go on in a handler."));
+    }
+    for (finish_step(); !is_stopped; finish_step()) {
+        const struct step_order *order = inside_await_order(running_count > 0 ? running[0].due_us : NO_TIMER);
+
+        switch (order->kind) {
+        case ORDER_TYPE:
+            type_line(inside_life.mailbox->input, order->length);
+            break;
+        case ORDER_RECEIVE:
+            inside_receive(order);
+            break;
+        case ORDER_TIMER:
+            run_first_timer();
+            break;
+        }
+    }
+    return 0;
+}
+
+/* ---- random numbers ---- */
+
+int uv_random(uv_loop_t *loop, uv_random_t *req, void *buf, size_t buflen, unsigned flags, uv_random_cb cb)
+{
+    (void)loop;
+    (void)req;
+    (void)flags;
+    (void)cb;
+    inside_fill_randomly(buf, buflen);
+    return 0;
+}

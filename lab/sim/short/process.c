@@ -1,0 +1,299 @@
+#include "lab/sim/short/process.h"
+
+#include "common/base/words.h"
+#include "common/config.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
+#include "lab/base/activity.h"
+#include "lab/sim/harness/checks.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define FILE_BYTES_MAX   (64 * 1024 * 1024) /* also of what one step prints */
+#define OUTPUT_BYTES_MAX 4096               /* that are read of it */
+#define PATIENCE_US      100000             /* between two looks at a process that does not answer */
+#define LOOKS_MAX        3
+
+struct mailbox *mailbox;
+
+static char top[PATH_MAX]; /* the temporary folder */
+static pid_t top_owner;
+static int output = -1, nothing = -1; /* a file in memory, and /dev/null */
+static bool is_output_kept;
+
+static _Noreturn void fail(const char *what)
+{
+    fprintf(stderr, "lab try: %s: %s\n", what, strerror(errno));
+    _exit(EXIT_FAILURE);
+}
+
+/* ---- folders ---- */
+
+static void remove_top(void)
+{
+    if (getpid() == top_owner) {
+        directory_remove(top, NULL);
+    }
+}
+
+/* It is not async-signal-safe, but this process only waits for the search. */
+static void on_interrupt(int number)
+{
+    if (getpid() == top_owner) {
+        rename(top, PATH_OF("%s.old", top)); /* so the search creates no further file in it */
+        directory_remove(PATH_OF("%s.old", top), NULL);
+    }
+    raise(number);
+}
+
+/* The files are in memory, if the system has a place for that. */
+static bool make_top(void)
+{
+    path_format(top, "/dev/shm/ordem-try-XXXXXX");
+    if (mkdtemp(top) != NULL) {
+        return true;
+    }
+    path_format(top, "%s/ordem-try-XXXXXX", config_text("TMPDIR", "/tmp"));
+    return mkdtemp(top) != NULL;
+}
+
+bool processes_prepare(void)
+{
+    static const int interrupts[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
+
+    if (!make_top()) {
+        fprintf(stderr, "lab: %s: %s\n", top, strerror(errno));
+        return false;
+    }
+    top_owner = getpid();
+    atexit(remove_top);
+    for (size_t i = 0; i < COUNT_OF(interrupts); i++) {
+        sigaction(interrupts[i], &(struct sigaction){.sa_handler = on_interrupt, .sa_flags = SA_RESETHAND},
+                  NULL);
+    }
+    setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
+    prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); /* a short program touches few bytes of its huge arrays */
+
+    /* A crash is reported with addr2line, from the folder of its process. */
+    char *program = realpath("/proc/self/exe", NULL);
+    if (program != NULL) {
+        program_invocation_name = program;
+    }
+    return true;
+}
+
+/* Each process of the search has its own folders, and its own mailbox. */
+static char run_folder[PATH_MAX];
+
+static void open_mailbox(void)
+{
+    mailbox = mmap(NULL, sizeof *mailbox, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    output = memfd_create("output", 0);
+    nothing = open("/dev/null", O_RDWR);
+    if (mailbox == MAP_FAILED || output < 0 || nothing < 0 || fcntl(output, F_SETFL, O_APPEND) != 0) {
+        fail("mmap");
+    }
+    path_format(run_folder, "%s/%d", top, (int)getpid());
+}
+
+void processes_begin(bool keeps_output)
+{
+    if (mailbox == NULL) {
+        open_mailbox();
+    }
+    directory_remove(run_folder, NULL);
+    mkdir(run_folder, 0700);
+    mailbox->now_us = 0;
+    is_output_kept = keeps_output;
+    checks_name_lines = keeps_output;
+}
+
+static int is_visible(const struct dirent *entry)
+{
+    return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
+}
+
+void process_list_files(const struct short_process *process, struct buffer *out)
+{
+    const char *folder = PATH_OF("%s/%s", run_folder, process->member->name);
+    struct dirent **entries = NULL;
+    int count = scandir(folder, &entries, is_visible, alphasort);
+
+    for (int i = 0; i < count; i++) {
+        struct stat status = {0};
+
+        lstat(PATH_OF("%s/%s", folder, entries[i]->d_name), &status);
+        buffer_add_format(out, "%s%s", i > 0 ? ", " : "", entries[i]->d_name);
+        if (S_ISREG(status.st_mode)) {
+            unsigned long size = (unsigned long)status.st_size;
+            buffer_add_format(out, ngettext(" (%lu byte)", " (%lu bytes)", size), size);
+        }
+        free(entries[i]);
+    }
+    free(entries);
+}
+
+/* ---- the end of a step ---- */
+
+static void reap(struct short_process *process)
+{
+    close(process->socket);
+    waitpid(process->pid, &process->status, 0);
+    process->pid = 0;
+    process->timer_due_us = NO_TIMER;
+}
+
+/* A process that only waits for a processor is not asleep. So a slow machine never gets this answer. */
+static bool is_asleep(const struct short_process *process)
+{
+    struct activity activity = {0};
+    char byte;
+
+    activity_add(&activity, process->pid);
+    return !activity.is_runnable && recv(process->socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0;
+}
+
+/* Returns false if the process has ended. A process that stays asleep waits in a call. It gets a signal for
+ * which checks.c names the line of that call, and SIGKILL if it ignores that one. */
+static bool await_answer(const struct short_process *process)
+{
+    unsigned times_asleep = 0;
+    char byte;
+
+    for (;;) {
+        ssize_t length = read(process->socket, &byte, 1);
+        if (length >= 0 || (errno != EAGAIN && errno != EINTR)) {
+            return length == 1;
+        }
+        times_asleep = is_asleep(process) ? times_asleep + 1 : 0;
+        if (times_asleep >= LOOKS_MAX) {
+            kill(process->pid, times_asleep < 2 * LOOKS_MAX ? SIGVTALRM : SIGKILL);
+        }
+    }
+}
+
+static enum step_end finish_step(struct short_process *process)
+{
+    if (await_answer(process)) {
+        process->timer_due_us = mailbox->timer_due_us;
+        return STEP_DONE;
+    }
+    reap(process);
+    return mailbox->has_killed_itself ? STEP_KILLED : STEP_ENDED;
+}
+
+/* ---- steps ---- */
+
+static void begin_step(struct step_order order)
+{
+    const uint64_t step_us = 10; /* so no two commands have the same timestamp */
+
+    mailbox->now_us += step_us;
+    mailbox->order = order;
+    mailbox->act_count = mailbox->byte_count = 0;
+    mailbox->has_killed_itself = false;
+    if (is_output_kept && ftruncate(output, 0) != 0) {
+        fail("ftruncate");
+    }
+}
+
+/* The user's settings, such as LAG_MS and LOG_FILE, must not change a run. */
+static void replace_environment(const char *name)
+{
+    static char *variables[4];
+
+    variables[0] = strdup(STRING_OF("NODE_ID=%s", name));
+    variables[1] = strdup(STRING_OF("LANGUAGE=%s", config_text("LANGUAGE", "")));
+    variables[2] = strdup(PATH_OF("PATH=%s", config_text("PATH", "/usr/bin")));
+    environ = variables;
+}
+
+static _Noreturn void become(const struct short_process *process, int socket, uint64_t seed)
+{
+    const char *folder = PATH_OF("%s/%s", run_folder, process->member->name);
+    int screen = is_output_kept ? output : nothing;
+
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    setrlimit(RLIMIT_FSIZE, &(struct rlimit){FILE_BYTES_MAX, FILE_BYTES_MAX});
+    dup2(nothing, STDIN_FILENO);
+    dup2(screen, STDOUT_FILENO);
+    dup2(screen, STDERR_FILENO);
+    mkdir(folder, 0700);
+    if (chdir(folder) != 0) {
+        fail(folder);
+    }
+    replace_environment(process->member->name);
+    inside_run((struct short_life){mailbox, socket, process->member->role, seed});
+}
+
+enum step_end process_start(struct short_process *process, uint64_t seed)
+{
+    const struct timeval patience = {.tv_usec = PATIENCE_US};
+    int ends[2];
+
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
+        fail("socketpair");
+    }
+    setsockopt(ends[0], SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    begin_step((struct step_order){0});
+    fflush(stdout);
+    process->lives++;
+    process->socket = ends[0];
+    process->pid = fork();
+    if (process->pid < 0) {
+        fail("fork");
+    }
+    if (process->pid == 0) {
+        close(ends[0]);
+        become(process, ends[1], seed);
+    }
+    close(ends[1]);
+    return finish_step(process);
+}
+
+enum step_end process_step(struct short_process *process, struct step_order order, struct text input)
+{
+    order.length = input.length;
+    begin_step(order);
+    if (input.length > 0) {
+        memcpy(mailbox->input, input.bytes, input.length);
+    }
+    send(process->socket, "", 1, MSG_NOSIGNAL);
+    return finish_step(process);
+}
+
+void processes_kill(struct short_process *processes, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (processes[i].pid != 0) {
+            kill(processes[i].pid, SIGKILL);
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (processes[i].pid != 0) {
+            reap(&processes[i]);
+        }
+    }
+}
+
+void process_read_output(struct buffer *out)
+{
+    off_t size = lseek(output, 0, SEEK_END);
+    off_t start = size > OUTPUT_BYTES_MAX ? size - OUTPUT_BYTES_MAX : 0;
+
+    buffer_clear(out);
+    ssize_t length = pread(output, buffer_reserve(out, OUTPUT_BYTES_MAX), OUTPUT_BYTES_MAX, start);
+    out->length = length > 0 ? (size_t)length : 0;
+}

@@ -1,0 +1,52 @@
+/* The real processes in which a short program runs. Each is a fork of the engine, and has a folder of its own
+ * for its files. It takes one step for each order (mailbox.h). */
+#ifndef ORDEM_SHORT_PROCESS_H
+#define ORDEM_SHORT_PROCESS_H
+
+#include "common/base/buffer.h"
+#include "lab/sim/short/levels.h"
+#include "lab/sim/short/mailbox.h"
+
+#include <sys/types.h>
+
+struct short_process {
+    const struct short_member *member;
+    pid_t pid; /* 0 while it does not run */
+    int socket;
+    int status; /* of waitpid, after it has ended */
+    unsigned lives;
+    uint64_t timer_due_us;
+};
+
+enum step_end {
+    STEP_DONE,
+    STEP_KILLED, /* at the order's `dies_at` */
+    STEP_ENDED,  /* the process has crashed or exited */
+};
+
+extern struct mailbox *mailbox;
+
+/* Creates the temporary folder for all files. It is removed when this program ends. Call this function before
+ * the search forks. Returns false after it has printed an error. */
+bool processes_prepare(void);
+
+/* Begins a run: the processes have no files, and the clock is at 0. If `keeps_output` is false, what the
+ * processes print is dropped. */
+void processes_begin(bool keeps_output);
+
+/* Starts a process, and waits until it enters its event loop. */
+enum step_end process_start(struct short_process *process, uint64_t seed);
+
+/* Makes a process take a step. `input` has the order's line or message. */
+enum step_end process_step(struct short_process *process, struct step_order order, struct text input);
+
+/* Sends SIGKILL to those of these processes that run, and waits for them. */
+void processes_kill(struct short_process *processes, size_t count);
+
+/* Replaces the content of `out` by the end of what the last step has printed. */
+void process_read_output(struct buffer *out);
+
+/* Appends a list such as: seq.txt (0 bytes), log.txt (210 bytes). */
+void process_list_files(const struct short_process *process, struct buffer *out);
+
+#endif

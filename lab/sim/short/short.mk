@@ -1,0 +1,10 @@
+# The simulation of the short programs. The script `compile` makes a program of these two libraries.
+short_libraries := $(OUT)/libshort-engine.a $(OUT)/libshort-inside.a
+
+$(OUT)/libshort-inside.a: $(call objects,$(wildcard lab/sim/short/inside/*.c))
+$(OUT)/libshort-engine.a: $(call objects,lab/sim/harness/checks.c lab/sim/try/cluster_tasks.c \
+	$(wildcard lab/sim/short/*.c lab/sim/search/*.c lab/diagram/*.c)) | $(OUT)/libshort-inside.a $(core_library)
+$(short_libraries):
+	$(archive)
+
+tested-programs: $(short_libraries)

@@ -1,0 +1,445 @@
+/* A run of the replicated store: parts 1 to 4, and Paxos.
+ *
+ * A run has steps with faults, and then a calm ending. Only the deliveries are judged, so a repair may use
+ * any messages and any files:
+ *
+ *   - The n-th delivery of each node, in each of its lives, is the same command, and no command comes twice.
+ *   - In the end, each node has every command that any node has delivered.
+ *   - A SET that is typed after the last fault is delivered. An earlier one may be lost. */
+#include "lab/sim/short/stores.h"
+
+#include <sys/param.h> /* MAX, MIN */
+
+#define DUEL_PERCENT 70    /* of the runs of Paxos */
+#define TIMERS_MAX   20000 /* of one wait; so timers of less than 10 ms get less than a minute */
+#define KEY          "x"
+#define RESTART_TIME (1000 * MS) /* so a repair may tell its lives apart by time(NULL) */
+#define LAST_SET     1000        /* the id of the SET that follows the faults */
+
+struct set {
+    unsigned id, typed_at;
+    unsigned place; /* in the common order, from 1; 0 until a node delivers it */
+    unsigned first_node;
+};
+
+static struct stores {
+    struct set sets[SETS_MAX + 1]; /* the value of sets[0] is A */
+    unsigned set_count;
+    unsigned first_owed; /* the first SET that was typed after the last fault */
+
+    unsigned order[SETS_MAX + 1]; /* indices of `sets` */
+    unsigned order_length;
+    unsigned delivered[PROCESSES_MAX]; /* by each process, in its current life */
+    uint64_t last_progress_us;
+
+    struct cluster_step doom; /* waits for the next step, if its `message` is not 0 */
+    size_t dropped_steps;     /* that did not fit into the run */
+    struct random chance;
+} stores;
+
+static char value_of(unsigned set)
+{
+    return (char)('A' + set);
+}
+
+/* Returns set_count for a value that was never typed. */
+static unsigned set_with(const char *value)
+{
+    unsigned set = (unsigned)(value[0] - 'A');
+
+    return set < stores.set_count && value[1] == '\0' ? set : stores.set_count;
+}
+
+/* ---- judging deliveries ---- */
+
+static void fail_of_order(unsigned process, unsigned set, unsigned place)
+{
+    unsigned other = stores.order[place - 1];
+    unsigned first = stores.sets[other].first_node;
+
+    if (first == process) {
+        recorder_violation(FAILURE_DISAGREEMENT,
+                           _("Delivery %u of %s is SET x %c, and was SET x %c before its restart"), place,
+                           name_of(process), value_of(set), value_of(other));
+    } else {
+        recorder_violation(FAILURE_DISAGREEMENT, _("Delivery %u is SET x %c at %s, but was SET x %c at %s"),
+                           place, value_of(set), name_of(process), value_of(other), name_of(first));
+    }
+}
+
+static void judge_delivery(unsigned process, unsigned set)
+{
+    struct set *delivered = &stores.sets[set];
+    unsigned place = ++stores.delivered[process];
+
+    if (delivered->place != 0 && delivered->place < place) {
+        recorder_violation(FAILURE_DISAGREEMENT, _("%s delivers SET x %c twice"), name_of(process),
+                           value_of(set));
+    } else if (place <= stores.order_length && stores.order[place - 1] != set) {
+        fail_of_order(process, set, place);
+    } else if (place > stores.order_length) {
+        stores.order[stores.order_length++] = set;
+        delivered->place = place;
+        delivered->first_node = process;
+    }
+    stores.last_progress_us = mailbox->now_us;
+}
+
+/* A repair may number commands of its own, such as a GET that does nothing. They do not count. */
+static void on_act(unsigned process, const struct act *act, struct text bytes)
+{
+    if (act->kind != ACT_DELIVER) {
+        return;
+    }
+    cJSON *command = content_parse(bytes);
+    bool counts = strcmp(content_string(command, "command_type"), "SET") == 0 &&
+                  strcmp(content_string(command, "key"), KEY) == 0;
+    unsigned set = set_with(content_string(command, "value"));
+    char words[CONTENT_WORDS_SIZE];
+
+    if (counts) {
+        story_note_change(process);
+        TELL(name_of(process), _("%s delivers %s"), name_of(process), content_words(bytes, words));
+    } else {
+        story_tell_idle_delivery(process, bytes);
+    }
+    if (counts && set == stores.set_count) {
+        recorder_violation(FAILURE_DISAGREEMENT, _("%s delivers a value that was never typed"),
+                           name_of(process));
+    } else if (counts) {
+        judge_delivery(process, set);
+    }
+    cJSON_Delete(command);
+}
+
+/* ---- the name of a message ---- */
+
+/* A step names its message by a hash, which must survive the removal of other steps. Ids, clocks and even the
+ * letter of a SET change then. So the upper half has only the message's kind and which SET it carries. The
+ * lower half has its numbers. */
+#define NAME_KIND 0xFFFF0000U
+
+static uint64_t hash_numbers(const cJSON *message)
+{
+    uint64_t hash = 0;
+
+    for (const cJSON *field = message != NULL ? message->child : NULL; field != NULL; field = field->next) {
+        if (cJSON_IsNumber(field) && !text_is_one_of(text_of(field->string), "timestamp process")) {
+            hash = random_mix(hash, (uint64_t)field->valueint);
+        }
+    }
+    return hash;
+}
+
+static unsigned name_of_packet(struct packet *packet)
+{
+    if (packet->name == 0) {
+        cJSON *message = content_parse(packet->bytes);
+        const cJSON *inner = cJSON_GetObjectItemCaseSensitive(message, "command");
+        const cJSON *ballot = cJSON_GetObjectItemCaseSensitive(message, "ballot");
+        unsigned set = set_with(content_string(inner != NULL ? inner : message, "value"));
+        uint64_t kind = random_hash(text_of(content_kind(message)));
+
+        kind = random_mix(kind, set < stores.set_count ? stores.sets[set].id : 0);
+        packet->name = ((unsigned)kind & NAME_KIND) | ((unsigned)hash_numbers(message) & ~NAME_KIND) | 1;
+        packet->value = value_of(set);
+        packet->ballot = cJSON_IsNumber(ballot) ? ballot->valueint : 0;
+        text_copy(packet->kind, sizeof packet->kind, text_of(content_kind(message)));
+        cJSON_Delete(message);
+    }
+    return packet->name;
+}
+
+bool stores_has_kind(size_t packet, const char *kinds)
+{
+    name_of_packet(&world.packets[packet]);
+    return text_is_one_of(text_of(world.packets[packet].kind), kinds);
+}
+
+struct cluster_step stores_arrival_of(size_t packet)
+{
+    struct packet *arriving = &world.packets[packet];
+
+    return (struct cluster_step){DO_RECEIVE, name_of_packet(arriving), arriving->from,
+                                 world_receiver(arriving)};
+}
+
+/* Returns the oldest packet whose name has the step's bits of `mask`, or packet_count. */
+static size_t find_packet(struct cluster_step step, unsigned mask)
+{
+    size_t i = 0;
+
+    for (; i < world.packet_count; i++) {
+        struct packet *packet = &world.packets[i];
+        if (packet->from == step.from && world_receiver(packet) == step.to &&
+            ((name_of_packet(packet) ^ step.message) & mask) == 0 && world_is_offered(i)) {
+            break;
+        }
+    }
+    return i;
+}
+
+/* ---- steps ---- */
+
+static void note(struct cluster_step step)
+{
+    stores.dropped_steps += !world_note(step);
+}
+
+static bool may_be_killed(unsigned process)
+{
+    return (world.level->killed & 1U << process) != 0;
+}
+
+static void start_again(unsigned process)
+{
+    stores.first_owed = stores.set_count;
+    stores.delivered[process] = 0;
+    mailbox->now_us += RESTART_TIME;
+    world_start(process);
+}
+
+/* A doom counts only if the process has reached its moment. */
+static void finish(struct cluster_step step, struct cluster_step doom, enum step_end end)
+{
+    if (end == STEP_KILLED) {
+        note(doom);
+        start_again(step.to);
+    }
+    note(step);
+}
+
+static enum step_end type_set(struct cluster_step step)
+{
+    const char *name = name_of(step.to);
+    const char *line = STRING_OF("SET " KEY " %c\n", value_of(stores.set_count));
+
+    TELL(name, _("%s reads SET x %c from its keyboard"), name, value_of(stores.set_count));
+    stores.sets[stores.set_count++] = (struct set){step.message, step.to};
+    stores.last_progress_us = mailbox->now_us;
+    return world_order(step.to, (struct step_order){ORDER_TYPE}, text_of(line));
+}
+
+/* If no message has the step's numbers any more, the oldest of its kind takes its place. */
+static void receive(struct cluster_step step, struct cluster_step doom)
+{
+    size_t packet = find_packet(step, ~0U);
+
+    if (packet == world.packet_count) {
+        packet = find_packet(step, NAME_KIND);
+    }
+    if (packet < world.packet_count) {
+        struct cluster_step taken = stores_arrival_of(packet);
+        finish(taken, doom, world_receive(packet));
+    }
+}
+
+static bool is_any(const struct packet *packet, unsigned process)
+{
+    (void)packet;
+    (void)process;
+    return true;
+}
+
+static bool is_for(const struct packet *packet, unsigned process)
+{
+    return packet->to == process;
+}
+
+/* Time passes, and all timers run. So a repair cannot pass by repeating a message a few times. */
+static void deafen(struct cluster_step step)
+{
+    uint64_t until_us = mailbox->now_us + MIN(step.message * 1000 * MS, PATIENCE);
+    const char *name = name_of(step.to);
+
+    TELL(name, _("%s loses all messages for the next %u s"), name, step.message);
+    story_hide_repetitions(true);
+    for (unsigned events = 0; !recorder.failed && events < TIMERS_MAX; events++) {
+        unsigned next = world_next_timer();
+
+        world_lose(is_for, step.to);
+        if (world_oldest_offered() < world.packet_count) {
+            world_receive(world_oldest_offered());
+        } else if (next != NO_PROCESS && world.processes[next].timer_due_us <= until_us) {
+            world_run_timer(next);
+        } else {
+            break;
+        }
+    }
+    story_hide_repetitions(false);
+    mailbox->now_us = MAX(mailbox->now_us, until_us);
+    TELL(name, _("%s gets messages again"), name);
+}
+
+void stores_take(struct cluster_step step)
+{
+    struct cluster_step doom = stores.doom;
+
+    stores.doom = (struct cluster_step){0};
+    world.dies_at = doom.to == step.to ? doom.message : 0;
+    if (recorder.failed || !is_running(step.to)) {
+        return;
+    }
+    bool can_type = world.part->members[step.to].reads_sets && stores.set_count < COUNT_OF(stores.sets);
+
+    if (step.kind == DO_TYPE && can_type) {
+        finish(step, doom, type_set(step));
+    } else if (step.kind == DO_RECEIVE) {
+        receive(step, doom);
+    } else if (step.kind == DO_TIMER && world.processes[step.to].timer_due_us != NO_TIMER) {
+        finish(step, doom, world_run_timer(step.to));
+    } else if (step.kind == DO_DOOM && may_be_killed(step.to)) {
+        stores.doom = step;
+    } else if (step.kind == DO_RESTART && may_be_killed(step.to)) {
+        note(step);
+        TELL(name_of(step.to), _("%s is killed"), name_of(step.to));
+        world_kill(step.to);
+        start_again(step.to);
+    } else if (step.kind == DO_LOSE && world.part->loses_messages && world_lose(is_any, NO_PROCESS) > 0) {
+        note(step);
+        stores.first_owed = stores.set_count;
+    } else if (step.kind == DO_DEAFEN && world.part->loses_messages) {
+        note(step);
+        world.dies_at = 0;
+        deafen(step);
+        stores.first_owed = stores.set_count;
+    }
+}
+
+/* ---- chance ---- */
+
+unsigned stores_below(unsigned bound)
+{
+    return (unsigned)random_below(&stores.chance, bound);
+}
+
+bool stores_happens(unsigned percent)
+{
+    return stores_below(100) < percent;
+}
+
+/* ---- the calm ending ---- */
+
+static void receive_all(void)
+{
+    for (unsigned count = 0; !recorder.failed && world_oldest_offered() < world.packet_count; count++) {
+        if (count == PACKETS_MAX) {
+            world_fail_of_storm();
+        }
+        stores_take(stores_arrival_of(world_oldest_offered()));
+    }
+}
+
+/* Returns a node that lacks a delivered command, or NO_PROCESS. */
+static unsigned find_node_behind(void)
+{
+    for (unsigned process = 0; process < world.count; process++) {
+        if (world.part->members[process].is_replica && stores.delivered[process] < stores.order_length) {
+            return process;
+        }
+    }
+    return NO_PROCESS;
+}
+
+/* Returns a SET that must be delivered and is not, or set_count. */
+static unsigned find_owed_set(void)
+{
+    unsigned set = stores.first_owed;
+
+    while (set < stores.set_count && stores.sets[set].place != 0) {
+        set++;
+    }
+    return set;
+}
+
+static bool is_complete(void)
+{
+    return find_node_behind() == NO_PROCESS && find_owed_set() == stores.set_count;
+}
+
+static void fail_of_stall(void)
+{
+    unsigned behind = find_node_behind();
+
+    if (behind == NO_PROCESS) {
+        recorder_violation(FAILURE_STALL, _("No node delivers SET x %c, although no fault follows it"),
+                           value_of(find_owed_set()));
+        return;
+    }
+    unsigned set = stores.order[stores.delivered[behind]];
+    unsigned first = stores.sets[set].first_node;
+
+    if (first == behind) {
+        recorder_violation(FAILURE_STALL,
+                           _("In the end %s lacks SET x %c, which it had delivered before its restart"),
+                           name_of(behind), value_of(set));
+    } else {
+        recorder_violation(FAILURE_STALL, _("In the end %s lacks SET x %c, which %s has delivered"),
+                           name_of(behind), value_of(set), name_of(first));
+    }
+}
+
+static unsigned choose_last_typist(void)
+{
+    unsigned process = (unsigned)(random_mix(world.run->seed, LAST_SET) % world.count);
+
+    while (!world.part->members[process].reads_sets) {
+        process = (process + 1) % world.count;
+    }
+    return process;
+}
+
+/* Messages arrive in the order in which they were sent, and a timer expires only when none is in transit. */
+static void end_calmly(void)
+{
+    story_hide_repetitions(true);
+    receive_all();
+    if (!world.level->lacks_last_set) {
+        stores_take((struct cluster_step){DO_TYPE, LAST_SET, .to = choose_last_typist()});
+        receive_all();
+    }
+    stores.last_progress_us = mailbox->now_us;
+    for (unsigned timers = 0; !recorder.failed && !is_complete(); timers++) {
+        unsigned next = world_next_timer();
+
+        if (next == NO_PROCESS || timers == TIMERS_MAX ||
+            world.processes[next].timer_due_us > stores.last_progress_us + PATIENCE) {
+            fail_of_stall();
+        }
+        stores_take((struct cluster_step){DO_TIMER, .to = next});
+        receive_all();
+    }
+}
+
+/* The steps of the ending join the run if they cause a disagreement or a crash. So the search can remove
+ * those that do not matter. A stall needs the whole ending anyway. */
+void stores_run(const struct short_part *part, struct cluster_run *run)
+{
+    const struct cluster_run script = *run;
+
+    stores = (struct stores){.chance = {run->seed}};
+    world_begin(part, run, on_act);
+    for (unsigned process = 0; process < world.count; process++) {
+        world_start(process);
+    }
+    for (size_t i = 0; script.replays && i < script.count; i++) {
+        stores_take(script.steps[i]);
+    }
+    bool is_duel = !script.replays && part->loses_messages && stores_happens(DUEL_PERCENT);
+
+    if (is_duel) {
+        stores_choose_duel();
+    } else if (!script.replays) {
+        stores_choose();
+    }
+    size_t count_before_ending = run->count;
+
+    stores.doom = (struct cluster_step){0};
+    if (!is_duel) { /* the ending takes longer than a duel, and the other runs find the stalls */
+        end_calmly();
+    }
+    if (!recorder.failed || recorder.property == FAILURE_STALL || stores.dropped_steps > 0) {
+        run->count = count_before_ending;
+    }
+    world_end();
+}

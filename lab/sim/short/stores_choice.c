@@ -1,0 +1,277 @@
+/* Chooses the steps of a run of the store.
+ *
+ * Each possible step has a weight, and is drawn in proportion to it. Each run first draws its habits, such as
+ * how eagerly the user types. So some runs are gentle, and others have just the mix that a rare mistake
+ * needs. */
+#include "lab/sim/short/stores.h"
+
+#define LAST_STEPS 10   /* a loop leaves room for one more turn, and for the steps after it */
+#define FAST       1000 /* the weight of a message that arrives soon */
+#define STUCK      1    /* that of one that hardly ever arrives */
+
+static struct habits {
+    size_t length;       /* in steps */
+    unsigned sets;       /* that are left to type */
+    unsigned kills;      /* that are left */
+    unsigned losses;     /* that are left */
+    unsigned typing;     /* the weight of a SET */
+    unsigned timers;     /* the weight of a timer */
+    unsigned slow;       /* the weight of a slow message */
+    unsigned slow_share; /* the percentage of slow messages */
+    unsigned danger;     /* the percentage of steps at or after which a process is killed */
+} habits;
+
+static bool is_paxos(void)
+{
+    return world.part->loses_messages;
+}
+
+static void draw_habits(void)
+{
+    habits = (struct habits){0};
+    habits.sets = ONE_OF(1, 2, 2, 3, 3, 4, 5, 12);
+    habits.length = 4 + stores_below(8 * habits.sets + 8);
+    habits.kills = world.level->killed != 0 ? ONE_OF(0, 1, 1, 1, 2, 2, 3, 4) : 0;
+    habits.typing = ONE_OF(50, 300, 1000);
+    habits.timers = ONE_OF(5, 30, 200);
+    habits.slow = ONE_OF(10, 50, 200);
+    habits.slow_share = ONE_OF(0, 20, 50);
+    habits.danger = ONE_OF(10, 20, 40);
+    if (is_paxos()) {
+        habits.sets = ONE_OF(1, 2, 2, 3, 5);
+        habits.length = 8 + stores_below(25 * habits.sets);
+        habits.losses = ONE_OF(0, 0, 1, 2);
+        habits.typing = ONE_OF(30, 100, 500);
+        habits.danger = ONE_OF(5, 10, 20);
+    }
+}
+
+/* ---- the weights of messages ---- */
+
+/* Returns a bit for each node at which a message of Paxos arrives soon. Its mistakes show when a message
+ * reaches a bare majority, or less. */
+static unsigned draw_receivers(void)
+{
+    const unsigned all = (1U << PROCESSES_MAX) - 1;
+    unsigned one = 1U << stores_below(PROCESSES_MAX);
+
+    return ONE_OF(all & ~one, all & ~one, all & ~one, all & ~one, all & ~one, one, one, 0, all, all);
+}
+
+/* Weighs the copies of one message of Paxos, which begin at `first`. */
+static void weigh_paxos_message(size_t first)
+{
+    const struct packet *message = &world.packets[first];
+    bool is_answer = stores_has_kind(first, "promise refuse"); /* only its proposer needs it */
+    bool is_prepare = stores_has_kind(first, "prepare");
+    unsigned receivers = draw_receivers();
+
+    if (is_answer) {
+        receivers = stores_happens(90) ? 1U << message->cause : 0;
+    } else if (is_prepare && __builtin_popcount(receivers) < 2) {
+        receivers = draw_receivers(); /* an attempt without promises shows nothing */
+    }
+    for (size_t i = first; i < world.packet_count && world.packets[i].sending == message->sending; i++) {
+        struct packet *copy = &world.packets[i];
+
+        if (is_answer && copy->to != copy->cause) {
+            copy->weight = STUCK;
+        } else {
+            copy->weight = (receivers & 1U << copy->to) != 0 ? FAST : habits.slow;
+        }
+    }
+}
+
+static void weigh_new_packets(void)
+{
+    for (size_t i = 0; i < world.packet_count; i++) {
+        if (world.packets[i].weight == 0 && is_paxos()) {
+            weigh_paxos_message(i);
+        } else if (world.packets[i].weight == 0) {
+            world.packets[i].weight = stores_happens(habits.slow_share) ? habits.slow : FAST;
+        }
+    }
+}
+
+/* ---- drawing a step ---- */
+
+struct draw {
+    unsigned total;
+    struct cluster_step step;
+    size_t packet; /* of a DO_RECEIVE */
+};
+
+/* Each offer replaces the earlier choice with its share of the weights so far. */
+static void offer(struct draw *draw, unsigned weight, struct cluster_step step, size_t packet)
+{
+    draw->total += weight;
+    if (weight > 0 && stores_below(draw->total) < weight) {
+        draw->step = step;
+        draw->packet = packet;
+    }
+}
+
+static unsigned last_typist;
+
+/* Two senders are more likely to disagree than one. */
+static void offer_typing(struct draw *draw, unsigned process)
+{
+    if (habits.sets > 0 && world.part->members[process].reads_sets) {
+        unsigned weight = process == last_typist ? habits.typing / 4 : habits.typing;
+        offer(draw, weight, (struct cluster_step){DO_TYPE, habits.sets, .to = process}, 0);
+    }
+}
+
+/* Returns false if nothing can happen. */
+static bool draw_step(struct cluster_step *step)
+{
+    struct draw draw = {0};
+
+    weigh_new_packets();
+    for (size_t i = 0; i < world.packet_count; i++) {
+        if (world_is_offered(i)) {
+            offer(&draw, world.packets[i].weight, (struct cluster_step){DO_RECEIVE}, i);
+        }
+    }
+    for (unsigned process = 0; process < world.count; process++) {
+        offer_typing(&draw, process);
+        if (world.processes[process].timer_due_us != NO_TIMER) {
+            offer(&draw, habits.timers, (struct cluster_step){DO_TIMER, .to = process}, 0);
+        }
+    }
+    if (habits.losses > 0 && world.packet_count > 0) {
+        offer(&draw, habits.slow, (struct cluster_step){DO_LOSE}, 0);
+    }
+    *step = draw.step.kind == DO_RECEIVE ? stores_arrival_of(draw.packet) : draw.step;
+    return draw.total > 0;
+}
+
+/* ---- kills ---- */
+
+static void take(struct cluster_step step)
+{
+    if (step.kind == DO_TYPE) {
+        habits.sets--;
+        last_typist = step.to;
+    } else if (step.kind == DO_LOSE) {
+        habits.losses--;
+    }
+    stores_take(step);
+}
+
+static unsigned draw_victim(void)
+{
+    unsigned process = stores_below(world.count);
+
+    while ((world.level->killed & 1U << process) == 0) {
+        process = (process + 1) % world.count;
+    }
+    return process;
+}
+
+/* A process that has restarted often gets a SET at once, before a message can remind it of anything. */
+static void note_kill(unsigned process)
+{
+    habits.kills--;
+    if (world.part->members[process].reads_sets && stores_happens(50)) {
+        habits.sets++;
+        take((struct cluster_step){DO_TYPE, SETS_MAX + habits.kills, .to = process});
+    }
+}
+
+/* A kill matters most within a step, or just after it, when a process has something new to forget. */
+static void take_with_kills(struct cluster_step step)
+{
+    bool is_in_danger =
+        habits.kills > 0 && (world.level->killed & 1U << step.to) != 0 && stores_happens(habits.danger);
+    unsigned lives = world.processes[step.to].lives;
+    bool dies_within = is_in_danger && stores_happens(50);
+
+    if (dies_within) {
+        stores_take(
+            (struct cluster_step){DO_DOOM, ONE_OF(1, 1, 2, 2, 2, 3, 4, 1 + stores_below(8)), .to = step.to});
+    }
+    take(step);
+    if (is_in_danger && !dies_within) {
+        stores_take((struct cluster_step){DO_RESTART, .to = step.to});
+    }
+    if (world.processes[step.to].lives > lives) {
+        note_kill(step.to);
+    }
+}
+
+/* ---- the run ---- */
+
+/* Returns false if no message can arrive, or if the run is almost full. */
+static bool find_next_arrival(struct cluster_step *step)
+{
+    bool is_possible = !recorder.failed && world.run->count + LAST_STEPS < CLUSTER_STEPS &&
+                       world_oldest_offered() < world.packet_count;
+
+    if (is_possible) {
+        *step = stores_arrival_of(world_oldest_offered());
+    }
+    return is_possible;
+}
+
+/* A process restarts in a quiet group, and another one dies while it helps the first to recover. */
+static void disturb_a_recovery(void)
+{
+    struct cluster_step step;
+
+    while (find_next_arrival(&step)) {
+        stores_take(step);
+    }
+    stores_take((struct cluster_step){DO_RESTART, .to = draw_victim()});
+    for (unsigned left = ONE_OF(1, 1, 2, 3, 6); left > 0 && find_next_arrival(&step); left--) {
+        if (left == 1) {
+            stores_take((struct cluster_step){DO_DOOM, ONE_OF(1, 1, 2, 3), .to = step.to});
+        }
+        stores_take(step);
+    }
+}
+
+/* Some mistakes show only when all processes that know of a command are killed. */
+static void take_last_kills(void)
+{
+    bool kills_all = stores_happens(30);
+
+    for (unsigned process = 0; kills_all && process < world.count; process++) {
+        stores_take((struct cluster_step){DO_RESTART, .to = process});
+    }
+    if (!kills_all && habits.kills > 0 && stores_happens(60)) {
+        stores_take((struct cluster_step){DO_RESTART, .to = draw_victim()});
+    }
+}
+
+static void take_last_losses(void)
+{
+    if (stores_happens(25)) {
+        stores_take((struct cluster_step){DO_DEAFEN, ONE_OF(5, 30), .to = stores_below(world.count)});
+    } else if (stores_happens(75)) {
+        stores_take((struct cluster_step){DO_LOSE});
+    }
+}
+
+void stores_choose(void)
+{
+    struct cluster_step step;
+
+    last_typist = NO_PROCESS;
+    draw_habits();
+    while (!recorder.failed && world.run->count < habits.length &&
+           world.run->count + LAST_STEPS < CLUSTER_STEPS && draw_step(&step)) {
+        take_with_kills(step);
+    }
+    if (is_paxos() && world.level->killed != 0 && stores_happens(50)) {
+        take_last_losses();
+    }
+    if (world.level->killed != 0 && stores_happens(25)) {
+        disturb_a_recovery();
+    } else {
+        take_last_kills();
+    }
+    if (is_paxos()) {
+        take_last_losses();
+    }
+}

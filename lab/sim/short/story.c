@@ -1,0 +1,209 @@
+/* Says what happens in a run. These functions do nothing while the recorder is off. */
+#include "lab/sim/short/world.h"
+
+#define SHOWN_MAX      1024
+#define LINES_IN_A_ROW 24 /* of messages and timers, after which a stall has become clear */
+
+static struct story {
+    bool hides_repetitions, is_muted;
+    unsigned changes[PROCESSES_MAX + 1]; /* by process; the last one is for the clients */
+    uint64_t shown[SHOWN_MAX];           /* the hashes of the lines that must not repeat */
+    size_t shown_count;
+    unsigned lines_in_a_row;
+    uint64_t last_line_us;
+} story;
+
+void story_begin(void)
+{
+    if (recorder.on) {
+        story = (struct story){0};
+    }
+}
+
+void story_hide_repetitions(bool hides)
+{
+    story.hides_repetitions = hides;
+}
+
+void story_note_change(unsigned process)
+{
+    story.changes[process]++;
+}
+
+void story_mute(bool is_muted)
+{
+    story.is_muted = is_muted;
+    story.last_line_us = mailbox->now_us;
+}
+
+/* ---- which lines are shown ---- */
+
+/* The chat depends on time, so its story says how much has passed. */
+static enum recorder_level level_of_line(bool is_shown, enum recorder_level level)
+{
+    double seconds = (double)(mailbox->now_us - story.last_line_us) / (1000 * MS);
+    char number[WORDS_NUMBER_MAX];
+
+    if (!is_shown || story.is_muted) {
+        return RECORD_DETAIL;
+    }
+    if (world.part->is_chat && seconds >= 1) {
+        recorder_act(RECORD_MESSAGE, "", STRING_OF(_("(%s s later)"), words_number(number, seconds, 1)));
+    }
+    story.last_line_us = mailbox->now_us;
+    return level;
+}
+
+static unsigned changes_of(const char *name)
+{
+    unsigned process = 0;
+
+    while (process < world.count && strcmp(name_of(process), name) != 0) {
+        process++;
+    }
+    return story.changes[process];
+}
+
+/* Returns false for a repetition, and for the rest of a long series of messages that has no effect. */
+static bool is_news(const char *from, const char *to, const char *words)
+{
+    const char *line = STRING_OF("%s %u %s %u %s", from, changes_of(from), to, changes_of(to), words);
+    uint64_t hash = random_hash(text_of(line));
+
+    if (!story.hides_repetitions) {
+        return true;
+    }
+    for (size_t i = 0; i < story.shown_count; i++) {
+        if (story.shown[i] == hash) {
+            return false;
+        }
+    }
+    if (story.shown_count < SHOWN_MAX) {
+        story.shown[story.shown_count++] = hash;
+    }
+    if (!story.is_muted && ++story.lines_in_a_row == LINES_IN_A_ROW + 1) {
+        recorder_act(RECORD_MAIN, "", _("(further messages follow)"));
+    }
+    return story.lines_in_a_row <= LINES_IN_A_ROW;
+}
+
+/* ---- lines ---- */
+
+void story_tell(const char *actor, const char *sentence)
+{
+    story.lines_in_a_row = 0;
+    recorder_act(level_of_line(true, RECORD_MAIN), actor, sentence);
+}
+
+void story_tell_if_news(const char *name, const char *sentence)
+{
+    recorder_act(level_of_line(is_news(name, name, sentence), RECORD_MESSAGE), name, sentence);
+}
+
+void story_tell_message(const char *from, const char *to, const char *words)
+{
+    if (recorder.on) {
+        recorder_message(level_of_line(is_news(from, to, words), RECORD_MESSAGE), from, to, text_of(words));
+    }
+}
+
+void story_tell_arrival(const struct packet *packet, unsigned to)
+{
+    bool is_old = packet->life != world.processes[packet->from].lives;
+    char words[CONTENT_WORDS_SIZE];
+
+    if (recorder.on) {
+        content_words(packet->bytes, words);
+        story_tell_message(name_of(packet->from), name_of(to),
+                           is_old ? STRING_OF(_("%s (sent before the restart)"), words) : words);
+    }
+}
+
+void story_tell_loss(const struct packet *packet, bool is_shown)
+{
+    char words[CONTENT_WORDS_SIZE];
+
+    if (recorder.on) {
+        const char *from = name_of(packet->from);
+        const char *to = name_of(packet->to % world.count);
+        const char *line = STRING_OF(_("%s (lost)"), content_words(packet->bytes, words));
+
+        recorder_loss(level_of_line(is_shown && is_news(from, to, line), RECORD_MESSAGE), from, to,
+                      text_of(line));
+    }
+}
+
+/* A control message in a named queue is usually a request, so it matters that no answer follows. */
+void story_tell_silence(const struct packet *packet, unsigned to)
+{
+    if (recorder.on && packet->to == NO_PROCESS) {
+        cJSON *message = content_parse(packet->bytes);
+
+        if (content_string(message, "control")[0] != '\0') {
+            story_tell_if_news(name_of(to), STRING_OF(_("%s sends nothing"), name_of(to)));
+        }
+        cJSON_Delete(message);
+    }
+}
+
+void story_tell_idle_delivery(unsigned process, struct text bytes)
+{
+    const char *name = name_of(process);
+    char words[CONTENT_WORDS_SIZE];
+
+    if (recorder.on) {
+        story_tell_if_news(name, STRING_OF(_("%s delivers %s"), name, content_words(bytes, words)));
+    }
+}
+
+/* The chat's timers run all the time. In a run's ending, a timer matters only if it has an effect. */
+void story_tell_timer(unsigned process)
+{
+    const char *name = name_of(process);
+    bool matters = !world.part->is_chat && (!story.hides_repetitions || mailbox->act_count > 0);
+
+    if (recorder.on) {
+        recorder_act(level_of_line(matters && is_news(name, name, ""), RECORD_MESSAGE), name,
+                     STRING_OF(_("%s runs its timer"), name));
+    }
+}
+
+/* The sizes of the files show what a process has not flushed. */
+void story_tell_start(unsigned process)
+{
+    const char *name = name_of(process);
+    struct buffer files = {0};
+
+    if (!recorder.on || world.processes[process].lives == 0) {
+        return;
+    }
+    story_note_change(process);
+    process_list_files(&world.processes[process], &files);
+    text_make_printable(buffer_string(&files));
+    if (files.length == 0) {
+        TELL(name, _("%s starts again, and has no file"), name);
+    } else {
+        TELL(name, _("%s starts again, and has %s"), name, buffer_string(&files));
+    }
+    buffer_free(&files);
+}
+
+void story_tell_kill(unsigned process, const struct act *act, bool has_happened)
+{
+    const char *name = name_of(process);
+    char words[CONTENT_WORDS_SIZE];
+
+    if (!recorder.on) {
+        return;
+    }
+    content_words((struct text){mailbox->bytes + act->start, act->length}, words);
+    if (act->kind == ACT_DELIVER && has_happened) {
+        TELL(name, _("%s is killed just after that"), name);
+    } else if (act->kind == ACT_DELIVER) {
+        TELL(name, _("%s is killed just before it delivers %s"), name, words);
+    } else if (has_happened) {
+        TELL(name, _("%s is killed just after it has sent %s"), name, words);
+    } else {
+        TELL(name, _("%s is killed just before it sends %s"), name, words);
+    }
+}

@@ -1,0 +1,168 @@
+/* Adds to a story what a process has printed: its warnings, its last words, and the line of its crash. */
+#include "lab/sim/short/world.h"
+
+#include "lab/sim/harness/checks.h"
+
+#include <signal.h>
+#include <sys/wait.h>
+
+#define LAST_WORDS 4 /* the lines of a process's output that explain its end */
+
+/* True if the line begins as this format of printf does. */
+static bool has_format(struct text line, const char *format)
+{
+    size_t length = strcspn(format, "%");
+
+    return line.length >= length && strncmp(line.bytes, format, length) == 0;
+}
+
+/* The shared code has dropped a message, so the student's handler never saw it. */
+static bool is_warning(struct text line)
+{
+    return has_format(line, _("A message was ignored: %s\n")) ||
+           has_format(line, _("The control message %s was ignored: no control_listen was called.\n"));
+}
+
+/* Most lines appear only in the list of all steps. */
+static void tell_printed(unsigned process, struct text line, bool explains_end)
+{
+    const char *name = name_of(process);
+    char *sentence = STRING_OF(_("%s prints: %.*s"), name, text_precision(line, 400), line.bytes);
+
+    text_make_printable(sentence);
+    if (explains_end) {
+        story_tell(name, sentence);
+    } else if (is_warning(line)) {
+        story_tell_if_news(name, sentence);
+    } else {
+        recorder_act(RECORD_DETAIL, name, sentence);
+    }
+}
+
+/* Retells a line of log_command that explains why a command is not delivered: "hold     #2 SET …". */
+static void tell_if_undelivered(unsigned process, struct text line)
+{
+    const char *name = name_of(process);
+    struct text event = text_take(&line, ' ');
+
+    line = text_trim(line);
+    struct text number = text_take(&line, ' ');
+    if (!text_skip(&number, "#") || !text_is_name(number, 8, "")) {
+        return;
+    }
+    if (text_is(event, "hold")) {
+        story_tell_if_news(name, STRING_OF(_("%s holds #%.*s back"), name, (int)number.length, number.bytes));
+    } else if (text_is(event, "discard")) {
+        story_tell_if_news(name, STRING_OF(_("%s discards #%.*s"), name, (int)number.length, number.bytes));
+    }
+}
+
+static size_t count_lines(struct text text)
+{
+    size_t count = 0;
+
+    for (; text.length > 0; count++) {
+        text_take(&text, '\n');
+    }
+    return count;
+}
+
+/* Reads a line of checks.c, such as "short.c:57: receive()". Returns false for another line. */
+static bool read_frame(struct text line, struct text *number, struct text *function)
+{
+    if (!text_skip(&line, basename(checks_rule_file)) || !text_skip(&line, ":")) {
+        return false;
+    }
+    *number = text_take(&line, ':');
+    *function = text_trim(line);
+    return true;
+}
+
+/* True for a line of log_command, or of its like in the short Paxos and the short chat. */
+static bool is_routine(struct text line)
+{
+    struct text word = text_take(&line, ' ');
+
+    return word.length == 0 ||
+           text_is_one_of(word, "send deliver hold discard control clock prepare promise refuse accept vote");
+}
+
+static bool is_frame(struct text line)
+{
+    struct text number;
+    struct text function;
+
+    return read_frame(line, &number, &function);
+}
+
+void story_tell_output(unsigned process)
+{
+    struct buffer output = {0};
+
+    if (!recorder.on) {
+        return;
+    }
+    process_read_output(&output);
+    struct text rest = buffer_text(&output);
+    bool has_ended = !is_running(process) && !mailbox->has_killed_itself;
+
+    for (size_t left = count_lines(rest); left > 0; left--) {
+        struct text line = text_take(&rest, '\n');
+        bool explains_end = has_ended && left <= LAST_WORDS && !is_routine(line);
+
+        if (!is_frame(line)) {
+            tell_printed(process, line, explains_end);
+            tell_if_undelivered(process, line);
+        }
+    }
+    buffer_free(&output);
+}
+
+/* Tells the calls that have led to the end, and writes the innermost one, as in " at short.c:57". */
+static void tell_frames(const char *name, char place[SHORT_STRING_MAX])
+{
+    struct buffer output = {0};
+    struct text number;
+    struct text function;
+
+    process_read_output(&output);
+    for (struct text rest = buffer_text(&output); rest.length > 0;) {
+        if (!read_frame(text_take(&rest, '\n'), &number, &function)) {
+            continue;
+        }
+        if (place[0] == '\0') {
+            string_format(place, _(" at %s:%.*s"), basename(checks_rule_file), (int)number.length,
+                          number.bytes);
+            TELL(name, _("%s is in %.*s, at line %.*s"), name, (int)function.length, function.bytes,
+                 (int)number.length, number.bytes);
+        } else {
+            TELL("", _("  called from %.*s, at line %.*s"), (int)function.length, function.bytes,
+                 (int)number.length, number.bytes);
+        }
+    }
+    buffer_free(&output);
+}
+
+void story_tell_end(unsigned process, bool fails)
+{
+    const char *name = name_of(process);
+    int status = world.processes[process].status;
+    char place[SHORT_STRING_MAX] = "";
+
+    if (recorder.on) {
+        tell_frames(name, place);
+    }
+    if (!fails) {
+        TELL(name, _("%s exits with status %d"), name, WEXITSTATUS(status));
+    } else if (WIFEXITED(status)) {
+        recorder_violation(FAILURE_CRASH, _("%s exits with status %d"), name, WEXITSTATUS(status));
+    } else if (WTERMSIG(status) == SIGPROF || WTERMSIG(status) == SIGXFSZ) {
+        recorder_violation(FAILURE_CRASH, _("%s runs in an endless loop%s"), name, place);
+    } else if (WTERMSIG(status) == SIGVTALRM) {
+        recorder_violation(FAILURE_CRASH, _("%s waits in a call that never returns%s"), name, place);
+    } else if (WTERMSIG(status) == SIGABRT) {
+        recorder_violation(FAILURE_CRASH, _("%s is stopped%s"), name, place);
+    } else {
+        recorder_violation(FAILURE_CRASH, _("%s crashes%s (%s)"), name, place, strsignal(WTERMSIG(status)));
+    }
+}

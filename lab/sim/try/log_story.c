@@ -1,0 +1,376 @@
+#include "lab/sim/try/log_story.h"
+
+#include "common/base/words.h"
+#include "common/memory.h"
+#include "common/system/clock.h"
+#include "lab/base/rule_program.h"
+
+#include <stdlib.h>
+
+#define SCENE_STEPS_MAX 190
+
+/* The fields of a log line; "" where it has none. */
+struct story_line {
+    char node[16], event[24], sender[16], key[16], value[16], seq[16], stamp[48], from[16];
+    bool between_rules; /* a message that carries no command of a client */
+    int64_t wall_us;
+    char sentence[160]; /* without its subject, the node */
+    bool marked;        /* the verdict cites it */
+    bool hidden;        /* the story is too long for it */
+};
+
+/* `events` are separated by spaces. */
+static bool is_event(const struct story_line *line, const char *events)
+{
+    return text_is_one_of(text_of(line->event), events);
+}
+
+/* ---- sentences ---- */
+
+static const char *find_verb(const struct story_line *line)
+{
+    static const struct {
+        const char *event, *verb;
+    } verbs[] = {
+        {"request", N_("is asked for")},
+        {"send", N_("sends")},
+        {"receive", N_("receives")},
+        {"duplicate", N_("receives again")},
+        {"loss", N_("never receives")},
+        {"hold", N_("holds back")},
+        {"deliver", N_("delivers")},
+        {"discard", N_("discards")},
+        {"ok", N_("gets OK for")},
+        {"kill", N_("is killed")},
+        {"restart", N_("starts again")},
+        {"pause", N_("is paused")},
+        {"resume", N_("resumes")},
+        {"elect", N_("begins to lead")},
+        {"step_down", N_("steps down")},
+        {"connection_lost", N_("loses its connection")},
+        {"broker_died", N_("loses its connection: its broker dies")},
+        {"queue_deleted", N_("loses its queue")},
+    };
+
+    for (size_t i = 0; i < COUNT_OF(verbs); i++) {
+        if (strcmp(line->event, verbs[i].event) == 0) {
+            return _(verbs[i].verb);
+        }
+    }
+    return NULL;
+}
+
+static void add_message(const struct story_line *line, struct buffer *out)
+{
+    if (line->value[0] != '\0') {
+        buffer_add_format(out, " SET %s=\"%s\"", line->key, line->value);
+    } else if (line->sender[0] != '\0' && line->stamp[0] == '\0') {
+        buffer_add_string(out, _(" a message"));
+    }
+    if (line->stamp[0] != '\0') {
+        buffer_add_format(out, " %s", line->stamp);
+    }
+    if (line->value[0] == '\0' && line->sender[0] != '\0' && strcmp(line->sender, line->node) != 0) {
+        buffer_add_format(out, _(" from %s"), line->sender);
+    }
+    if (line->seq[0] != '\0') {
+        buffer_add_format(out, _(", number %s"), line->seq);
+    }
+}
+
+static void describe(struct story_line *line)
+{
+    struct buffer out = {0};
+
+    if (is_event(line, "recover") && strcmp(line->from, "disk") == 0) {
+        buffer_add_format(&out, _("reads its disk, up to number %s"), line->seq);
+    } else if (is_event(line, "recover") && line->from[0] != '\0') {
+        buffer_add_format(&out, _("installs the state of %s, up to number %s"), line->from, line->seq);
+    } else if (is_event(line, "recover") && line->seq[0] != '\0') {
+        buffer_add_format(&out, _("asks for the commands from number %s on"), line->seq);
+    } else if (find_verb(line) != NULL) {
+        buffer_add_string(&out, find_verb(line));
+        add_message(line, &out);
+    }
+    text_copy(line->sentence, sizeof line->sentence, buffer_text(&out));
+    buffer_free(&out);
+}
+
+/* Leaves `out` unchanged if the field is missing. */
+static void copy_field(const struct json_object *object, const char *name, char *out, size_t size)
+{
+    const struct json_member *member = json_object_value(object, name);
+
+    if (member != NULL) {
+        text_copy(out, size, text_cut(member->text, size - 1));
+        text_make_printable(out);
+    }
+}
+
+#define COPY_FIELD(object, name, array) copy_field(object, name, array, sizeof(array))
+
+static struct story_line read_line(struct text text)
+{
+    struct json_object object = {0};
+    struct story_line line = {0};
+    char type[8] = "";
+    char time[CLOCK_TEXT_LENGTH + 1] = "";
+
+    json_object_read(&object, text, NULL);
+
+    /* Where two fields have one destination, the second wins: an event of the lab is about its target. */
+    COPY_FIELD(&object, "ts", time);
+    COPY_FIELD(&object, "node", line.node);
+    COPY_FIELD(&object, "target", line.node);
+    COPY_FIELD(&object, "event", line.event);
+    COPY_FIELD(&object, "fault", line.event);
+    COPY_FIELD(&object, "sender_id", line.sender);
+    COPY_FIELD(&object, "command_type", type);
+    COPY_FIELD(&object, "key", line.key);
+    COPY_FIELD(&object, "value", line.value);
+    COPY_FIELD(&object, "seq", line.seq);
+    COPY_FIELD(&object, "stamp", line.stamp);
+    COPY_FIELD(&object, "from", line.from);
+    if (is_event(&line, "disconnect")) {
+        COPY_FIELD(&object, "reason", line.event);
+    } else if (is_event(&line, "complete")) {
+        COPY_FIELD(&object, "status", line.event);
+    } else if (is_event(&line, "recover")) {
+        COPY_FIELD(&object, "installed_seq", line.seq);
+        COPY_FIELD(&object, "from_seq", line.seq);
+    }
+    line.between_rules = strcmp(type, "RULE") == 0;
+    clock_parse(text_of(time), &line.wall_us);
+    json_object_free(&object);
+    describe(&line);
+    return line;
+}
+
+void log_story_print_line(struct text text, FILE *out)
+{
+    struct story_line line = read_line(text);
+
+    if (line.sentence[0] != '\0') {
+        fprintf(out, "  %-10s %s\n", line.node, line.sentence);
+    }
+}
+
+/* ---- choosing the lines ---- */
+
+struct story {
+    struct story_line *lines;
+    size_t count, capacity;
+};
+
+static bool asks_for_commands(const struct story_line *line)
+{
+    return is_event(line, "recover") && line->from[0] == '\0';
+}
+
+/* True if the node has asked for commands already, and only such requests have followed. */
+static bool repeats_request(const struct story *story, const struct story_line *line)
+{
+    if (!asks_for_commands(line)) {
+        return false;
+    }
+    for (size_t i = story->count; i > 0 && asks_for_commands(&story->lines[i - 1]); i--) {
+        if (strcmp(story->lines[i - 1].node, line->node) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Leaves out the start of the processes, the line after "duplicate", and repeated requests. */
+static struct story read_story(struct text log)
+{
+    struct story story = {0};
+    bool follows_duplicate = false;
+
+    while (log.length > 0) {
+        struct story_line line = read_line(text_take(&log, '\n'));
+        bool is_start = story.count == 0 && is_event(&line, "recover elect");
+        bool is_repetition = follows_duplicate || repeats_request(&story, &line);
+        if (line.sentence[0] != '\0' && !is_start && !is_repetition) {
+            *memory_add(story.lines, story.count, story.capacity) = line;
+        }
+        follows_duplicate = is_event(&line, "duplicate");
+    }
+    return story;
+}
+
+static bool is_same_message(const struct story_line *a, const struct story_line *b)
+{
+    return strcmp(a->sender, b->sender) == 0 && strcmp(a->value, b->value) == 0 &&
+           strcmp(a->stamp, b->stamp) == 0;
+}
+
+/* True if the judge's sentence names the node. */
+static bool is_involved(const struct verdict *verdict, const char *node)
+{
+    return verdict->story.length == 0 ||
+           memmem(verdict->story.bytes, verdict->story.length, node, strlen(node)) != NULL;
+}
+
+/* True if the network later repeats this message to the same node, or loses a copy of it. */
+static bool is_repeated(const struct story *story, const struct story_line *line)
+{
+    for (const struct story_line *later = line + 1; later < story->lines + story->count; later++) {
+        if (is_event(later, "duplicate loss") && strcmp(later->node, line->node) == 0 &&
+            is_same_message(later, line)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* If the story is too long, the lines of the lowest rank are left out first. */
+enum line_rank {
+    RANK_NEVER_SHOWN,
+    RANK_BACKGROUND, /* messages between rules, pauses and answers */
+    RANK_IDLE_RECEIPT,
+    RANK_DECISION,
+    RANK_ESSENTIAL,
+};
+
+static enum line_rank rank_line(const struct story *story, size_t at, const struct verdict *verdict)
+{
+    const struct story_line *line = &story->lines[at];
+    bool involved = is_involved(verdict, line->node);
+    bool has_effect = at + 1 < story->count && strcmp(line[1].node, line->node) == 0 &&
+                      is_event(&line[1], "send deliver hold discard");
+
+    if (line->marked) {
+        return RANK_ESSENTIAL;
+    }
+    if (is_event(line, "request") || asks_for_commands(line)) {
+        return RANK_NEVER_SHOWN;
+    }
+    if (line->between_rules || is_event(line, "pause resume ok")) {
+        return involved || is_event(line, "ok") ? RANK_BACKGROUND : RANK_NEVER_SHOWN;
+    }
+    if (is_event(line, "receive")) {
+        return involved && !has_effect ? RANK_IDLE_RECEIPT : RANK_NEVER_SHOWN;
+    }
+    if (is_event(line, "deliver hold discard recover")) {
+        return involved ? RANK_DECISION : RANK_NEVER_SHOWN;
+    }
+    return RANK_ESSENTIAL;
+}
+
+/* Marks the evidence, and hides lines of low ranks until `most` are left. Returns how many are left, which
+ * may be more. */
+static size_t shorten(struct story *story, const struct history *history, const struct verdict *verdict,
+                      size_t most)
+{
+    size_t end = 0;
+    size_t left = SIZE_MAX;
+
+    for (size_t i = 0; i < story->count; i++) {
+        for (size_t e = 0; e < verdict->evidence_count; e++) {
+            story->lines[i].marked |=
+                history->events[verdict->evidence[e]].wall_us == story->lines[i].wall_us;
+        }
+        if (story->lines[i].marked) {
+            end = i + 1;
+        }
+    }
+    /* If a delivery proves the violation, later lines explain nothing. */
+    if (end > 0 && is_event(&story->lines[end - 1], "deliver") && verdict->evidence_count > 1) {
+        story->count = end;
+    }
+    for (enum line_rank rank = RANK_NEVER_SHOWN; rank < RANK_DECISION && left > most; rank++) {
+        left = 0;
+        for (size_t i = 0; i < story->count; i++) {
+            story->lines[i].hidden = rank_line(story, i, verdict) <= rank;
+            left += !story->lines[i].hidden;
+        }
+    }
+    return left;
+}
+
+void log_story_print(struct text log, const struct history *history, const struct verdict *verdict,
+                     size_t most, const struct page *page)
+{
+    struct story story = read_story(log);
+    size_t left = verdict != NULL ? shorten(&story, history, verdict, most) : story.count;
+    size_t excess = left > most ? left - most + 1 : 0;
+
+    for (size_t i = 0; i < story.count; i++) {
+        const struct story_line *line = &story.lines[i];
+        if (!line->hidden && !line->marked && excess > 0) {
+            excess--;
+            if (excess == 0) {
+                fputs("      …\n", page->out);
+            }
+        } else if (!line->hidden) {
+            fprintf(page->out, "    %s %-10s ", line->marked ? "→" : " ", line->node);
+            page_print(page, line->marked ? STYLE_BAD : STYLE_PLAIN, line->sentence);
+            fputc('\n', page->out);
+        }
+    }
+    free(story.lines);
+}
+
+/* ---- a scene ---- */
+
+static bool is_playable(const struct story_line *line)
+{
+    bool installs_state = line->from[0] != '\0';
+
+    return !is_event(line, "connection_lost broker_died queue_deleted kill") && !installs_state &&
+           strcmp(line->node, "sequencer2") != 0;
+}
+
+/* Appends the action of `lab live` that causes this line. */
+static void add_action(const struct story *story, const struct story_line *line, struct buffer *scene)
+{
+    const char *verb = "let";
+
+    if (is_event(line, "request")) {
+        buffer_add_format(scene, "  %s SET %s %s\n", line->node, line->key, line->value);
+        return;
+    }
+    if (is_event(line, "loss")) {
+        verb = "lose";
+    } else if (is_repeated(story, line)) {
+        verb = "duplicate";
+    }
+    if (line->between_rules) {
+        buffer_add_format(scene, "  %s rule from %s to %s\n", verb, line->sender, line->node);
+    } else {
+        buffer_add_format(scene, "  %s %s=%s to %s\n", verb, line->key, line->value, line->node);
+    }
+}
+
+bool log_story_add_scene(const struct try_task *task, enum guarantee broken, struct text log,
+                         struct buffer *scene)
+{
+    const char *file = getenv(TRY_FILE_VARIABLE);
+    struct story story = read_story(log);
+    bool has_own_header = file != NULL && getenv(RULE_PROGRAM_VARIABLE) != NULL;
+    bool possible = !has_own_header; /* lab live cannot compile such a rule */
+    unsigned steps = 0;
+
+    buffer_add_format(scene, "title ✗ %s\npart %s 3\n", guarantee_title(broken),
+                      task->promises != 0 ? "parte2" : task->name);
+    if (file != NULL) {
+        buffer_add_format(scene, "rule %s\n", STORY_RULES_FOLDER);
+    }
+    for (size_t i = 0; i < story.count && possible; i++) {
+        const struct story_line *line = &story.lines[i];
+        possible = is_playable(line) && steps < SCENE_STEPS_MAX;
+        if (!is_event(line, "request receive duplicate loss")) {
+            continue;
+        }
+        buffer_add_format(scene, "step %s %s\n", line->node, line->sentence);
+        if (steps == 0) {
+            buffer_add_string(scene, "  hold\n");
+        }
+        add_action(&story, line, scene);
+        steps++;
+    }
+    buffer_add_format(scene, "  expect violated %s\n", guarantee_name(broken));
+    free(story.lines);
+    return possible && steps > 0;
+}

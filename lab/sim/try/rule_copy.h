@@ -1,0 +1,12 @@
+/* A copy of the rules that a search has tried. Each saved scene carries such a copy, so it plays the same
+ * program after the student has changed the files again. */
+#ifndef ORDEM_RULE_COPY_H
+#define ORDEM_RULE_COPY_H
+
+#include "lab/sim/try/try_build.h"
+
+/* Copies the task's rules into the folder PROGRAM.rules, and names that in TRY_COPY_VARIABLE. If `path` is
+ * not NULL, that file takes the place of the rule `replaced`. Without a copy, the variable stays unset. */
+void rule_copy_make(const struct task *task, const char *replaced, const char *path, const char *program);
+
+#endif

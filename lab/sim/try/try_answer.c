@@ -1,0 +1,261 @@
+#include "lab/sim/try/try_answer.h"
+
+#include "common/base/words.h"
+#include "common/system/file.h"
+#include "lab/base/program_image.h"
+#include "lab/sim/harness/checks.h"
+#include "lab/sim/try/log_story.h"
+#include "lab/sim/try/try_saved.h"
+#include "lab/sim/try/try_search.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define STORY_LINES 15
+#define CRASH_LINES 6  /* the steps that are shown before a crash */
+#define TITLE_WIDTH 21 /* columns of the longest title of a guarantee, in Portuguese */
+
+enum outcome answer_outcome(const struct search *search)
+{
+    enum outcome outcome = search->tallies[FINDING_PROBLEM].broken > 0 ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
+
+    for (unsigned g = 0; g < GUARANTEE_STORE_END && outcome != OUTCOME_VIOLATED; g++) {
+        if (search_is_promised(search, g) && try_outcome(search->tallies[g]) != OUTCOME_HOLDS) {
+            outcome = try_outcome(search->tallies[g]);
+        }
+    }
+    return outcome;
+}
+
+/* Returns the function's name if the rule has it and no run has called it, and otherwise NULL. */
+static const char *never_called(struct search *search, enum rule_function function)
+{
+    static const char *const names[] = {"order_submit",  "order_receive", "order_hear",
+                                        "order_install", "order_give_up", "order_lead"};
+    unsigned functions = search->task->functions | TRY_BIT(RULE_SUBMIT) | TRY_BIT(RULE_RECEIVE);
+
+    return (functions & ~checks_called & TRY_BIT(function)) != 0 ? names[function] : NULL;
+}
+
+/* From the most important kind of finding to the least. */
+enum finding_rank { RANK_PROMISED, RANK_PROBLEM, RANK_NOT_PROMISED };
+
+static enum finding_rank rank_of(const struct search *search, unsigned finding)
+{
+    if (search_is_promised(search, finding)) {
+        return RANK_PROMISED;
+    }
+    return finding == FINDING_PROBLEM ? RANK_PROBLEM : RANK_NOT_PROMISED;
+}
+
+/* Chooses the finding to show: a broken promise first, then the simplest run. A violation of total order is
+ * easy to see, so its steps count half. Returns FINDINGS if there is no finding. */
+static unsigned choose_finding(struct search *search)
+{
+    unsigned chosen = FINDINGS;
+    size_t least = SIZE_MAX;
+
+    for (unsigned f = 0; f <= FINDING_PROBLEM; f++) {
+        const struct try_run *run = &search->smallest[f];
+        size_t effort = trial_effort(run) + (f == GUARANTEE_TOTAL ? 0 : run->count);
+        if (search->tallies[f].broken == 0) {
+            continue;
+        }
+        bool is_first = chosen == FINDINGS || rank_of(search, f) < rank_of(search, chosen);
+        if (is_first || (rank_of(search, f) == rank_of(search, chosen) && effort < least)) {
+            least = effort;
+            chosen = f;
+        }
+    }
+    return chosen;
+}
+
+static void print_commands(struct search *search, unsigned finding)
+{
+    const char *lab = getenv(TRY_LAB_VARIABLE);
+    bool own_rule = strcmp(search->rule, search->task->own_rule) == 0;
+    bool program = getenv(TRY_FILE_VARIABLE) == NULL;
+    FILE *out = search->page.out;
+
+    if (lab == NULL) { /* lab grade has started this program, and deletes the saved runs */
+        return;
+    }
+    fputs(_("\n  Again, with every step and what the rule prints:\n"), out);
+    fprintf(out, "    %s try %s --again %s", lab, search->task->name, finding_name(finding));
+    if (!own_rule) {
+        try_print_argument(out, program ? "--program" : "--rule", search->rule);
+    }
+    if (finding < FINDING_PROBLEM) {
+        fprintf(out, "%s    %s", _("\n  Drawn, for a browser:\n"), lab);
+        try_print_argument(out, "report", saved_run_path(search, finding, ""));
+        try_print_argument(out, "--out",
+                           PATH_OF("%.*sreport/try.html", (int)(basename(search->folder) - search->folder),
+                                   search->folder));
+    }
+    if (access(saved_run_path(search, finding, "/run.scene"), R_OK) == 0) {
+        fprintf(out, "%s    %s", _("\n  Step by step, with real processes:\n"), program_lab_for_live(lab));
+        try_print_argument(out, "live", saved_run_path(search, finding, "/run.scene"));
+        if (program) {
+            try_print_argument(out, "--program", search->rule);
+        }
+    } else if (finding < FINDING_PROBLEM && own_rule && search->task->processes != NULL) {
+        bool lab_compiles = strstr(lab, "docker ") == lab; /* and the host may have no make */
+        fprintf(out, "%s    %s%s %s", _("\n  With real processes:\n"),
+                lab_compiles ? "" : STRING_OF("make %s && ", search->task->name), lab,
+                search->task->processes);
+    }
+    fputc('\n', out);
+}
+
+static void print_finding(struct search *search, unsigned finding)
+{
+    const struct verdict *verdict = finding < FINDING_PROBLEM ? &search->judgement.verdicts[finding] : NULL;
+    struct page *page = &search->page;
+    struct buffer sentence = {0};
+
+    if (search_is_promised(search, finding) && search->endless == 0) {
+        search_simpler(search, &search->smallest[finding], finding);
+    }
+    search_replay_smallest(search, finding);
+    saved_run_write(search, finding);
+    if (finding < FINDING_PROBLEM) {
+        buffer_add_format(&sentence, "%s: %.*s.", guarantee_title(finding), (int)verdict->story.length,
+                          verdict->story.bytes);
+    } else {
+        buffer_add_format(&sentence, _("In %" PRIu64 " of %" PRIu64 " runs: %s."),
+                          search->tallies[FINDING_PROBLEM].broken, search->runs,
+                          _(search->shared->trial.result.problem));
+    }
+    page_print(page, STYLE_BAD, "\n  ✗ ");
+    page_print_wrapped(page, buffer_text(&sentence), 4, 4);
+    buffer_free(&sentence);
+    fputs(_("\n\n  The smallest run that was found:\n"), page->out);
+    log_story_print(search_last_log(search), &search->history, verdict, STORY_LINES, page);
+    print_commands(search, finding);
+}
+
+static void print_table(struct search *search)
+{
+    static const char *const marks[] = {"  ✓ ", "  ✗ ", "  ? "};
+    static const enum style styles[] = {STYLE_GOOD, STYLE_BAD, STYLE_DOUBT};
+    struct page *page = &search->page;
+    struct buffer head = {0};
+
+    buffer_add_format(&head, "%s: ", search->rule);
+    if (search->orders > 0) {
+        buffer_add_format(&head, _("each of the %" PRIu64 " orders of two commands at two nodes, and "),
+                          search->orders);
+    }
+    buffer_add_format(&head, _("%" PRIu64 " random runs, most with faults"), search->runs - search->orders);
+    fputs("\n  ", page->out);
+    page_print_wrapped(page, buffer_text(&head), 2, 2);
+    buffer_free(&head);
+    fputs("\n\n", page->out);
+    for (unsigned g = 0; g < GUARANTEE_STORE_END; g++) {
+        struct try_tally tally = search->tallies[g];
+        const char *promise = search_is_promised(search, g) ? "" : _("  (not promised)");
+        if ((search->judged & TRY_BIT(g)) == 0) {
+            continue;
+        }
+        page_print(page, styles[try_outcome(tally)], marks[try_outcome(tally)]);
+        page_print_padded(page, guarantee_title(g), TITLE_WIDTH + 1);
+        if (tally.broken > 0) {
+            fprintf(page->out, _("broken in %" PRIu64 " of %" PRIu64 " runs%s\n"), tally.broken, search->runs,
+                    promise);
+        } else {
+            fprintf(page->out, _("held in %" PRIu64 " runs%s\n"), tally.held, promise);
+        }
+    }
+}
+
+void answer_print_text(struct search *search)
+{
+    FILE *out = search->page.out;
+
+    print_table(search);
+    for (enum rule_function function = 0; function < RULE_FUNCTIONS; function++) {
+        if (never_called(search, function) != NULL) {
+            fprintf(out, _("    Not tested: no run called %s.\n"), never_called(search, function));
+        }
+    }
+    if (answer_outcome(search) == OUTCOME_HOLDS) {
+        fputs(_("\n  Everything that is promised held.\n"), out);
+    } else if (answer_outcome(search) == OUTCOME_UNKNOWN) {
+        fputs(_("\n  The rule delivered nothing, so there is nothing to judge.\n"), out);
+    }
+    if (choose_finding(search) != FINDINGS) {
+        print_finding(search, choose_finding(search));
+    }
+    fputc('\n', out);
+}
+
+static void add_guarantee(struct search *search, cJSON *guarantees, enum guarantee g)
+{
+    cJSON *object =
+        try_add_tally(guarantees, guarantee_name(g), search_is_promised(search, g), search->tallies[g]);
+
+    if (search->tallies[g].broken > 0) {
+        search_replay_smallest(search, g);
+        cJSON_AddStringToObject(object, "logs", saved_run_path(search, g, ""));
+        document_add_text(object, "story", buffer_text(&search->judgement.verdicts[g].story));
+        if (access(saved_run_path(search, g, "/run.scene"), R_OK) == 0) {
+            cJSON_AddStringToObject(object, "scene", saved_run_path(search, g, "/run.scene"));
+        }
+    }
+}
+
+void answer_print_json(struct search *search)
+{
+    cJSON *answer = cJSON_CreateObject();
+
+    cJSON_AddStringToObject(answer, "part", search->task->name);
+    document_add_unsigned(answer, "runs", search->runs);
+    document_add_unsigned(answer, "orders", search->orders);
+    document_add_unsigned(answer, "restless_runs", search->tallies[FINDING_PROBLEM].broken);
+    cJSON *guarantees = cJSON_AddObjectToObject(answer, "guarantees");
+    for (enum guarantee g = 0; g < GUARANTEE_STORE_END; g++) {
+        if ((search->judged & TRY_BIT(g)) != 0) {
+            add_guarantee(search, guarantees, g);
+        }
+    }
+    if (search->tallies[FINDING_PROBLEM].broken > 0) {
+        search_replay_smallest(search, FINDING_PROBLEM);
+        cJSON_AddStringToObject(answer, "problem", _(search->shared->trial.result.problem));
+    }
+    cJSON *functions = cJSON_AddArrayToObject(answer, "never_called");
+    for (enum rule_function function = 0; function < RULE_FUNCTIONS; function++) {
+        if (never_called(search, function) != NULL) {
+            document_add_text(functions, NULL, text_of(never_called(search, function)));
+        }
+    }
+    document_print(search->page.out, answer);
+}
+
+/* ---- a crash ---- */
+
+void answer_print_crash(struct search *search, int signal, struct text errors)
+{
+    if (signal == SIGVTALRM) {
+        printf(_("  %s does not return: an endless loop."), search->rule);
+    } else if (signal == 0) {
+        printf(_("  %s ends the run."), search->rule);
+    } else if (signal == SIGABRT) {
+        printf(_("  %s was stopped."), search->rule);
+    } else {
+        printf(_("  %s crashes (%s)."), search->rule, strsignal(signal));
+    }
+    printf(_(" The last steps before it:\n\n"));
+    log_story_print(search_last_log(search), NULL, NULL, CRASH_LINES, &search->page);
+    putchar('\n');
+    while (errors.length > 0) {
+        char line[240];
+        text_copy(line, sizeof line, text_take(&errors, '\n'));
+        text_make_printable(line);
+        printf("    %s\n", line);
+    }
+    fflush(stdout);
+    saved_run_write(search, FINDING_CRASH);
+    print_commands(search, FINDING_CRASH);
+}

@@ -1,0 +1,169 @@
+#include "lab/sim/try/try_build.h"
+
+#include "common/base/words.h"
+#include "lab/base/program_image.h"
+#include "lab/base/subprocess.h"
+#include "lab/plan/run_options.h"
+#include "lab/plan/run_programs.h"
+#include "lab/plan/short_program.h"
+#include "lab/seam/course.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define NO_COMPILER 127 /* exit statuses of the scripts */
+#define NO_HEADERS  126
+
+/* ---- finding ---- */
+
+static bool has_file(const char *folder, const char *name)
+{
+    return access(PATH_OF("%s/%s", folder, name), R_OK) == 0;
+}
+
+static bool find_installed(char top[PATH_MAX])
+{
+    return run_program_folder(top, PATH_MAX, NULL) == 0 &&
+           realpath(PATH_OF("%s/../lib/ordem", top), top) != NULL && has_file(top, "common/actions.h");
+}
+
+/* Paxos, the chat, or an exercise about one of their rules. */
+static void describe_cluster_task(struct task *task)
+{
+    const struct cluster_task *cluster = task->cluster;
+
+    task->is_exercise = cluster->file != NULL;
+    task->folder = cluster->rules;
+    task->rule_file = cluster->file;
+    snprintf(task->library, sizeof task->library, "librules-%s.a", cluster->part);
+}
+
+/* One of parts 1 to 4, or an exercise whose solution is an order.c for Parte 2. */
+static void describe_order_task(struct task *task)
+{
+    const char *skeleton = PATH_OF("exercises/%s/rule/order.c", task->name);
+
+    task->is_exercise = strchr(task->name, '/') == NULL && has_file(task->top, skeleton);
+    const char *part = task->is_exercise ? "parte2" : task->name;
+    const struct part_plan *plan = part_plan_find(part);
+    task->uses_engine = text_is_one_of(text_of(task->name), "election mutual-exclusion");
+    task->folder = plan != NULL ? plan->folder : NULL;
+    task->rule_file = "order.c";
+    snprintf(task->library, sizeof task->library, "libtry-%.16s.a", part);
+}
+
+int task_find(struct task *task, const char *name, struct error *error)
+{
+    *task = (struct task){.name = name, .cluster = cluster_task_find(name)};
+    task->is_installed = !run_find_sources(task->top, sizeof task->top);
+    if (task->is_installed && !find_installed(task->top)) {
+        return error_set(error, ERROR_CONFIG,
+                         "Ordem's files were not found: run this in its sources, or after make install");
+    }
+    if (task->cluster != NULL) {
+        describe_cluster_task(task);
+    } else {
+        describe_order_task(task);
+    }
+    if (task->is_exercise) {
+        path_format(task->own_rule, "%s/exercises/%s/rule/%s", task->top, name, task->rule_file);
+    } else if (task->cluster == NULL && task->folder != NULL) {
+        path_format(task->own_rule, "%s/%s/order.c", task->top, task->folder);
+    }
+    return 0;
+}
+
+int task_choose_short(struct task *task, struct error *error)
+{
+    const struct part_plan *plan = part_plan_find(task->name);
+
+    if (plan == NULL) {
+        return error_set(error, ERROR_CONFIG, "%.60s has no short program; these parts have one: %s",
+                         task->name, part_plan_names());
+    }
+    task->is_short = true;
+    task->cluster = NULL;
+    task->folder = plan->folder;
+    if (task->folder == NULL) { /* it has no order.c */
+        task->folder = strcmp(short_model_of(task->name), "paxos") == 0 ? "paxos" : "parte5-chat";
+    }
+    task->rule_file = "short.c";
+    path_format(task->own_rule, "%s/%s/short.c", task->top, task->folder);
+    snprintf(task->library, sizeof task->library, "libshort-engine.a");
+    return 0;
+}
+
+/* ---- building ---- */
+
+int task_make(const struct task *task, struct error *error)
+{
+    if (!task->is_installed && !run_make(task->top, PATH_OF("build/%s", task->library))) {
+        return error_set(error, ERROR_PROCESS, "the simulation could not be built");
+    }
+    return 0;
+}
+
+/* Runs one of the scripts `compile`. */
+static int run_script(const struct task *task, const char *const *command, struct error *error)
+{
+    char lab[PATH_MAX];
+
+    if (task_make(task, error) != 0) {
+        return ERROR_PROCESS;
+    }
+    if (realpath("/proc/self/exe", lab) != NULL) {
+        setenv(WORDS_PROGRAM_VARIABLE, lab, 1); /* for the compiled program */
+    }
+    int status = subprocess_run(&(struct subprocess){.arguments = command, .output = STREAM_TO_ERRORS});
+    if (status == NO_COMPILER && program_is_missing_in_image("gcc", error)) {
+        return ERROR_PROCESS;
+    }
+    if (status == NO_COMPILER) {
+        return error_set(error, ERROR_PROCESS, "there is no C compiler here: sudo apt install gcc libc6-dev");
+    }
+    if (status == NO_HEADERS && task->is_short) {
+        return error_set(error, ERROR_PROCESS,
+                         "a short program needs more: sudo apt install pkg-config libuv1-dev libcjson-dev "
+                         "libzmq3-dev libmsgpack-dev");
+    }
+    if (status != 0 && task->is_short) {
+        return error_set(error, ERROR_PROCESS, "the short program does not compile");
+    }
+    if (status != 0) {
+        return error_set(error, ERROR_PROCESS, "the rule does not compile");
+    }
+    return 0;
+}
+
+int task_compile(const struct task *task, const char *how, const char *rule, const char *program,
+                 struct error *error)
+{
+    const char *const *for_cluster =
+        LIST_OF("/bin/sh", PATH_OF("%s/lab/sim/search/compile", task->top), task->folder, program, how, rule);
+    const char *const *for_part = LIST_OF("/bin/sh", PATH_OF("%s/lab/sim/harness/compile", task->top), how,
+                                          task->folder, rule, program);
+
+    return run_script(task, task->cluster != NULL ? for_cluster : for_part, error);
+}
+
+int task_compile_short(const struct task *task, const char *file, const char *name, const char *program,
+                       struct error *error)
+{
+    const char *script = PATH_OF("%s/lab/sim/short/compile", task->top);
+
+    return run_script(task, LIST_OF("/bin/sh", script, short_model_of(task->name), file, program, name),
+                      error);
+}
+
+int task_compile_for_program(const struct task *task, const char *program, struct error *error)
+{
+    if (task->uses_engine) {
+        setenv(TRY_TOP_VARIABLE, task->top, 1); /* for the compiled program */
+        return run_script(task, LIST_OF("/bin/sh", PATH_OF("%s/" COURSE_ADAPTER_SCRIPT, task->top), program),
+                          error);
+    }
+    return task_compile(task, "simulation", PATH_OF("%s/lab/sim/harness/order_program.c", task->top), program,
+                        error);
+}

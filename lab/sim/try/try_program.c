@@ -1,0 +1,261 @@
+#include "lab/sim/try/try_program.h"
+
+#include "common/base/words.h"
+#include "common/system/directory.h"
+#include "lab/base/encoding.h"
+#include "lab/base/rule_program.h"
+#include "lab/plan/short_program.h"
+#include "lab/sim/try/rule_copy.h"
+#include "lab/sim/try/try.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define SOURCE_MAX (1024 * 1024) /* bytes of a rule or a header; a compiler needs 60 times as many */
+
+/* ---- the place of the program ---- */
+
+/* The program goes into ./runs or into the sources' build/. */
+static int find_place(const struct task *task, struct rule_choice choice, char program[PATH_MAX],
+                      struct error *error)
+{
+    char here[PATH_MAX];
+    const char *folder =
+        task->is_installed || task->cluster != NULL ? "runs" : PATH_OF("%s/build", task->top);
+    const char *suffix = choice.file != NULL ? "-own" : "";
+
+    if (!task->is_installed && getcwd(here, sizeof here) != NULL && strcmp(here, task->top) == 0) {
+        folder = "build";
+    }
+    if (choice.command != NULL) {
+        suffix = "-program";
+    }
+    path_format(program, "%s/try-%s%s%s", folder, task->name, task->is_short ? "-short" : "", suffix);
+    return directory_make(folder, "cd", error);
+}
+
+/* Two searches for one task would replace each other's program and findings, so the second one waits. The
+ * lock survives exec, and ends with this process. A file system without locks is no error. */
+static void lock_place(const char *program)
+{
+    int lock = open(PATH_OF("%s.lock", program), O_WRONLY | O_CREAT, 0666);
+
+    if (lockf(lock, F_TLOCK, 0) != 0 && (errno == EAGAIN || errno == EACCES)) {
+        fputs(_("lab: waiting for another lab try of this task to end\n"), stderr);
+        (void)!lockf(lock, F_LOCK, 0);
+    }
+}
+
+/* ---- compiling ---- */
+
+/* The precompiled node cannot use a changed `struct order`. */
+static bool has_own_header(const struct task *task, const char *rule)
+{
+    struct buffer own = {0};
+    struct buffer original = {0};
+
+    file_read(PATH_OF("%s/%s/order.h", task->top, task->folder), SOURCE_MAX, &original);
+    bool differs =
+        file_read(PATH_OF("%.*sorder.h", (int)(basename(rule) - rule), rule), SOURCE_MAX, &own) == 0 &&
+        !text_equal(buffer_text(&own), buffer_text(&original));
+    buffer_free(&own);
+    buffer_free(&original);
+    return differs && strcmp(basename(rule), "sequencer.c") != 0;
+}
+
+/* A rule for the engine, or with its own order.h, runs as a separate program, as in `lab grade`. */
+static int build_order(const struct task *task, const char *rule, const char *program, struct error *error)
+{
+    const char *separate = PATH_OF("%s.rule", program);
+
+    if (!task->uses_engine && !has_own_header(task, rule)) {
+        return task_compile(task, "simulation", rule, program, error);
+    }
+    setenv("TRY_PIPED", separate, 1);
+    setenv(RULE_PROGRAM_VARIABLE, "exec \"$TRY_PIPED\"", 1);
+    if (task_compile(task, "pipe", rule, separate, error) != 0) {
+        return ERROR_PROCESS;
+    }
+    return task_compile_for_program(task, program, error);
+}
+
+/* Writes PROGRAM.c, which includes the file at `path` and replaces one of the cluster's rules. */
+static int build_cluster(const struct task *task, const char *replaced, const char *path, const char *program,
+                         struct error *error)
+{
+    const char *source_path = PATH_OF("%s.c", program);
+    struct buffer source = {0};
+
+    if (access(PATH_OF("%s/%s/%s", task->top, task->folder, replaced), R_OK) != 0 ||
+        strstr(replaced, ".c") == NULL) {
+        return error_set(error, ERROR_CONFIG,
+                         "--rule must have the name of the C file in %s that it replaces", task->folder);
+    }
+    if (strcmp(replaced, "accounts.c") == 0) {
+        return error_set(error, ERROR_CONFIG, "the simulation does not use accounts.c");
+    }
+    if (task->is_exercise) {
+        cluster_task_source(task->cluster, task->top, path, &source);
+    } else {
+        buffer_add_format(&source, "#include \"%s\"\n", path);
+    }
+    int number = file_replace(source_path, buffer_text(&source), 0666);
+    buffer_free(&source);
+    if (number != 0) {
+        return error_set_errno(error, ERROR_FILE, number, "%s cannot be written", source_path);
+    }
+    return task_compile(task, replaced, path, program, error);
+}
+
+/* ---- rules in UTF-16 ---- */
+
+static bool is_utf16_file(const char *path)
+{
+    struct buffer bytes = {0};
+    bool is_utf16 = file_read(path, SOURCE_MAX, &bytes) == 0 && encoding_is_utf16(buffer_text(&bytes));
+
+    buffer_free(&bytes);
+    return is_utf16;
+}
+
+static bool copy_as_utf8(const char *path, const char *folder)
+{
+    char *text = utf8_from_file(path);
+    bool copied =
+        text != NULL && file_replace(PATH_OF("%s/%s", folder, basename(path)), text_of(text), 0666) == 0;
+
+    free(text);
+    return copied;
+}
+
+/* Compilers cannot read UTF-16, which some Windows editors write. If the rule or a header beside it has that
+ * encoding, copies them to PROGRAM.utf8, and returns the copy of the rule. Otherwise returns `rule`. */
+static const char *convert_rule(const char *rule, const char *program, char copy[PATH_MAX])
+{
+    const char *folder = PATH_OF("%s.utf8", program);
+    glob_t headers = {0};
+    bool is_needed = is_utf16_file(rule);
+
+    glob(PATH_OF("%.*s*.h", (int)(basename(rule) - rule), rule), 0, NULL, &headers);
+    for (size_t i = 0; i < headers.gl_pathc; i++) {
+        is_needed = is_needed || is_utf16_file(headers.gl_pathv[i]);
+    }
+    bool copied = is_needed && directory_remove(folder, NULL) == 0 &&
+                  directory_make(folder, "cd", NULL) == 0 && copy_as_utf8(rule, folder);
+    for (size_t i = 0; copied && i < headers.gl_pathc; i++) {
+        copied = copy_as_utf8(headers.gl_pathv[i], folder);
+    }
+    globfree(&headers);
+    if (!copied) {
+        return rule;
+    }
+    return path_format(copy, "%s/%s", folder, basename(rule));
+}
+
+/* ---- the size ---- */
+
+static int check_file_size(const char *path, struct error *error)
+{
+    struct stat status;
+
+    if (stat(path, &status) == 0 && status.st_size > SOURCE_MAX) {
+        return error_set(error, ERROR_CONFIG, "%.200s is too large for a rule: the limit is %d KiB", path,
+                         SOURCE_MAX / 1024);
+    }
+    return 0;
+}
+
+/* Checks the rule, and the headers beside it that it names. ERROR_CONFIG. */
+static int check_sizes(const char *rule, struct error *error)
+{
+    if (check_file_size(rule, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    char *source = utf8_from_file(rule);
+    glob_t headers = {0};
+    int code = 0;
+
+    glob(PATH_OF("%.*s*.h", (int)(basename(rule) - rule), rule), 0, NULL, &headers);
+    for (size_t i = 0; code == 0 && source != NULL && i < headers.gl_pathc; i++) {
+        if (strstr(source, basename(headers.gl_pathv[i])) != NULL) {
+            code = check_file_size(headers.gl_pathv[i], error);
+        }
+    }
+    globfree(&headers);
+    free(source);
+    return code;
+}
+
+/* ---- the whole program ---- */
+
+/* `rule` is the user's file, or its copy in UTF-8. The compiler's errors name a file below the current folder
+ * by its relative path. */
+static int build_short(const struct task *task, struct rule_choice choice, const char *rule,
+                       const char *program, struct error *error)
+{
+    char here[PATH_MAX];
+    struct text relative = text_of(rule);
+
+    if (choice.file == NULL && getcwd(here, sizeof here) != NULL &&
+        text_skip(&relative, PATH_OF("%s/", here))) {
+        rule = relative.bytes;
+    }
+    if (short_source_check(rule, task->name, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    const char *name = choice.file != NULL ? choice.file : PATH_OF("%s/short.c", task->folder);
+    return task_compile_short(task, rule, name, program, error);
+}
+
+static int build(const struct task *task, struct rule_choice choice, const char *program, struct error *error)
+{
+    char copy[PATH_MAX];
+    const char *rule = choice.file != NULL ? choice.file : task->own_rule;
+
+    if (choice.file != NULL || task->is_short) {
+        rule = convert_rule(rule, program, copy);
+    }
+    char absolute[PATH_MAX];
+    const char *path = realpath(rule, absolute) != NULL ? absolute : rule;
+
+    if (choice.command != NULL) {
+        setenv(RULE_PROGRAM_VARIABLE, choice.command, 1);
+        return task_compile_for_program(task, program, error);
+    }
+    if (choice.file == NULL && task->rule_file == NULL) { /* all of Paxos or the chat, as in the sources */
+        rule_copy_make(task, NULL, NULL, program);
+        return task_compile(task, "", "", program, error);
+    }
+    if (access(rule, R_OK) != 0) {
+        return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", rule);
+    }
+    if (task->is_short) {
+        return build_short(task, choice, rule, program, error);
+    }
+    if (task->cluster != NULL) {
+        const char *replaced = task->is_exercise ? task->rule_file : basename(rule);
+        rule_copy_make(task, replaced, path, program);
+        return build_cluster(task, replaced, path, program, error);
+    }
+    rule_copy_make(task, strcmp(basename(rule), "sequencer.c") == 0 ? "sequencer.c" : "order.c", path,
+                   program);
+    setenv(TRY_FILE_VARIABLE, path, 1);
+    return build_order(task, rule, program, error);
+}
+
+int try_program_build(const struct task *task, struct rule_choice choice, char program[PATH_MAX],
+                      struct error *error)
+{
+    if (choice.file != NULL && check_sizes(choice.file, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    if (find_place(task, choice, program, error) != 0) {
+        return error->code;
+    }
+    lock_place(program);
+    return build(task, choice, program, error);
+}
