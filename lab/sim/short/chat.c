@@ -16,8 +16,8 @@
 static struct chat {
     unsigned exits;
     uint64_t settled_at_us;
-    struct cluster_step doom; /* waits for the next step, if its `message` is not 0 */
-    bool has_doom_struck;
+    struct cluster_step scheduled_kill; /* waits for the next step, if its `message` is not 0 */
+    bool has_killed;
 } chat;
 
 /* ---- the servers ---- */
@@ -53,7 +53,7 @@ static void kill_all(void)
 void chat_after_step(unsigned server, enum step_end end)
 {
     if (end == STEP_KILLED) {
-        chat.has_doom_struck = true;
+        chat.has_killed = true;
     }
     if (end == STEP_KILLED && world.level->kills_all) {
         TELL("", _("the other servers are killed at the same moment"));
@@ -104,7 +104,7 @@ static void pass_time(uint64_t us, bool (*is_done)(void))
     while (!recorder.failed && (is_done == NULL || !is_done()) && take_next_event(until_us)) {
         in_a_row = world.packet_count > 0 ? in_a_row + 1 : 0;
         if (in_a_row == PACKETS_MAX) {
-            world_fail_of_storm();
+            world_fail_with_storm();
         }
     }
 }
@@ -118,7 +118,7 @@ static void await_answers(void)
 {
     pass_time(PATIENCE, is_all_answered);
     if (!is_all_answered()) {
-        clients_fail_of_stall();
+        clients_fail_with_stall();
     }
 }
 
@@ -170,7 +170,7 @@ static bool is_whole(void)
     return are_all_running() && world.cut_off == NO_PROCESS;
 }
 
-static void mend(void)
+static void heal(void)
 {
     if (world.cut_off != NO_PROCESS) {
         TELL(name_of(world.cut_off), _("%s reaches the other servers again"), name_of(world.cut_off));
@@ -208,31 +208,31 @@ static bool try_step(struct cluster_step step)
         kill_server(server);
     } else if (step.kind == DO_CUT && world.level->cuts && is_whole()) {
         cut_off(server);
-    } else if (step.kind == DO_MEND && !is_whole()) {
-        mend();
+    } else if (step.kind == DO_HEAL && !is_whole()) {
+        heal();
     } else {
         return false;
     }
     return true;
 }
 
-/* A doom counts only if a server has reached its moment. */
+/* Records a scheduled kill only if it happened. */
 bool chat_take(struct cluster_step step)
 {
-    struct cluster_step doom = chat.doom;
+    struct cluster_step scheduled_kill = chat.scheduled_kill;
     bool is_single = step.kind == DO_POST || step.kind == DO_RECEIVE;
 
-    chat.doom = step.kind == DO_DOOM ? step : (struct cluster_step){0};
-    chat.has_doom_struck = false;
-    world.dies_at = is_single && chat_may_kill() ? doom.message : 0;
+    chat.scheduled_kill = step.kind == DO_SCHEDULE_KILL ? step : (struct cluster_step){0};
+    chat.has_killed = false;
+    world.dies_at = is_single && chat_may_kill() ? scheduled_kill.message : 0;
     if (!recorder.failed && try_step(step)) {
-        if (chat.has_doom_struck) {
-            world_note(doom);
+        if (chat.has_killed) {
+            world_note(scheduled_kill);
         }
         world_note(step);
     }
     world.dies_at = 0;
-    return chat.has_doom_struck;
+    return chat.has_killed;
 }
 
 /* ---- the run ---- */
@@ -265,7 +265,7 @@ static void end_calmly(void)
     if (recorder.failed) {
         return;
     }
-    mend();
+    heal();
     await_answers();
     pass_time(1000 * MS, NULL);
     if (!recorder.failed) {

@@ -10,20 +10,20 @@
 
 /* The kinds of a struct cluster_step. */
 enum {
-    DO_POST,    /* the client `from` types a post, and sends it */
-    DO_RECEIVE, /* the oldest message for the server `to` arrives */
-    DO_WAIT,    /* `message` milliseconds pass */
-    DO_AWAIT,   /* time passes until all posts are acknowledged */
-    DO_KILL,    /* the server `to` is killed, and at the level restart also the others */
-    DO_DOOM,    /* the same, within the next step; `message` is the order's `dies_at` */
-    DO_CUT,     /* the server `to` is cut off */
-    DO_MEND,    /* the dead servers start again, and the cut ends */
+    DO_POST,          /* the client `from` types a post, and sends it */
+    DO_RECEIVE,       /* the oldest message for the server `to` arrives */
+    DO_WAIT,          /* `message` milliseconds pass */
+    DO_AWAIT,         /* time passes until all posts are acknowledged */
+    DO_KILL,          /* the server `to` is killed, and at the level restart also the others */
+    DO_SCHEDULE_KILL, /* the same, within the next step; `message` is the event's `dies_at` */
+    DO_CUT,           /* the server `to` is cut off */
+    DO_HEAL,          /* the dead servers start again, and the cut ends */
 };
 
 /* ---- chat.c ---- */
 
-/* Takes a step, and appends it to the run. An impossible step does nothing. Returns true if the doom before
- * it has killed a server. */
+/* Takes a step, and appends it to the run. An impossible step does nothing. Returns true if the kill
+ * scheduled before it has killed a server. */
 bool chat_take(struct cluster_step step);
 
 /* True if the level allows a kill now. */
@@ -52,7 +52,7 @@ uint64_t clients_next_asking_us(void);
 void clients_ask_again(void);
 
 /* Fails the run, because a request has got no OK. */
-void clients_fail_of_stall(void);
+void clients_fail_with_stall(void);
 
 /* ---- chat_choice.c ---- */
 

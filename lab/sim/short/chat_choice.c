@@ -31,7 +31,7 @@ static bool take_half_post(void)
 
     for (unsigned left = below(7);; left--) {
         if (is_dangerous && (left == 0 || below(4) == 0)) {
-            chat_take((struct cluster_step){DO_DOOM, 1 + below(4)});
+            chat_take((struct cluster_step){DO_SCHEDULE_KILL, 1 + below(4)});
         }
         bool has_killed = chat_take(step);
         if (has_killed || left == 0 || world.packet_count == 0) {
@@ -69,7 +69,7 @@ static void take_episode(void)
             chat_take((struct cluster_step){DO_AWAIT});
         }
     }
-    chat_take((struct cluster_step){DO_MEND});
+    chat_take((struct cluster_step){DO_HEAL});
     if (below(2) == 0) {
         take_wait();
     }

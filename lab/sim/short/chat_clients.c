@@ -175,12 +175,12 @@ static void ask(unsigned client)
 
     chat.clients[client].asks_at_us = mailbox->now_us + ASK_AGAIN;
     if (server != NO_PROCESS) {
-        struct step_order order = {ORDER_RECEIVE, world_listener(server, ADDRESS_REQUESTS)->number, request};
+        struct step_event event = {ON_MESSAGE, world_listener(server, ADDRESS_REQUESTS)->number, request};
         struct text bytes = write_request(request, json);
 
         chat.last_asked = server;
         story_tell_message(client_names[client], name_of(server), content_words(bytes, words));
-        chat_after_step(server, world_order(server, order, bytes));
+        chat_after_step(server, world_dispatch(server, event, bytes));
     }
 }
 
@@ -232,7 +232,7 @@ void clients_ask_again(void)
     ask(client);
 }
 
-void clients_fail_of_stall(void)
+void clients_fail_with_stall(void)
 {
     unsigned request = chat.clients[next_client()].request;
 

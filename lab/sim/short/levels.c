@@ -36,7 +36,7 @@ static const struct short_part parts[] = {
                 {"restart", N_("the leader is killed"), FIRST},
                 {"both", N_("any process is killed, and no SET follows"), ANY, .lacks_last_set = true}}},
 
-    {"paxos", .loses_messages = true, .runs = 1600,
+    {"paxos", .is_paxos = true, .loses_messages = true, .runs = 1600,
      .members = {{"node1", "node1", .reads_sets = true, .is_replica = true},
                  {"node2", "node2", .reads_sets = true, .is_replica = true},
                  {"node3", "node3", .reads_sets = true, .is_replica = true}},

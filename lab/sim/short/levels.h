@@ -32,6 +32,7 @@ struct short_member {
 struct short_part {
     const char *name;
     bool is_chat;
+    bool is_paxos;       /* the choice of steps reads its messages */
     bool keeps_order;    /* a message never overtakes an earlier one of its sender to the same receiver */
     bool loses_messages; /* the network does, at every level */
     unsigned runs;       /* of a level that holds */

@@ -1,6 +1,6 @@
 /* The memory that the engine shares with the processes of a short program.
  *
- * Only one of them runs at a time. The engine writes an order, and wakes the process with a byte on a socket.
+ * Only one of them runs at a time. The engine writes an event, and wakes the process with a byte on a socket.
  * The process appends its acts, and answers with a byte. The acts of a process that dies remain readable. */
 #ifndef ORDEM_SHORT_MAILBOX_H
 #define ORDEM_SHORT_MAILBOX_H
@@ -24,10 +24,10 @@
 #define ADDRESS_REQUESTS  "requests" /* from the chat's broker to a server */
 #define ADDRESS_ANSWERS   "answers"  /* from a server to the chat's broker */
 
-struct step_order {
-    enum { ORDER_TYPE, ORDER_RECEIVE, ORDER_TIMER } kind;
-    unsigned listener; /* ORDER_RECEIVE: the number from the process's ACT_LISTEN */
-    unsigned request;  /* ORDER_RECEIVE: a number that the answer to this message repeats */
+struct step_event {
+    enum { ON_LINE, ON_MESSAGE, ON_TIMER } kind;
+    unsigned listener; /* ON_MESSAGE: the number from the process's ACT_LISTEN */
+    unsigned request;  /* ON_MESSAGE: a number that the answer to this message repeats */
 
     /* If not 0, the process kills itself within this step. Its outputs are its ACT_SEND and ACT_DELIVER.
      * 1 is just before the first output, 2 just after it, 3 just before the second, and so on. */
@@ -44,7 +44,7 @@ struct act {
 
 struct mailbox {
     uint64_t now_us; /* the clock of all processes */
-    struct step_order order;
+    struct step_event event;
 
     /* The results of a step. */
     uint64_t timer_due_us; /* of the process's next timer, or NO_TIMER */
@@ -53,7 +53,7 @@ struct mailbox {
     struct act acts[MAILBOX_ACTS_MAX];
     char bytes[MAILBOX_BYTES_MAX];
 
-    char input[MAILBOX_MESSAGE_MAX]; /* the order's line or message */
+    char input[MAILBOX_MESSAGE_MAX]; /* the event's line or message */
 };
 
 /* One life of a process, from its start to its death. */

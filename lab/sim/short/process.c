@@ -196,12 +196,12 @@ static enum step_end finish_step(struct short_process *process)
 
 /* ---- steps ---- */
 
-static void begin_step(struct step_order order)
+static void begin_step(struct step_event event)
 {
     const uint64_t step_us = 10; /* so no two commands have the same timestamp */
 
     mailbox->now_us += step_us;
-    mailbox->order = order;
+    mailbox->event = event;
     mailbox->act_count = mailbox->byte_count = 0;
     mailbox->has_killed_itself = false;
     if (is_output_kept && ftruncate(output, 0) != 0) {
@@ -247,7 +247,7 @@ enum step_end process_start(struct short_process *process, uint64_t seed)
         fail("socketpair");
     }
     setsockopt(ends[0], SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-    begin_step((struct step_order){0});
+    begin_step((struct step_event){0});
     fflush(stdout);
     process->lives++;
     process->socket = ends[0];
@@ -263,10 +263,10 @@ enum step_end process_start(struct short_process *process, uint64_t seed)
     return finish_step(process);
 }
 
-enum step_end process_step(struct short_process *process, struct step_order order, struct text input)
+enum step_end process_step(struct short_process *process, struct step_event event, struct text input)
 {
-    order.length = input.length;
-    begin_step(order);
+    event.length = input.length;
+    begin_step(event);
     if (input.length > 0) {
         memcpy(mailbox->input, input.bytes, input.length);
     }

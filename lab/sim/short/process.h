@@ -1,5 +1,5 @@
 /* The real processes in which a short program runs. Each is a fork of the engine, and has a folder of its own
- * for its files. It takes one step for each order (mailbox.h). */
+ * for its files. It takes one step for each event (mailbox.h). */
 #ifndef ORDEM_SHORT_PROCESS_H
 #define ORDEM_SHORT_PROCESS_H
 
@@ -20,7 +20,7 @@ struct short_process {
 
 enum step_end {
     STEP_DONE,
-    STEP_KILLED, /* at the order's `dies_at` */
+    STEP_KILLED, /* at the event's `dies_at` */
     STEP_ENDED,  /* the process has crashed or exited */
 };
 
@@ -37,8 +37,8 @@ void processes_begin(bool keeps_output);
 /* Starts a process, and waits until it enters its event loop. */
 enum step_end process_start(struct short_process *process, uint64_t seed);
 
-/* Makes a process take a step. `input` has the order's line or message. */
-enum step_end process_step(struct short_process *process, struct step_order order, struct text input);
+/* Makes a process take a step. `input` has the event's line or message. */
+enum step_end process_step(struct short_process *process, struct step_event event, struct text input);
 
 /* Sends SIGKILL to those of these processes that run, and waits for them. */
 void processes_kill(struct short_process *processes, size_t count);

@@ -18,7 +18,7 @@
 
 struct set {
     unsigned id, typed_at;
-    unsigned place; /* in the common order, from 1; 0 until a node delivers it */
+    unsigned place; /* in the common sequence, from 1; 0 until a node delivers it */
     unsigned first_node;
 };
 
@@ -27,13 +27,13 @@ static struct stores {
     unsigned set_count;
     unsigned first_owed; /* the first SET that was typed after the last fault */
 
-    unsigned order[SETS_MAX + 1]; /* indices of `sets` */
-    unsigned order_length;
+    unsigned sequence[SETS_MAX + 1]; /* indices of `sets` */
+    unsigned sequence_length;
     unsigned delivered[PROCESSES_MAX]; /* by each process, in its current life */
     uint64_t last_progress_us;
 
-    struct cluster_step doom; /* waits for the next step, if its `message` is not 0 */
-    size_t dropped_steps;     /* that did not fit into the run */
+    struct cluster_step scheduled_kill; /* waits for the next step, if its `message` is not 0 */
+    size_t dropped_steps;               /* that did not fit into the run */
     struct random chance;
 } stores;
 
@@ -52,9 +52,9 @@ static unsigned set_with(const char *value)
 
 /* ---- judging deliveries ---- */
 
-static void fail_of_order(unsigned process, unsigned set, unsigned place)
+static void fail_with_disagreement(unsigned process, unsigned set, unsigned place)
 {
-    unsigned other = stores.order[place - 1];
+    unsigned other = stores.sequence[place - 1];
     unsigned first = stores.sets[other].first_node;
 
     if (first == process) {
@@ -75,10 +75,10 @@ static void judge_delivery(unsigned process, unsigned set)
     if (delivered->place != 0 && delivered->place < place) {
         recorder_violation(FAILURE_DISAGREEMENT, _("%s delivers SET x %c twice"), name_of(process),
                            value_of(set));
-    } else if (place <= stores.order_length && stores.order[place - 1] != set) {
-        fail_of_order(process, set, place);
-    } else if (place > stores.order_length) {
-        stores.order[stores.order_length++] = set;
+    } else if (place <= stores.sequence_length && stores.sequence[place - 1] != set) {
+        fail_with_disagreement(process, set, place);
+    } else if (place > stores.sequence_length) {
+        stores.sequence[stores.sequence_length++] = set;
         delivered->place = place;
         delivered->first_node = process;
     }
@@ -199,11 +199,11 @@ static void start_again(unsigned process)
     world_start(process);
 }
 
-/* A doom counts only if the process has reached its moment. */
-static void finish(struct cluster_step step, struct cluster_step doom, enum step_end end)
+/* Records a scheduled kill only if it happened. */
+static void finish(struct cluster_step step, struct cluster_step scheduled_kill, enum step_end end)
 {
     if (end == STEP_KILLED) {
-        note(doom);
+        note(scheduled_kill);
         start_again(step.to);
     }
     note(step);
@@ -217,11 +217,11 @@ static enum step_end type_set(struct cluster_step step)
     TELL(name, _("%s reads SET x %c from its keyboard"), name, value_of(stores.set_count));
     stores.sets[stores.set_count++] = (struct set){step.message, step.to};
     stores.last_progress_us = mailbox->now_us;
-    return world_order(step.to, (struct step_order){ORDER_TYPE}, text_of(line));
+    return world_dispatch(step.to, (struct step_event){ON_LINE}, text_of(line));
 }
 
 /* If no message has the step's numbers any more, the oldest of its kind takes its place. */
-static void receive(struct cluster_step step, struct cluster_step doom)
+static void receive(struct cluster_step step, struct cluster_step scheduled_kill)
 {
     size_t packet = find_packet(step, ~0U);
 
@@ -230,7 +230,7 @@ static void receive(struct cluster_step step, struct cluster_step doom)
     }
     if (packet < world.packet_count) {
         struct cluster_step taken = stores_arrival_of(packet);
-        finish(taken, doom, world_receive(packet));
+        finish(taken, scheduled_kill, world_receive(packet));
     }
 }
 
@@ -247,7 +247,7 @@ static bool is_for(const struct packet *packet, unsigned process)
 }
 
 /* Time passes, and all timers run. So a repair cannot pass by repeating a message a few times. */
-static void deafen(struct cluster_step step)
+static void drop_incoming(struct cluster_step step)
 {
     uint64_t until_us = mailbox->now_us + MIN(step.message * 1000 * MS, PATIENCE);
     const char *name = name_of(step.to);
@@ -273,23 +273,23 @@ static void deafen(struct cluster_step step)
 
 void stores_take(struct cluster_step step)
 {
-    struct cluster_step doom = stores.doom;
+    struct cluster_step scheduled_kill = stores.scheduled_kill;
 
-    stores.doom = (struct cluster_step){0};
-    world.dies_at = doom.to == step.to ? doom.message : 0;
+    stores.scheduled_kill = (struct cluster_step){0};
+    world.dies_at = scheduled_kill.to == step.to ? scheduled_kill.message : 0;
     if (recorder.failed || !is_running(step.to)) {
         return;
     }
     bool can_type = world.part->members[step.to].reads_sets && stores.set_count < COUNT_OF(stores.sets);
 
-    if (step.kind == DO_TYPE && can_type) {
-        finish(step, doom, type_set(step));
+    if (step.kind == DO_SET && can_type) {
+        finish(step, scheduled_kill, type_set(step));
     } else if (step.kind == DO_RECEIVE) {
-        receive(step, doom);
+        receive(step, scheduled_kill);
     } else if (step.kind == DO_TIMER && world.processes[step.to].timer_due_us != NO_TIMER) {
-        finish(step, doom, world_run_timer(step.to));
-    } else if (step.kind == DO_DOOM && may_be_killed(step.to)) {
-        stores.doom = step;
+        finish(step, scheduled_kill, world_run_timer(step.to));
+    } else if (step.kind == DO_SCHEDULE_KILL && may_be_killed(step.to)) {
+        stores.scheduled_kill = step;
     } else if (step.kind == DO_RESTART && may_be_killed(step.to)) {
         note(step);
         TELL(name_of(step.to), _("%s is killed"), name_of(step.to));
@@ -298,10 +298,10 @@ void stores_take(struct cluster_step step)
     } else if (step.kind == DO_LOSE && world.part->loses_messages && world_lose(is_any, NO_PROCESS) > 0) {
         note(step);
         stores.first_owed = stores.set_count;
-    } else if (step.kind == DO_DEAFEN && world.part->loses_messages) {
+    } else if (step.kind == DO_DROP_INCOMING && world.part->loses_messages) {
         note(step);
         world.dies_at = 0;
-        deafen(step);
+        drop_incoming(step);
         stores.first_owed = stores.set_count;
     }
 }
@@ -324,7 +324,7 @@ static void receive_all(void)
 {
     for (unsigned count = 0; !recorder.failed && world_oldest_offered() < world.packet_count; count++) {
         if (count == PACKETS_MAX) {
-            world_fail_of_storm();
+            world_fail_with_storm();
         }
         stores_take(stores_arrival_of(world_oldest_offered()));
     }
@@ -334,7 +334,7 @@ static void receive_all(void)
 static unsigned find_node_behind(void)
 {
     for (unsigned process = 0; process < world.count; process++) {
-        if (world.part->members[process].is_replica && stores.delivered[process] < stores.order_length) {
+        if (world.part->members[process].is_replica && stores.delivered[process] < stores.sequence_length) {
             return process;
         }
     }
@@ -357,7 +357,7 @@ static bool is_complete(void)
     return find_node_behind() == NO_PROCESS && find_owed_set() == stores.set_count;
 }
 
-static void fail_of_stall(void)
+static void fail_with_stall(void)
 {
     unsigned behind = find_node_behind();
 
@@ -366,7 +366,7 @@ static void fail_of_stall(void)
                            value_of(find_owed_set()));
         return;
     }
-    unsigned set = stores.order[stores.delivered[behind]];
+    unsigned set = stores.sequence[stores.delivered[behind]];
     unsigned first = stores.sets[set].first_node;
 
     if (first == behind) {
@@ -395,7 +395,7 @@ static void end_calmly(void)
     story_hide_repetitions(true);
     receive_all();
     if (!world.level->lacks_last_set) {
-        stores_take((struct cluster_step){DO_TYPE, LAST_SET, .to = choose_last_typist()});
+        stores_take((struct cluster_step){DO_SET, LAST_SET, .to = choose_last_typist()});
         receive_all();
     }
     stores.last_progress_us = mailbox->now_us;
@@ -404,7 +404,7 @@ static void end_calmly(void)
 
         if (next == NO_PROCESS || timers == TIMERS_MAX ||
             world.processes[next].timer_due_us > stores.last_progress_us + PATIENCE) {
-            fail_of_stall();
+            fail_with_stall();
         }
         stores_take((struct cluster_step){DO_TIMER, .to = next});
         receive_all();
@@ -425,7 +425,7 @@ void stores_run(const struct short_part *part, struct cluster_run *run)
     for (size_t i = 0; script.replays && i < script.count; i++) {
         stores_take(script.steps[i]);
     }
-    bool is_duel = !script.replays && part->loses_messages && stores_happens(DUEL_PERCENT);
+    bool is_duel = !script.replays && part->is_paxos && stores_happens(DUEL_PERCENT);
 
     if (is_duel) {
         stores_choose_duel();
@@ -434,7 +434,7 @@ void stores_run(const struct short_part *part, struct cluster_run *run)
     }
     size_t count_before_ending = run->count;
 
-    stores.doom = (struct cluster_step){0};
+    stores.scheduled_kill = (struct cluster_step){0};
     if (!is_duel) { /* the ending takes longer than a duel, and the other runs find the stalls */
         end_calmly();
     }

@@ -9,13 +9,13 @@
 
 /* The kinds of a struct cluster_step. Its `to` is the process that takes it. */
 enum {
-    DO_TYPE,    /* the user types a SET; `message` tells it from the other SETs of the run */
+    DO_SET,     /* the user types a SET; `message` tells it from the other SETs of the run */
     DO_RECEIVE, /* the message with the name `message` arrives from `from` */
     DO_TIMER,
-    DO_RESTART, /* the process is killed, and starts again */
-    DO_DOOM,    /* the same, within the process's next step; `message` is the order's `dies_at` */
-    DO_LOSE,    /* all messages in transit are lost */
-    DO_DEAFEN,  /* for `message` seconds, all messages for the process are lost */
+    DO_RESTART,       /* the process is killed, and starts again */
+    DO_SCHEDULE_KILL, /* the same, within the process's next step; `message` is the event's `dies_at` */
+    DO_LOSE,          /* all messages in transit are lost */
+    DO_DROP_INCOMING, /* for `message` seconds, all messages for the process are lost */
 };
 
 /* Takes a step, and appends it to the run. An impossible step does nothing. */

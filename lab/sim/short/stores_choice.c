@@ -1,7 +1,7 @@
 /* Chooses the steps of a run of the store.
  *
- * Each possible step has a weight, and is drawn in proportion to it. Each run first draws its habits, such as
- * how eagerly the user types. So some runs are gentle, and others have just the mix that a rare mistake
+ * Each possible step has a weight, and is drawn in proportion to it. Each run first draws its profile, such
+ * as how eagerly the user types. So some runs are gentle, and others have just the mix that a rare mistake
  * needs. */
 #include "lab/sim/short/stores.h"
 
@@ -9,7 +9,7 @@
 #define FAST       1000 /* the weight of a message that arrives soon */
 #define STUCK      1    /* that of one that hardly ever arrives */
 
-static struct habits {
+static struct profile {
     size_t length;       /* in steps */
     unsigned sets;       /* that are left to type */
     unsigned kills;      /* that are left */
@@ -19,30 +19,25 @@ static struct habits {
     unsigned slow;       /* the weight of a slow message */
     unsigned slow_share; /* the percentage of slow messages */
     unsigned danger;     /* the percentage of steps at or after which a process is killed */
-} habits;
+} profile;
 
-static bool is_paxos(void)
+static void draw_profile(void)
 {
-    return world.part->loses_messages;
-}
-
-static void draw_habits(void)
-{
-    habits = (struct habits){0};
-    habits.sets = ONE_OF(1, 2, 2, 3, 3, 4, 5, 12);
-    habits.length = 4 + stores_below(8 * habits.sets + 8);
-    habits.kills = world.level->killed != 0 ? ONE_OF(0, 1, 1, 1, 2, 2, 3, 4) : 0;
-    habits.typing = ONE_OF(50, 300, 1000);
-    habits.timers = ONE_OF(5, 30, 200);
-    habits.slow = ONE_OF(10, 50, 200);
-    habits.slow_share = ONE_OF(0, 20, 50);
-    habits.danger = ONE_OF(10, 20, 40);
-    if (is_paxos()) {
-        habits.sets = ONE_OF(1, 2, 2, 3, 5);
-        habits.length = 8 + stores_below(25 * habits.sets);
-        habits.losses = ONE_OF(0, 0, 1, 2);
-        habits.typing = ONE_OF(30, 100, 500);
-        habits.danger = ONE_OF(5, 10, 20);
+    profile = (struct profile){0};
+    profile.sets = ONE_OF(1, 2, 2, 3, 3, 4, 5, 12);
+    profile.length = 4 + stores_below(8 * profile.sets + 8);
+    profile.kills = world.level->killed != 0 ? ONE_OF(0, 1, 1, 1, 2, 2, 3, 4) : 0;
+    profile.typing = ONE_OF(50, 300, 1000);
+    profile.timers = ONE_OF(5, 30, 200);
+    profile.slow = ONE_OF(10, 50, 200);
+    profile.slow_share = ONE_OF(0, 20, 50);
+    profile.danger = ONE_OF(10, 20, 40);
+    if (world.part->is_paxos) {
+        profile.sets = ONE_OF(1, 2, 2, 3, 5);
+        profile.length = 8 + stores_below(25 * profile.sets);
+        profile.losses = ONE_OF(0, 0, 1, 2);
+        profile.typing = ONE_OF(30, 100, 500);
+        profile.danger = ONE_OF(5, 10, 20);
     }
 }
 
@@ -77,7 +72,7 @@ static void weigh_paxos_message(size_t first)
         if (is_answer && copy->to != copy->cause) {
             copy->weight = STUCK;
         } else {
-            copy->weight = (receivers & 1U << copy->to) != 0 ? FAST : habits.slow;
+            copy->weight = (receivers & 1U << copy->to) != 0 ? FAST : profile.slow;
         }
     }
 }
@@ -85,10 +80,10 @@ static void weigh_paxos_message(size_t first)
 static void weigh_new_packets(void)
 {
     for (size_t i = 0; i < world.packet_count; i++) {
-        if (world.packets[i].weight == 0 && is_paxos()) {
+        if (world.packets[i].weight == 0 && world.part->is_paxos) {
             weigh_paxos_message(i);
         } else if (world.packets[i].weight == 0) {
-            world.packets[i].weight = stores_happens(habits.slow_share) ? habits.slow : FAST;
+            world.packets[i].weight = stores_happens(profile.slow_share) ? profile.slow : FAST;
         }
     }
 }
@@ -116,9 +111,9 @@ static unsigned last_typist;
 /* Two senders are more likely to disagree than one. */
 static void offer_typing(struct draw *draw, unsigned process)
 {
-    if (habits.sets > 0 && world.part->members[process].reads_sets) {
-        unsigned weight = process == last_typist ? habits.typing / 4 : habits.typing;
-        offer(draw, weight, (struct cluster_step){DO_TYPE, habits.sets, .to = process}, 0);
+    if (profile.sets > 0 && world.part->members[process].reads_sets) {
+        unsigned weight = process == last_typist ? profile.typing / 4 : profile.typing;
+        offer(draw, weight, (struct cluster_step){DO_SET, profile.sets, .to = process}, 0);
     }
 }
 
@@ -136,11 +131,11 @@ static bool draw_step(struct cluster_step *step)
     for (unsigned process = 0; process < world.count; process++) {
         offer_typing(&draw, process);
         if (world.processes[process].timer_due_us != NO_TIMER) {
-            offer(&draw, habits.timers, (struct cluster_step){DO_TIMER, .to = process}, 0);
+            offer(&draw, profile.timers, (struct cluster_step){DO_TIMER, .to = process}, 0);
         }
     }
-    if (habits.losses > 0 && world.packet_count > 0) {
-        offer(&draw, habits.slow, (struct cluster_step){DO_LOSE}, 0);
+    if (profile.losses > 0 && world.packet_count > 0) {
+        offer(&draw, profile.slow, (struct cluster_step){DO_LOSE}, 0);
     }
     *step = draw.step.kind == DO_RECEIVE ? stores_arrival_of(draw.packet) : draw.step;
     return draw.total > 0;
@@ -150,11 +145,11 @@ static bool draw_step(struct cluster_step *step)
 
 static void take(struct cluster_step step)
 {
-    if (step.kind == DO_TYPE) {
-        habits.sets--;
+    if (step.kind == DO_SET) {
+        profile.sets--;
         last_typist = step.to;
     } else if (step.kind == DO_LOSE) {
-        habits.losses--;
+        profile.losses--;
     }
     stores_take(step);
 }
@@ -172,10 +167,10 @@ static unsigned draw_victim(void)
 /* A process that has restarted often gets a SET at once, before a message can remind it of anything. */
 static void note_kill(unsigned process)
 {
-    habits.kills--;
+    profile.kills--;
     if (world.part->members[process].reads_sets && stores_happens(50)) {
-        habits.sets++;
-        take((struct cluster_step){DO_TYPE, SETS_MAX + habits.kills, .to = process});
+        profile.sets++;
+        take((struct cluster_step){DO_SET, SETS_MAX + profile.kills, .to = process});
     }
 }
 
@@ -183,13 +178,13 @@ static void note_kill(unsigned process)
 static void take_with_kills(struct cluster_step step)
 {
     bool is_in_danger =
-        habits.kills > 0 && (world.level->killed & 1U << step.to) != 0 && stores_happens(habits.danger);
+        profile.kills > 0 && (world.level->killed & 1U << step.to) != 0 && stores_happens(profile.danger);
     unsigned lives = world.processes[step.to].lives;
     bool dies_within = is_in_danger && stores_happens(50);
 
     if (dies_within) {
-        stores_take(
-            (struct cluster_step){DO_DOOM, ONE_OF(1, 1, 2, 2, 2, 3, 4, 1 + stores_below(8)), .to = step.to});
+        stores_take((struct cluster_step){DO_SCHEDULE_KILL, ONE_OF(1, 1, 2, 2, 2, 3, 4, 1 + stores_below(8)),
+                                          .to = step.to});
     }
     take(step);
     if (is_in_danger && !dies_within) {
@@ -225,7 +220,7 @@ static void disturb_a_recovery(void)
     stores_take((struct cluster_step){DO_RESTART, .to = draw_victim()});
     for (unsigned left = ONE_OF(1, 1, 2, 3, 6); left > 0 && find_next_arrival(&step); left--) {
         if (left == 1) {
-            stores_take((struct cluster_step){DO_DOOM, ONE_OF(1, 1, 2, 3), .to = step.to});
+            stores_take((struct cluster_step){DO_SCHEDULE_KILL, ONE_OF(1, 1, 2, 3), .to = step.to});
         }
         stores_take(step);
     }
@@ -239,7 +234,7 @@ static void take_last_kills(void)
     for (unsigned process = 0; kills_all && process < world.count; process++) {
         stores_take((struct cluster_step){DO_RESTART, .to = process});
     }
-    if (!kills_all && habits.kills > 0 && stores_happens(60)) {
+    if (!kills_all && profile.kills > 0 && stores_happens(60)) {
         stores_take((struct cluster_step){DO_RESTART, .to = draw_victim()});
     }
 }
@@ -247,7 +242,7 @@ static void take_last_kills(void)
 static void take_last_losses(void)
 {
     if (stores_happens(25)) {
-        stores_take((struct cluster_step){DO_DEAFEN, ONE_OF(5, 30), .to = stores_below(world.count)});
+        stores_take((struct cluster_step){DO_DROP_INCOMING, ONE_OF(5, 30), .to = stores_below(world.count)});
     } else if (stores_happens(75)) {
         stores_take((struct cluster_step){DO_LOSE});
     }
@@ -258,12 +253,12 @@ void stores_choose(void)
     struct cluster_step step;
 
     last_typist = NO_PROCESS;
-    draw_habits();
-    while (!recorder.failed && world.run->count < habits.length &&
+    draw_profile();
+    while (!recorder.failed && world.run->count < profile.length &&
            world.run->count + LAST_STEPS < CLUSTER_STEPS && draw_step(&step)) {
         take_with_kills(step);
     }
-    if (is_paxos() && world.level->killed != 0 && stores_happens(50)) {
+    if (world.part->is_paxos && world.level->killed != 0 && stores_happens(50)) {
         take_last_losses();
     }
     if (world.level->killed != 0 && stores_happens(25)) {
@@ -271,7 +266,7 @@ void stores_choose(void)
     } else {
         take_last_kills();
     }
-    if (is_paxos()) {
+    if (world.part->is_paxos) {
         take_last_losses();
     }
 }

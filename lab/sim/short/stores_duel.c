@@ -77,7 +77,7 @@ static void arrive(size_t packet, bool may_die)
     unsigned lives = world.processes[step.to].lives;
 
     if (may_die && duel.kills > 0 && stores_happens(30)) {
-        stores_take((struct cluster_step){DO_DOOM, 2, .to = step.to});
+        stores_take((struct cluster_step){DO_SCHEDULE_KILL, 2, .to = step.to});
     }
     stores_take(step);
     if (world.processes[step.to].lives > lives) {
@@ -122,7 +122,7 @@ static void make_propose(unsigned proposer)
 
     if (duel.typed_in[proposer] != world.processes[proposer].lives && has_room()) {
         duel.typed_in[proposer] = world.processes[proposer].lives;
-        stores_take((struct cluster_step){DO_TYPE, ++duel.sets, .to = proposer});
+        stores_take((struct cluster_step){DO_SET, ++duel.sets, .to = proposer});
     }
     for (unsigned i = 0; i < timers_max && has_room() && !has_sent("prepare", proposer, since); i++) {
         stores_take((struct cluster_step){DO_TIMER, .to = proposer});

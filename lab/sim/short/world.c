@@ -105,7 +105,7 @@ static void remove_listeners(unsigned process, const unsigned *number)
 
 /* ---- packets ---- */
 
-void world_fail_of_storm(void)
+void world_fail_with_storm(void)
 {
     recorder_violation(FAILURE_STALL, _("The messages never stop: each one causes another"));
 }
@@ -113,7 +113,7 @@ void world_fail_of_storm(void)
 static void add_packet(struct packet packet, const struct act *act)
 {
     if (world.packet_count == PACKETS_MAX) {
-        world_fail_of_storm();
+        world_fail_with_storm();
         return;
     }
     memcpy(packet.address, act->address, ADDRESS_SIZE);
@@ -236,7 +236,7 @@ static bool dies_with(const struct packet *packet, unsigned process)
     return packet->to == process && strcmp(packet->address, ADDRESS_MULTICAST) != 0;
 }
 
-static void bury(unsigned process)
+static void disconnect(unsigned process)
 {
     remove_listeners(process, NULL);
     world_lose(dies_with, process);
@@ -286,7 +286,7 @@ static enum step_end finish_step(unsigned process, unsigned cause, enum step_end
         recorder_violation(FAILURE_CRASH, _("%s writes outside its memory"), name_of(process));
         return STEP_ENDED;
     }
-    bool is_last_undone = end == STEP_KILLED && mailbox->order.dies_at % 2 == 1;
+    bool is_last_undone = end == STEP_KILLED && mailbox->event.dies_at % 2 == 1;
     bool has_failed = end == STEP_ENDED && (is_start || !may_exit(process));
     size_t done = has_failed ? 0 : mailbox->act_count - is_last_undone;
 
@@ -300,7 +300,7 @@ static enum step_end finish_step(unsigned process, unsigned cause, enum step_end
         story_tell_end(process, has_failed);
     }
     if (end != STEP_DONE) {
-        bury(process);
+        disconnect(process);
     }
     return end;
 }
@@ -319,24 +319,24 @@ void world_start(unsigned process)
 void world_kill(unsigned process)
 {
     processes_kill(&world.processes[process], 1);
-    bury(process);
+    disconnect(process);
 }
 
-static enum step_end take_step(unsigned process, unsigned cause, struct step_order order, struct text input)
+static enum step_end take_step(unsigned process, unsigned cause, struct step_event event, struct text input)
 {
-    order.dies_at = world.dies_at;
+    event.dies_at = world.dies_at;
     world.dies_at = 0;
-    enum step_end end = process_step(&world.processes[process], order, input);
-    world.runs_timer = order.kind == ORDER_TIMER;
+    enum step_end end = process_step(&world.processes[process], event, input);
+    world.runs_timer = event.kind == ON_TIMER;
     if (world.runs_timer) {
         story_tell_timer(process);
     }
     return finish_step(process, cause, end, false);
 }
 
-enum step_end world_order(unsigned process, struct step_order order, struct text input)
+enum step_end world_dispatch(unsigned process, struct step_event event, struct text input)
 {
-    return take_step(process, NO_PROCESS, order, input);
+    return take_step(process, NO_PROCESS, event, input);
 }
 
 enum step_end world_receive(size_t packet)
@@ -351,8 +351,8 @@ enum step_end world_receive(size_t packet)
 
     /* A datagram may be older than its receiver, which has not joined the group again. */
     bool is_heard = world_listener(to, taken.address) != NULL;
-    struct step_order order = {ORDER_RECEIVE, listener};
-    enum step_end end = is_heard ? take_step(to, taken.from, order, taken.bytes) : STEP_DONE;
+    struct step_event event = {ON_MESSAGE, listener};
+    enum step_end end = is_heard ? take_step(to, taken.from, event, taken.bytes) : STEP_DONE;
     if (is_heard && end == STEP_DONE && mailbox->act_count == 0) {
         story_tell_silence(&taken, to);
     }
@@ -379,5 +379,5 @@ enum step_end world_run_timer(unsigned process)
     if (mailbox->now_us < world.processes[process].timer_due_us) {
         mailbox->now_us = world.processes[process].timer_due_us;
     }
-    return world_order(process, (struct step_order){ORDER_TIMER}, text_of(""));
+    return world_dispatch(process, (struct step_event){ON_TIMER}, text_of(""));
 }

@@ -56,7 +56,7 @@ extern struct world {
     unsigned sendings;
 
     bool runs_timer;  /* in this step */
-    unsigned dies_at; /* for the next step of a process: see struct step_order */
+    unsigned dies_at; /* for the next step of a process: see struct step_event */
 
     /* Gets each act of a process, before the network does. */
     void (*on_act)(unsigned process, const struct act *act, struct text bytes);
@@ -91,7 +91,7 @@ void world_kill(unsigned process);
 
 /* These make a process take a step, and carry out its acts. If the process ends, the run fails, unless it is
  * a server of the chat that exits. */
-enum step_end world_order(unsigned process, struct step_order order, struct text input);
+enum step_end world_dispatch(unsigned process, struct step_event event, struct text input);
 enum step_end world_receive(size_t packet);
 enum step_end world_run_timer(unsigned process);
 
@@ -114,7 +114,7 @@ unsigned world_next_timer(void);
 size_t world_lose(bool (*is_lost)(const struct packet *packet, unsigned process), unsigned process);
 
 /* Fails the run, because its messages never stop. */
-void world_fail_of_storm(void);
+void world_fail_with_storm(void);
 
 /* ---- story.c ---- */
 

@@ -1,4 +1,4 @@
-/* A process's side of the mailbox: it reports its acts, and waits for orders. */
+/* A process's side of the mailbox: it reports its acts, and waits for events. */
 #include "lab/sim/short/inside/inside.h"
 
 #include "common/short/short.h"
@@ -23,7 +23,7 @@ static struct listener {
 } listeners[LISTENERS_MAX];
 static unsigned listener_count;
 
-static unsigned moments; /* of this step, at which the process could have been killed */
+static unsigned kill_points; /* of this step, at which the process could have been killed */
 
 void inside_refuse(const char *reason)
 {
@@ -50,9 +50,9 @@ static void report(struct act act, const char *bytes)
 }
 
 /* This is a real kill -9: what the process has not flushed to its files is lost. */
-static void die_if_ordered(void)
+static void reach_kill_point(void)
 {
-    if (++moments == inside_life.mailbox->order.dies_at) {
+    if (++kill_points == inside_life.mailbox->event.dies_at) {
         inside_life.mailbox->has_killed_itself = true;
         raise(SIGKILL);
     }
@@ -63,8 +63,8 @@ static void die_if_ordered(void)
 void inside_output(struct act act, const char *bytes)
 {
     report(act, bytes);
-    die_if_ordered();
-    die_if_ordered();
+    reach_kill_point(); /* before the output */
+    reach_kill_point(); /* after it */
 }
 
 char *inside_print(const cJSON *message)
@@ -122,22 +122,22 @@ void inside_stop_listening(const void *context)
     report((struct act){ACT_STOP_LISTENING, .number = find_listener(context)}, "");
 }
 
-void inside_receive(const struct step_order *order)
+void inside_receive(const struct step_event *event)
 {
-    const struct listener *listener = &listeners[order->listener];
+    const struct listener *listener = &listeners[event->listener];
 
-    listener->receive(listener->context, inside_life.mailbox->input, order->length, order->request);
+    listener->receive(listener->context, inside_life.mailbox->input, event->length, event->request);
 }
 
 /* ---- steps ---- */
 
 static void begin_step(void)
 {
-    moments = 0;
+    kill_points = 0;
     setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_usec = STEP_US}, NULL);
 }
 
-const struct step_order *inside_await_order(uint64_t timer_due_us)
+const struct step_event *inside_await_event(uint64_t timer_due_us)
 {
     char byte = 0;
 
@@ -146,7 +146,7 @@ const struct step_order *inside_await_order(uint64_t timer_due_us)
         _exit(EXIT_FAILURE); /* the engine has ended */
     }
     begin_step();
-    return &inside_life.mailbox->order;
+    return &inside_life.mailbox->event;
 }
 
 void inside_run(struct short_life life)

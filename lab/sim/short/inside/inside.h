@@ -35,11 +35,11 @@ char *inside_print(const cJSON *message);
 /* Reports an ACT_SEND or an ACT_DELIVER. The process may be killed just before or just after it. */
 void inside_output(struct act act, const char *bytes);
 
-/* Ends this step, and waits for the order of the next one. */
-const struct step_order *inside_await_order(uint64_t timer_due_us);
+/* Ends this step, and waits for the event of the next one. */
+const struct step_event *inside_await_event(uint64_t timer_due_us);
 
-/* Passes the message of an ORDER_RECEIVE to its listener. */
-void inside_receive(const struct step_order *order);
+/* Passes the message of an ON_MESSAGE to its listener. */
+void inside_receive(const struct step_event *event);
 
 /* ---- system.c ---- */
 

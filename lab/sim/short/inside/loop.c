@@ -1,6 +1,6 @@
-/* libuv's loop, timers and standard input. The loop takes one step for each order of the engine.
+/* libuv's loop, timers and standard input. The loop takes one step for each event of the engine.
  *
- * A timer of 0 ms runs in the step that has started it. Any other timer needs an order, even if it is
+ * A timer of 0 ms runs in the step that has started it. Any other timer needs an event, even if it is
  * overdue: so the engine can make a process as slow as it likes. */
 #include "lab/sim/short/inside/inside.h"
 
@@ -232,7 +232,7 @@ int uv_poll_init(uv_loop_t *loop, uv_poll_t *handle, int fd)
 
 int uv_poll_start(uv_poll_t *handle, int events, uv_poll_cb cb)
 {
-    (void)events; /* each order wakes the loop */
+    (void)events; /* each event wakes the loop */
     handle->poll_cb = cb;
     return 0;
 }
@@ -262,16 +262,16 @@ int uv_run(uv_loop_t *loop, uv_run_mode mode)
         inside_refuse(_("The simulation cannot wait inside a function. Return, and go on in a handler."));
     }
     for (finish_step(); !is_stopped; finish_step()) {
-        const struct step_order *order = inside_await_order(running_count > 0 ? running[0].due_us : NO_TIMER);
+        const struct step_event *event = inside_await_event(running_count > 0 ? running[0].due_us : NO_TIMER);
 
-        switch (order->kind) {
-        case ORDER_TYPE:
-            type_line(inside_life.mailbox->input, order->length);
+        switch (event->kind) {
+        case ON_LINE:
+            type_line(inside_life.mailbox->input, event->length);
             break;
-        case ORDER_RECEIVE:
-            inside_receive(order);
+        case ON_MESSAGE:
+            inside_receive(event);
             break;
-        case ORDER_TIMER:
+        case ON_TIMER:
             run_first_timer();
             break;
         }
