@@ -83,6 +83,7 @@ const char *command_help_settings(void)
              "  LOG_FORMAT        short, text or json [short at a terminal, else text]\n"
              "  LOG_FILE          also write the log to this file, as JSON Lines [none]\n"
              "  LOG_FILE_MB       size at which a new log file begins; 0: no limit [1024]\n"
+             "  LAG_MS            delay each command from another node, for example 3000 [0]\n"
              "  NET_DELAY_MS      delay each message, for example 0-30 [0]\n"
              "  NET_LOSS          probability that a message is lost [0]\n"
              "  NET_REORDER       probability that it arrives after the next one [0]\n"

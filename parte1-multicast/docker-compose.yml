@@ -4,10 +4,9 @@
 #   docker compose run --rm demo
 #   docker compose run --rm prompt node2
 #
-# On a bridge, datagrams hardly ever overtake each other. The demo chooses their order. To delay them always,
-# and so long that typed commands overtake each other:
+# On a bridge, datagrams hardly ever overtake each other. The demo chooses their order. To make typed commands race:
 #
-#   NET_DELAY_MS=0-10000 docker compose up
+#   LAG_MS=3000 docker compose up
 
 include: [tools.yml] # the image, and the commands for `docker compose run`
 
@@ -34,6 +33,7 @@ x-environment: &environment
   LOG_FORMAT:
   NO_COLOR:
   MULTICAST_GROUP:
+  LAG_MS:
   NET_DELAY_MS:
   NET_LOSS:
   NET_REORDER:

@@ -31,6 +31,7 @@ x-environment: &environment
   # A name without a value is passed on from the shell, if it is set there.
   LOG_FORMAT:
   NO_COLOR:
+  LAG_MS:
   NET_DELAY_MS:
   NET_LOSS:
   NET_REORDER:
@@ -45,6 +46,7 @@ services:
     environment:
       <<: *environment
       NODE_ID: sequencer
+      LAG_MS: 0 # only the nodes lag
     healthcheck: {<<: *health, test: check-health connected}
   node1:
     <<: *node

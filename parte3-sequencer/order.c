@@ -47,9 +47,9 @@ static void deliver_what_is_due(struct order *order, struct actions *out)
 
 void order_receive(struct order *order, struct message *message, struct actions *out)
 {
+    order_hear(order, message->seq);
     bool is_next = message->seq == order->next_seq;
 
-    order_hear(order, message->seq);
     if (is_next) {
         actions_add(out, ACTION_DELIVER, message);
         order->next_seq++;
@@ -83,6 +83,7 @@ void order_give_up(struct order *order, struct actions *out)
     deliver_what_is_due(order, out);
 }
 
+/* A node cannot tell a lost command from a late one. So it waits longer than the network's longest delay. */
 void order_tick(struct order *order, uint64_t now_ms, struct actions *out)
 {
     bool complete = order->known_seq < order->next_seq;
@@ -90,7 +91,7 @@ void order_tick(struct order *order, uint64_t now_ms, struct actions *out)
     if (complete || order->next_seq != order->stuck_seq) {
         order->stuck_seq = order->next_seq;
         order->stuck_since_ms = now_ms;
-    } else if (now_ms - order->stuck_since_ms >= ORDER_PATIENCE_MS) {
+    } else if (now_ms - order->stuck_since_ms >= order->delay_ms + ORDER_PATIENCE_MS) {
         order->stuck_since_ms = now_ms;
         actions_add(out, ACTION_RECOVER, NULL);
     }

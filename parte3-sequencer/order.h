@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define ORDER_PATIENCE_MS 500 /* how long a gap may last before recovery starts */
+#define ORDER_PATIENCE_MS 500 /* how long a gap may last, beyond delay_ms, before recovery starts */
 
 struct order_options {
     struct text node_id;        /* this node; not owned, lives as long as the rule */
@@ -27,6 +27,7 @@ struct order {
 
     int64_t stuck_seq;       /* next_seq at the last tick */
     uint64_t stuck_since_ms; /* when the node last had no gap, made progress or started a recovery */
+    uint64_t delay_ms;       /* the network's longest configured delay; the node sets it before each tick */
 };
 
 /* Called before the first event. */

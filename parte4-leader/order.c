@@ -15,6 +15,8 @@
  * --rate 50` finds it. */
 #include "order.h"
 
+#include "common/invariant.h"
+
 void order_init(struct order *order, const struct order_options *options)
 {
     *order = (struct order){.options = *options, .next_seq = 1};
@@ -60,10 +62,8 @@ static void deliver_what_is_due(struct order *order, struct actions *out)
 {
     struct message *due;
 
-    if (order->epoch != order->known_epoch) {
-        return; /* this node first needs a state of the new epoch */
-    }
     while ((due = hold_back_take(&order->held, order->next_seq)) != NULL) {
+        INVARIANT(due->seq == order->next_seq); /* total order: number n is the n-th command everywhere */
         actions_add(out, ACTION_DELIVER, due);
         message_unref(due);
         order->next_seq++;
@@ -73,15 +73,23 @@ static void deliver_what_is_due(struct order *order, struct actions *out)
 void order_receive(struct order *order, struct message *message, struct actions *out)
 {
     order_hear(order, message->epoch, message->seq, out);
-    bool follows_sender = !order->leading && message->epoch >= order->known_epoch;
-    bool is_queued = follows_sender && hold_back_put(&order->held, message, order->next_seq);
-
-    if (!is_queued) {
-        actions_add(out, ACTION_DISCARD, message);
-    } else if (message->seq > order->next_seq) {
-        actions_add(out, ACTION_HOLD, message);
+    if (order->leading || message->epoch < order->known_epoch) {
+        actions_add(out, ACTION_DISCARD, message); /* this node does not follow its sender */
+        return;
     }
-    deliver_what_is_due(order, out);
+    /* In a new epoch, no update is next until this node has installed a state of that epoch. */
+    bool is_next = message->seq == order->next_seq && message->epoch == order->epoch;
+
+    if (is_next) {
+        actions_add(out, ACTION_DELIVER, message);
+        order->next_seq++;
+        deliver_what_is_due(order, out);
+    } else if (hold_back_put(&order->held, message, order->next_seq)) {
+        INVARIANT(message->seq > order->next_seq || message->epoch > order->epoch);
+        actions_add(out, ACTION_HOLD, message); /* it is early, and waits */
+    } else {
+        actions_add(out, ACTION_DISCARD, message); /* a repeat, or too early */
+    }
 }
 
 bool order_install(struct order *order, int64_t epoch, int64_t seq, struct actions *out)
@@ -94,6 +102,8 @@ bool order_install(struct order *order, int64_t epoch, int64_t seq, struct actio
     if (epoch > order->known_epoch) {
         hold_back_drop(&order->held, INT64_MAX); /* the held updates are from an older epoch */
         order->known_seq = seq;
+    } else if (seq < order->next_seq && order->known_seq - seq > HOLD_BACK_MAX) {
+        hold_back_drop(&order->held, INT64_MAX); /* the state goes back, and leaves them too far ahead */
     } else {
         hold_back_drop(&order->held, seq);
     }
@@ -105,11 +115,15 @@ bool order_install(struct order *order, int64_t epoch, int64_t seq, struct actio
 
 void order_give_up(struct order *order, struct actions *out)
 {
+    int64_t missing_seq = order->next_seq;
+
     order->next_seq = hold_back_first(&order->held, order->next_seq);
+    INVARIANT(order->next_seq >= missing_seq); /* a node never goes back, so it delivers no number twice */
     order->known_seq = order->next_seq - 1;
     deliver_what_is_due(order, out);
 }
 
+/* A node cannot tell a lost command from a late one. So it waits longer than the network's longest delay. */
 void order_tick(struct order *order, uint64_t now_ms, struct actions *out)
 {
     bool complete = order->epoch == order->known_epoch && order->known_seq < order->next_seq;
@@ -117,7 +131,7 @@ void order_tick(struct order *order, uint64_t now_ms, struct actions *out)
     if (order->leading || complete || order->next_seq != order->stuck_seq) {
         order->stuck_seq = order->next_seq;
         order->stuck_since_ms = now_ms;
-    } else if (now_ms - order->stuck_since_ms >= ORDER_PATIENCE_MS) {
+    } else if (now_ms - order->stuck_since_ms >= order->delay_ms + ORDER_PATIENCE_MS) {
         order->stuck_since_ms = now_ms;
         actions_add(out, ACTION_RECOVER, NULL);
     }

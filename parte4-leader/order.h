@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define ORDER_PATIENCE_MS 500 /* how long a gap may last before recovery starts */
+#define ORDER_PATIENCE_MS 500 /* how long a gap may last, beyond delay_ms, before recovery starts */
 
 struct order_options {
     struct text node_id;        /* this node; not owned, lives as long as the rule */
@@ -30,6 +30,7 @@ struct order {
 
     int64_t stuck_seq;       /* next_seq at the last tick */
     uint64_t stuck_since_ms; /* when the node last had no gap, made progress or started a recovery */
+    uint64_t delay_ms;       /* the network's longest configured delay; the node sets it before each tick */
 };
 
 /* Called before the first event. */
@@ -51,7 +52,8 @@ void order_receive(struct order *order, struct message *message, struct actions 
  * it before it performs `out`. */
 bool order_install(struct order *order, int64_t epoch, int64_t seq, struct actions *out);
 
-/* Recovery has failed: skips the gap and continues with the first held-back command. */
+/* Skips the gap and continues with the first held-back command, as in Parte 3. The nodes of this part never
+ * call it, because the leader's state can fill every gap. */
 void order_give_up(struct order *order, struct actions *out);
 
 /* Called periodically. `now_ms` is a monotonic clock. */

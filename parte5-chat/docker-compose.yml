@@ -53,6 +53,7 @@ x-server-environment: &server-environment
   QUORUM: ${QUORUM:-none}
   HEARTBEAT_TIMEOUT_MS:
   REPLICATION_TIMEOUT_MS:
+  LAG_MS:
   NET_DELAY_MS:
   NET_LOSS:
   NET_PARTITION:

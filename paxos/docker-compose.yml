@@ -41,6 +41,7 @@ x-environment: &environment
   NO_COLOR:
   HEARTBEAT_MS:
   TIMEOUT_MS:
+  LAG_MS:
   NET_DELAY_MS:
   NET_LOSS:
   NET_PARTITION:

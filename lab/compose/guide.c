@@ -125,14 +125,12 @@ static void print_unready_members(const struct guide *guide)
     buffer_free(&starting);
 }
 
-/* A person types too slowly to race on a good network. The delays are seeded, so this works after each start.
- */
+/* A person types too slowly to race on a good network. */
 static void propose_disagreement(void)
 {
     putchar('\n');
-    print_sentence(
-        _("To make typed commands disagree, start with NET_DELAY_MS=0-10000. Type SET x 1 at node1, and "
-          "within 5 s SET x 2 at node2. After 10 s, GET x differs."));
+    print_sentence(_("To make typed commands disagree, start with LAG_MS=3000. Type SET x 1 at node1, and "
+                     "within 3 s SET x 2 at node2. After 3 s, GET x differs."));
 }
 
 static void announce(const struct guide *guide)

@@ -77,6 +77,7 @@ void group_add_settings(struct group *group)
     environment_add(all, "LOG_FILE_MB=0"); /* the judge needs whole logs */
     environment_add(all, "LOG_LEVEL=debug");
     environment_add(all, "LOG_FORMAT=text");
+    environment_add(all, "LAG_MS=0"); /* a run's options describe its whole network */
     environment_add(all, "NET_DELAY_MS=%u-%u", network->delay_min_ms, network->delay_max_ms);
     environment_add(all, "NET_LOSS=%.17g", network->loss);
     environment_add(all, "NET_DUPLICATE=%.17g", network->duplicate);

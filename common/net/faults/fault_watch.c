@@ -252,6 +252,13 @@ int fault_watch_open(struct fault_watch *watch, uv_loop_t *loop, struct log *log
     return 0;
 }
 
+void fault_watch_warn_of_lag(struct log *log)
+{
+    if (strcmp(config_text("LAG_MS", "0"), "0") != 0) {
+        log_say(log, LOG_WARNING, "fault", "LAG_MS has no effect on this program: use NET_DELAY_MS");
+    }
+}
+
 void fault_watch_close(struct fault_watch *watch)
 {
     if (watch->log != NULL) {

@@ -60,6 +60,9 @@ struct fault_watch {
 /* Reads the variables and starts watching the file. The caller has set on_change. ERROR_CONFIG. */
 int fault_watch_open(struct fault_watch *watch, uv_loop_t *loop, struct log *log, struct error *error);
 
+/* Logs a warning if LAG_MS is set. Paxos and the chat call it, because they ignore that variable. */
+void fault_watch_warn_of_lag(struct log *log);
+
 /* Replaces the settings until the file changes. */
 void fault_watch_set(struct fault_watch *watch, const struct fault_settings *settings);
 

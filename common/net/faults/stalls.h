@@ -35,7 +35,7 @@ struct stalls {
 struct stall {
     const char *fault; /* for the log: "delay", "loss", "partition", or NULL */
     int64_t delay_ms;  /* -1 during a partition */
-    uint64_t due_ms;   /* the time to pass to stalls_add */
+    uint64_t due_ms;   /* uv_now at which the delay ends */
     bool overtaken;    /* the sender's next message must arrive first */
 };
 

@@ -27,8 +27,16 @@ static void on_message(struct fault_link *link, struct message *message, struct 
     }
 }
 
-/* Sends `keys`, one message for each letter: capitals from one sender, others from another. All arrive at
- * once. */
+/* Digits come from the receiver itself, capitals from a second node, and other letters from a third. */
+static struct text sender_of(char key)
+{
+    if (key <= '9') {
+        return TEXT("node1");
+    }
+    return key < 'a' ? TEXT("NODE2") : TEXT("node3");
+}
+
+/* Sends one message for each of `keys`. All arrive at once. */
 static void send_all(struct unit_link *unit, enum fault_transport transport, bool keeps_order,
                      const char *keys)
 {
@@ -42,13 +50,12 @@ static void send_all(struct unit_link *unit, enum fault_transport transport, boo
 
     unit->wanted = strlen(keys);
     for (size_t i = 0; keys[i] != '\0'; i++) {
-        struct message *message =
-            message_new(&(struct message){.key = {&keys[i], 1},
-                                          .value = TEXT("1"),
-                                          .sender_id = keys[i] < 'a' ? TEXT("NODE2") : TEXT("node3"),
-                                          .message_uuid = {&keys[i], 1},
-                                          .timestamp = TEXT("0"),
-                                          .seq = MESSAGE_NO_SEQ});
+        struct message *message = message_new(&(struct message){.key = {&keys[i], 1},
+                                                                .value = TEXT("1"),
+                                                                .sender_id = sender_of(keys[i]),
+                                                                .message_uuid = {&keys[i], 1},
+                                                                .timestamp = TEXT("0"),
+                                                                .seq = MESSAGE_NO_SEQ});
         struct receipt receipt = {1, transport == FAULT_STREAMS ? i + 1 : 0};
         fault_link_receive(&unit->link, message->sender_id, message, receipt);
         message_unref(message);
@@ -148,6 +155,23 @@ static void delays_alone_do_not_reorder_a_stream(void **state)
     unsetenv("NET_DELAY_MS");
 }
 
+static void with_a_lag_only_a_nodes_own_command_overtakes(void **state)
+{
+    (void)state;
+    struct unit_link unit;
+
+    setenv("LAG_MS", "5", 1);
+    send_all(&unit, FAULT_STREAMS, false, "Ab1C");
+    assert_string_equal(unit.arrived, "1/3 A/1 b/2 C/4 ");
+    assert_int_equal(count_faults(&unit, "delay"), 3);
+    close_all(&unit);
+
+    send_all(&unit, FAULT_DATAGRAMS, false, "Ab1C");
+    assert_string_equal(unit.arrived, "1/0 A/0 b/0 C/0 ");
+    close_all(&unit);
+    unsetenv("LAG_MS");
+}
+
 static void set_faults(struct unit_link *unit, const char *json)
 {
     struct fault_settings settings = {0};
@@ -227,7 +251,8 @@ static void invalid_holds_and_orders_are_refused(void **state)
     }
 }
 
-UNIT_MAIN(cmocka_unit_test(held_messages_arrive_in_the_order_of_net_next),
+UNIT_MAIN(cmocka_unit_test(with_a_lag_only_a_nodes_own_command_overtakes),
+          cmocka_unit_test(held_messages_arrive_in_the_order_of_net_next),
           cmocka_unit_test(a_released_message_does_not_cross_a_partition),
           cmocka_unit_test(during_a_hold_only_a_time_out_moves_the_clock),
           cmocka_unit_test(invalid_holds_and_orders_are_refused),
