@@ -9,7 +9,7 @@ include common/modules.mk # the files of common/ that each program uses
 
 # A part is a folder such as parte1-multicast. Its program is build/parte1: the C files of that folder, linked
 # with its modules of common/. Its short.c is a program of its own (common/short/short.mk).
-parts := $(foreach folder,$(wildcard parte*-*),$(firstword $(subst -, ,$(folder))))
+parts := $(call part_of,$(wildcard parte*-*))
 folder_of = $(wildcard $(1)-* $(1))
 sources_of = $(filter-out %/short.c,$(call sources_in,$(call folder_of,$(1))))
 objects_of = $(call objects,$(call sources_of,$(1)) $(call modules_of,$(1))) \
@@ -70,6 +70,10 @@ all: $(programs) $(catalogue) ## all programs, with the course
 parts: $(programs) $(catalogue) ## the six programs and the lab, without the course
 $(parts) paxos: %: $(OUT)/%
 lab: $(OUT)/lab ## the lab with the course: runs a part, judges logs, tries rules and exercises
+
+# A part's folder, as a shell completes it, also names that part: make parte3-sequencer/
+.PHONY: $(folder_goals)
+$(foreach goal,$(folder_goals),$(eval $(goal): $(call part_of,$(goal))))
 
 # Links from the paths of earlier versions. A handout or an image lacks the script, and a clone may be read-only.
 .PHONY: old-paths

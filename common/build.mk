@@ -4,9 +4,14 @@ MAKEFLAGS += --no-builtin-rules
 .SUFFIXES:
 .DELETE_ON_ERROR:
 
+# The parts that these folders contain: parte3 for parte3-sequencer/.
+part_of = $(foreach folder,$(1),$(firstword $(subst -, ,$(folder:/=))))
+folder_goals := $(filter $(wildcard parte*-* parte*-*/ paxos/),$(MAKECMDGOALS))
+goals := $(filter-out $(folder_goals),$(MAKECMDGOALS)) $(call part_of,$(folder_goals))
+
 # make starts one job for each core, unless the user gives -j or a parent make shares its jobs. Goals such as
 # "clean all" or "test lint" must run one after the other, so they get a single job.
-other_goals := $(filter-out all lab parts paxos short parte% build/%,$(MAKECMDGOALS))
+other_goals := $(filter-out all lab parts paxos short parte% build/%,$(goals))
 goals_have_order := $(and $(other_goals),$(word 2,$(MAKECMDGOALS)))
 jobs_are_given := $(or $(filter -j%,$(MAKEFLAGS)),$(filter-out 0,$(MAKELEVEL)))
 ifeq ($(goals_have_order)$(jobs_are_given),)
@@ -105,8 +110,8 @@ $(llhttp_objects): $(OUT)/obj/llhttp/%.o: $(compiler) | ready
 		$(if $(llhttp),/dev/null,$(llhttp_sources)/$*.c)
 
 # tools/setup has a group for each part. `ready` runs once, so the first goal installs for the others, too.
-own_groups := $(filter parte% paxos short,$(MAKECMDGOALS))
-groups_of_goals := $(own_groups) $(if $(filter-out $(own_groups) clean parts,$(MAKECMDGOALS)),build)
+own_groups := $(filter parte% paxos short,$(goals))
+groups_of_goals := $(own_groups) $(if $(filter-out $(own_groups) clean parts,$(goals)),build)
 groups_of_goals += $(if $(filter parts,$(MAKECMDGOALS)),demo)
 
 # Runs before the first compilation, and installs the missing packages of the goal's `setup_groups`.

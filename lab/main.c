@@ -189,6 +189,29 @@ static int run_command_line(const struct lab_command *command, int argc, char **
     return status;
 }
 
+/* NULL if there is no such command. */
+static const struct lab_command *find_command(const char *name)
+{
+    for (const struct lab_command *command = commands; command->name != NULL; command++) {
+        if (strcmp(command->name, name) == 0) {
+            return command;
+        }
+    }
+    return NULL;
+}
+
+/* `lab help run` means `lab run --help`. Any other topic, or none, gets the list of commands. */
+static int show_help(char *topic)
+{
+    const struct lab_command *command = topic != NULL ? find_command(topic) : NULL;
+
+    if (command == NULL || command->summary == NULL) {
+        print_overview();
+        return 0;
+    }
+    return run_command_line(command, 2, (char *[]){topic, "--help", NULL});
+}
+
 int main(int argc, char **argv)
 {
     program_start();
@@ -196,14 +219,12 @@ int main(int argc, char **argv)
         return refuse_command(NULL);
     }
     if (text_is_one_of(text_of(argv[1]), "help --help -h")) {
-        print_overview();
-        return 0;
+        return show_help(argv[2]);
     }
     const char *name = program_wants_version(argc, argv) ? "version" : argv[1];
-    for (const struct lab_command *command = commands; command->name != NULL; command++) {
-        if (strcmp(command->name, name) == 0) {
-            return run_command_line(command, argc - 1, argv + 1);
-        }
+    const struct lab_command *command = find_command(name);
+    if (command == NULL) {
+        return refuse_command(name);
     }
-    return refuse_command(name);
+    return run_command_line(command, argc - 1, argv + 1);
 }

@@ -125,7 +125,7 @@ int main(int argc, char **argv)
     if (program_wants_version(argc, argv)) {
         return program_print_version("parte5");
     }
-    if (strcmp(argv[argc - 1], "--help") == 0 || strcmp(role, "--help") == 0) {
+    if (program_is_help(argv[argc - 1]) || program_is_help(role)) {
         print_usage(stdout);
         print_settings(stdout);
         return 0;

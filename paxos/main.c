@@ -79,7 +79,7 @@ int main(int argc, char **argv)
     if (program_wants_version(argc, argv)) {
         return program_print_version("paxos");
     }
-    if (strcmp(role, "--help") == 0) {
+    if (program_is_help(role)) {
         print_help();
         return 0;
     }
@@ -89,7 +89,7 @@ int main(int argc, char **argv)
     if (strcmp(role, "members") == 0) {
         return members_main(argc, argv);
     }
-    if (argc == 3 && strcmp(argv[2], "--help") == 0) {
+    if (argc == 3 && program_is_help(argv[2])) {
         print_help();
         return 0;
     }

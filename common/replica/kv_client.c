@@ -415,7 +415,7 @@ static int read_arguments(struct kv_client *client, int argc, char **argv)
     client->timeout_ms = COMMAND_TIMEOUT_MS;
     for (int i = first; i < argc; i++) {
         bool has_value = i + 1 < argc;
-        if (strcmp(argv[i], "--help") == 0) {
+        if (program_is_help(argv[i])) {
             print_usage(client->program, stdout);
             return 0;
         }

@@ -126,6 +126,7 @@ struct replica {
     unsigned links;     /* the number of open links: the consumer, and perhaps the publisher */
     bool not_ready_yet; /* delays the `ready` event until replica_make_ready */
     bool ready, leaving, closing;
+    bool has_suggested_broker;
     uint64_t leave_by_ms; /* when the links close, even if requests are pending */
 
     /* Initialises the rule and opens the links, once the settings are read. */

@@ -82,6 +82,19 @@ static void on_publisher_state(struct amqp_link *link, const struct amqp_connect
     announce_when_ready(container_of(link, struct replica, publisher));
 }
 
+/* Says once how to start a broker, if none listens when this replica starts. Compose starts its own. */
+static void suggest_broker(struct replica *replica, const struct amqp_connection_state *state)
+{
+    bool is_absent = !state->connected && strcasestr(state->reason, "connection refused") != NULL;
+    bool is_in_compose = replica->log.options.group != NULL;
+
+    if (is_absent && !is_in_compose && !replica->ready && !replica->has_suggested_broker) {
+        replica->has_suggested_broker = true;
+        log_say(&replica->log, LOG_INFO, "connect",
+                "to start a broker, run `build/lab broker`, and export the AMQP_URL that it prints");
+    }
+}
+
 static void on_consumer_state(struct amqp_link *link, const struct amqp_connection_state *state)
 {
     struct replica *replica = container_of(link, struct replica, consumer);
@@ -89,6 +102,7 @@ static void on_consumer_state(struct amqp_link *link, const struct amqp_connecti
     if (state->connected && state->queue_made) {
         log_say(&replica->log, LOG_INFO, "connect", "the queue is new: it lacks earlier commands");
     }
+    suggest_broker(replica, state);
     announce_when_ready(replica);
     if (state->connected && replica->on_connected != NULL) {
         replica->on_connected(replica, state->queue_made);

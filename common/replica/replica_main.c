@@ -257,7 +257,7 @@ int replica_main(struct replica *replica, int argc, char **argv)
     if (strcmp(role, "client") == 0) {
         return kv_client_main(replica->part, argc, argv);
     }
-    if (strcmp(role, "--help") == 0 || strcmp(argv[argc - 1], "--help") == 0) {
+    if (program_is_help(role) || program_is_help(argv[argc - 1])) {
         print_help(replica);
         return 0;
     }

@@ -49,6 +49,11 @@ void program_start(void)
     words_open();
 }
 
+bool program_is_help(const char *argument)
+{
+    return strcmp(argument, "--help") == 0 || strcmp(argument, "-h") == 0;
+}
+
 bool program_wants_version(int argc, char **argv)
 {
     return argc > 1 && strcmp(argv[1], "--version") == 0;

@@ -7,6 +7,9 @@
 /* Repairs closed standard streams and unexpanded variables, and selects the user's language. */
 void program_start(void);
 
+/* True for -h and --help. */
+bool program_is_help(const char *argument);
+
 /* True if the first argument is --version. */
 bool program_wants_version(int argc, char **argv);
 

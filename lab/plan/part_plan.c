@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 const struct member_settings member_settings[MEMBER_KINDS] = {
     [MEMBER_NODE] = {"node", "RPC_HOST", "RPC_PORT"},
@@ -21,10 +22,29 @@ const struct member_settings member_settings[MEMBER_KINDS] = {
                        .clock_drift = "CLOCK_DRIFT_MS"},
 };
 
+const char *part_plan_folder(const struct part_plan *plan)
+{
+    if (plan->folder != NULL) {
+        return plan->folder;
+    }
+    return plan->applies == MEMBER_SERVER ? "parte5-chat" : "paxos";
+}
+
+/* A teacher's exercise may have a folder of the same name, such as ./paxos. */
+static bool is_folder_of(const struct part_plan *plan, const char *path)
+{
+    struct text rest = text_of(path);
+
+    (void)text_skip(&rest, "./");
+    struct text folder = text_take(&rest, '/');
+    return rest.length == 0 && text_is(folder, part_plan_folder(plan)) &&
+           access(STRING_OF("%s/exercise.txt", path), F_OK) != 0;
+}
+
 const struct part_plan *part_plan_find(const char *name)
 {
     for (const struct part_plan *plan = part_plans; plan->name != NULL; plan++) {
-        if (strcmp(plan->name, name) == 0) {
+        if (strcmp(plan->name, name) == 0 || is_folder_of(plan, name)) {
             return plan;
         }
     }

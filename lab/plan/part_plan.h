@@ -112,7 +112,8 @@ extern const struct member_settings member_settings[MEMBER_KINDS];
 /* All parts, from weak to strong. An entry without a name ends the list. */
 extern const struct part_plan part_plans[];
 
-/* NULL if there is no such part. */
+/* Finds a part by its name, or by its folder as a shell completes it: "./parte3-sequencer/". NULL if there is
+ * no such part. */
 const struct part_plan *part_plan_find(const char *name);
 
 /* True if the part with this name has one of these abilities (abilities.h). False for an unknown name. */
@@ -129,6 +130,9 @@ static inline bool part_plan_breaks(const struct part_plan *plan, enum promise p
 
     return (plan->breaks & ~mended & 1U << promise) != 0;
 }
+
+/* The folder of the part's sources: "parte3-sequencer". */
+const char *part_plan_folder(const struct part_plan *plan);
 
 /* The name of the part's program: "parte3". */
 const char *part_plan_program(const struct part_plan *plan);

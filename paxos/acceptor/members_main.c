@@ -186,7 +186,7 @@ int members_main(int argc, char **argv)
     struct error error;
 
     for (int i = 2; i < argc; i++) {
-        if (strcmp(argv[i], "--help") == 0) {
+        if (program_is_help(argv[i])) {
             print_usage(stdout);
             return 0;
         }

@@ -339,7 +339,7 @@ int client_main(int argc, char **argv)
     client->timeout_ms = COMMAND_TIMEOUT_MS;
     for (int i = 2; i < argc; i++) {
         bool has_value = i + 1 < argc;
-        if (strcmp(argv[i], "--help") == 0) {
+        if (program_is_help(argv[i])) {
             print_usage(stdout);
             return 0;
         }

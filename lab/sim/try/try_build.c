@@ -56,6 +56,11 @@ static void describe_order_task(struct task *task)
 
 int task_find(struct task *task, const char *name, struct error *error)
 {
+    const struct part_plan *plan = part_plan_find(name);
+
+    if (plan != NULL) {
+        name = plan->name; /* the user may have typed its folder */
+    }
     *task = (struct task){.name = name, .cluster = cluster_task_find(name)};
     task->is_installed = !run_find_sources(task->top, sizeof task->top);
     if (task->is_installed && !find_installed(task->top)) {
@@ -85,10 +90,7 @@ int task_choose_short(struct task *task, struct error *error)
     }
     task->is_short = true;
     task->cluster = NULL;
-    task->folder = plan->folder;
-    if (task->folder == NULL) { /* it has no order.c */
-        task->folder = strcmp(short_model_of(task->name), "paxos") == 0 ? "paxos" : "parte5-chat";
-    }
+    task->folder = part_plan_folder(plan);
     task->rule_file = "short.c";
     path_format(task->own_rule, "%s/%s/short.c", task->top, task->folder);
     snprintf(task->library, sizeof task->library, "libshort-engine.a");
