@@ -76,7 +76,7 @@ def pages_work(clone):
     status, output = clone.compose(
         "run", "--rm", "-T", "--entrypoint", "make", "lab", "lessons", "PART=parte3"
     )
-    check("make lessons PART=parte3", status == 0 and "hold_back_put" in output, output)
+    check("make lessons PART=parte3", status == 0 and "++last_seq" in output, output)
     check("the runs are in the clone", (clone.folder / "build/runs/parte3-seed42/report.html").exists())
 
 
