@@ -72,6 +72,40 @@ void diagram_add_process(struct diagram *diagram, const char *name)
     (void)find_or_add_process(diagram, name);
 }
 
+static bool is_proposer(const char *name)
+{
+    return strncmp(name, "proposer", strlen("proposer")) == 0;
+}
+
+static bool comes_before(const char *name, const char *other)
+{
+    size_t stem = strcspn(name, "0123456789");
+
+    if (is_proposer(name) != is_proposer(other)) {
+        return is_proposer(name);
+    }
+    if (strncmp(name, other, stem) == 0 && strlen(name) != strlen(other)) {
+        return strlen(name) < strlen(other); /* the shorter number is the smaller one */
+    }
+    return strcmp(name, other) < 0;
+}
+
+void diagram_add_process_sorted(struct diagram *diagram, const char *name)
+{
+    size_t known = diagram->process_count;
+    size_t place = find_or_add_process(diagram, name);
+    char *added = diagram->processes[place];
+
+    if (place < known) {
+        return;
+    }
+    assert(diagram->event_count == 0); /* events refer to the processes by index */
+    for (; place > 0 && comes_before(added, diagram->processes[place - 1]); place--) {
+        diagram->processes[place] = diagram->processes[place - 1];
+    }
+    diagram->processes[place] = added;
+}
+
 size_t diagram_send(struct diagram *diagram, const char *from, const char *to, const char *text)
 {
     size_t sender = find_or_add_process(diagram, from);

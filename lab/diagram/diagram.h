@@ -44,6 +44,10 @@ struct diagram {
  * one is only needed to fix the order. */
 void diagram_add_process(struct diagram *diagram, const char *name);
 
+/* Adds a process at its place in the order of names, in which node2 precedes node10. The proposers of Paxos
+ * come first, so that a value travels from left to right. Call it before the first event. */
+void diagram_add_process_sorted(struct diagram *diagram, const char *name);
+
 /* Records that a message leaves, and returns its number. It starts at the sender's event if that is the last
  * one. Messages whose texts start with the same word get the same colour. A message that neither arrives
  * nor is lost is drawn dashed, at the end. */

@@ -4,7 +4,8 @@
 
 #include "lab/diagram/diagram.h"
 
-#define DIAGRAM_ALL SIZE_MAX /* in place of a process */
+/* The `process` of a mark that applies to all processes, such as the end of a partition. */
+#define DIAGRAM_ALL SIZE_MAX
 
 struct diagram_message {
     size_t from, to; /* processes */

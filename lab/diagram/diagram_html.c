@@ -24,7 +24,7 @@
 
 /* Horizontal positions are hundredths of a lane. */
 #define LANE   100
-#define BESIDE 25 /* from a process's line to the cross of a lost message, or to the bend of its own */
+#define BESIDE 25 /* from a process's line to the cross of a lost message, or to the bend of an arrow */
 
 /* The entries of the legend. */
 enum sign {
@@ -209,6 +209,29 @@ static int tip_of(const struct drawing *drawing, size_t at)
     return message->from < message->to ? x_of(message->to) - BESIDE : x_of(message->to) + BESIDE;
 }
 
+/* True if a straight arrow would run through the tip of a shorter one with the same start. A broadcast would
+ * then look like a message that its first receiver forwards. */
+static bool covers_sibling(const struct layout *layout, size_t at)
+{
+    const struct diagram_message *message = layout_message(layout, at);
+    size_t start_row = layout->events[message->sent].row;
+    int width = x_of(message->to) - x_of(message->from);
+    int height = (int)(layout->events[at].row - start_row);
+
+    for (size_t i = at - MIN(at, NEIGHBOURHOOD); i < at; i++) {
+        const struct diagram_message *other = layout_message(layout, i);
+        if (other == NULL || other->sent != message->sent || other->to == message->to) {
+            continue;
+        }
+        int other_width = x_of(other->to) - x_of(other->from);
+        int other_height = (int)(layout->events[i].row - start_row);
+        if (other_height > 0 && other_width * height == width * other_height) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void draw_arrow(struct drawing *drawing, size_t at)
 {
     const struct layout_event *end = &drawing->layout.events[at];
@@ -230,9 +253,10 @@ static void draw_arrow(struct drawing *drawing, size_t at)
     use_sign(drawing, sign);
     open_shape(drawing, STRING_OF("%s %s", fate, colour_of(drawing, at)),
                drawing->layout.events[message->sent].row, end->row);
-    if (message->from == message->to) {
-        add_line(drawing, start, 0, start + BESIDE, 50);
-        add_line(drawing, start + BESIDE, 50, tip_of(drawing, at), 100);
+    if (message->from == message->to || covers_sibling(&drawing->layout, at)) {
+        int bend = message->to < message->from ? start - BESIDE : start + BESIDE;
+        add_line(drawing, start, 0, bend, 50);
+        add_line(drawing, bend, 50, tip_of(drawing, at), 100);
     } else {
         add_line(drawing, start, 0, tip_of(drawing, at), 100);
     }

@@ -45,6 +45,7 @@ static void inflict(struct chat_world *world, struct chat_server *server, enum s
         chat_pause(server);
     } else {
         RECORD(RECORD_MAIN, _("server%u is cut off from the other servers"), server->number);
+        recorder_mark(server->name, DIAGRAM_CUT);
         server->cut = true;
     }
     chat_return_later(world, server, ABSENCE_MIN_MS + random_below(&world->random, ABSENCE_RANGE_MS));
@@ -58,6 +59,7 @@ static void split(struct chat_world *world)
         struct chat_server *server = &world->servers[i];
         if (server->up && replication_leads(&server->replication)) {
             RECORD(RECORD_MAIN, _("server%u is cut off, also from the reference server"), i);
+            recorder_mark(server->name, DIAGRAM_CUT);
             server->cut = true;
             chat_return_later(world, server, SPLIT_MS);
             return;
@@ -118,6 +120,7 @@ void chat_bring_back(struct chat_world *world, struct chat_server *server)
 {
     if (!server->up) {
         RECORD(RECORD_MAIN, _("server%u restarts"), server->number);
+        recorder_mark(server->name, DIAGRAM_RESTART);
         chat_server_start(world, server);
         wake(world, server);
     } else if (server->paused) {
@@ -125,6 +128,7 @@ void chat_bring_back(struct chat_world *world, struct chat_server *server)
         wake(world, server);
     } else if (server->cut) {
         RECORD(RECORD_MAIN, _("server%u is reconnected"), server->number);
+        recorder_mark(server->name, DIAGRAM_HEAL);
         server->cut = false;
         world->cut_until_ms = world->now_ms + CHAT_PATIENCE_MS;
     }
@@ -153,6 +157,10 @@ void chat_heal(struct chat_world *world)
     world->reference_down = false;
     for (unsigned i = 1; i <= world->options.servers; i++) {
         chat_bring_back(world, &world->servers[i]);
+        if (world->servers[i].cut) {
+            RECORD(RECORD_DETAIL, _("server%u is reconnected"), i);
+            recorder_mark(world->servers[i].name, DIAGRAM_HEAL);
+        }
         world->servers[i].cut = false;
     }
     const struct chat_server *primary = chat_sole_primary(world);

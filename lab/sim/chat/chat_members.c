@@ -179,7 +179,7 @@ static void do_replication(struct chat_world *world, struct chat_server *server,
 }
 
 static void record_copy(const struct chat_world *world, const struct chat_server *server,
-                        const struct replication_note *note)
+                        const struct replication_note *note, size_t sent)
 {
     struct chat_request request;
     char text[80];
@@ -187,7 +187,7 @@ static void record_copy(const struct chat_world *world, const struct chat_server
     if (recorder.on && note->from != VOLUME &&
         chat_request_of(note->changes.items[note->changes.count - 1], &request)) {
         snprintf(text, sizeof text, _("copy of request %u of client%u"), request.number, request.client);
-        recorder_message(RECORD_MESSAGE, world->servers[note->from].name, server->name, text_of(text));
+        recorder_message(RECORD_MESSAGE, world->servers[note->from].name, server->name, text_of(text), sent);
     }
 }
 
@@ -206,7 +206,7 @@ static void handle_note(struct chat_world *world, struct chat_server *server, co
         if (world->loses_copies) {
             return;
         }
-        record_copy(world, server, &note);
+        record_copy(world, server, &note, event->moment);
     }
     replication_hear(&server->replication, &note, chat_local_ms(world, server), &actions);
     do_replication(world, server, &actions);
@@ -336,6 +336,7 @@ void chat_server_crash(struct chat_server *server)
 {
     if (server->up) {
         RECORD(RECORD_MAIN, _("server%u crashes"), server->number);
+        recorder_mark(server->name, DIAGRAM_CRASH);
         server->up = server->paused = false;
         server->life++;
         chat_free(&server->chat);

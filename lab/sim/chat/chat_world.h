@@ -87,6 +87,7 @@ struct chat_event {
     unsigned from, to; /* processes */
     unsigned life;     /* the server's life; an event for an earlier life is lost */
     int64_t clock;     /* the Lamport time of a message under way; otherwise 0 */
+    size_t moment;     /* at which a message left; see recorder_now */
     struct notice notice;
     struct replication_note note; /* owned, with its changes */
     struct coordination on_lock;  /* EVENT_LOCK: the read or the swap */

@@ -244,6 +244,7 @@ void member_start(struct paxos_member *member)
     assert(!member->up && member->durable == member->written); /* it has only what is on its disk */
     member->up = true;
     RECORD(RECORD_MESSAGE, _("%s restarts"), member->name);
+    recorder_mark(member->name, DIAGRAM_RESTART);
     if (member->role == TO_PROPOSERS) {
         start_proposer(member);
     } else if (member->role == TO_ACCEPTORS) {
@@ -302,6 +303,7 @@ void member_crash(struct paxos_member *member, uint64_t draw)
     } else {
         RECORD(RECORD_MAIN, _("%s crashes"), member->name);
     }
+    recorder_mark(member->name, DIAGRAM_CRASH);
     drop_records(member, member->durable + surviving);
     clients_notice_crash(member);
     stop(member);

@@ -69,7 +69,7 @@ static void record_packet(const struct paxos_packet *packet, bool lost)
         buffer_add_string(&text, _(", again"));
     }
     enum recorder_level level = is_main && !lost ? RECORD_MESSAGE : RECORD_DETAIL;
-    recorder_message(level, packet->from->name, packet->to->name, buffer_text(&text));
+    recorder_message(level, packet->from->name, packet->to->name, buffer_text(&text), packet->sent);
     buffer_free(&text);
 }
 

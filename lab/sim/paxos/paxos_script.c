@@ -93,6 +93,8 @@ static void restart(struct paxos_member *member)
     recorder_scene("kill %s", member->name);
     recorder_scene("start %s", member->name);
     RECORD(RECORD_MAIN, _("%s crashes and restarts"), member->name);
+    recorder_mark(member->name, DIAGRAM_CRASH);
+    recorder_mark(member->name, DIAGRAM_RESTART);
     recorder.on = false;
     for (size_t i = world.packets_count; i-- > 0;) {
         const struct paxos_packet *packet = &world.packets[i];

@@ -67,6 +67,7 @@ const char *paxos_type_name(enum paxos_type type)
 void network_post(struct paxos_packet packet)
 {
     if (world.packets_count < WORLD_PACKETS) { /* a full network loses the packet */
+        packet.sent = recorder_now();
         world.packets[world.packets_count++] = packet;
         if (packet.message != NULL) {
             paxos_message_keep(packet.message);

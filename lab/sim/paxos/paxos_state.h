@@ -83,7 +83,8 @@ struct paxos_packet {
     struct paxos_member *from, *to;
     struct paxos_message *message; /* a reference; NULL for a message about stores */
     struct store_message stores;
-    bool again; /* a copy of it was delivered before */
+    bool again;  /* a copy of it was delivered before */
+    size_t sent; /* see recorder_now */
 };
 
 /* The state of a learner. All learners apply the same writes, so the count of applied writes identifies the

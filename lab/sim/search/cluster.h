@@ -7,6 +7,7 @@
 #define ORDEM_CLUSTER_H
 
 #include "common/base/words.h"
+#include "lab/diagram/diagram.h"
 #include "lab/sim/try/try_cluster.h"
 
 #include <stdio.h>
@@ -43,8 +44,23 @@ void recorder_begin(bool on);
 #define RECORD(level, ...) (recorder.on ? recorder_event(level, __VA_ARGS__) : (void)0)
 void recorder_event(enum recorder_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void recorder_act(enum recorder_level level, const char *member, const char *sentence); /* for any name */
-void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text);
-void recorder_loss(enum recorder_level level, const char *from, const char *to, struct text text);
+
+/* The current moment of the run: the number of events that are recorded so far. */
+size_t recorder_now(void);
+
+/* Record the arrival and the loss of a message. Its arrow starts at the moment `sent`. */
+void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text,
+                      size_t sent);
+void recorder_loss(enum recorder_level level, const char *from, const char *to, struct text text,
+                   size_t sent);
+
+/* Draws a crash, a restart, or the start or the end of a partition. Call it after the sentence that says so.
+ */
+void recorder_mark(const char *member, enum diagram_mark mark);
+
+/* Highlights the last event before that moment in the picture, because the finding speaks of it. It does
+ * nothing after recorder_violation. */
+void recorder_cite(size_t moment);
 
 /* Records the action of `lab live` that causes the following events. */
 void recorder_scene(const char *format, ...) __attribute__((format(printf, 1, 2)));

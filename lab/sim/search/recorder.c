@@ -3,20 +3,28 @@
 
 #include "common/invariant.h"
 #include "common/memory.h"
-#include "lab/diagram/diagram.h"
+#include "lab/base/wrap.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 
 #define NAME_SIZE    48
 #define STORY_WIDTH  76
-#define PICTURE_ROWS 150
+#define PICTURE_ROWS 200
 
 struct recorder_item {
     enum recorder_level level;
     bool is_action;                      /* an action of a scene, not an event */
     bool is_lost;                        /* a message that never arrives */
     char from[NAME_SIZE], to[NAME_SIZE]; /* `to` is empty for a sentence */
-    char text[160];
+    char text[512];
+
+    /* Only the picture uses these. */
+    size_t moment;          /* at which it was recorded */
+    size_t sent;            /* the moment at which a message left */
+    size_t arrow;           /* the number of a message in the diagram */
+    enum diagram_mark mark; /* of a sentence */
+    bool is_cited;
 };
 
 static struct {
@@ -28,18 +36,33 @@ struct recorder recorder;
 
 /* ---- recording ---- */
 
+static bool is_message(const struct recorder_item *item)
+{
+    return item->to[0] != '\0';
+}
+
 static const char *line_of(const struct recorder_item *item)
 {
     static char line[sizeof *item + 8];
 
-    snprintf(line, sizeof line, "%s → %s: %s", item->from, item->to, item->text);
-    return item->to[0] != '\0' ? line : item->text;
+    if (!is_message(item)) {
+        return item->text;
+    }
+    size_t length = (size_t)snprintf(line, sizeof line, "%s → %s: ", item->from, item->to);
+    snprintf(line + length, sizeof line - length, item->is_lost ? _("%s (lost)") : "%s", item->text);
+    return line;
+}
+
+size_t recorder_now(void)
+{
+    return recorded.count;
 }
 
 static void record(const struct recorder_item *item)
 {
     if (recorder.on) {
         *memory_add(recorded.items, recorded.count, recorded.capacity) = *item;
+        recorded.items[recorded.count - 1].moment = recorded.count - 1;
         if (recorder.echo != NULL && !item->is_action) {
             fprintf(recorder.echo, "    %s\n", line_of(item));
         }
@@ -104,14 +127,48 @@ static void record_message(struct recorder_item item, const char *from, const ch
     record(&item);
 }
 
-void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text)
+void recorder_message(enum recorder_level level, const char *from, const char *to, struct text text,
+                      size_t sent)
 {
-    record_message((struct recorder_item){.level = level}, from, to, text);
+    record_message((struct recorder_item){.level = level, .sent = sent}, from, to, text);
 }
 
-void recorder_loss(enum recorder_level level, const char *from, const char *to, struct text text)
+void recorder_loss(enum recorder_level level, const char *from, const char *to, struct text text, size_t sent)
 {
-    record_message((struct recorder_item){.level = level, .is_lost = true}, from, to, text);
+    record_message((struct recorder_item){.level = level, .is_lost = true, .sent = sent}, from, to, text);
+}
+
+static bool ends_with_unmarked_sentence(const char *member)
+{
+    if (recorded.count == 0) {
+        return false;
+    }
+    const struct recorder_item *last = &recorded.items[recorded.count - 1];
+    return !is_message(last) && last->mark == DIAGRAM_EVENT && strcmp(last->from, member) == 0;
+}
+
+/* One sentence may need several marks, as "all servers are killed" does. These get rows of their own. */
+void recorder_mark(const char *member, enum diagram_mark mark)
+{
+    static const char *const labels[] = {[DIAGRAM_CRASH] = N_("is killed"),
+                                         [DIAGRAM_RESTART] = N_("starts again"),
+                                         [DIAGRAM_CUT] = N_("is cut off"),
+                                         [DIAGRAM_HEAL] = N_("is reconnected")};
+
+    if (!recorder.on) {
+        return;
+    }
+    if (!ends_with_unmarked_sentence(member)) {
+        recorder_act(RECORD_DETAIL, member, STRING_OF("%s %s", member, _(labels[mark])));
+    }
+    recorded.items[recorded.count - 1].mark = mark;
+}
+
+void recorder_cite(size_t moment)
+{
+    if (recorder.on && moment > 0) {
+        recorded.items[moment - 1].is_cited = true;
+    }
 }
 
 void recorder_scene(const char *format, ...)
@@ -154,7 +211,8 @@ static bool join(struct recorder_item *line, const struct recorder_item *item)
     char *names = same_sender ? line->to : line->from;
     const char *name = same_sender ? item->to : item->from;
     size_t length = strlen(names);
-    bool is_same_message = item->to[0] != '\0' && strcmp(line->text, item->text) == 0;
+    bool is_same_message =
+        is_message(item) && line->is_lost == item->is_lost && strcmp(line->text, item->text) == 0;
     bool fits = length + strlen(", ") + strlen(name) < NAME_SIZE;
 
     if (!is_same_message || same_sender == same_receiver || !fits) {
@@ -179,16 +237,19 @@ static bool is_shown(const struct recorder_item *item)
     return is_named_in_finding(item->from) && !is_repeated;
 }
 
-/* Fills `lines` with the recorded events that a story shows. Returns their number. */
-static size_t select_lines(bool joined)
+enum medium { STORY, PICTURE };
+
+/* Fills `lines` with the recorded events that the story or the picture shows. Returns their number. */
+static size_t select_lines(enum medium medium)
 {
     lines.count = 0;
     for (size_t i = 0; i < recorded.count; i++) {
         const struct recorder_item *item = &recorded.items[i];
-        if (!is_shown(item)) {
+        bool is_marked = medium == PICTURE && (item->mark != DIAGRAM_EVENT || item->is_cited);
+        if (!is_shown(item) && !is_marked) {
             continue;
         }
-        bool is_joined = joined && lines.count > 0 && join(&lines.items[lines.count - 1], item);
+        bool is_joined = medium == STORY && lines.count > 0 && join(&lines.items[lines.count - 1], item);
         if (!is_joined) {
             *memory_add(lines.items, lines.count, lines.capacity) = *item;
         }
@@ -198,7 +259,7 @@ static size_t select_lines(bool joined)
 
 size_t recorder_length(void)
 {
-    return select_lines(true);
+    return select_lines(STORY);
 }
 
 /* Repetitions are the least useful lines. Lines about a member that the finding names are the most useful
@@ -221,10 +282,29 @@ static unsigned weight_of(size_t index)
     return is_named ? RECORD_MAIN : line->level;
 }
 
+/* A long message is cut. A long sentence is wrapped, because it may end with a hint. */
+static void add_story_line(struct buffer *out, const struct recorder_item *item)
+{
+    struct text line = text_of(line_of(item));
+    struct text fitting = text_of_width(line, STORY_WIDTH - 1);
+
+    buffer_add_string(out, "    ");
+    if (fitting.length == line.length) {
+        buffer_add_text(out, line);
+    } else if (is_message(item)) {
+        buffer_add_text(out, fitting);
+        buffer_add_string(out, "…");
+    } else {
+        wrap_text(out, line,
+                  (struct wrapping){.column = 4, .indent = 6, .limit = WRAP_COLUMNS, .cuts_words = true});
+    }
+    buffer_add_char(out, '\n');
+}
+
 void recorder_add_story(struct buffer *out, size_t lines_max)
 {
     const size_t ending = 3; /* the last lines always stay */
-    size_t count = select_lines(true);
+    size_t count = select_lines(STORY);
     size_t excess = count > lines_max ? count - lines_max + 1 : 0;
     size_t left_out = 0;
 
@@ -241,42 +321,94 @@ void recorder_add_story(struct buffer *out, size_t lines_max)
         buffer_add_format(out, _("    (%zu lines are left out; the picture has more)\n"), left_out);
     }
     for (size_t i = 0; i < lines.count; i++) {
-        const char *line = line_of(&lines.items[i]);
-        size_t length = text_of_width(text_of(line), STORY_WIDTH - 1).length;
         if (lines.items[i].level != RECORD_DETAIL) {
-            buffer_add_format(out, "    %.*s%s\n", (int)length, line, line[length] != '\0' ? "…" : "");
+            add_story_line(out, &lines.items[i]);
         }
     }
 }
 
 /* ---- the picture ---- */
 
+/* The start of an arrow, for memory_sort. */
+struct departure {
+    int64_t moment;
+    uint32_t line;
+};
+
+/* Returns the messages of `lines` in the order in which they left, and then an entry that never leaves. The
+ * caller frees the array. */
+static struct departure *list_departures(void)
+{
+    struct departure *departures = memory_new_zeroed(lines.count + 1, sizeof *departures);
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < lines.count; i++) {
+        if (is_message(&lines.items[i])) {
+            departures[count++] = (struct departure){(int64_t)lines.items[i].sent, i};
+        }
+    }
+    memory_sort(departures, count, sizeof *departures);
+    departures[count].moment = INT64_MAX;
+    return departures;
+}
+
+static void add_columns(struct diagram *diagram)
+{
+    for (size_t i = 0; i < lines.count; i++) {
+        if (lines.items[i].from[0] != '\0') {
+            diagram_add_process_sorted(diagram, lines.items[i].from);
+        }
+        if (is_message(&lines.items[i])) {
+            diagram_add_process_sorted(diagram, lines.items[i].to);
+        }
+    }
+}
+
 static void draw_item(struct diagram *diagram, const struct recorder_item *item)
 {
     if (item->is_lost) {
-        diagram_lose(diagram, diagram_send(diagram, item->from, item->to, item->text));
-    } else if (item->to[0] != '\0') {
-        diagram_arrive(diagram, diagram_send(diagram, item->from, item->to, item->text));
+        diagram_lose(diagram, item->arrow);
+    } else if (is_message(item)) {
+        diagram_arrive(diagram, item->arrow);
     } else if (item->from[0] != '\0') {
-        diagram_mark(diagram, item->from, DIAGRAM_EVENT, item->text + strlen(item->from));
+        diagram_mark(diagram, item->from, item->mark, item->text + strlen(item->from));
     } else {
         diagram_mark(diagram, NULL, DIAGRAM_EVENT, item->text);
     }
+    if (item->is_cited || item->level == RECORD_EVIDENCE) {
+        diagram_cite(diagram);
+    }
+}
+
+static void draw_lines(struct diagram *diagram)
+{
+    struct departure *departures = list_departures();
+    const struct departure *next = departures;
+
+    for (size_t i = 0; i < lines.count; i++) {
+        for (; next->moment <= (int64_t)lines.items[i].moment; next++) {
+            struct recorder_item *message = &lines.items[next->line];
+            message->arrow = diagram_send(diagram, message->from, message->to, message->text);
+        }
+        draw_item(diagram, &lines.items[i]);
+    }
+    free(departures);
 }
 
 void recorder_add_picture(struct buffer *out, const char *title, const char *legend)
 {
-    size_t count = select_lines(false);
-    size_t first = count > PICTURE_ROWS ? count - PICTURE_ROWS : 0;
-    struct diagram diagram = {0};
+    struct diagram diagram = {.events_max = PICTURE_ROWS};
     struct buffer heading = {0};
     struct buffer paragraph = {0};
 
-    for (size_t i = first; i < lines.count; i++) {
-        draw_item(&diagram, &lines.items[i]);
-    }
+    select_lines(PICTURE);
+    add_columns(&diagram);
+    draw_lines(&diagram);
     buffer_add_format(&heading, "✗ %s: %s", title, recorder.finding);
-    buffer_add_format(&paragraph, "%s %s", legend, first > 0 ? _("Only the end of the run is shown.") : "");
+    buffer_add_format(&paragraph, "%s %s %s",
+                      _("Time runs downwards. An arrow is a message, from its sending to its arrival."),
+                      legend,
+                      diagram.event_count > PICTURE_ROWS ? _("Only the end of the run is shown.") : "");
     diagram_write_page(&diagram, buffer_string(&heading), buffer_string(&paragraph), out);
     diagram_free(&diagram);
     buffer_free(&heading);

@@ -1,5 +1,6 @@
 # The simulations of Paxos and the chat. The script `compile` makes a program of one of these libraries.
-cluster_objects = $(call objects,$(wildcard lab/sim/$(1)/*.c lab/diagram/*.c) lab/sim/search/recorder.c)
+cluster_objects = $(call objects,$(wildcard lab/sim/$(1)/*.c lab/diagram/*.c) \
+	lab/base/wrap.c lab/sim/search/recorder.c)
 cluster_libraries := $(OUT)/librules-paxos.a $(OUT)/librules-parte5.a
 
 $(OUT)/librules-paxos.a $(paxos_sims): $(call cluster_objects,paxos)

@@ -161,6 +161,7 @@ static bool crosses_cut(const struct packet *packet, unsigned server)
 static void cut_off(unsigned server)
 {
     TELL(name_of(server), _("%s is cut off from the other servers"), name_of(server));
+    recorder_mark(name_of(server), DIAGRAM_CUT);
     world.cut_off = server;
     world_lose(crosses_cut, server);
 }
@@ -174,6 +175,7 @@ static void heal(void)
 {
     if (world.cut_off != NO_PROCESS) {
         TELL(name_of(world.cut_off), _("%s reaches the other servers again"), name_of(world.cut_off));
+        recorder_mark(name_of(world.cut_off), DIAGRAM_HEAL);
         story_note_change(world.cut_off);
         world.cut_off = NO_PROCESS;
     }

@@ -19,6 +19,7 @@ struct client {
 struct post {
     unsigned client;
     uint32_t earlier; /* a bit for each post that was acknowledged before this one was typed */
+    size_t moment;    /* of its OK, and until then of its typing; for recorder_cite */
 };
 
 static struct chat {
@@ -54,6 +55,13 @@ static unsigned post_in(const cJSON *item)
     return has_its_user ? post : chat.post_count;
 }
 
+/* Highlights a post, and the history that has just arrived. */
+static void cite_with_history(unsigned post)
+{
+    recorder_cite(chat.posts[post].moment);
+    recorder_cite(recorder_now());
+}
+
 static void judge_history(const cJSON *answer, const char *server)
 {
     const cJSON *items = cJSON_GetObjectItemCaseSensitive(answer, "messages");
@@ -71,6 +79,7 @@ static void judge_history(const cJSON *answer, const char *server)
             return;
         }
         if ((listed & 1U << post) != 0) {
+            cite_with_history(post);
             recorder_violation(FAILURE_DISAGREEMENT, _("The history of %s has the post %c twice"), server,
                                text_of_post(post));
         }
@@ -80,10 +89,13 @@ static void judge_history(const cJSON *answer, const char *server)
         listed |= 1U << post;
     }
     if ((chat.acknowledged & ~listed) != 0) {
+        unsigned lost = (unsigned)__builtin_ctz(chat.acknowledged & ~listed);
+        cite_with_history(lost);
         recorder_violation(FAILURE_DISAGREEMENT,
                            _("The post %c was acknowledged, and the history of %s lacks it"),
-                           text_of_post((unsigned)__builtin_ctz(chat.acknowledged & ~listed)), server);
+                           text_of_post(lost), server);
     } else if (too_early != POSTS_MAX) {
+        cite_with_history(too_early);
         recorder_violation(FAILURE_DISAGREEMENT,
                            _("The history of %s has the post %c before one that was acknowledged earlier"),
                            server, text_of_post(too_early));
@@ -126,6 +138,7 @@ static void on_answer(unsigned server, unsigned request, struct text bytes)
             judge_history(answer, name_of(server));
         } else {
             chat.acknowledged |= 1U << request;
+            chat.posts[request].moment = recorder_now();
         }
     }
     cJSON_Delete(answer);
@@ -208,7 +221,8 @@ void clients_post(unsigned client)
     const char *name = client_names[client];
 
     TELL(name, _("%s types the post %c"), name, text_of_post(chat.post_count));
-    chat.posts[chat.post_count] = (struct post){client, .earlier = chat.acknowledged};
+    chat.posts[chat.post_count] =
+        (struct post){client, .earlier = chat.acknowledged, .moment = recorder_now()};
     chat.clients[client].request = chat.post_count++;
     ask(client);
 }
@@ -239,6 +253,7 @@ void clients_fail_with_stall(void)
     if (request == HISTORY) {
         recorder_violation(FAILURE_STALL, _("No server answers the request for the history within a minute"));
     } else {
+        recorder_cite(chat.posts[request].moment);
         recorder_violation(FAILURE_STALL, _("No server acknowledges the post %c within a minute"),
                            text_of_post(request));
     }

@@ -52,13 +52,11 @@ static void prepare(struct trial *trial, unsigned number)
         trial->properties[p] = (struct cluster_property){trial->level->name, trial->level->title};
     }
     trial->task = (struct cluster_task){wanted.name, .properties = trial->properties};
-    trial->engine =
-        (struct cluster_engine){run_one,
-                                {wanted.part->runs},
-                                .scripted_stages = 1,
-                                .legend = N_("An arrow is the moment at which a message arrives."),
-                                .is_costly = true,
-                                .decisive = 1U << FAILURE_CRASH | 1U << FAILURE_DISAGREEMENT};
+    trial->engine = (struct cluster_engine){run_one,
+                                            {wanted.part->runs},
+                                            .scripted_stages = 1,
+                                            .is_costly = true,
+                                            .decisive = 1U << FAILURE_CRASH | 1U << FAILURE_DISAGREEMENT};
     trial->search = cluster_search_new((struct cluster_search){.engine = &trial->engine,
                                                                .task = &trial->task,
                                                                .program = wanted.program,
@@ -128,7 +126,7 @@ static void print_story(const struct trial *trial)
     printf(_("\n  The smallest run found that breaks \"%s\":\n"), level);
     printf("%s%s\n", failure->story, buffer_string(&finding));
     buffer_free(&finding);
-    printf("  %s\n", _(trial->engine.legend));
+    printf("  %s\n", _("An arrow is the moment at which a message arrives."));
     printf(_("  All steps: %s"), command);
     print_option("--again", level);
     printf(_("  Picture:   %s\n"), cluster_saved_path(trial->search, level, ".html"));

@@ -20,6 +20,7 @@ struct set {
     unsigned id, typed_at;
     unsigned place; /* in the common sequence, from 1; 0 until a node delivers it */
     unsigned first_node;
+    size_t typing, deliveries[PROCESSES_MAX]; /* moments, for recorder_cite */
 };
 
 static struct stores {
@@ -57,6 +58,8 @@ static void fail_with_disagreement(unsigned process, unsigned set, unsigned plac
     unsigned other = stores.sequence[place - 1];
     unsigned first = stores.sets[other].first_node;
 
+    recorder_cite(stores.sets[other].deliveries[first]);
+    recorder_cite(recorder_now());
     if (first == process) {
         recorder_violation(FAILURE_DISAGREEMENT,
                            _("Delivery %u of %s is SET x %c, and was SET x %c before its restart"), place,
@@ -73,6 +76,8 @@ static void judge_delivery(unsigned process, unsigned set)
     unsigned place = ++stores.delivered[process];
 
     if (delivered->place != 0 && delivered->place < place) {
+        recorder_cite(delivered->deliveries[process]);
+        recorder_cite(recorder_now());
         recorder_violation(FAILURE_DISAGREEMENT, _("%s delivers SET x %c twice"), name_of(process),
                            value_of(set));
     } else if (place <= stores.sequence_length && stores.sequence[place - 1] != set) {
@@ -82,6 +87,7 @@ static void judge_delivery(unsigned process, unsigned set)
         delivered->place = place;
         delivered->first_node = process;
     }
+    delivered->deliveries[process] = recorder_now();
     stores.last_progress_us = mailbox->now_us;
 }
 
@@ -104,6 +110,7 @@ static void on_act(unsigned process, const struct act *act, struct text bytes)
         story_tell_idle_delivery(process, bytes);
     }
     if (counts && set == stores.set_count) {
+        recorder_cite(recorder_now());
         recorder_violation(FAILURE_DISAGREEMENT, _("%s delivers a value that was never typed"),
                            name_of(process));
     } else if (counts) {
@@ -215,7 +222,7 @@ static enum step_end type_set(struct cluster_step step)
     const char *line = STRING_OF("SET " KEY " %c\n", value_of(stores.set_count));
 
     TELL(name, _("%s reads SET x %c from its keyboard"), name, value_of(stores.set_count));
-    stores.sets[stores.set_count++] = (struct set){step.message, step.to};
+    stores.sets[stores.set_count++] = (struct set){step.message, step.to, .typing = recorder_now()};
     stores.last_progress_us = mailbox->now_us;
     return world_dispatch(step.to, (struct step_event){ON_LINE}, text_of(line));
 }
@@ -253,6 +260,7 @@ static void drop_incoming(struct cluster_step step)
     const char *name = name_of(step.to);
 
     TELL(name, _("%s loses all messages for the next %u s"), name, step.message);
+    recorder_mark(name, DIAGRAM_CUT);
     story_hide_repetitions(true);
     for (unsigned events = 0; !recorder.failed && events < TIMERS_MAX; events++) {
         unsigned next = world_next_timer();
@@ -269,6 +277,7 @@ static void drop_incoming(struct cluster_step step)
     story_hide_repetitions(false);
     mailbox->now_us = MAX(mailbox->now_us, until_us);
     TELL(name, _("%s gets messages again"), name);
+    recorder_mark(name, DIAGRAM_HEAL);
 }
 
 void stores_take(struct cluster_step step)
@@ -362,6 +371,7 @@ static void fail_with_stall(void)
     unsigned behind = find_node_behind();
 
     if (behind == NO_PROCESS) {
+        recorder_cite(stores.sets[find_owed_set()].typing);
         recorder_violation(FAILURE_STALL, _("No node delivers SET x %c, although no fault follows it"),
                            value_of(find_owed_set()));
         return;
@@ -369,6 +379,7 @@ static void fail_with_stall(void)
     unsigned set = stores.sequence[stores.delivered[behind]];
     unsigned first = stores.sets[set].first_node;
 
+    recorder_cite(stores.sets[set].deliveries[first]);
     if (first == behind) {
         recorder_violation(FAILURE_STALL,
                            _("In the end %s lacks SET x %c, which it had delivered before its restart"),

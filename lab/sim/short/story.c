@@ -11,6 +11,7 @@ static struct story {
     size_t shown_count;
     unsigned lines_in_a_row;
     uint64_t last_line_us;
+    size_t last_pause; /* the moment after the last line that says how much time has passed */
 } story;
 
 void story_begin(void)
@@ -49,6 +50,7 @@ static enum recorder_level level_of_line(bool is_shown, enum recorder_level leve
     }
     if (world.part->is_chat && seconds >= 1) {
         recorder_act(RECORD_MESSAGE, "", STRING_OF(_("(%s s later)"), words_number(number, seconds, 1)));
+        story.last_pause = recorder_now();
     }
     story.last_line_us = mailbox->now_us;
     return level;
@@ -100,10 +102,23 @@ void story_tell_if_news(const char *name, const char *sentence)
     recorder_act(level_of_line(is_news(name, name, sentence), RECORD_MESSAGE), name, sentence);
 }
 
+/* The chat's messages take no time. A pause is told only with the next line, but it preceded the sending. */
+static size_t after_last_pause(size_t sent)
+{
+    return sent > story.last_pause ? sent : story.last_pause;
+}
+
+static void tell_message(const char *from, const char *to, const char *words, size_t sent)
+{
+    enum recorder_level level = level_of_line(is_news(from, to, words), RECORD_MESSAGE);
+
+    recorder_message(level, from, to, text_of(words), after_last_pause(sent));
+}
+
 void story_tell_message(const char *from, const char *to, const char *words)
 {
     if (recorder.on) {
-        recorder_message(level_of_line(is_news(from, to, words), RECORD_MESSAGE), from, to, text_of(words));
+        tell_message(from, to, words, recorder_now());
     }
 }
 
@@ -114,8 +129,8 @@ void story_tell_arrival(const struct packet *packet, unsigned to)
 
     if (recorder.on) {
         content_words(packet->bytes, words);
-        story_tell_message(name_of(packet->from), name_of(to),
-                           is_old ? STRING_OF(_("%s (sent before the restart)"), words) : words);
+        tell_message(name_of(packet->from), name_of(to),
+                     is_old ? STRING_OF(_("%s (sent before the restart)"), words) : words, packet->sent);
     }
 }
 
@@ -127,9 +142,9 @@ void story_tell_loss(const struct packet *packet, bool is_shown)
         const char *from = name_of(packet->from);
         const char *to = name_of(packet->to % world.count);
         const char *line = STRING_OF(_("%s (lost)"), content_words(packet->bytes, words));
+        enum recorder_level level = level_of_line(is_shown && is_news(from, to, line), RECORD_MESSAGE);
 
-        recorder_loss(level_of_line(is_shown && is_news(from, to, line), RECORD_MESSAGE), from, to,
-                      text_of(line));
+        recorder_loss(level, from, to, text_of(words), after_last_pause(packet->sent));
     }
 }
 
@@ -185,6 +200,7 @@ void story_tell_start(unsigned process)
     } else {
         TELL(name, _("%s starts again, and has %s"), name, buffer_string(&files));
     }
+    recorder_mark(name, DIAGRAM_RESTART);
     buffer_free(&files);
 }
 

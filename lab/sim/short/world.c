@@ -118,6 +118,7 @@ static void add_packet(struct packet packet, const struct act *act)
     }
     memcpy(packet.address, act->address, ADDRESS_SIZE);
     packet.bytes = (struct text){memory_copy_text(mailbox->bytes + act->start, act->length), act->length};
+    packet.sent = recorder_now();
     packet.sending = world.sendings;
     packet.life = world.processes[packet.from].lives;
     *memory_add(world.packets, world.packet_count, world.packet_capacity) = packet;
@@ -142,6 +143,7 @@ static void send_packet(struct packet packet, const struct act *act)
         add_packet(packet, act);
     } else if (packet.from == world.cut_off && !world.runs_timer) {
         packet.bytes = (struct text){mailbox->bytes + act->start, act->length};
+        packet.sent = recorder_now();
         story_tell_loss(&packet, true);
     }
 }
@@ -238,6 +240,7 @@ static bool dies_with(const struct packet *packet, unsigned process)
 
 static void disconnect(unsigned process)
 {
+    recorder_mark(name_of(process), DIAGRAM_CRASH);
     remove_listeners(process, NULL);
     world_lose(dies_with, process);
 }

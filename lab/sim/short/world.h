@@ -23,6 +23,7 @@ struct packet {
     unsigned to, listener; /* NO_PROCESS in a named queue, which keeps the message for any consumer */
     char address[ADDRESS_SIZE];
     struct text bytes; /* owned */
+    size_t sent;       /* see recorder_now */
 
     /* For the choice of steps. */
     unsigned sending; /* the same for all copies of a message */

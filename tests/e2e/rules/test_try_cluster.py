@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 
+from arrows import check_arrows
 from files import read, write
 from ordem import ROOT, program
 from proposed_bugs import CHAT_RULES, PAXOS_RULES, broken_source
@@ -43,6 +44,7 @@ def violations(folder, task, rule, **options):
     for item in found.values():
         assert 0 < len(item["run"].splitlines()) <= 15, item
         assert item["story"] in read(folder, item["picture"]), item
+        check_arrows(read(folder, item["picture"]))
         if "scene" in item:
             assert run(folder, "live", "--check", item["scene"])[0] == 0, read(folder, item["scene"])
     return found
