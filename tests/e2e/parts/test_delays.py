@@ -62,7 +62,7 @@ def test_a_program_that_ignores_a_delay_says_so():
         screen = group.short("ana", NET_DELAY_MS="0-30", LAG_MS="10").screen()
         assert "NET_DELAY_MS has no effect" in screen and "LAG_MS has no effect" not in screen, screen
     with Group("paxos") as group:
-        acceptor = group.add("acceptor-1", [program("paxos"), "acceptor"], LAG_MS="3000")
+        acceptor = group.add("1", [program("paxos"), "acceptor"], LAG_MS="3000")
         acceptor.wait_for_text("LAG_MS has no effect")
 
 

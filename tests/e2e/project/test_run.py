@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 """Tests tests/run itself with small test programs: which tests it selects, and which it tries again."""
 
+import fnmatch
 import os
 import re
+import runpy
 import subprocess
 import sys
 import tempfile
@@ -170,6 +172,10 @@ def test_only_takes_a_folder_of_the_sources():
         "paxos/rules": [acceptor],
         "./paxos/": [acceptor, pages],
         "lab/judge": [judge],
+        "lab/history": [judge],
+        "parte5-chat": [chat],
+        "lab/judg": [],
+        "lab/options": [],
         "parte1-multicast/": [parte1],
         "unit/test_paxos_p": [pages],
         "tests/sim": [chat, judge, parte1],
@@ -183,6 +189,21 @@ def test_only_takes_a_folder_of_the_sources():
             [*command, acceptor, pages, chat, judge, parte1, search], env=environment, text=True
         )
         assert listed.split() == wanted, (text, listed)
+
+
+def test_each_folder_of_the_sources_selects_tests_and_each_pattern_has_one():
+    folders = runpy.run_path(f"{ROOT}/tests/folders.py")
+    programs = [str(path) for tests in TEST_FOLDERS for path in Path(ROOT, tests).rglob("test_*.*")]
+    for top in ("common", "lab", "paxos", "parte*-*", "course"):
+        for folder in {source.parent.relative_to(ROOT) for source in Path(ROOT).glob(f"{top}/**/*.c")}:
+            if not {"tests", "node_modules"} & set(folder.parts):
+                assert any(folders["tests_folder"](program, str(folder)) for program in programs), folder
+
+    names = [folders["name_of"](program) for program in programs]
+    for folder, patterns in folders["TESTS"].items():
+        if HAS_COURSE or not folder.startswith("course"):
+            assert Path(ROOT, folder).is_dir(), folder
+            assert [each for each in patterns.split() if not fnmatch.filter(names, each)] == []
 
 
 def test_each_folder_of_unit_tests_is_a_folder_of_the_sources():

@@ -1,0 +1,86 @@
+"""Says which tests belong to a folder of the sources, for `make test ONLY=FOLDER`.
+
+A folder has the unit tests below its namesake in tests/unit, and the tests that TESTS lists for it or for
+one of its subfolders. A folder without a row uses the row of its nearest parent."""
+
+from fnmatch import fnmatch
+from functools import cache
+from pathlib import Path, PurePath
+
+ROOT = Path(__file__).resolve().parent.parent
+
+# Patterns for the names that name_of returns.
+TESTS = {
+    "common/net": "parts/parte1 parts/machines",
+    "common/net/amqp": "net/amqp* parts/broker parts/cluster parts/silent_queues",
+    "common/net/faults": "parts/delays",
+    "common/net/grpc": "net/grpc interop/grpcio",
+    "common/net/http": "net/http*",
+    "common/net/zmq": "net/zmq",
+    "common/replica": "parts/parte[234]* interop/parts",
+    "common/short": "parts/short*",
+    "common/term": "parts/prompts parts/terminals",
+    "common/web": "lab/report lab/live_page",
+    "parte1-multicast": "*/parte1 parts/short",
+    "parte2-multipub": "parts/parte2 parts/short",
+    "parte3-sequencer": "parts/parte3* parts/short parts/delays",
+    "parte4-leader": "parts/parte4* parts/short parts/delays",
+    "parte5-chat": "chat/* interop/chat parts/short_chat",
+    "parte5-chat/rules": "sim/chat_rules",
+    "paxos": "paxos/* parts/short_paxos",
+    "paxos/rules": "sim/paxos",
+    "lab": "lab/lab",
+    "lab/compose": "lab/lab_race docker/*",
+    "lab/demo": "lab/lab_demo*",
+    "lab/diagram": "lab/report*",
+    "lab/history": "sim/judge* lab/lab_compare*",
+    "lab/judge": "sim/judge* sim/linearizability sim/mutations* lab/lab_compare*",
+    "lab/lesson": "page/*lesson*",
+    "lab/live": "lab/live*",
+    "lab/logs": "sim/judge_input lab/lab_compare*",
+    "lab/options": "lab/lab project/spellings",
+    "lab/plan": "lab/lab lab/lab_run",
+    "lab/play": "lab/lab_play",
+    "lab/report": "lab/report* lab/lab_luck",
+    "lab/run": "lab/lab lab/lab_run lab/lab_chat lab/lab_paxos",
+    "lab/seam": "project/build",
+    "lab/sim": "rules/*",
+    "lab/sim/chat": "sim/chat_rules rules/try_cluster",
+    "lab/sim/paxos": "sim/paxos rules/try_cluster",
+    "lab/sim/short": "rules/try_short*",
+    "course": "course/project/*",
+    "course/adapter": "course/rules/*",
+    "course/engine": "course/engine/*",
+    "course/engine/real": "course/real/*",
+    "course/engine/real_command": "course/real/*",
+    "course/engine/system": "course/ports/*",
+    "course/grade": "course/grade/*",
+    "course/live": "course/lab/*",
+    "course/page": "course/page/*",
+    "course/repairs": "course/parts/*",
+}
+
+
+def name_of(program: str) -> str:
+    """Returns "lab/report" for tests/e2e/lab/test_report.py. The course's tests begin with "course/"."""
+    before, _, after = program.rpartition("tests/")
+    path = PurePath(after.removeprefix("e2e/"))
+    prefix = "course/" if PurePath(before).name == "course" else ""
+    return f"{prefix}{path.parent}/{path.stem.removeprefix('test_')}"
+
+
+@cache
+def patterns_of(folder: PurePath) -> list[str]:
+    nearest = [str(each) for each in (folder, *folder.parents) if str(each) in TESTS][:1]
+    below = [each for each in TESTS if folder in PurePath(each).parents]
+    is_in_course = folder.is_relative_to("course")
+    units = "course/unit" / folder.relative_to("course") if is_in_course else "unit" / folder
+    return [f"{units}/*", *(pattern for row in nearest + below for pattern in TESTS[row].split())]
+
+
+def tests_folder(program: str, folder: str) -> bool:
+    """True if `folder` is a folder of the sources, and this test program tests it."""
+    path = PurePath(folder)
+    if not (ROOT / path).is_dir() or "tests" in path.parts:
+        return False
+    return any(fnmatch(name_of(program), pattern) for pattern in patterns_of(path))
