@@ -38,7 +38,7 @@ static int read_arguments(struct text rest, struct command *command, struct erro
 
 int command_parse(struct text line, struct command *command, struct error *error)
 {
-    struct text rest = text_trim(line);
+    struct text rest = typed_trim(line);
     *command = (struct command){.verb = VERB_NOTHING};
 
     if (!text_is_utf8(line)) {

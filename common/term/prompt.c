@@ -69,6 +69,7 @@ static struct {
     bool drained;       /* the end was read */
     bool ended;         /* all lines were handled */
     bool skipping;      /* the current line is too long */
+    bool follows_cr;    /* the last byte was a CR, so an LF belongs to the same line break */
     struct buffer line; /* the incomplete line */
     char block[65536];
     struct text rest; /* the unhandled part of the block */
@@ -441,11 +442,27 @@ static void close_terminal(void)
 
 /* ---- a pipe or a file ---- */
 
-/* Consumes the block up to the next line break. */
+static struct text take_until_line_break(struct text *rest)
+{
+    struct text taken = {rest->bytes, 0};
+
+    while (rest->length > 0 && rest->bytes[0] != '\n' && rest->bytes[0] != '\r') {
+        rest->bytes++;
+        rest->length--;
+        taken.length++;
+    }
+    return taken;
+}
+
+/* Consumes the block up to the next line break: LF, CR LF, or CR alone. */
 static void take_piece(void)
 {
-    size_t length = script.rest.length;
-    struct text piece = text_take(&script.rest, '\n');
+    if (script.follows_cr) {
+        text_skip(&script.rest, "\n");
+    }
+    struct text piece = take_until_line_break(&script.rest);
+    script.follows_cr = text_skip(&script.rest, "\r");
+    bool ends_line = script.follows_cr || text_skip(&script.rest, "\n");
 
     if (!script.skipping && script.line.length + piece.length > LINE_BYTES_MAX) {
         script.skipping = true;
@@ -454,7 +471,7 @@ static void take_piece(void)
     if (!script.skipping) {
         buffer_add_text(&script.line, piece);
     }
-    if (piece.length == length) {
+    if (!ends_line) {
         return; /* the line continues in the next block */
     }
     if (!script.skipping) {

@@ -58,7 +58,7 @@ struct chat_console {
     char user[NAME_MAX_LENGTH + 1];       /* "" before the login */
     const struct verb *verb;              /* the current request's command */
     char subject[NAME_MAX_LENGTH + 1];    /* the user or channel of the current request */
-    bool has_extra_words;                 /* the current login has several words after the name */
+    bool has_extra_words;                 /* the current login has words after the name */
     bool shown_history;                   /* `older` has a history to continue */
     char history_of[NAME_MAX_LENGTH + 1]; /* that history's channel; "" for private messages */
     bool has_seqs;                        /* third-party servers may omit seq */
@@ -124,11 +124,6 @@ static void help(struct chat_console *client)
                     "Put a name with spaces in quotes: pub \"study group\" hello\n"));
 }
 
-static bool ends_word(struct text text, size_t at)
-{
-    return at == text.length || strchr(" \t", text.bytes[at]) != NULL;
-}
-
 /* Takes a name off the trimmed `rest`: a word, or several in quotes. The closing quote must end a word,
  * because names may contain quotes. */
 static struct text next_name(struct text *rest)
@@ -136,8 +131,8 @@ static struct text next_name(struct text *rest)
     struct text text = *rest;
 
     for (size_t i = 2; i < text.length && text.bytes[0] == '"'; i++) {
-        if (text.bytes[i] == '"' && ends_word(text, i + 1)) {
-            *rest = text_trim((struct text){text.bytes + i + 1, text.length - i - 1});
+        if (text.bytes[i] == '"' && typed_ends_word(text, i + 1)) {
+            *rest = typed_trim((struct text){text.bytes + i + 1, text.length - i - 1});
             return (struct text){text.bytes + 1, i - 1};
         }
     }
@@ -322,7 +317,7 @@ static void ask(struct chat_console *client, const struct verb *verb, struct tex
         return;
     }
     client->verb = verb;
-    client->has_extra_words = verb->service == SERVICE_LOGIN && memchr(rest.bytes, ' ', rest.length) != NULL;
+    client->has_extra_words = verb->service == SERVICE_LOGIN && rest.length > 0;
     text_copy(client->subject, sizeof client->subject, name);
     if (verb->service == SERVICE_REGISTER && rest.length == 0) {
         ask_password(client);

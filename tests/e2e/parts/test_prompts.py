@@ -20,11 +20,12 @@ LINES = [
     b"SET quotes \x93hi\x94",  # CP1252: no character begins with these bytes
     b"SET\tgrades\t10\t7",
     "SET utf8 não é só isso\u00a0\u00ad“\ufffd” 😀".encode(),
+    "\u2003SET\u202fà\u00a0 bom dia à\u00a0 \u3000".encode(),  # the last byte of à is that of U+00A0
     b"GET utf8",
     b"EXIT",
     b"SET late 1",
 ]
-STORED = {"first": "1", "grades": "10\t7", "utf8": "não é só isso\u00a0\u00ad“\ufffd” 😀"}
+STORED = {"first": "1", "à": "bom dia à", "grades": "10\t7", "utf8": "não é só isso\u00a0\u00ad“\ufffd” 😀"}
 
 
 def expect_result(log, screen):
@@ -42,10 +43,11 @@ def piped(script, environment):
 
 
 def test_a_pipe_stores_text_as_it_is_or_refuses_it():
-    with Group() as group:
-        log = f"{group.folder}/node.jsonl"
-        answers, _ = piped(b"\r\n".join(LINES), group.environment(LOG_FILE=log))
-        expect_result(log, answers)
+    for line_break in b"\n", b"\r\n", b"\r":
+        with Group() as group:
+            log = f"{group.folder}/node.jsonl"
+            answers, _ = piped(line_break.join(LINES), group.environment(LOG_FILE=log))
+            expect_result(log, answers)
 
 
 def test_a_paste_stores_and_refuses_the_same_text():
