@@ -4,6 +4,7 @@
 #include "common/base/uuid.h"
 #include "common/base/words.h"
 #include "common/config.h"
+#include "common/memory.h"
 #include "common/system/directory.h"
 #include "common/system/file.h"
 #include "lab/base/program_image.h"
@@ -17,6 +18,7 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* ---- the scratch folder ---- */
@@ -44,7 +46,40 @@ static bool is_safe_for_scripts(const char *path)
     return true;
 }
 
-/* Creates the folder in `directory`, or else in the system's temporary folder, and starts its sweeper. */
+/* Erlang refuses a cookie that other users can read. Some file systems, such as /mnt/c in WSL, ignore the
+ * permissions of a new file. */
+static bool is_private(const char *folder)
+{
+    struct stat status;
+
+    return stat(folder, &status) == 0 && (status.st_mode & (S_IRWXG | S_IRWXO)) == 0;
+}
+
+/* Creates a folder in `directory`, or in a temporary folder if RabbitMQ cannot work there. */
+static int make_private_folder(char made[PATH_MAX], const char *directory, struct error *error)
+{
+    const char *const templates[] = {PATH_OF("%s/broker-XXXXXX", directory),
+                                     PATH_OF("%s/ordem-broker-XXXXXX", config_text("TMPDIR", "/tmp")),
+                                     "/tmp/ordem-broker-XXXXXX"};
+    bool tries_directory = directory[0] != '\0' && is_safe_for_scripts(directory);
+
+    if (tries_directory && directory_make(directory, "--out", error) != 0) {
+        return ERROR_FILE;
+    }
+    for (size_t i = tries_directory ? 0 : 1; i < COUNT_OF(templates); i++) {
+        path_format(made, "%s", templates[i]);
+        if (mkdtemp(made) == NULL) {
+            return error_set_errno(error, ERROR_FILE, errno, "%.200s", made);
+        }
+        if (is_private(made)) {
+            return 0;
+        }
+        rmdir(made);
+    }
+    return error_set(error, ERROR_FILE, "RabbitMQ needs a folder in which chmod works: set TMPDIR to one");
+}
+
+/* Creates the folder, and starts its sweeper. */
 static int make_scratch(struct rabbitmq *broker, const char *directory, struct error *error)
 {
     char made[PATH_MAX];
@@ -58,14 +93,10 @@ static int make_scratch(struct rabbitmq *broker, const char *directory, struct e
                                           .exit_cb = on_sweeper_exit,
                                           .flags = UV_PROCESS_DETACHED};
 
-    if (directory[0] == '\0' || !is_safe_for_scripts(directory)) {
-        snprintf(made, sizeof made, "%s/ordem-broker-XXXXXX", config_text("TMPDIR", "/tmp"));
-    } else if (directory_make(directory, "--out", error) == 0) {
-        snprintf(made, sizeof made, "%s/broker-XXXXXX", directory);
-    } else {
+    if (make_private_folder(made, directory, error) != 0) {
         return ERROR_FILE;
     }
-    if (mkdtemp(made) == NULL || realpath(made, broker->scratch) == NULL) {
+    if (realpath(made, broker->scratch) == NULL) {
         error_set_errno(error, ERROR_FILE, errno, "%.200s", made);
         rmdir(made);
         return ERROR_FILE;
