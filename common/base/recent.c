@@ -103,14 +103,40 @@ size_t recent_count(const struct recent *recent)
     return recent->added < recent->size ? (size_t)recent->added : recent->size;
 }
 
+static const struct recent_entry *entry_at(const struct recent *recent, size_t index)
+{
+    uint64_t forgotten = recent->added - recent_count(recent);
+
+    assert(index < recent_count(recent));
+    return &recent->ring[(forgotten + index) % recent->size];
+}
+
 struct uuid recent_at(const struct recent *recent, size_t index, int64_t *number)
 {
-    assert(index < recent_count(recent));
-    uint64_t forgotten = recent->added - recent_count(recent);
-    const struct recent_entry *entry = &recent->ring[(forgotten + index) % recent->size];
+    const struct recent_entry *entry = entry_at(recent, index);
 
     *number = entry->number;
     return uuid_format(entry->uuid);
+}
+
+bool recent_has_number(const struct recent *recent, int64_t number)
+{
+    size_t low = 0;
+    size_t high = recent_count(recent);
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        int64_t found = entry_at(recent, middle)->number;
+        if (found == number) {
+            return true;
+        }
+        if (found < number) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return false;
 }
 
 void recent_write(const struct recent *recent, struct buffer *out)

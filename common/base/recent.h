@@ -28,6 +28,9 @@ void recent_add(struct recent *recent, struct text uuid, int64_t number);
 /* True if the UUID is known; stores its number unless `number` is NULL. */
 bool recent_find(const struct recent *recent, struct text uuid, int64_t *number);
 
+/* True if an entry has this number. The search relies on the numbers having been added in rising order. */
+bool recent_has_number(const struct recent *recent, int64_t number);
+
 size_t recent_count(const struct recent *recent);
 
 /* Returns the UUID at `index`, and stores its number. The oldest entry has index 0. */

@@ -220,6 +220,29 @@ void replica_deliver(struct replica *replica, const struct message *message)
     }
 }
 
+void replica_warn_of_reused_seq(struct replica *replica, int64_t seq)
+{
+    if (replica->has_warned_of_reuse) {
+        return;
+    }
+    replica->has_warned_of_reuse = true;
+    log_say(&replica->log, LOG_WARNING, "recover",
+            "two commands have the number %lld, so replicas may differ: a short program counts from 1 "
+            "at each start. To start afresh, stop all processes and restart `lab broker`, or run "
+            "`docker compose down -v`",
+            (long long)seq);
+}
+
+void replica_log_discard(struct replica *replica, const struct message *message)
+{
+    bool is_applied = recent_find(&replica->applied, message->message_uuid, NULL);
+
+    event_repeat(&replica->log, message);
+    if (!is_applied && recent_has_number(&replica->applied, message->seq)) {
+        replica_warn_of_reused_seq(replica, message->seq);
+    }
+}
+
 /* Answers a request whose command is part of an installed state, and so will not be delivered. */
 static void answer_installed(struct replica *replica, struct request *request)
 {

@@ -119,6 +119,7 @@ struct replica {
     struct request *requests_by_uuid; /* a uthash table */
     size_t request_count, request_bytes;
     struct recent applied; /* commands in the store, with their seq */
+    bool has_warned_of_reuse;
     struct discards discards;
     struct buffer encoded; /* the message being published */
     struct buffer snapshot;
@@ -177,6 +178,14 @@ void replica_send(struct replica *replica, struct message *message, const char *
 
 /* Applies a command to the store, logs it, and answers the client that waits for it. */
 void replica_deliver(struct replica *replica, const struct message *message);
+
+/* Logs that the rule has discarded a numbered command. Warns if the store has another one with that number.
+ */
+void replica_log_discard(struct replica *replica, const struct message *message);
+
+/* Warns once that two commands have this number. A short sequencer or leader counts from 1 at each start,
+ * while the broker's queues keep the commands of earlier runs. */
+void replica_warn_of_reused_seq(struct replica *replica, int64_t seq);
 
 /* Records the number of a held or discarded command. The store contains all commands up to `installed_seq`;
  * if this one is among them, its client gets an answer. */

@@ -13,6 +13,7 @@ import sys
 import textwrap
 from pathlib import Path
 
+from logs import read_log
 from ordem import LIMIT, ROOT, lab, program, scratch_folder, wait_until
 from rabbitmq import file_broker, shared_broker
 from short_group import Group, Process, compile_short, head_of, replacing
@@ -131,6 +132,43 @@ def long_short_and_full_processes_of_parts_3_and_4_keep_every_guarantee():
     ):
         outcomes = run_mixed(part, *members)
         assert ORDERED <= outcomes["holds"] and not outcomes["violated"], (part, members, outcomes)
+
+
+def warnings_of(member):
+    return str([event for event in read_log(member.log) if event["level"] == "warning"])
+
+
+def long_full_processes_of_parte3_say_that_a_short_sequencer_has_reused_a_number():
+    with Group("parte3") as group, group.channel() as channel:
+        first, node = group.full("first", "sequencer"), group.full("node1", "node")
+        node.type("SET x full\nSET y full\nSET z full")
+        node.wait_for_events("deliver", 3)
+        duplicate = COMMAND | {key: node.events("deliver")[0][key] for key in ("message_uuid", "seq")}
+        channel.basic_publish("kv3_ordered", "", json.dumps(duplicate))
+        node.wait_for_events("discard")
+        first.stop()
+        second = group.full("second", "sequencer")
+        second.stop()
+        assert "afresh" not in warnings_of(node) + warnings_of(second)
+
+        short = group.short("short", "sequencer")
+        group.short("ana").type("SET x short")
+        node.wait_for(lambda: "two commands have the number 1" in warnings_of(node), "the warning")
+        short.stop()
+        assert "To start afresh" in warnings_of(group.full("third", "sequencer"))
+
+
+def long_a_full_follower_says_why_it_ignores_a_short_leader():
+    for form, words in ("full", "has followed a full leader"), ("short", "two commands have the number 1"):
+        with Group("parte4") as group:
+            follower = group.full("follower", "follower")
+            first = getattr(group, form)("first", "leader")
+            first.type("SET x first")
+            follower.wait_for_commands(1)
+            first.stop()
+            assert "afresh" not in warnings_of(follower)
+            group.short("second", "leader").type("SET x second")
+            follower.wait_for(lambda: words in warnings_of(follower), words)
 
 
 # ---- where a simplification matters, the program says so ----
@@ -330,6 +368,15 @@ def test_two_nodes_with_one_name_get_a_warning():
         for node in (ana, twin):
             node.wait_for_events("deliver", 2)
         assert [node.screen().count("Another node is also called ana") for node in (ana, twin)] == [1, 0]
+
+
+def test_a_node_reads_text_from_slides_and_lines_that_end_with_cr():
+    with Group("parte1") as group:
+        ana = group.short("ana")
+        ana.type("SET\u00a0à\u00a0bom\u00a0dia\r\u2003SET y\u202f 2\rPRINT\u00a0")
+        ana.wait_for_events("deliver", 2)
+        assert (ana.get("à"), ana.get("y")) == ("bom\u00a0dia", "2")
+        assert ana.screen().count("Type SET") == 1, ana.screen()
 
 
 # ---- a network that refuses a datagram ----
