@@ -96,10 +96,8 @@ static void explain_altered(struct verdict *verdict, uint32_t second)
 }
 
 /* Counts each altered command once, although many lines may contradict its first. */
-static void find_altered(const struct history *history, struct verdict *verdict)
+static void find_altered(const struct history *history, bool *is_counted, struct verdict *verdict)
 {
-    bool *is_counted = memory_new_zeroed(history->command_count + 1, sizeof *is_counted);
-
     for (size_t i = 0; i < history->variant_count; i++) {
         uint32_t line = history->variants[i].first_event;
         uint32_t command = history->events[line].command;
@@ -108,19 +106,19 @@ static void find_altered(const struct history *history, struct verdict *verdict)
         }
         is_counted[command] = true;
     }
-    free(is_counted);
 }
 
 void judge_no_creation(struct judging *judging, struct verdict *verdict)
 {
     const struct history *history = judging->history;
     uint64_t unlogged = 0; /* send lines are not numbered, so a lost one leaves no trace */
+    bool *is_counted = memory_new_zeroed(history->command_count + 1, sizeof *is_counted);
 
-    find_altered(history, verdict);
+    find_altered(history, is_counted, verdict);
     for (uint32_t c = 0; c < history->command_count; c++) {
         const struct command_record *command = &history->commands[c];
         if (command->delivery == HISTORY_NONE || command->operation != HISTORY_NONE ||
-            command->sender_process == HISTORY_NONE || command->at_sender) {
+            command->sender_process == HISTORY_NONE || command->at_sender || is_counted[c]) {
             continue;
         }
         /* No client requested this delivered command, and its sender's log never mentions it. */
@@ -138,6 +136,7 @@ void judge_no_creation(struct judging *judging, struct verdict *verdict)
             verdict_cite(verdict, command->delivery);
         }
     }
+    free(is_counted);
     if (verdict->count > 0) {
         verdict_count(verdict, verdict->count, "%" PRIu64 " command was delivered unsent or altered",
                       "%" PRIu64 " commands were delivered unsent or altered");
