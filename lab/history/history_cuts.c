@@ -32,6 +32,21 @@ struct receiver {
     bool has_dropped;
 };
 
+/* The first delivery of the command at a process other than its sender, or HISTORY_NONE. */
+static uint32_t find_first_arrival(const struct history *history, uint32_t command)
+{
+    uint32_t first = HISTORY_NONE;
+
+    for (uint32_t p = 0; p < history->process_count; p++) {
+        uint32_t delivery = history_delivery(history, p, command);
+        if (delivery != HISTORY_NONE && p != history->commands[command].sender_process &&
+            (first == HISTORY_NONE || history_time(history, delivery) < history_time(history, first))) {
+            first = delivery;
+        }
+    }
+    return first;
+}
+
 static void add_delivery(struct receiver *receiver, const struct event *line)
 {
     const struct history *history = receiver->history;
@@ -50,10 +65,12 @@ static void add_delivery(struct receiver *receiver, const struct event *line)
         return; /* a node may deliver its own commands without any link */
     }
     overall->last_us = line->wall_us;
-    if (command->send_event != HISTORY_NONE &&
-        (overall->send == HISTORY_NONE ||
-         history_time(history, command->send_event) > history_time(history, overall->send))) {
-        overall->send = command->send_event;
+    uint32_t send = command->send_event;
+    if (send == HISTORY_NONE) { /* other programs may log no sends */
+        send = find_first_arrival(history, line->command);
+    }
+    if (overall->send == HISTORY_NONE || history_time(history, send) > history_time(history, overall->send)) {
+        overall->send = send;
     }
 }
 
@@ -96,21 +113,6 @@ static void read_log(struct receiver *receiver)
 }
 
 /* ---- whether the command could still have been on its way ---- */
-
-/* The first delivery of the command at a process other than its sender, or HISTORY_NONE. */
-static uint32_t find_first_arrival(const struct history *history, uint32_t command)
-{
-    uint32_t first = HISTORY_NONE;
-
-    for (uint32_t p = 0; p < history->process_count; p++) {
-        uint32_t delivery = history_delivery(history, p, command);
-        if (delivery != HISTORY_NONE && p != history->commands[command].sender_process &&
-            (first == HISTORY_NONE || history_time(history, delivery) < history_time(history, first))) {
-            first = delivery;
-        }
-    }
-    return first;
-}
 
 /* The line from which on the command is known to have been on its way to all receivers. */
 static const struct event *find_departure(const struct history *history, uint32_t number)

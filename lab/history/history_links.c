@@ -5,9 +5,6 @@
 
 #include <stdlib.h>
 
-/* A connection that falls silent is logged as lost only after a time-out. That of parts 2 to 4 is 20 s. */
-#define UNNOTICED_US 25000000
-
 /* ---- the lines about a link ---- */
 
 static bool changes_link(const struct event *line)
@@ -92,14 +89,24 @@ static bool was_peer_up(const struct history *history, const struct event *line)
 
 /* ---- one link ---- */
 
+/* For a line that reports a lost link: the link had carried every command that was due before the returned
+ * time. A process may notice a loss at any later time, so the time of the line alone proves nothing. */
+static int64_t worked_until(const struct event *down)
+{
+    if (down->link.silent_ms < 0) {
+        return INT64_MIN / 2;
+    }
+    return down->wall_us - (int64_t)down->link.silent_ms * 1000 - HISTORY_TRANSIT_US;
+}
+
 /* Adds a cut if the link of the line `last` was down at the end of the service. It walks backwards through
- * the periods in which the link was up, to the last one that was long enough for a command to pass. */
+ * the periods in which the link was up, to the last one in which it is known to have worked. */
 static void follow_link(struct history *history, const struct service *service, size_t last)
 {
     const struct event *last_line = &history->events[service->life->events[last]];
     const struct event *last_down = NULL;
-    const struct event *down = NULL; /* the line that ended the period in question */
-    int64_t doubt_us = HISTORY_TRANSIT_US + (last_line->link.kind == LINK_PARTITION ? 0 : UNNOTICED_US);
+    const struct event *last_loss = NULL; /* the line that ended the last period */
+    const struct event *down = NULL;      /* the line that ended the period in question */
 
     for (size_t i = last + 1; i > 0; i--) {
         const struct event *line = &history->events[service->life->events[i - 1]];
@@ -111,16 +118,20 @@ static void follow_link(struct history *history, const struct service *service, 
             last_down = last_down != NULL ? last_down : line;
         } else if (down == NULL && line->wall_us + HISTORY_TRANSIT_US < service->end_us) {
             return; /* it was restored in time */
-        } else if (down != NULL && line->wall_us + doubt_us < down->wall_us) {
-            break;
+        } else if (down != NULL) {
+            last_loss = last_loss != NULL ? last_loss : down;
+            if (line->wall_us < worked_until(down)) {
+                break;
+            }
         }
     }
-    if (down != NULL && (down->link.kind != LINK_PEER || was_peer_up(history, down))) {
+    if (down != NULL &&
+        (down->link.kind != LINK_PEER || was_peer_up(history, last_loss != NULL ? last_loss : down))) {
         *memory_add(history->cuts, history->cut_count, history->cut_capacity) =
             (struct cut){.process = down->process,
                          .kind = down->link.kind,
                          .name = last_down->link.name,
-                         .since_us = down->wall_us - doubt_us};
+                         .since_us = worked_until(down)};
     }
 }
 

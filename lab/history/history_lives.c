@@ -38,6 +38,7 @@ static void add_life(struct history *history, uint32_t process, size_t first, si
                         .start_us = history_time(history, log->events[first]),
                         .last_us = history_time(history, log->events[end - 1]),
                         .ready_us = INT64_MAX,
+                        .leaving_us = history_time(history, log->events[end - 1]),
                         .kill_event = HISTORY_NONE,
                         .first_command = UINT32_MAX};
     uint32_t last_command = 0;
@@ -58,6 +59,8 @@ static void add_life(struct history *history, uint32_t process, size_t first, si
             life.left = !life.crashed;
         } else if (event->kind == EVENT_RECOVER) {
             log->installed = MAX(log->installed, event->seq);
+        } else if (event_has_link(event) && event->link.change == LINK_LEAVING) {
+            life.leaving_us = MIN(life.leaving_us, event->wall_us);
         }
     }
     /* If the ready line is missing, the life may have been ready as soon as it started. */

@@ -29,11 +29,11 @@ void history_find_gaps(struct history *history);
 
 /* One side of a partition such as "node1,node2|node3". */
 struct side {
-    unsigned number; /* from 1; 0 if the partition does not name the process */
-    bool is_majority;
+    unsigned number;  /* from 1; 0 if the partition does not name the process */
+    bool is_majority; /* it has more than half of the processes that the partition names */
 };
 
-/* The side that names the process. (history_links.c) */
+/* Returns the side of the partition that the process is on. (history_links.c) */
 struct side partition_find_side(struct text partition, struct text process);
 
 #endif

@@ -141,6 +141,44 @@ static uint32_t find_loss_before_order(const struct history *history, uint32_t c
     return HISTORY_NONE;
 }
 
+/* Returns true if the delay of this fault had not ended when its process began to stop. */
+static bool outlasts_process(const struct history *history, uint32_t fault)
+{
+    const struct life *life = history_life_of(history, fault);
+
+    return life != NULL && life->left && history->events[fault].fault.delay_ms > 0 &&
+           end_of_delay(&history->events[fault]) >= life->leaving_us;
+}
+
+/* Returns the delay that still held the command when the process, or a coordinator on the way, stopped; else
+ * HISTORY_NONE. On an ordered connection this may be the delay of an earlier command of the same sender. */
+static uint32_t find_unfinished_delay(const struct history *history, uint32_t process, uint32_t command)
+{
+    const struct command_record *missing = &history->commands[command];
+    bool ordered = !history_has_datagrams(history);
+    uint32_t in_front = HISTORY_NONE;
+
+    for (uint32_t number = 0; number < history->event_count; number++) {
+        const struct event *event = &history->events[number];
+        bool is_at_coordinator = history->processes[event->process].role == ROLE_COORDINATOR;
+        bool is_on_way =
+            event->process == process || (is_at_coordinator && missing->delivery == HISTORY_NONE);
+        if (!is_on_way || !history_is_fault(history, event, "delay loss") ||
+            !outlasts_process(history, number)) {
+            continue;
+        }
+        const struct command_record *delayed = &history->commands[event->command];
+        if (delayed == missing) {
+            return number;
+        }
+        if (ordered && delayed->sender_process == missing->sender_process &&
+            delayed->send_index < missing->send_index) {
+            in_front = number;
+        }
+    }
+    return in_front;
+}
+
 void explain_loss(struct verdict *verdict, uint32_t process, uint32_t command)
 {
     const struct history *history = verdict->history;
@@ -149,6 +187,7 @@ void explain_loss(struct verdict *verdict, uint32_t process, uint32_t command)
     uint32_t hold = history_find_fault(history, process, command, "hold");
     uint32_t arrival = find_arrival(history, process, command);
     uint32_t unordered = find_loss_before_order(history, command);
+    uint32_t delay = find_unfinished_delay(history, process, command);
 
     /* A loss with a delay means that the network sent the message again. */
     if (fault == HISTORY_NONE || history->events[fault].fault.delay_ms > 0) {
@@ -174,6 +213,9 @@ void explain_loss(struct verdict *verdict, uint32_t process, uint32_t command)
         buffer_add_string(&verdict->story,
                           _(": the simulated network held the command and never released it"));
         verdict_cite(verdict, hold);
+    } else if (delay != HISTORY_NONE) {
+        explain_delay(verdict, delay, command);
+        verdict_explain(verdict, _("; {1} stopped before that time was over"), the_writer(delay));
     } else if (at->dropped > 0) {
         buffer_add_format(&verdict->story,
                           ngettext(": the node's kernel dropped %" PRIu64 " datagram, possibly this command",

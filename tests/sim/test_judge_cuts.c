@@ -31,8 +31,10 @@ struct run {
     unsigned fault_step; /* the fault follows this many commands */
     enum cut_kind cut;
     unsigned cut_node;
-    unsigned cut_step;
+    unsigned cut_step, notice_step;
+    int64_t cut_us;
     bool is_deaf, is_mute; /* the cut keeps commands from its node; it keeps those of its node from others */
+    bool logs_silence;     /* its `disconnect` lines have `silent_ms` */
     unsigned commands;
 };
 
@@ -69,21 +71,33 @@ static void cut_links(struct run *run)
     const char *one = made_nodes[(node + 1) % MADE_NODES];
     const char *other = made_nodes[(node + 2) % MADE_NODES];
 
+    run->cut_us = run->made.now_us;
     run->is_deaf = run->cut <= CUT_PARTITION && run->cut != CUT_PUBLISHER;
     run->is_mute = run->cut <= CUT_PARTITION && run->cut != CUT_CONSUMER;
-    if (run->cut == CUT_BROKER || run->cut == CUT_CONSUMER) {
-        log_link(run, node, "disconnect", "consumer", "");
-    }
-    if (run->cut == CUT_BROKER || run->cut == CUT_PUBLISHER) {
-        log_link(run, node, "disconnect", "publisher", "");
-    }
-    if (run->cut == CUT_PEERS) {
-        made_line(&run->made, made_nodes[node], "disconnect", ",\"peer\":\"%s\"", one);
-        made_line(&run->made, made_nodes[node], "disconnect", ",\"peer\":\"%s\"", other);
-    }
     for (unsigned n = 0; run->cut == CUT_PARTITION && n < MADE_NODES; n++) {
         made_line(&run->made, made_nodes[n], "fault", ",\"fault\":\"settings\",\"partition\":\"%s|%s,%s\"",
                   made_nodes[node], one, other);
+    }
+}
+
+/* The node logs its lost connections, perhaps minutes after the cut. */
+static void notice_cut(struct run *run)
+{
+    unsigned node = run->cut_node;
+    int silent_ms = (int)((run->made.now_us - run->cut_us) / 1000);
+    const char *silence = run->logs_silence ? STRING_OF(",\"silent_ms\":%d", silent_ms) : "";
+
+    if (run->cut == CUT_BROKER || run->cut == CUT_CONSUMER) {
+        log_link(run, node, "disconnect", "consumer", silence);
+    }
+    if (run->cut == CUT_BROKER || run->cut == CUT_PUBLISHER) {
+        log_link(run, node, "disconnect", "publisher", silence);
+    }
+    for (unsigned n = 0; run->cut == CUT_PEERS && n < MADE_NODES; n++) {
+        if (n != node) {
+            made_line(&run->made, made_nodes[node], "disconnect", ",\"peer\":\"%s\"%s", made_nodes[n],
+                      silence);
+        }
     }
 }
 
@@ -168,9 +182,9 @@ static void cause_fault(struct run *run)
     if (run->victim != run->cut_node || run->cut >= CUT_CLOSE || run->cut == CUT_PUBLISHER) {
         return;
     }
-    /* Either the link outlasts its time-out, or a later command shows that it still worked. */
-    if (draw(run, 3) == 0) {
-        made_wait_ms(&run->made, 30000);
+    /* Either `silent_ms` or a later command shows that the link still worked. */
+    if (run->logs_silence && draw(run, 2) == 0) {
+        made_wait_ms(&run->made, 1000);
     } else if (run->cut == CUT_PEERS || draw(run, 2) == 0) {
         broadcast(run, sender, "k", NO_NODE);
     } else {
@@ -187,6 +201,8 @@ static void make_run(struct run *run, uint64_t seed, enum fault fault)
     run->cut = draw(run, CUT_KIND_COUNT);
     run->cut_node = draw(run, MADE_NODES);
     run->cut_step = 1 + draw(run, COMMANDS);
+    run->notice_step = run->cut_step + draw(run, COMMANDS + 1 - run->cut_step);
+    run->logs_silence = draw(run, 2) == 0;
     run->victim = draw(run, MADE_NODES);
     bool loses_input = run->victim == run->cut_node && run->cut <= CUT_PARTITION && run->cut != CUT_PUBLISHER;
     run->fault_step = draw(run, loses_input ? run->cut_step : COMMANDS + 1);
@@ -200,6 +216,9 @@ static void make_run(struct run *run, uint64_t seed, enum fault fault)
         made_wait_ms(&run->made, draw(run, 2) == 0 ? draw(run, 20) : draw(run, 20000));
         if (step == run->cut_step) {
             cut_links(run);
+        }
+        if (step == run->notice_step) {
+            notice_cut(run);
         }
         if (step == run->fault_step) {
             cause_fault(run);

@@ -12,6 +12,7 @@
 #include "common/net/amqp/amqp_setup.h"
 #include "common/net/amqp/amqp_window.h"
 #include "common/net/target.h"
+#include "common/system/clock.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -129,19 +130,38 @@ int amqp_options_read(struct amqp_options *options, const char *default_urls, st
 
 /* ---- reporting ---- */
 
-static void log_connection(struct amqp_link *link, enum log_level level, const char *event,
-                           const char *broker, const char *message)
+static void log_link_fields(struct amqp_link *link, const char *broker, const char *message)
 {
-    if (log_begin(link->log, level, event)) {
-        log_string(link->log, "link", link->name);
-        if (broker != NULL) {
-            log_string(link->log, "broker", broker);
-        }
-        if (message != NULL) {
-            log_string(link->log, "message", message);
-        }
-        if (link->closing) {
-            log_json(link->log, "leaving", text_of("true"));
+    log_string(link->log, "link", link->name);
+    if (broker != NULL) {
+        log_string(link->log, "broker", broker);
+    }
+    if (message != NULL) {
+        log_string(link->log, "message", message);
+    }
+    if (link->closing) {
+        log_json(link->log, "leaving", text_of("true"));
+    }
+}
+
+static void log_connect(struct amqp_link *link, enum log_level level, const char *broker, const char *message)
+{
+    if (log_begin(link->log, level, "connect")) {
+        log_link_fields(link, broker, message);
+        log_end(link->log);
+    }
+}
+
+/* `silent_ms` tells the judge until when the link worked. That is unknown while a publish is unconfirmed,
+ * because a link can fail in one direction only. */
+static void log_disconnect(struct amqp_client *client, const char *reason, bool has_unconfirmed)
+{
+    struct amqp_link *link = client->link;
+
+    if (log_begin(link->log, link->closing ? LOG_INFO : LOG_WARNING, "disconnect")) {
+        log_link_fields(link, client->broker->url->broker, reason);
+        if (!link->closing && !has_unconfirmed) {
+            log_int(link->log, "silent_ms", (int64_t)(clock_boottime_ms() - client->session.heard_at_ms));
         }
         log_end(link->log);
     }
@@ -163,7 +183,7 @@ static void report_state(struct amqp_client *client, const char *reason)
 
 static void on_note(struct amqp_setup *setup, const char *message)
 {
-    log_connection(container_of(setup, struct amqp_client, setup)->link, LOG_INFO, "connect", NULL, message);
+    log_connect(container_of(setup, struct amqp_client, setup)->link, LOG_INFO, NULL, message);
 }
 
 /* ---- publishing ---- */
@@ -334,7 +354,7 @@ static int take_block(struct amqp_client *client, const amqp_connection_blocked_
                  (int)blocked->reason.len, (const char *)blocked->reason.bytes);
         text_make_printable(message);
     }
-    log_connection(client->link, client->blocked ? LOG_WARNING : LOG_INFO, "connect", NULL, message);
+    log_connect(client->link, client->blocked ? LOG_WARNING : LOG_INFO, NULL, message);
     return 0;
 }
 
@@ -382,7 +402,7 @@ static int check_confirms(struct amqp_client *client, unsigned elapsed_ms)
     if (amqp_window_wait(&expendable->window, elapsed_ms) > limit_ms) {
         report_overdue(&error, expendable->window.sent, limit_ms);
         error_because(&error, "only messages that may be lost are affected");
-        log_connection(client->link, LOG_WARNING, "connect", NULL, error.text);
+        log_connect(client->link, LOG_WARNING, NULL, error.text);
         abandon_lane(client, expendable);
     }
     return 0;
@@ -637,7 +657,7 @@ static void report_failure(struct amqp_client *client, const char *reason)
     if (strcmp(broker->failure, reason) != 0 || now_ms >= broker->failure_at_ms + REPEAT_MS) {
         snprintf(broker->failure, sizeof broker->failure, "%s", reason);
         broker->failure_at_ms = now_ms;
-        log_connection(client->link, LOG_WARNING, "connect", broker->url->broker, reason);
+        log_connect(client->link, LOG_WARNING, broker->url->broker, reason);
         report_state(client, reason);
     }
 }
@@ -645,12 +665,14 @@ static void report_failure(struct amqp_client *client, const char *reason)
 static void disconnect(struct amqp_client *client, const char *reason)
 {
     struct amqp_link *link = client->link;
+    bool has_unconfirmed = false;
 
     amqp_acks_clear(&client->acks);
     client->ack_count = 0;
     client->broker->failure[0] = '\0';
     for (struct amqp_lane *lane = client->lanes; lane < client->lanes + LANE_COUNT; lane++) {
         lane->state = LANE_CLOSED;
+        has_unconfirmed |= lane->window.sent != NULL || lane->window.waiting != NULL;
         amqp_window_rewind(&lane->window, lane->blamed && !link->forget);
         /* The caller recognises a message that the broker has refused by `connected`, which is still set. */
         finish_jobs(client, lane);
@@ -659,8 +681,7 @@ static void disconnect(struct amqp_client *client, const char *reason)
     if (link->forget) {
         fail_jobs(client);
     }
-    log_connection(link, link->closing ? LOG_INFO : LOG_WARNING, "disconnect", client->broker->url->broker,
-                   reason);
+    log_disconnect(client, reason, has_unconfirmed);
     report_state(client, reason);
 }
 
@@ -740,7 +761,7 @@ static void on_ready(struct amqp_setup *setup)
     client->lanes[LANE_MAIN].state = LANE_OPEN;
     client->lanes[LANE_EXPENDABLE].channel = amqp_setup_free_channel(setup);
     uv_timer_start(&client->tick, on_tick, SERVING_TICK_MS, SERVING_TICK_MS);
-    log_connection(client->link, LOG_INFO, "connect", client->broker->url->broker, NULL);
+    log_connect(client->link, LOG_INFO, client->broker->url->broker, NULL);
     report_state(client, NULL);
     setup->queue_made = false;
 }

@@ -1,6 +1,7 @@
 #include "common/net/amqp/amqp_session.h"
 
 #include "common/memory.h"
+#include "common/system/clock.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -398,6 +399,8 @@ static int take_input(struct amqp_session *session)
         }
         at += used;
         session->silent_ms = 0;
+        /* After a pause of this process, the input may be old. The loop has polled between any two ticks. */
+        session->heard_at_ms = session->previous_tick_ms;
         if (frame.frame_type == 0) {
             continue; /* the frame is not complete yet */
         }
@@ -615,6 +618,8 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 
 int amqp_session_tick(struct amqp_session *session, unsigned elapsed_ms)
 {
+    session->previous_tick_ms = session->last_tick_ms;
+    session->last_tick_ms = clock_boottime_ms();
     session->waited_ms += elapsed_ms;
     if (session->phase < AMQP_LOGGING_IN && session->waited_ms <= CONNECT_MS) {
         return 0;
@@ -649,6 +654,7 @@ int amqp_session_tick(struct amqp_session *session, unsigned elapsed_ms)
 int amqp_session_open(struct amqp_session *session, const struct amqp_url *url, struct addrinfo *addresses)
 {
     session->phase = AMQP_DIALING;
+    session->previous_tick_ms = session->last_tick_ms = clock_boottime_ms();
     session->url = url;
     session->addresses = session->next_address = addresses;
     session->decoder = amqp_new_connection();

@@ -52,6 +52,7 @@ struct amqp_session {
     struct buffer output;
     unsigned heartbeat_ms; /* as agreed with the broker */
     bool is_uploading;     /* the socket has accepted only a part of `output`; the owner clears it */
+    uint64_t heard_at_ms;  /* the last input arrived after this clock_boottime_ms() */
 
     /* Private. */
 
@@ -70,6 +71,7 @@ struct amqp_session {
     /* The time since the last request, input and heartbeat. They count ticks, so a pause of this process does
      * not count. */
     unsigned waited_ms, silent_ms, beat_ms;
+    uint64_t last_tick_ms, previous_tick_ms; /* clock_boottime_ms() at the last two ticks */
 };
 
 /* Loads the trusted authorities, unless they are loaded already. Reading the system's takes tens of

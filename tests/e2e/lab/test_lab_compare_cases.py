@@ -183,8 +183,9 @@ def test_a_node_that_stops_while_it_is_cut_off_proves_no_loss():
         ("broker", f"{lost}; b connect {PUBLISHER}"),
         ("broker", lost, "parte2", f"b connect {BROKER}"),  # too late
         ("broker", lost, "parte2", f"b connect {BROKER}", LEFT_IN_OLD_LOGS),
-        ("broker", f"{A1_MISSES_B}; {idle(18)}; b disconnect {BROKER}"),  # the link fell silent
-        ("broker", f"{older}; {A1_MISSES_B}; {idle(28)}; b deliver a0; b disconnect {BROKER}"),  # a backlog
+        ("broker", f"{A1_MISSES_B}; {idle(40)}; b disconnect {BROKER}"),  # the link fell silent, or b slept
+        ("broker", f"{A1_MISSES_B}; {idle(40)}; b disconnect {BROKER} silent_ms=44000"),
+        ("broker", f"{older}; {A1_MISSES_B}; {idle(28)}; b deliver a0; b disconnect {BROKER} silent_ms=1000"),
         ("peers", f'{partition("a,c|b")}; {A1_MISSES_B}', "parte3"),
         ("peers", f'{partition("a,c|b")}; b send b1; b deliver b1'),
         ("peers", f'{A1_MISSES_B}; b disconnect peer="a"', "paxos"),
@@ -200,8 +201,11 @@ def test_a_cut_explains_only_the_commands_that_needed_its_link():
     for run in (
         (A1_MISSES_B,),
         (f"{A1_MISSES_B}; {lost}; b connect {BROKER}",),
-        (f"{A1_MISSES_B}; {idle(28)}; {lost}",),
-        (f"{A1_MISSES_B}; {idle(28)}; {lost}; b connect {BROKER}; {lost}",),
+        (f"{A1_MISSES_B}; {idle(28)}; {lost} silent_ms=20000",),
+        (f"{A1_MISSES_B}; {lost} silent_ms=0",),
+        (f'{A1_MISSES_B}; b disconnect peer="a" silent_ms=0', "paxos"),
+        (f'a deliver a1; c deliver a1; c deliver c1 key="y"; b deliver c1 key="y"; {lost}',),
+        (f"{A1_MISSES_B}; {idle(28)}; {lost} silent_ms=20000; b connect {BROKER}; {lost}",),
         (f"{A1_MISSES_B}; b disconnect {PUBLISHER}",),
         (f"{A1_MISSES_B}; a disconnect {BROKER}; c disconnect {BROKER}",),  # the command had left them
         (A1_MISSES_B, "parte2", lost),  # it closes its own link
@@ -323,6 +327,18 @@ def test_a_story_shows_every_link_and_no_unproven_cause():
     assert 'b delivered SET x="a1" a second time' in story(repeated, "convergence")
     lost_and_repeated = f'{both}; b deliver a1; b fault a2 fault="loss" delay_ms=200'
     assert "no line says why" in story(lost_and_repeated, "delivery")
+
+
+def test_a_delay_that_outlasts_its_node_is_cited():
+    delay = 'fault a1 fault="delay" delay_ms=60000'
+    for verdict in judge_end(f"{A1_MISSES_B}; b {delay}; a send a2; a deliver a2; c deliver a2"):
+        assert (
+            "60000 ms on its way to b" in verdict["story"] and "b stopped before" in verdict["story"]
+        ), verdict
+        assert any("delay_ms" in line["text"] for line in verdict["evidence"]), verdict
+
+    at_sequencer = f's start role="sequencer"; a send a1; s {delay}'
+    assert "s stopped before" in judge_end(at_sequencer, "parte3", "s stop")[0]["story"]
 
 
 SMALL_RUN = "a start; b start; a send a1; a deliver a1; b deliver a1; a stop; b stop"
