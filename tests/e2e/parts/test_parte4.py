@@ -2,6 +2,7 @@
 """Parte 4: one leader, total order with one message per update, and a log that survives kill -9."""
 
 import contextlib
+import json
 import os
 import random
 import shutil
@@ -214,6 +215,24 @@ def test_a_leader_that_stepped_down_logs_the_state_of_its_successor():
         assert leader.events("elect")[-1]["epoch"] > newest and leader.set("x", 3)["seq"] == 3
 
     with_a_second_leader(test)
+
+
+def test_a_follower_whose_state_goes_far_back_delivers_no_update_out_of_turn():
+    """5097 and 1001 have the same place in the hold-back queue."""
+    with group() as store, contextlib.closing(Stranger(store.broker)) as peer:
+
+        def send_state(epoch, seq):
+            state = {"type": "state", "node": "peer", "epoch": epoch, "seq": seq, "snapshot": {}}
+            peer.publish(store.name("kv4_control"), "", json.dumps(state))
+            follower.wait_for("recover", where=lambda event: event.get("installed_seq") == seq)
+
+        follower = store.start("follower1", "follower")
+        send_state(epoch=1, seq=5000)
+        peer.publish(store.name("kv4_updates"), "", command(epoch=2, seq=5097))
+        follower.wait_for("hold")
+        send_state(epoch=2, seq=1000)
+        peer.publish(store.name("kv4_updates"), "", command(epoch=2, seq=1001))
+        assert follower.wait_for("deliver")[0]["seq"] == 1001
 
 
 def long_a_new_leader_waits_for_a_large_state():
