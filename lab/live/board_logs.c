@@ -173,7 +173,7 @@ static void read_store_line(struct board *board, int card, const cJSON *line)
         board_clear(board, card, PLACE_VALUE);
     } else if (logged_is(line, "event", "send") && find_sequencer(board) != SCENE_NO_CARD) {
         board_put(board, PLACE_PAST, &item);
-    } else if (logged_is(line, "event", "hold")) {
+    } else if (logged_is(line, "event", "hold") && board->scene->cards[card].kind == MEMBER_NODE) {
         board_put(board, PLACE_WAITING, &item);
     } else if (logged_is(line, "event", "deliver")) {
         read_delivery(board, card, line);

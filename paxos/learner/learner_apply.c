@@ -71,6 +71,37 @@ static void log_delivery(struct learner_process *learner)
     event_deliver(&learner->process.log, &message, learner->stats.delivered, snapshot);
 }
 
+static void log_hold(struct learner_process *learner, const struct proposal *decided)
+{
+    struct log *log = &learner->process.log;
+    struct error unreadable; /* learner_apply reports it */
+
+    for (size_t i = 0; decided->value != NULL && i < decided->value->count; i++) {
+        struct text text = {decided->value->commands[i].bytes, decided->value->commands[i].length};
+        if (command_json_read(&learner->reader, text, &unreadable) == 0 &&
+            log_begin(log, LOG_DEBUG, "hold")) {
+            const struct message message = command_json_message(&learner->reader);
+            event_add_command(log, &message);
+            log_int(log, "instance", (int64_t)decided->instance);
+            log_end(log);
+        }
+    }
+}
+
+void learner_log_holds(struct learner_process *learner, const struct paxos_message *votes)
+{
+    if (!log_wants(&learner->process.log, LOG_DEBUG)) {
+        return;
+    }
+    for (size_t i = 0; i < votes->count; i++) {
+        uint64_t instance = votes->proposals[i].instance;
+        if (instance > learner->logged_hold && learner_holds_back(&learner->rule, instance)) {
+            learner->logged_hold = instance;
+            log_hold(learner, proposal_map_find(&learner->rule.tallies, instance));
+        }
+    }
+}
+
 /* ---- applying ---- */
 
 /* Correct proposers never let an unreadable command through. If one is decided anyway, every learner treats

@@ -54,6 +54,7 @@ struct learner_process {
     struct learner_stores stores;
 
     bool logged_other_members, logged_stranded; /* these faults are logged once */
+    uint64_t logged_hold;                       /* the highest instance that was logged as held back */
     struct {
         uint64_t delivered; /* commands applied since the start */
         uint64_t repeated;  /* retries that were not applied again */
@@ -88,6 +89,9 @@ bool learner_cannot_catch_up(struct learner_process *learner, struct error *why)
 
 /* Applies the command of a PAXOS_APPLY or PAXOS_REPEATED, logs it, and notifies its client. */
 void learner_apply(struct learner_process *learner, const struct paxos_action *action);
+
+/* Logs `hold`, at the level debug, for the commands that these votes have decided too early to be applied. */
+void learner_log_holds(struct learner_process *learner, const struct paxos_message *votes);
 
 /* ---- learner_reads.c ---- */
 

@@ -96,6 +96,13 @@ static void apply_decided(struct learner *learner, struct paxos_actions *out)
     INVARIANT(learner->tallies.forgotten == learner->applied);
 }
 
+bool learner_holds_back(const struct learner *learner, uint64_t instance)
+{
+    const struct proposal *tally = proposal_map_find(&learner->tallies, instance);
+
+    return tally != NULL && is_decided(learner, tally);
+}
+
 /* ---- incoming messages ---- */
 
 /* Offers a snapshot to another learner, which needs instances that the acceptors have forgotten. */

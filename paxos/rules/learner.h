@@ -44,6 +44,9 @@ bool learner_needs_backup(const struct learner *learner);
  * have forgotten. */
 bool learner_is_stranded(const struct learner *learner);
 
+/* True if the instance is decided, and waits for an earlier one. */
+bool learner_holds_back(const struct learner *learner, uint64_t instance);
+
 void learner_receive(struct learner *learner, const struct paxos_message *message, struct paxos_actions *out);
 
 /* Requests missing instances. Call it once per heartbeat. */
