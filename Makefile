@@ -91,10 +91,10 @@ clean: ## removes build/
 ##@ Running
 .PHONY: demo lessons
 demo: setup_groups = demo
-demo: | ready ## one table: what each part guarantees on a bad network
+demo: | ready ## two parts side by side, then what each part guarantees
 	@tools/setup run || : # without RabbitMQ, the demo runs the parts that need no broker
 	@tools/progress $(MAKE) --no-print-directory parts
-	@$(OUT)/lab demo --allow-slow
+	@$(OUT)/lab demo --intro --allow-slow
 
 lessons: ## the rule's changes from part to part; PART=parte3: one of them
 	@PART=$(PART) tools/lessons

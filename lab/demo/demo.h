@@ -1,11 +1,13 @@
 /* The demonstration measures the guarantee matrix (matrix.h). Each part gets the same commands on the same
  * bad networks, then drills (runs in which a member is killed), then runs for the price.
+ * With parts as its arguments, it runs one experiment in them, and shows them side by side (sides.h).
  *
  * Each run is a separate `lab run --again DIR`, so runs can overlap, and a user can repeat any of them.
  * demo_plan.c chooses the runs, demo_command.c executes them, and demo_output.c prints the matrix. */
 #ifndef ORDEM_DEMO_H
 #define ORDEM_DEMO_H
 
+#include "lab/demo/sides.h"
 #include "lab/options/options.h"
 #include "lab/report/matrix.h"
 #include "lab/run/run_host.h"
@@ -41,9 +43,10 @@ struct demo {
     struct error error;  /* no run starts after an error */
     bool has_failed_run; /* a cell is unknown for another reason than the machine's speed */
     struct matrix matrix;
+    struct sides sides;             /* none while the table is measured */
     unsigned left[MATRIX_ROWS_MAX]; /* the number of runs that each row waits for */
-    bool is_on_terminal;            /* the table is redrawn after each run */
-    bool has_screen;                /* the alternate screen is open */
+    bool is_on_terminal;            /* the table is printed at the end, and not row by row */
+    bool has_screen;                /* the alternate screen is open, and shows the table so far */
     uv_signal_t resized;
     size_t rows_printed; /* the rows that were printed into a file or a pipe */
 };
@@ -56,6 +59,9 @@ unsigned demo_count_seeds(const struct demo *demo);
 /* Adds the runs that measure one row of the matrix. A failure sets `demo->error`. */
 void demo_plan_row(struct demo *demo, size_t row);
 
+/* Sets `demo->sides`, and adds the runs that show these parts side by side. A failure sets `demo->error`. */
+void demo_plan_sides(struct demo *demo, const char *const *parts, size_t count);
+
 /* Compares a cell with its part's plan: each of `keeps` must hold, and each of `must_break` be violated. */
 enum demo_outcome demo_judge_cell(const struct matrix_row *row, enum promise promise);
 
@@ -64,7 +70,8 @@ bool demo_misses_violation(const struct matrix_row *row, enum promise promise);
 
 /* ---- demo_output.c ---- */
 
-/* Opens the alternate screen on a terminal. Otherwise it prints the head of the table. */
+/* Opens the alternate screen on a terminal, unless that would hide the introduction. Redirected output gets
+ * the head of the table. */
 void demo_begin_output(struct demo *demo);
 
 /* Shows the matrix as far as it is measured, and a progress bar. */

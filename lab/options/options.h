@@ -22,7 +22,7 @@ struct lab_options {
     bool expected[GUARANTEE_COUNT];     /* --expect */
     struct run_options run;
     unsigned seeds; /* 0: the default */
-    bool quick, allows_slow;
+    bool quick, allows_slow, has_intro;
     uint32_t restart_after_ms, for_ms;
     bool uses_for; /* --for ends a pause or a partition */
     const char *host, *public_url;

@@ -53,14 +53,15 @@ struct part_queue {
 
 struct part_plan {
     const char *name;
-    const char *folder;                  /* of its order.c; NULL if it has none */
-    const char *title;                   /* of its row in the demo's table; NULL if it has none */
-    unsigned abilities;                  /* of a part with an order.c: its line in abilities.h */
-    unsigned keeps;                      /* its promises, as bits: 1 << PROMISE_… */
-    unsigned breaks;                     /* the guarantees that runs violate */
-    unsigned must_break;                 /* those of `breaks` without whose violation `lab demo` fails */
-    unsigned keeps_with_wait;            /* those of `breaks` that it keeps if all clients use --wait */
-    const char *program;                 /* NULL: the same as `name` */
+    const char *folder;       /* of its order.c; NULL if it has none */
+    const char *title;        /* of its row in the demo's table; NULL if it has none */
+    const char *route;        /* of a write, with an arrow for each hop; a part with a title has one */
+    unsigned abilities;       /* of a part with an order.c: its line in abilities.h */
+    unsigned keeps;           /* its promises, as bits: 1 << PROMISE_… */
+    unsigned breaks;          /* the guarantees that runs violate */
+    unsigned must_break;      /* those of `breaks` without whose violation `lab demo` fails */
+    unsigned keeps_with_wait; /* those of `breaks` that it keeps if all clients use --wait */
+    const char *program;      /* NULL: the same as `name` */
     const char *first_role, *other_role; /* of node1 and of the other nodes; NULL: "node" */
     unsigned kinds;                      /* its members, as bits: 1 << MEMBER_… */
     enum part_users users;

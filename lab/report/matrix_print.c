@@ -10,13 +10,17 @@
 #define NAME_WIDTH   26 /* the part and its title */
 #define CELL_WIDTH   8
 #define CELL_MIN     7  /* fits "✗ 8/8 ", and "✗15/15 " */
-#define PRICES_WIDTH 25 /* the sum of the widths in price_heads */
+#define PRICES_WIDTH 32 /* the sum of the widths in price_heads */
 #define TABLE_WIDTH  (2 + NAME_WIDTH + PROMISE_TABLE_COUNT * CELL_WIDTH + PRICES_WIDTH)
 
 static const struct {
     const char *text;
     int width;
-} price_heads[] = {{N_("msgs\n/cmd"), 5}, {N_("p50\nms"), 6}, {N_("p99\nms"), 7}, {N_("cmds\n/s"), 7}};
+} price_heads[] = {{N_("msgs\n/cmd"), 5},
+                   {N_("hops\n/write"), 7},
+                   {N_("p50\nms"), 6},
+                   {N_("p99\nms"), 7},
+                   {N_("cmds\n/s"), 7}};
 
 #define PRICE_COUNT COUNT_OF(price_heads)
 
@@ -132,9 +136,10 @@ static void print_price(const struct page *page, const struct matrix_row *row)
     const struct matrix_price *price = &row->price;
 
     print_figure(price->messages, 1, price_heads[0].width, page->out);
-    print_figure((double)price->p50_us / 1000, 2, price_heads[1].width, page->out);
-    print_figure((double)price->p99_us / 1000, 1, price_heads[2].width, page->out);
-    print_figure(price->rate, 0, price_heads[3].width, page->out);
+    print_figure(price->hops, 0, price_heads[1].width, page->out);
+    print_figure((double)price->p50_us / 1000, 2, price_heads[2].width, page->out);
+    print_figure((double)price->p99_us / 1000, 1, price_heads[3].width, page->out);
+    print_figure(price->rate, 0, price_heads[4].width, page->out);
 }
 
 static void print_row(const struct page *page, const struct matrix_row *row, struct column_groups columns)
@@ -189,7 +194,7 @@ void matrix_print(const struct page *page, const struct matrix *matrix)
     page_print(page, STYLE_FAINT,
                _("  ✓ held, ✗ violated: in so many of the runs   ?: unknown   –: does not apply\n"
                  "  surv.: answers and loses nothing while a node, or the coordinator, is down\n"
-                 "  msgs/cmd: messages per command   p50, p99: latency   cmds/s: at full speed\n"));
+                 "  msgs: messages  hops: network delays  p50, p99: latency  cmds/s: throughput\n"));
 }
 
 /* ---- the legend, and the reason for each ✗ and ? ---- */
@@ -216,14 +221,16 @@ static void print_other_columns(const struct page *page, const struct matrix *ma
 
 static void print_legend(const struct page *page, const struct matrix *matrix)
 {
-    const char *legend =
-        _("✓ 8/8: held in all 8 runs; ✗ 5/8: violated in 5 of 8 runs; –: does not apply. The report counts "
-          "the violations. A part survives a node if the "
-          "other nodes keep answering, and the restarted node ends with the same data. It survives the "
-          "coordinator (broker, sequencer or leader) if it answers before the restart and loses no "
-          "acknowledged command. Messages count every receiver's copy. "
-          "Latency runs from a call to its effect at that node. At full speed Paxos puts many commands into "
-          "one message, and it uses no broker. The chat has other guarantees: see lab run parte5.");
+    const char *legend = _(
+        "✓ 8/8: held in all 8 runs; ✗ 5/8: violated in 5 of 8 runs; –: does not apply. The report counts "
+        "the violations. A part survives a node if the "
+        "other nodes keep answering, and the restarted node ends with the same data. It survives the "
+        "coordinator (broker, sequencer or leader) if it answers before the restart and loses no "
+        "acknowledged command. Messages count every receiver's copy. "
+        "A hop is one network delay on a write's way to the last replica; crossing the broker counts as one. "
+        "Latency runs from a call to its effect at that node. On one machine it measures the disk and "
+        "RabbitMQ, and not the hops. Paxos puts concurrent commands into "
+        "one message, and it uses no broker. The chat has other guarantees: see lab run parte5.");
 
     fputc('\n', page->out);
     print_other_columns(page, matrix);
@@ -315,6 +322,15 @@ static void add_figure(cJSON *price, const char *name, double figure)
     document_add(price, name, figure < 0 ? cJSON_CreateNull() : cJSON_CreateNumber(figure));
 }
 
+cJSON *matrix_describe_cost(const struct matrix_price *price)
+{
+    cJSON *object = cJSON_CreateObject();
+
+    add_figure(object, "messages_per_command", price->messages);
+    add_figure(object, "hops", price->hops);
+    return object;
+}
+
 static cJSON *describe_row(const struct matrix_row *row)
 {
     cJSON *object = cJSON_CreateObject();
@@ -329,8 +345,7 @@ static cJSON *describe_row(const struct matrix_row *row)
     for (enum promise column = 0; column < PROMISE_COUNT; column++) {
         document_add(cells, promise_name(column), describe_cell(&row->cells[column]));
     }
-    cJSON *price = cJSON_AddObjectToObject(object, "price");
-    add_figure(price, "messages_per_command", row->price.messages);
+    cJSON *price = document_add(object, "price", matrix_describe_cost(&row->price));
     add_figure(price, "p50_us", (double)row->price.p50_us);
     add_figure(price, "p99_us", (double)row->price.p99_us);
     add_figure(price, "commands_per_second", row->price.rate);

@@ -145,7 +145,8 @@ const char *report_html_name(const char *path)
 /* Runs appear by name only, because their folders may be private. */
 static cJSON *describe_matrix(const struct matrix *matrix)
 {
-    const char *const prices[] = {_("messages per command"), _("p50"), _("p99"), _("commands per second")};
+    const char *const prices[] = {_("messages per command"), _("hops"), _("p50"), _("p99"),
+                                  _("commands per second")};
     struct matrix shown = *matrix;
     cJSON *object = cJSON_CreateObject();
     cJSON *columns = cJSON_AddObjectToObject(object, "columns");
@@ -164,6 +165,9 @@ static cJSON *describe_matrix(const struct matrix *matrix)
         }
     }
     document_add(object, "priceTitles", cJSON_CreateStringArray(prices, COUNT_OF(prices)));
+    cJSON_AddStringToObject(object, "priceNote",
+                            _("A hop is one network delay on a write's way to the last replica; crossing the "
+                              "broker counts as one."));
     document_add(object, "rows", matrix_document(&shown));
     return object;
 }

@@ -1,8 +1,8 @@
-/* The messages that the members of parts 1 to 4 hold (NET_HOLD), according to their logs, and the orders that
- * release them (NET_NEXT).
+/* The messages that the members of a group hold (NET_HOLD), according to their logs, and the orders that
+ * release them (NET_NEXT). In parts 1 to 4, a message waits at its receiver. In Paxos, it waits at its
+ * sender.
  *
- * The orders never swap two commands of one sender. A broker would not do that either, so a part that
- * promises FIFO order keeps it. The sequencer gets each message at once. This module is pure. */
+ * The sequencer gets each message at once. This module is pure. */
 #ifndef ORDEM_HELD_H
 #define ORDEM_HELD_H
 
@@ -22,11 +22,17 @@ struct held_list {
 /* Notes a log line. Only the faults `hold` and `release` have an effect. */
 void held_list_read(struct held_list *list, const struct json_object *line);
 
-/* True if `member` holds the command SET key value. */
-bool held_list_has(const struct held_list *list, const char *member, const char *key, const char *value);
+/* The number of messages for `receiver` that carry the command SET key value. A learner gets one from each
+ * acceptor. */
+unsigned held_list_count(const struct held_list *list, const char *receiver, const char *key,
+                         const char *value);
 
-/* Orders `member` to release that command, after the earlier commands of its sender. */
-void held_list_release(struct held_list *list, const char *member, const char *key, const char *value);
+/* Releases those messages after the earlier commands of their sender. A broker does not swap two commands of
+ * one sender either, so a part that promises FIFO order keeps it. */
+void held_list_release(struct held_list *list, const char *receiver, const char *key, const char *value);
+
+/* Releases only those messages. They overtake the earlier ones. */
+void held_list_overtake(struct held_list *list, const char *receiver, const char *key, const char *value);
 
 /* True if the members have followed all orders. */
 bool held_list_is_done(const struct held_list *list);

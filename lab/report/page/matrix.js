@@ -36,6 +36,7 @@ function priceCells(price) {
   const cell = (figure, format) => make("td", { className: "price" }, figure === null ? "?" : format(figure));
   return [
     cell(price.messages_per_command, (count) => formatNumber(count, 1)),
+    cell(price.hops, formatNumber),
     cell(price.p50_us, formatRoundedTime),
     cell(price.p99_us, formatRoundedTime),
     cell(price.commands_per_second, formatNumber),
@@ -67,7 +68,8 @@ function matrixSection(page, matrix) {
     ...matrix.priceTitles.map((title) => make("th", { scope: "col", className: "price" }, title)),
   );
   const rows = matrix.rows.map((row) => matrixRow(page, matrix, row));
-  return section("matrix", lead("matrix_note"), scrollingTable("matrix", head, rows));
+  const priceNote = make("p", { className: "lead" }, matrix.priceNote);
+  return section("matrix", lead("matrix_note"), scrollingTable("matrix", head, rows), priceNote);
 }
 
 /* The run to show first: preferably one that violates total order. */

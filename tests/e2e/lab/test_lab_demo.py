@@ -203,7 +203,7 @@ def long_the_table_on_a_terminal_is_redrawn_in_place():
 
             for size in ((100, 30), (80, 12), (200, 60), (80, 24)):
                 terminal.resize(*size)
-                rows = 2 if size[0] < 125 else 1  # a narrow terminal has a second table for the prices
+                rows = 2 if size[0] < 132 else 1  # a narrow terminal has a second table for the prices
                 wait_until(
                     lambda: sum("parte1" in line for line in terminal.screen()) >= rows, terminal.screen
                 )
@@ -234,7 +234,7 @@ def check_piped(out, err, path):
     """The format that scripts rely on: a row for each part, and the reasons below it."""
     assert err == "" and "\x1b" not in out, (err, out)
     assert re.search(r"^  parte1  UDP multicast     (✗ [12]/2 +){6}– +✗ 1/1 +– +3\.0 ", out, re.M), out
-    assert "  parte2  many publishers   not built\n" in out, out
+    assert "  parte2  a broker          not built\n" in out, out
     assert re.search(r"^  parte3  a sequencer       (\? +){9}·", out, re.M), out
     assert re.search(r"\? total order: [^✗?]*ended before it was asked to", out), out
     assert "Not measured: parte3 (10 cells). A run failed" in out, out
@@ -401,7 +401,7 @@ def test_bad_options_of_the_demo_are_refused():
     for arguments, words in [
         (["--seeds", "0"], '--seeds is "0"'),
         (["--seeds", "99"], "--seeds"),
-        (["parte1"], 'takes no "parte1"'),
+        (["parte5"], 'takes no "parte5"'),
         (["--out", "/proc/nowhere"], "--out"),
     ]:
         expect_usage_error(["demo", *arguments], words)

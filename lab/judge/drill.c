@@ -1,4 +1,4 @@
-#include "lab/report/drill.h"
+#include "lab/judge/drill.h"
 
 #include "common/base/words.h"
 #include "common/memory.h"
@@ -356,15 +356,16 @@ static const char *measure_drill(struct drill *drill, const struct run_options *
     return drill->served ? suspect_luck(drill, run) : suspect_machine(drill, run);
 }
 
-const char *drill_judge(const struct run_options *run, const struct report *report, struct verdict *verdict)
+const char *drill_judge(const struct run_options *run, const struct history *history,
+                        const struct judgement *judgement, struct verdict *verdict)
 {
-    struct drill drill = {.history = &report->history,
+    struct drill drill = {.history = history,
                           .coordinator = run_kind_of(run) == RUN_COORDINATOR,
                           .kill = HISTORY_NONE,
                           .restart = HISTORY_NONE,
                           .to_us = INT64_MAX,
                           .back_us = -1};
-    const char *reason = measure_drill(&drill, run, &report->judgement);
+    const char *reason = measure_drill(&drill, run, judgement);
 
     *verdict = (struct verdict){.outcome = OUTCOME_UNKNOWN};
     if (reason == NULL) {

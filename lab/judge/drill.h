@@ -1,13 +1,14 @@
 /* Judges a drill, a run in which the lab kills a member. The clients must be served while it is down, and no
- * acknowledged command may be lost. matrix.h defines what it means to survive. */
+ * acknowledged command may be lost. report/matrix.h defines what it means to survive. */
 #ifndef ORDEM_DRILL_H
 #define ORDEM_DRILL_H
 
+#include "lab/judge/judge.h"
 #include "lab/plan/run_options.h"
-#include "lab/report/report.h"
 
 /* Fills the verdict; the caller frees its story. Returns NULL, or the reason why the drill shows nothing. */
-const char *drill_judge(const struct run_options *run, const struct report *report, struct verdict *verdict);
+const char *drill_judge(const struct run_options *run, const struct history *history,
+                        const struct judgement *judgement, struct verdict *verdict);
 
 /* Returns the clients' operations. Parte 1 has no clients: there an operation lasts from the send of a
  * command to its delivery at the sender. The caller frees the array. */

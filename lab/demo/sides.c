@@ -1,0 +1,278 @@
+#include "lab/demo/sides.h"
+
+#include "common/base/words.h"
+#include "lab/plan/run_description.h"
+#include "lab/report/columns.h"
+#include "lab/run/run_folder.h"
+
+/* ---- the writes of a stage ---- */
+
+static enum side_stage stage_of_command(const struct history *history, uint32_t command)
+{
+    return text_is(history_text(history, history->commands[command].key), EXPERIMENT_THIRD_KEY)
+               ? SIDE_THIRD_WRITE
+               : SIDE_RACE;
+}
+
+enum side_stage side_stage_of(const struct side *side, uint32_t event)
+{
+    const struct history *history = &side->report.history;
+    const struct event *line = &history->events[event];
+
+    if (line->kind == EVENT_RECOVER) { /* the racing writes have the numbers 1 and 2 */
+        return line->seq > 2 ? SIDE_THIRD_WRITE : SIDE_RACE;
+    }
+    return stage_of_command(history, line->command);
+}
+
+static const struct difference *find_key(const struct history *history, const struct difference *keys,
+                                         size_t count, const char *key)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (text_is(history_text(history, keys[i].key), key)) {
+            return &keys[i];
+        }
+    }
+    return NULL;
+}
+
+uint32_t side_final_value(const struct side *side, uint32_t replica)
+{
+    const struct history *history = &side->report.history;
+    const struct judgement *judgement = &side->report.judgement;
+    const struct difference *x =
+        find_key(history, judgement->differences, judgement->difference_count, EXPERIMENT_RACE_KEY);
+
+    if (x == NULL) {
+        x = find_key(history, judgement->agreements, judgement->agreement_count, EXPERIMENT_RACE_KEY);
+    }
+    for (size_t r = 0; x != NULL && r < judgement->replica_count; r++) {
+        if (judgement->replicas[r] == replica) {
+            return history_value_at(history, x->last_set[r]);
+        }
+    }
+    return NAMES_NONE;
+}
+
+static bool is_at_all_replicas(const struct report *report, uint32_t command)
+{
+    const struct history *history = &report->history;
+
+    for (size_t r = 0; r < report->judgement.replica_count; r++) {
+        uint32_t replica = report->judgement.replicas[r];
+        if (history_delivery(history, replica, command) == HISTORY_NONE &&
+            !command_is_in_state(&history->commands[command], history->processes[replica].installed)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static enum side_finding judge_stage(const struct report *report, enum side_stage stage)
+{
+    const struct history *history = &report->history;
+    const struct judgement *judgement = &report->judgement;
+    const char *key = stage == SIDE_RACE ? EXPERIMENT_RACE_KEY : EXPERIMENT_THIRD_KEY;
+
+    for (uint32_t c = 0; c < history->command_count; c++) {
+        bool is_write = command_is_set(&history->commands[c]) && stage_of_command(history, c) == stage;
+        if (is_write && !is_at_all_replicas(report, c)) {
+            const struct operation *request = history_operation_of(history, c);
+            bool has_error = request != NULL && request->status == OPERATION_ERROR;
+            bool all_are_alive = history->intervention_count == 0;
+            return has_error && all_are_alive ? FINDING_REFUSED : FINDING_UNDELIVERED;
+        }
+    }
+    if (find_key(history, judgement->differences, judgement->difference_count, key) != NULL) {
+        return FINDING_DIFFER;
+    }
+    if (find_key(history, judgement->agreements, judgement->agreement_count, key) != NULL) {
+        return FINDING_AGREE;
+    }
+    return FINDING_UNKNOWN;
+}
+
+/* ---- one side ---- */
+
+/* Shows the last two replicas, unless only an earlier one differs from the last. */
+static void choose_replicas(struct side *side)
+{
+    const struct judgement *judgement = &side->report.judgement;
+    size_t count = judgement->replica_count;
+
+    if (count < SIDE_REPLICAS) {
+        return;
+    }
+    side->shown_count = SIDE_REPLICAS;
+    side->shown[0] = judgement->replicas[count - 2];
+    side->shown[1] = judgement->replicas[count - 1];
+    for (size_t r = 0; r < count; r++) {
+        if (side_final_value(side, judgement->replicas[r]) != side_final_value(side, side->shown[1])) {
+            side->shown[0] = judgement->replicas[r];
+        }
+    }
+}
+
+/* The first obstacle is the cause of the later ones. */
+static void add_obstacle(struct side *side, const char *words)
+{
+    if (side->obstacle[0] == '\0') {
+        text_copy(side->obstacle, sizeof side->obstacle, text_of(words));
+    }
+}
+
+bool side_read(struct side *side)
+{
+    struct report *report = &side->report;
+    struct run_options finished;
+    struct error error;
+
+    report->history.trusted = true;
+    if (run_read_description(side->run.directory, &finished, &error) != 0 ||
+        run_add_logs(&finished, &report->sources, &error) != 0 || report_judge(report, &error) != 0) {
+        add_obstacle(side, error.words);
+        return false;
+    }
+    if (finished.was_cut_short) {
+        add_obstacle(side, _("the machine was too slow for the members to finish"));
+        return true;
+    }
+    if (!finished.was_staged) {
+        add_obstacle(side, _("the lab waited in vain for a write to be sent to each replica"));
+        return false;
+    }
+    choose_replicas(side);
+    enum side_stage last = side->run.experiment == EXPERIMENT_RACE ? SIDE_RACE : SIDE_THIRD_WRITE;
+    for (enum side_stage stage = SIDE_RACE; stage <= last; stage++) {
+        side->findings[stage] = judge_stage(report, stage);
+        if (side->findings[stage] == FINDING_UNKNOWN) {
+            add_obstacle(side, _("the logs do not show the replicas' final values"));
+            return false;
+        }
+    }
+    if (side->price->messages < 0 || side->price->hops < 0) {
+        add_obstacle(side, _("the cost is unknown, because no write reached all replicas in time"));
+    }
+    return true;
+}
+
+static bool is_broken(const struct side *side, enum promise promise)
+{
+    const struct promise_column *column = &promise_columns[promise];
+    /* Such a part promises delivery only if its coordinator returns. */
+    bool has_stopped = side->run.experiment == EXPERIMENT_CRASH && !run_expects_third_write(&side->run);
+
+    if (column->kind != RUN_NETWORK || (promise == PROMISE_DELIVERY && has_stopped)) {
+        return false;
+    }
+    return part_plan_keeps(side->plan, promise) &&
+           side->report.judgement.verdicts[column->guarantee].outcome == OUTCOME_VIOLATED;
+}
+
+enum promise side_broken_promise(const struct side *side)
+{
+    enum promise promise = 0;
+
+    if (side->findings[SIDE_RACE] == FINDING_UNKNOWN) {
+        return PROMISE_COUNT;
+    }
+    if (is_broken(side,
+                  PROMISE_TOTAL)) { /* the subject of the race; a rule that breaks it also breaks others */
+        return PROMISE_TOTAL;
+    }
+    while (promise < PROMISE_COUNT && !is_broken(side, promise)) {
+        promise++;
+    }
+    return promise;
+}
+
+bool side_is_unexpected(const struct side *side)
+{
+    enum side_finding race = side->findings[SIDE_RACE];
+    enum side_finding third = side->findings[SIDE_THIRD_WRITE];
+    enum side_finding expected =
+        part_plan_keeps(side->plan, PROMISE_CONVERGENCE) ? FINDING_AGREE : FINDING_DIFFER;
+
+    if (race != FINDING_UNKNOWN && race != expected) {
+        return true;
+    }
+    if (third != FINDING_UNKNOWN && (third == FINDING_AGREE) != run_expects_third_write(&side->run)) {
+        return true;
+    }
+    return side_broken_promise(side) != PROMISE_COUNT;
+}
+
+/* ---- JSON ---- */
+
+static void add_value(cJSON *parent, const char *name, const struct history *history, uint32_t value)
+{
+    document_add_json(parent, name, value != NAMES_NONE ? history_text(history, value) : text_of("null"));
+}
+
+static cJSON *describe_step(const struct history *history, uint32_t number)
+{
+    const struct event *event = &history->events[number];
+    cJSON *step = cJSON_CreateObject();
+
+    cJSON_AddStringToObject(step, "event",
+                            event->kind == EVENT_FAULT ? "loss" : event_kind_name(event->kind));
+    if (event->seq != LOG_RECORD_NO_NUMBER) {
+        document_add_int(step, "seq", event->seq);
+    }
+    if (event->command != HISTORY_NONE && command_is_set(history_command_at(history, number))) {
+        document_add_text(step, "key", history_text(history, history_command_at(history, number)->key));
+        add_value(step, "value", history, history_value_at(history, number));
+    }
+    return step;
+}
+
+static cJSON *describe_replica(const struct side *side, uint32_t replica)
+{
+    const struct history *history = &side->report.history;
+    const struct process *process = &history->processes[replica];
+    cJSON *object = cJSON_CreateObject();
+
+    document_add_text(object, "node", history_process_name(history, replica));
+    add_value(object, EXPERIMENT_RACE_KEY, history, side_final_value(side, replica));
+    cJSON *events = cJSON_AddArrayToObject(object, "events");
+    for (size_t i = 0; i < process->event_count; i++) {
+        if (event_is_step(history, process->events[i])) {
+            document_add(events, NULL, describe_step(history, process->events[i]));
+        }
+    }
+    return object;
+}
+
+static cJSON *describe_side(const struct side *side)
+{
+    static const char *const findings[] = {[FINDING_UNKNOWN] = "unknown",
+                                           [FINDING_AGREE] = "agree",
+                                           [FINDING_DIFFER] = "differ",
+                                           [FINDING_UNDELIVERED] = "undelivered",
+                                           [FINDING_REFUSED] = "refused"};
+    const struct judgement *judgement = &side->report.judgement;
+    cJSON *object = cJSON_CreateObject();
+
+    cJSON_AddStringToObject(object, "part", side->plan->name);
+    cJSON_AddStringToObject(object, "race", findings[side->findings[SIDE_RACE]]);
+    if (side->run.experiment != EXPERIMENT_RACE) {
+        cJSON_AddStringToObject(object, "third_write", findings[side->findings[SIDE_THIRD_WRITE]]);
+    }
+    document_add_text(object, "why", text_of(side->obstacle));
+    cJSON *replicas = cJSON_AddArrayToObject(object, "replicas");
+    for (size_t r = 0; side->shown_count > 0 && r < judgement->replica_count; r++) {
+        document_add(replicas, NULL, describe_replica(side, judgement->replicas[r]));
+    }
+    document_add(object, "price", matrix_describe_cost(side->price));
+    return object;
+}
+
+cJSON *sides_document(const struct sides *sides)
+{
+    cJSON *parts = cJSON_CreateArray();
+
+    for (size_t i = 0; i < sides->count; i++) {
+        document_add(parts, NULL, describe_side(&sides->items[i]));
+    }
+    return parts;
+}

@@ -1,0 +1,69 @@
+/* `lab demo PART PART`: one experiment (run/staged_race.h) in two parts, side by side. sides.c reads the
+ * results from the logs, and sides_screen.c prints them. */
+#ifndef ORDEM_SIDES_H
+#define ORDEM_SIDES_H
+
+#include "lab/report/matrix.h"
+
+#define SIDES_MAX      2
+#define SIDE_REPLICAS  2 /* that the screen has room for */
+#define SIDE_WORDS_MAX 400
+
+enum side_stage { SIDE_RACE, SIDE_THIRD_WRITE, SIDE_STAGES };
+
+/* What happened to the writes of one stage. */
+enum side_finding {
+    FINDING_UNKNOWN,
+    FINDING_AGREE,       /* all replicas have applied them, and end with the same value */
+    FINDING_DIFFER,      /* all replicas have applied them, and end with different values */
+    FINDING_UNDELIVERED, /* a replica lacks one */
+    FINDING_REFUSED      /* a node has answered one with an error */
+};
+
+/* One part's half of the screen. */
+struct side {
+    const struct part_plan *plan;
+    struct run_options run;           /* of the experiment */
+    const struct matrix_price *price; /* other runs measure it */
+    char obstacle[SIDE_WORDS_MAX];    /* why a finding or the price is unknown, or "" */
+
+    /* side_read sets the other fields. */
+    struct report report;
+    uint32_t shown[SIDE_REPLICAS]; /* processes; the last one received the writes in the opposite order */
+    size_t shown_count;
+    enum side_finding findings[SIDE_STAGES];
+};
+
+struct sides {
+    struct side items[SIDES_MAX];
+    size_t count;
+    enum run_experiment experiment;
+};
+
+/* ---- sides.c ---- */
+
+/* Judges the logs of the experiment. The caller frees the side's report. Returns false if a finding is
+ * unknown for another reason than the machine's speed. */
+bool side_read(struct side *side);
+
+/* The stage in which a step of a replica happened. */
+enum side_stage side_stage_of(const struct side *side, uint32_t event);
+
+/* The value of x with which a replica ends, in `texts`, or NAMES_NONE. */
+uint32_t side_final_value(const struct side *side, uint32_t replica);
+
+/* A promise that the part has broken, or PROMISE_COUNT. */
+enum promise side_broken_promise(const struct side *side);
+
+/* True if the part has broken a promise, or if a finding contradicts its design. */
+bool side_is_unexpected(const struct side *side);
+
+/* The array "parts" of --json. */
+cJSON *sides_document(const struct sides *sides);
+
+/* ---- sides_screen.c ---- */
+
+/* Prints one screen of 80 x 24. `report` is the path of the HTML report, or NULL. */
+void sides_print(const struct sides *sides, const char *report, bool colour);
+
+#endif

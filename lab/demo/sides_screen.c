@@ -1,0 +1,388 @@
+/* The screen of `lab demo PART PART`: the race, the third write, the cost, and what the second part gains and
+ * pays. With the parts' own rules it has at most 23 lines, and leaves one for the shell's prompt. */
+#include "common/base/words.h"
+#include "lab/demo/sides.h"
+#include "lab/report/columns.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <unistd.h>
+
+#define COLUMNS       80
+#define REPLICA_WIDTH 17
+#define GAP           "  "
+#define SIDE_WIDTH    (2 * REPLICA_WIDTH + 2)
+#define LABEL_WIDTH   15 /* of the last lines */
+#define NAME_MAX_SIZE 40
+
+static const char *const margins[SIDES_MAX] = {"  ", " │  "};
+
+/* The words for an experiment. The logs decide which of them appear. */
+static const struct story {
+    const char *heading;
+    const char *success, *failure; /* below a part's events */
+    const char *gain, *loss;       /* of the second part, if only one of the parts succeeds */
+    enum side_finding failing;     /* the finding that `failure` describes */
+} stories[EXPERIMENT_COUNT] = {
+    [EXPERIMENT_RACE] = {N_("Two clients write x = 1 and x = 2 at once. Replica 3 receives x = 2 first."),
+                         N_("the replicas agree"), N_("the replicas differ"),
+                         N_("all replicas apply the writes in one order (total order)"),
+                         N_("the replicas may differ"), FINDING_DIFFER},
+    [EXPERIMENT_LOSS] = {N_("Then a client writes y = 3, and the network loses the packet for node3."),
+                         N_("the packet is sent again"), N_("node3 never gets the write"),
+                         N_("a lost packet no longer loses a write (reliable delivery)"),
+                         N_("a lost packet loses a write"), FINDING_UNDELIVERED},
+    [EXPERIMENT_ANY_NODE] = {N_("Then a client writes y = 3 at node2."), N_("node2 takes the write"),
+                             N_("node2 refuses: it is a follower"), N_("every node takes writes"),
+                             N_("only the leader takes writes"), FINDING_REFUSED},
+    [EXPERIMENT_CRASH] = {N_("Then the leader is killed, and stays dead. A client writes y = 3."),
+                          N_("a new leader takes the write"), N_("no process takes over: writes stop"),
+                          N_("writes go on after the leader dies (failover)"),
+                          N_("one crash stops all writes"), FINDING_UNDELIVERED},
+};
+
+static const struct story *story_of(const struct sides *sides, enum side_stage stage)
+{
+    return &stories[stage == SIDE_RACE ? EXPERIMENT_RACE : sides->experiment];
+}
+
+static const char *heading_of_third_write(const struct sides *sides)
+{
+    for (size_t i = 0; sides->experiment == EXPERIMENT_CRASH && i < sides->count; i++) {
+        if ((sides->items[i].plan->abilities & HAS_SEQUENCER) != 0) {
+            return _("Then the sequencer and the leader are killed for good. A client writes y = 3.");
+        }
+    }
+    return _(stories[sides->experiment].heading);
+}
+
+/* Writes "Parte 3" for parte3, and "Paxos" for paxos. Returns `room`. */
+static const char *name_of(char room[NAME_MAX_SIZE], const struct side *side)
+{
+    const char *name = side->plan->name;
+    int letters = (int)strcspn(name, "0123456789");
+
+    snprintf(room, NAME_MAX_SIZE, "%.*s%s%s", letters, name, name[letters] != '\0' ? " " : "",
+             name + letters);
+    room[0] = (char)toupper((unsigned char)room[0]);
+    return room;
+}
+
+static void print_sentence(const struct page *page, enum style style, const char *sentence)
+{
+    page_set_style(page, style);
+    page_print_wrapped(page, text_of(sentence), 0, 0);
+    page_set_style(page, STYLE_PLAIN);
+    fputc('\n', page->out);
+}
+
+/* ---- rows with a column for each part, or for each replica ---- */
+
+static void print_for_parts(const struct page *page, const struct sides *sides,
+                            void (*fill)(struct column *, const struct side *))
+{
+    struct column columns[SIDES_MAX];
+
+    for (size_t i = 0; i < sides->count; i++) {
+        columns[i] = (struct column){.margin = margins[i], .width = SIDE_WIDTH};
+        fill(&columns[i], &sides->items[i]);
+    }
+    columns_print(page, columns, sides->count);
+}
+
+static void print_for_replicas(const struct page *page, const struct sides *sides,
+                               void (*fill)(struct column *, const struct side *, uint32_t replica))
+{
+    struct column columns[SIDES_MAX * SIDE_REPLICAS];
+    size_t count = 0;
+
+    for (size_t i = 0; i < sides->count; i++) {
+        const struct side *side = &sides->items[i];
+        for (size_t r = 0; r < SIDE_REPLICAS; r++) {
+            struct column *column = &columns[count++];
+            *column = (struct column){.margin = r == 0 ? margins[i] : GAP, .width = REPLICA_WIDTH};
+            if (r < side->shown_count) {
+                fill(column, side, side->shown[r]);
+            }
+        }
+    }
+    columns_print(page, columns, count);
+}
+
+/* ---- the experiment ---- */
+
+static void add_title(struct column *column, const struct side *side)
+{
+    char name[NAME_MAX_SIZE];
+
+    column_add(column, STYLE_STRONG, text_of(STRING_OF("%s: %s", name_of(name, side), _(side->plan->title))));
+}
+
+static void add_steps(struct column *column, const struct side *side, uint32_t replica, enum side_stage stage)
+{
+    const struct history *history = &side->report.history;
+    const struct process *process = &history->processes[replica];
+    size_t count_before = column->count;
+
+    for (size_t i = 0; i < process->event_count; i++) {
+        uint32_t event = process->events[i];
+        if (event_is_step(history, event) && side_stage_of(side, event) == stage) {
+            bool is_delivery = history->events[event].kind == EVENT_DELIVER;
+            column_add_step(column, is_delivery ? STYLE_PLAIN : STYLE_DOUBT, history, event);
+        }
+    }
+    if (column->count == count_before) {
+        column_add(column, STYLE_FAINT, text_of(_("(nothing)")));
+    }
+}
+
+static void add_race(struct column *column, const struct side *side, uint32_t replica)
+{
+    column_add(column, STYLE_FAINT, history_process_name(&side->report.history, replica));
+    add_steps(column, side, replica, SIDE_RACE);
+}
+
+static void add_third_write(struct column *column, const struct side *side, uint32_t replica)
+{
+    add_steps(column, side, replica, SIDE_THIRD_WRITE);
+}
+
+static void add_final_value(struct column *column, const struct side *side, uint32_t replica)
+{
+    uint32_t value = side_final_value(side, replica);
+
+    if (value == NAMES_NONE) {
+        column_add(column, STYLE_STRONG, text_of(_("x is not set")));
+        return;
+    }
+    struct text text = value_as_typed(&side->report.history, value);
+    column_add(column, STYLE_STRONG, text_of(STRING_OF(_("x is %.*s"), (int)text.length, text.bytes)));
+}
+
+static void add_finding(struct column *column, const struct story *story, enum side_finding finding)
+{
+    const char *failure =
+        finding == FINDING_DIFFER ? _("the replicas differ") : _("a write is not delivered");
+
+    if (finding == story->failing) {
+        failure = _(story->failure);
+    }
+    if (finding == FINDING_UNKNOWN) {
+        column_add(column, STYLE_DOUBT, text_of(_("? no result")));
+    } else if (finding == FINDING_AGREE) {
+        column_add(column, STYLE_GOOD, text_of(STRING_OF("✓ %s", _(story->success))));
+    } else {
+        column_add(column, STYLE_BAD, text_of(STRING_OF("✗ %s", failure)));
+    }
+}
+
+static void add_finding_of_race(struct column *column, const struct side *side)
+{
+    add_finding(column, &stories[EXPERIMENT_RACE], side->findings[SIDE_RACE]);
+}
+
+static void add_finding_of_third_write(struct column *column, const struct side *side)
+{
+    add_finding(column, &stories[side->run.experiment], side->findings[SIDE_THIRD_WRITE]);
+}
+
+/* ---- the cost ---- */
+
+static int round_messages(const struct matrix_price *price)
+{
+    return (int)(price->messages + 0.5);
+}
+
+/* The count of Paxos varies, because it batches commands, and sends heartbeats. */
+static void describe_messages(struct buffer *out, const struct matrix_price *price)
+{
+    int count = round_messages(price);
+
+    if (price->messages < 0) {
+        buffer_add_string(out, _("? messages"));
+    } else if (price->messages != count) {
+        buffer_add_format(out, _("about %d messages"), count);
+    } else {
+        buffer_add_format(out, ngettext("%d message", "%d messages", count), count);
+    }
+}
+
+static void describe_hops(struct buffer *out, const struct matrix_price *price)
+{
+    if (price->hops < 0) {
+        buffer_add_string(out, _("? hops"));
+    } else {
+        buffer_add_format(out, ngettext("%d hop", "%d hops", price->hops), price->hops);
+    }
+}
+
+static void add_cost(struct column *column, const struct side *side)
+{
+    struct buffer cost = {0};
+
+    describe_messages(&cost, side->price);
+    buffer_add_string(&cost, ", ");
+    describe_hops(&cost, side->price);
+    column_add(column, STYLE_PLAIN, text_of(_(side->plan->route)));
+    column_add(column, STYLE_STRONG, buffer_text(&cost));
+    buffer_free(&cost);
+}
+
+/* ---- what the second part gains and pays ---- */
+
+struct balance {
+    struct buffer gains, pays;
+};
+
+/* Returns the list that gets the next item, after a separator. */
+static struct buffer *begin_item(struct balance *balance, bool is_gain)
+{
+    struct buffer *list = is_gain ? &balance->gains : &balance->pays;
+
+    if (list->length > 0) {
+        buffer_add_string(list, "; ");
+    }
+    return list;
+}
+
+static void weigh_findings(struct balance *balance, const struct sides *sides)
+{
+    for (enum side_stage stage = 0; stage < SIDE_STAGES; stage++) {
+        const struct story *story = story_of(sides, stage);
+        bool first_succeeds = sides->items[0].findings[stage] == FINDING_AGREE;
+        bool second_succeeds = sides->items[1].findings[stage] == FINDING_AGREE;
+        if (first_succeeds != second_succeeds) {
+            buffer_add_string(begin_item(balance, second_succeeds),
+                              _(second_succeeds ? story->gain : story->loss));
+        }
+    }
+}
+
+static void weigh_prices(struct balance *balance, const struct matrix_price *first,
+                         const struct matrix_price *second)
+{
+    if (round_messages(second) != round_messages(first)) {
+        struct buffer *list = begin_item(balance, second->messages < first->messages);
+        describe_messages(list, second);
+        buffer_add_format(list, _(" instead of %d"), round_messages(first));
+    }
+    if (second->hops != first->hops) {
+        struct buffer *list = begin_item(balance, second->hops < first->hops);
+        describe_hops(list, second);
+        buffer_add_format(list, _(" instead of %d"), first->hops);
+    }
+}
+
+static void print_label(const struct page *page, enum style style, const char *label)
+{
+    page_set_style(page, style);
+    page_print_padded(page, STRING_OF("%s ", label), LABEL_WIDTH);
+    page_set_style(page, STYLE_PLAIN);
+}
+
+static void print_list(const struct page *page, const char *label, const struct buffer *list)
+{
+    print_label(page, STYLE_STRONG, label);
+    page_print_wrapped(page, list->length > 0 ? buffer_text(list) : text_of(_("nothing in this experiment")),
+                       LABEL_WIDTH, LABEL_WIDTH);
+    fputc('\n', page->out);
+}
+
+static void print_balance(const struct page *page, const struct sides *sides)
+{
+    struct balance balance = {0};
+    char name[NAME_MAX_SIZE];
+
+    name_of(name, &sides->items[1]);
+    weigh_findings(&balance, sides);
+    weigh_prices(&balance, sides->items[0].price, sides->items[1].price);
+    fputc('\n', page->out);
+    print_list(page, STRING_OF(_("%s gains:"), name), &balance.gains);
+    print_list(page, STRING_OF(_("%s pays:"), name), &balance.pays);
+    buffer_free(&balance.gains);
+    buffer_free(&balance.pays);
+}
+
+/* Returns false if the part has behaved as it is designed to, and all its results are known. */
+static bool print_surprise(const struct page *page, const struct side *side)
+{
+    const char *name = side->plan->name;
+    enum promise broken = side_broken_promise(side);
+
+    if (!side_is_unexpected(side) && side->obstacle[0] == '\0') {
+        return false;
+    }
+    fputc('\n', page->out);
+    if (broken != PROMISE_COUNT) {
+        print_sentence(page, STYLE_BAD,
+                       STRING_OF(_("%s promises \"%s\", and it broke that promise."), name,
+                                 _(promise_title(broken))));
+    } else if (side_is_unexpected(side)) {
+        print_sentence(page, STYLE_DOUBT,
+                       STRING_OF(_("Not as expected: the original rule of %s gives another result."), name));
+    } else {
+        print_sentence(page, STYLE_DOUBT, STRING_OF("? %s: %s", name, side->obstacle));
+    }
+    return true;
+}
+
+/* ---- where to go from here ---- */
+
+static void print_next_steps(const struct page *page, const struct sides *sides, const char *report)
+{
+    const struct part_plan *first = sides->items[0].plan;
+    const struct part_plan *last = sides->items[sides->count - 1].plan;
+    const struct part_plan *stronger = last > first ? last : first;
+    const struct part_plan *next = stronger + 1;
+
+    fputc('\n', page->out);
+    if (access("tools/lessons", X_OK) == 0) { /* in a clone */
+        print_label(page, STYLE_FAINT, _("The code:"));
+        fprintf(page->out, "make lessons PART=%s\n", stronger->name);
+    }
+    if (report != NULL) {
+        print_label(page, STYLE_FAINT, _("The report:"));
+        fprintf(page->out, "%s\n", report);
+    }
+    if (next->name == NULL) {
+        return;
+    }
+    print_label(page, STYLE_FAINT, _("Next:"));
+    if (next->title != NULL) {
+        fprintf(page->out, "%s demo %s %s\n", program_invocation_name, stronger->name, next->name);
+    } else {
+        fprintf(page->out, "%s play %s\n", program_invocation_name, next->name);
+    }
+}
+
+void sides_print(const struct sides *sides, const char *report, bool colour)
+{
+    const struct page page = {.out = stdout, .colour = colour, .width = COLUMNS};
+    bool has_surprise = false;
+
+    print_sentence(&page, STYLE_PLAIN, _(story_of(sides, SIDE_RACE)->heading));
+    print_for_parts(&page, sides, add_title);
+    print_for_replicas(&page, sides, add_race);
+    print_for_replicas(&page, sides, add_final_value);
+    print_for_parts(&page, sides, add_finding_of_race);
+
+    if (sides->experiment != EXPERIMENT_RACE) {
+        fputc('\n', page.out);
+        print_sentence(&page, STYLE_PLAIN, heading_of_third_write(sides));
+        print_for_replicas(&page, sides, add_third_write);
+        print_for_parts(&page, sides, add_finding_of_third_write);
+    }
+
+    fputc('\n', page.out);
+    print_sentence(&page, STYLE_PLAIN,
+                   _("The cost of a write. A hop (→) is one network delay; a broker adds a message."));
+    print_for_parts(&page, sides, add_cost);
+
+    for (size_t i = 0; i < sides->count; i++) {
+        has_surprise |= print_surprise(&page, &sides->items[i]);
+    }
+    if (sides->count == SIDES_MAX && !has_surprise) {
+        print_balance(&page, sides);
+    }
+    print_next_steps(&page, sides, report);
+}

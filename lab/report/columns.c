@@ -1,0 +1,143 @@
+#include "lab/report/columns.h"
+
+#include "common/base/words.h"
+#include "lab/history/sentence.h"
+
+#include <sys/param.h>
+
+/* ---- layout ---- */
+
+void column_add(struct column *column, enum style style, struct text text)
+{
+    if (column->count == COLUMN_ROWS_MAX) {
+        column->cells[COLUMN_ROWS_MAX - 1] = (struct column_cell){"…", STYLE_FAINT};
+        return;
+    }
+    struct column_cell *cell = &column->cells[column->count++];
+    cell->style = style;
+    text_copy(cell->text, sizeof cell->text, text_cut(text, sizeof cell->text - 1));
+}
+
+void column_fit(struct column *column, size_t least, size_t most)
+{
+    size_t widest = least;
+
+    for (size_t row = 0; row < column->count; row++) {
+        widest = MAX(widest, text_width(text_of(column->cells[row].text)));
+    }
+    column->width = MIN(widest, most);
+}
+
+/* Returns the width that it has used. */
+static size_t print_cell(const struct page *page, const struct column_cell *cell, size_t width)
+{
+    struct text text = text_of(cell->text);
+
+    if (text_width(text) <= width) {
+        page_print(page, cell->style, cell->text);
+        return text_width(text);
+    }
+    page_print(page, cell->style, STRING_OF("%.*s…", (int)text_of_width(text, width - 1).length, text.bytes));
+    return width;
+}
+
+static void print_row(const struct page *page, const struct column *columns, size_t count, size_t row)
+{
+    size_t padding = 0; /* of the previous cell; a line does not end in spaces */
+
+    while (row >= columns[count - 1].count && text_trim(text_of(columns[count - 1].margin)).length == 0) {
+        count--;
+    }
+    for (const struct column *column = columns; column < columns + count; column++) {
+        fprintf(page->out, "%*s%s", (int)padding, "", column->margin);
+        padding = column->width;
+        if (row < column->count) {
+            padding -= print_cell(page, &column->cells[row], column->width);
+        }
+    }
+    fputc('\n', page->out);
+}
+
+void columns_print(const struct page *page, const struct column *columns, size_t count)
+{
+    size_t rows = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        rows = MAX(rows, columns[i].count);
+    }
+    for (size_t row = 0; row < rows; row++) {
+        print_row(page, columns, count, row);
+    }
+}
+
+/* ---- what a replica did ---- */
+
+/* Returns NULL if the event is not a step. The verbs have equal widths, so that the commands line up. */
+static const char *form_of_step(const struct history *history, const struct event *event)
+{
+    switch (event->kind) {
+    case EVENT_DELIVER:
+        return N_("deliver {1}");
+    case EVENT_HOLD:
+        return N_("hold    {1}");
+    case EVENT_DISCARD:
+        return N_("discard {1}");
+    case EVENT_FAULT:
+        return history_is_fault(history, event, "loss") ? N_("lost    {1}") : NULL;
+    case EVENT_RECOVER:
+        return event->recover.installed && event->seq > 0 ? N_("copy up to {1}") : NULL;
+    default:
+        return NULL;
+    }
+}
+
+bool event_is_step(const struct history *history, uint32_t event)
+{
+    return form_of_step(history, &history->events[event]) != NULL;
+}
+
+struct text value_as_typed(const struct history *history, uint32_t value)
+{
+    struct text json = history_text(history, value);
+
+    if (json.length < 2 || json.bytes[0] != '"') {
+        return json;
+    }
+    struct text word = {json.bytes + 1, json.length - 2};
+    return text_is_name(word, word.length, "-_.") ? word : json;
+}
+
+/* Appends "#2 x = 1". */
+static void describe_numbered(struct buffer *out, const struct history *history, int64_t number)
+{
+    const struct event *event = &history->events[number];
+
+    if (event->kind == EVENT_RECOVER) {
+        sentence_add(out, history, "#{1}", the_count(event->seq));
+        return;
+    }
+    const struct command_record *command = history_command_at(history, (uint32_t)number);
+    int64_t seq = event->seq;
+    if (seq == LOG_RECORD_NO_NUMBER) { /* a learner numbers a command only when it delivers it */
+        seq = history->commands[event->command].seq;
+    }
+    if (seq != LOG_RECORD_NO_NUMBER) {
+        sentence_add(out, history, "#{1} ", the_count(seq));
+    }
+    if (command->effect == EFFECT_SETS && command->key != NAMES_NONE && command->value != NAMES_NONE) {
+        sentence_add(out, history, "{1} = {2}", the_name(command->key),
+                     the_text(value_as_typed(history, command->value)));
+    } else {
+        describe_logged(out, history, number);
+    }
+}
+
+void column_add_step(struct column *column, enum style style, const struct history *history, uint32_t event)
+{
+    const struct sentence_part command = {describe_numbered, event};
+    struct buffer step = {0};
+
+    sentence_add(&step, history, _(form_of_step(history, &history->events[event])), command);
+    column_add(column, style, buffer_text(&step));
+    buffer_free(&step);
+}

@@ -1,0 +1,41 @@
+/* Text in columns, usually one for each replica. `lab compare` and `lab demo PART PART` print with it. */
+#ifndef ORDEM_COLUMNS_H
+#define ORDEM_COLUMNS_H
+
+#include "lab/report/report_page.h"
+
+#define COLUMN_ROWS_MAX 16
+#define COLUMN_TEXT_MAX 200 /* bytes of a cell */
+
+struct column {
+    const char *margin; /* precedes each cell */
+    size_t width;       /* a longer cell is cut */
+    struct column_cell {
+        char text[COLUMN_TEXT_MAX];
+        enum style style;
+    } cells[COLUMN_ROWS_MAX];
+    size_t count;
+};
+
+/* Adds a cell at the bottom. The last cell of a column that overflows is "…". */
+void column_add(struct column *column, enum style style, struct text text);
+
+/* Sets the width to that of the widest cell, within these limits. */
+void column_fit(struct column *column, size_t least, size_t most);
+
+/* Prints as many lines as the longest column has cells. */
+void columns_print(const struct page *page, const struct column *columns, size_t count);
+
+/* ---- what a replica did ---- */
+
+/* A step is an event that explains a replica's state: it delivers, holds back or discards a command, the
+ * network loses one, or the replica copies the state of another. */
+bool event_is_step(const struct history *history, uint32_t event);
+
+/* Adds a cell such as "deliver #2 x = 1". */
+void column_add_step(struct column *column, enum style style, const struct history *history, uint32_t event);
+
+/* A value of `texts` as a user types it: a single word has no quotes. */
+struct text value_as_typed(const struct history *history, uint32_t value);
+
+#endif
