@@ -79,8 +79,13 @@ int seats_open(struct seats *seats, struct group *group, struct error *error)
     return 0;
 }
 
-struct seat *seats_find(const struct seats *seats, struct text name)
+struct seat *seats_find(const struct seats *seats, const struct part_plan *plan, struct text name)
 {
+    const char *leader = plan->users == USERS_HTTP ? plan->leader_alias : plan->first_alias;
+
+    if (leader != NULL && text_is_caseless(name, leader)) {
+        return &seats->items[0];
+    }
     for (size_t i = 0; i < seats->count; i++) {
         if (text_is_caseless(name, seats->items[i].name)) {
             return &seats->items[i];

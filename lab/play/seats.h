@@ -28,8 +28,9 @@ struct seats {
  * before the members start, and call seats_free in any case. */
 int seats_open(struct seats *seats, struct group *group, struct error *error);
 
-/* Returns NULL if no seat has that name. */
-struct seat *seats_find(const struct seats *seats, struct text name);
+/* Returns NULL if no seat has that name. "leader" names node1 in Parte 4. In Paxos it names the only client,
+ * which follows the leader. */
+struct seat *seats_find(const struct seats *seats, const struct part_plan *plan, struct text name);
 
 /* Kills the clients. Call it while the group's loop still runs. */
 void seats_stop(struct seats *seats);

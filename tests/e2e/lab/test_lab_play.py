@@ -320,10 +320,19 @@ def long_a_command_that_is_lost_on_its_way_to_the_sequencer_is_missing():
             expect(play, line, answer)
 
 
+def test_leader_names_the_place_for_writes_as_in_a_scene():
+    with playing("parte4", AMQP_URL=shared_broker().url) as play:
+        expect(play, "node2\nleader SET x 1", 'node3 +deliver +SET x = "1"')
+    with playing("paxos") as play:
+        expect(play, "leader SET x 1", 'learner-3 +deliver +SET x = "1"')
+    with playing("parte1") as play:
+        expect(play, "leader SET x 1", "parte1 has no leader")
+
+
 def long_a_follower_names_the_way_to_the_leader():
     with playing("parte4", AMQP_URL=shared_broker().url) as play:
         address = expect(play, "members", r"node1 +(\S+)")[1]
-        expect(play, "node2 SET x 1", "type node1 SET x 1")
+        expect(play, "node2 SET x 1", "type leader SET x 1")
 
         def names_address():  # the follower may not have heard the leader's announcement yet
             return address in expect(play, "node2 SET x 1", "node2: error.*")[0]
