@@ -205,7 +205,6 @@ static void print_story(const struct page *page, const struct judgement *judgeme
 
     for (size_t i = 0; i < COUNT_OF(choices); i++) {
         if (is_violated(judgement, choices[i])) {
-            fputc('\n', page->out);
             page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(choices[i]),
                              buffer_text(&judgement->verdicts[choices[i]].story));
             return;
@@ -234,7 +233,7 @@ static const char *describe_replicas(const struct part_plan *plan, const struct 
 }
 
 enum race_outcome race_screen_end(const struct part_plan *plan, const struct tally *tally,
-                                  const struct report *report)
+                                  const struct report *report, bool lacks_coordinator)
 {
     const struct page page = open_page();
     enum guarantee broken = find_broken_promise(plan, &report->judgement);
@@ -253,6 +252,11 @@ enum race_outcome race_screen_end(const struct part_plan *plan, const struct tal
         print_paragraph(&page, text_of(STRING_OF(_("%s promises \"%s\", and it broke that promise."),
                                                  plan->name, guarantee_title(broken))));
         return RACE_NOT_AS_PROMISED;
+    }
+    if (missing > 0 && lacks_coordinator) {
+        print_paragraph(&page, text_of(STRING_OF(_("%u of %u writes did not reach all replicas."), missing,
+                                                 tally_count_sent(tally))));
+        return RACE_CANNOT_TELL;
     }
     if (missing > 0) {
         print_paragraph(&page,

@@ -19,7 +19,7 @@ void race_screen_begin(const struct part_plan *plan, const struct fault_settings
 
 /* Prints the replicas side by side, the verdicts, and what they mean. */
 enum race_outcome race_screen_end(const struct part_plan *plan, const struct tally *tally,
-                                  const struct report *report);
+                                  const struct report *report, bool lacks_coordinator);
 
 /* Prints a sentence that limits the result. */
 void race_screen_warn(const char *sentence);

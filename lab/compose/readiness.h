@@ -38,7 +38,10 @@ bool readiness_has_exited(const struct readiness *readiness, size_t member);
 /* True if the members have not started yet, because their RabbitMQ does not accept connections. */
 bool readiness_awaits_broker(const struct readiness *readiness);
 
-/* True if the winner of the latest election is still ready, or if the part elects no leader. */
+/* The winner of the latest election if it is still ready, or NULL. */
+const char *readiness_leader(const struct readiness *readiness);
+
+/* True if there is such a leader, or if the part elects no leader. */
 bool readiness_has_leader(const struct readiness *readiness);
 
 /* Appends the names of the members in this state, with commas between names. Returns their number. */

@@ -148,6 +148,9 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
         nodes, targets = start_nodes(store)
         screen = folder.race("parte3", NODES, targets)
         assert screen.fits() and screen.shows_agreement() and "✓ total order" in screen.text, screen
+        assert screen.words.endswith(
+            "docker compose kill sequencer The next part: cd ../parte4-leader"
+        ), screen
         assert folder.events("hold"), "no command came before its turn"
         assert "promised" not in screen.text and "run before" not in lab("compare", **folder.settings)[1]
         check_against_stores(screen, [node.store() for node in nodes])
@@ -164,6 +167,7 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
         screen = folder.race("parte3", NODES, targets, is_served=False)
         assert screen.status == 2 and "15 of 15 writes did not reach" in screen.words, screen
         assert screen.cells == [["–"] * 3] * 5 and "not judged: sequencer." in screen.words, screen
+        assert screen.fits() and "docker compose start sequencer" in screen.text, screen
 
 
 def long_a_node_that_gets_no_processor_breaks_no_promise():
@@ -209,6 +213,7 @@ def test_the_demo_shows_a_broken_rule():
     assert broken.status == 1 and broken.fits() and "?" not in broken.verdicts.values(), broken
     assert "✗ total order: " in broken.words and 'promises "total order"' in broken.words, broken
     assert broken.verdicts["convergence"] == "✗" and broken.cells == STAGED_VALUES, broken
+    assert "docker compose kill" not in broken.text, broken
 
 
 def test_the_nodes_of_parte4_agree():
@@ -223,6 +228,12 @@ def test_the_nodes_of_parte4_agree():
         nodes = [store.start(name, name.rstrip("12")) for name in names]
         check_as_first(folder.race("parte4", names, [f"127.0.0.1:{nodes[0].port()}"]), screen)
 
+        service = re.search(r"docker compose kill (\S+)\n  The next part: cd ../paxos\n$", screen.text)[1]
+        assert f"\n  {service}:\n" in pathlib.Path(ROOT, "parte4-leader/docker-compose.yml").read_text()
+        nodes[0].kill()
+        screen = folder.race("parte4", names, [f"127.0.0.1:{nodes[0].port()}"], is_served=False)
+        assert screen.status == 2 and screen.fits() and f"compose start {service}\n" in screen.text, screen
+
 
 def test_the_learners_of_paxos_agree():
     with Folder() as folder, Cluster(learners=2, **folder.settings) as cluster:
@@ -235,6 +246,23 @@ def test_the_learners_of_paxos_agree():
         stop_all(cluster.all())
         cluster.start().leader()
         check_as_first(folder.race("paxos", ["learner-1", "learner-2"], PROPOSERS=proposers), screen)
+
+
+def long_paxos_survives_the_kill_that_its_demo_proposes():
+    learners, proposers = ["learner-1", "learner-2"], ["proposer-1", "proposer-2", "proposer-3"]
+    with Folder() as folder, Cluster(learners=2, **folder.settings) as cluster:
+        cluster.start().leader()
+        (folder.path / "members").write_text("".join(f"{name}\n" for name in proposers + learners))
+        addresses = cluster.environment()["PROPOSERS"]
+        screen = folder.race("paxos", learners, PROPOSERS=addresses)
+        leader = re.search(r"docker compose kill (\S+)\n", screen.text)[1]
+        assert screen.fits() and leader in [event["node"] for event in folder.events("elect")], screen
+
+        (pid,) = (event["pid"] for event in folder.events("start") if event["node"] == leader)
+        next(member for member in cluster.all() if member.process.pid == pid).kill()
+        screen = folder.race("paxos", learners, PROPOSERS=addresses)
+        assert screen.fits() and screen.shows_agreement(2), screen
+        assert screen.words.endswith(f"compose start {leader} The next part: cd ../parte5-chat"), screen
 
 
 def test_the_servers_of_the_chat_hold_the_same_messages():

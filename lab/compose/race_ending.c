@@ -1,0 +1,87 @@
+#include "lab/compose/race_ending.h"
+
+#include "common/base/words.h"
+
+static const struct ending {
+    const char *part, *next_folder;
+    const char *coordinator,
+        *service; /* its names in the log and in the Compose file; NULL if it is elected */
+    const char *before_kill, *after_kill;
+} endings[] = {
+    {"parte1", "parte2-multipub"},
+    {"parte2", "parte3-sequencer"},
+    {"parte3", "parte4-leader", "sequencer", "sequencer",
+     N_("Each write needs the sequencer. Kill it, and run this demo again:"),
+     N_("Without the sequencer, no write gets a number. To start it again:")},
+    {"parte4", "paxos", "leader", "kv4_leader",
+     N_("Each write needs the leader. Kill it, and run this demo again:"),
+     N_("No follower takes over from a dead leader. To start it again:")},
+    {"paxos", "parte5-chat", NULL, NULL,
+     N_("Paxos replaces a dead leader. Kill the leader, and run this demo again:"),
+     N_("Another proposer leads, so the writes go on. To start the dead one again:")},
+};
+
+static const struct ending *find_ending(const struct part_plan *plan)
+{
+    for (size_t i = 0; i < COUNT_OF(endings); i++) {
+        if (strcmp(endings[i].part, plan->name) == 0) {
+            return &endings[i];
+        }
+    }
+    return NULL;
+}
+
+/* Returns the first member that is down and whose name begins with `prefix`, or NULL. */
+static const char *find_dead(const struct readiness *group, const char *prefix)
+{
+    for (size_t i = 0; i < group->members->count; i++) {
+        const char *name = group->members->items[i];
+        if (strncmp(name, prefix, strlen(prefix)) == 0 && readiness_of(group, i) == MEMBER_IS_DOWN) {
+            return name;
+        }
+    }
+    return NULL;
+}
+
+bool race_lacks_coordinator(const struct readiness *group)
+{
+    const struct ending *ending = find_ending(group->plan);
+
+    return ending != NULL && ending->coordinator != NULL && find_dead(group, ending->coordinator) != NULL;
+}
+
+static void suggest(const char *sentence, const char *verb, const char *service)
+{
+    printf("  %s\n    docker compose %s %s\n", _(sentence), verb, service);
+}
+
+static void suggest_failover(const struct ending *ending, const struct readiness *group)
+{
+    const char *dead = find_dead(group, member_settings[group->plan->elects].role);
+    const char *leader = readiness_leader(group);
+
+    if (dead != NULL) {
+        suggest(ending->after_kill, "start", dead);
+    } else if (leader != NULL) {
+        suggest(ending->before_kill, "kill", leader);
+    }
+}
+
+void race_ending_print(const struct readiness *group, enum race_outcome outcome)
+{
+    const struct ending *ending = find_ending(group->plan);
+
+    if (ending == NULL) {
+        return;
+    }
+    if (outcome == RACE_CANNOT_TELL && race_lacks_coordinator(group)) {
+        suggest(ending->after_kill, "start", ending->service);
+    } else if (outcome != RACE_AS_PROMISED) {
+        return;
+    } else if (ending->service != NULL) {
+        suggest(ending->before_kill, "kill", ending->service);
+    } else if (group->plan->leader_alias != NULL) {
+        suggest_failover(ending, group);
+    }
+    printf(_("  The next part: cd ../%s\n"), ending->next_folder);
+}
