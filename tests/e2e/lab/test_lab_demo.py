@@ -107,6 +107,7 @@ def long_every_run_and_every_counterexample_is_where_the_matrix_says():
     # Paxos counts calls, answers and heartbeats.
     messages = [rows[part]["price"]["messages_per_command"] for part in sorted(PROMISED)]
     assert messages[:4] == [3, 4, 6, 3] and messages[4] > 3, messages
+    assert [rows[part]["price"]["hops"] for part in sorted(PROMISED)] == [1, 1, 2, 1, 2], rows
 
 
 def check_cell(name, cell):
