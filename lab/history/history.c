@@ -286,6 +286,9 @@ void history_free(struct history *history)
     free(history->clocks);
     free(history->elections);
     names_free(&history->messages);
+    names_free(&history->origin_names);
+    free(history->origins);
+    free(history->left_out);
     free(history->problems);
     names_free(&history->texts);
     names_free(&history->uuids);

@@ -97,6 +97,9 @@ static bool is_running(const struct history *history)
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
         const struct process *node = &history->processes[p];
+        if (node->format == RECORD_ORIGINAL) {
+            continue; /* its log looks the same after it has stopped */
+        }
         bool started = node->starts > 0 || !history->about_commands; /* a small exercise may log no start */
         bool up = node->role == ROLE_REPLICA && started && !node->stopped && !node->last_life->crashed;
         if (up && (stopped_us == INT64_MIN || handles_command_after(history, node, stopped_us))) {
@@ -127,8 +130,13 @@ static void mark_late_interventions(struct history *history)
     }
 }
 
-/* Returns true if two senders begin with the same seq. The seq is then a counter of each sender, not a total
- * order. */
+static bool have_same_sender(const struct command_record *one, const struct command_record *other)
+{
+    return one->sender == other->sender && one->sender_process == other->sender_process;
+}
+
+/* Returns true if two senders begin with the same seq. The seq may then be a counter of each sender, not a
+ * total order. */
 static bool senders_count_alone(const struct history *history)
 {
     const struct command_record *lowest = NULL;
@@ -143,10 +151,41 @@ static bool senders_count_alone(const struct history *history)
             lowest = command;
             shared = false;
         } else if (command->seq == lowest->seq) {
-            shared |= command->sender != lowest->sender || command->sender_process != lowest->sender_process;
+            shared |= !have_same_sender(command, lowest);
         }
     }
     return shared;
+}
+
+/* Returns true if no sender chose a seq, and each process delivered consecutive seqs even where the sender
+ * changes. Two senders with the same first seq are then a conflict between replicas. */
+static bool seqs_are_positions(const struct history *history)
+{
+    bool sender_changes = false;
+
+    for (size_t p = 0; p < history->process_count; p++) {
+        const struct event *last = NULL;
+        for (size_t i = 0; i < history->processes[p].event_count; i++) {
+            uint32_t number = history->processes[p].events[i];
+            const struct event *line = &history->events[number];
+            if (line->command == HISTORY_NONE || line->seq == LOG_RECORD_NO_NUMBER) {
+                continue;
+            }
+            const struct command_record *command = &history->commands[line->command];
+            if (command->send_event == number) {
+                return false;
+            }
+            if (line->kind != EVENT_DELIVER) {
+                continue;
+            }
+            if (last != NULL && line->seq - 1 != last->seq) {
+                return false;
+            }
+            sender_changes |= last != NULL && !have_same_sender(command, &history->commands[last->command]);
+            last = line;
+        }
+    }
+    return sender_changes;
 }
 
 static void forget_seqs(struct history *history)
@@ -174,18 +213,21 @@ static void list_numbered(struct history *history)
 void history_complete(struct history *history)
 {
     history_find_sends(history);
-    if (history->by_pattern && senders_count_alone(history)) {
+    if (history->by_pattern && senders_count_alone(history) && !seqs_are_positions(history)) {
         forget_seqs(history);
     }
     list_numbered(history);
     match_transfers(history);
     history_set_clocks(history);
+    history_find_repeats(history);
     history_find_lives(history);
     find_subjects(history);
     history_order_sends(history);
+    history_find_roles(history);
     history_find_cuts(history);
     history_apply_cuts(history);
     history->running = history->running || is_running(history);
     history_find_gaps(history);
+    history_find_left_out(history);
     mark_late_interventions(history);
 }

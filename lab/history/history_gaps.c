@@ -1,4 +1,4 @@
-/* Finds the logs that are cut or wrongly joined. history_add.c finds the gaps in the middle of a log. */
+/* Finds the logs that are truncated, doubled or wrongly joined. history_add.c finds the gaps inside a log. */
 #include "common/base/words.h"
 #include "lab/history/history_steps.h"
 
@@ -34,6 +34,39 @@ static void check_tears(struct history *history)
                                 "%.*s: its last line, line %" PRIu32
                                 ", is cut, and no log shows that its node was killed",
                                 (int)file.length, file.bytes, tear->place.number);
+        }
+    }
+}
+
+/* ---- repeated lines ---- */
+
+static bool has_each_line_twice(const struct history *history, const struct process *process)
+{
+    for (size_t i = 0; i + 1 < process->event_count; i += 2) {
+        const struct event *one = &history->events[process->events[i]];
+        const struct event *next = &history->events[process->events[i + 1]];
+        if (one->kind != next->kind || one->command != next->command || one->wall_us != next->wall_us ||
+            one->ordem_local != next->ordem_local || one->seq != next->seq) {
+            return false;
+        }
+    }
+    return process->event_count > 0 && process->event_count % 2 == 0;
+}
+
+void history_find_repeats(struct history *history)
+{
+    for (uint32_t p = 0; p < history->process_count; p++) {
+        struct process *process = &history->processes[p];
+        struct text name = history_process_name(history, p);
+        if (process->delivery_count > 0 && has_each_line_twice(history, process)) {
+            /* If the log has only deliveries, the node may really have delivered each command twice. */
+            process->is_doubled = process->delivery_count < process->event_count;
+            history_add_problem(history, p, false,
+                                "%.*s's log has each line twice: its logger may have two handlers",
+                                (int)name.length, name.bytes);
+        } else if (process->repeated_line != 0) {
+            history_add_problem(history, p, false, "%.*s's log has a line twice: line %" PRIu32 " is a copy",
+                                (int)name.length, name.bytes, process->repeated_line);
         }
     }
 }
@@ -110,11 +143,11 @@ static void check_clients(struct history *history)
 /* ---- missing start and stop lines ---- */
 
 /* Returns false if the number of the life's first delivery shows that earlier ones are missing. */
-static bool counts_from_one(const struct history *history, const struct life *life)
+static bool has_first_delivery(const struct history *history, const struct life *life)
 {
     int64_t first = life->delivery_count > 0 ? history->events[life->deliveries[0]].ordem_local : 1;
 
-    return first == 1 || first == LOG_RECORD_NO_NUMBER;
+    return first == 0 || first == 1 || first == LOG_RECORD_NO_NUMBER;
 }
 
 /* Returns true if the last line of its file is cut, which check_tears reports. */
@@ -128,42 +161,41 @@ static bool is_torn(const struct history *history, const struct process *process
     return false;
 }
 
-/* Other programs may log no start or stop at all. A log without one is cut only if other logs have one. */
+/* Other programs may log no start or stop at all. A replica's log without one is cut only if the log of
+ * another replica has one, and has the same format. */
 static void check_ends(struct history *history)
 {
-    bool any_started = false;
-    bool any_stopped = false;
-    bool any_delivered = false;
-    bool has_volume = false; /* on a shared volume, a chat server that never led delivers nothing */
+    bool has_start[RECORD_FORMAT_COUNT] = {false};
+    bool has_stop[RECORD_FORMAT_COUNT] = {false};
 
     for (size_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
-        any_started |= process->life_count > 0 && process->starts > 0;
-        any_stopped |= process->role == ROLE_REPLICA && process->stopped;
-        any_delivered |= process->delivery_count > 0;
-        has_volume |= process->on_volume;
+        /* Excerpts of the original programs' logs are common, and their counters show what is missing. */
+        if (process->role == ROLE_REPLICA && process->format != RECORD_ORIGINAL) {
+            has_start[process->format] |= process->starts > 0;
+            has_stop[process->format] |= process->stopped;
+        }
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
         struct text name = history_process_name(history, p);
-        bool has_no_start = process->life_count > 0 && process->starts == 0;
-        if (has_no_start && (any_started || !counts_from_one(history, &process->lives[0]))) {
+        if (process->role != ROLE_REPLICA) {
+            continue;
+        }
+        if (process->starts == 0 &&
+            (has_start[process->format] || !has_first_delivery(history, &process->lives[0]))) {
             history_add_problem(
                 history, p, true,
                 "%.*s's log lacks its beginning (no start event): cut, or LOG_LEVEL quieter than info",
                 (int)name.length, name.bytes);
         }
-        bool ends_without_reason =
-            process->role == ROLE_REPLICA && !process->stopped && !process->last_life->crashed;
+        bool ends_without_reason = !process->stopped && !process->last_life->crashed;
         if (history->running || !ends_without_reason || is_torn(history, process)) {
             continue;
         }
-        if (any_stopped) {
+        if (has_stop[process->format]) {
             history_add_problem(history, p, true,
                                 "%.*s's log has no end (no stop event), and others have: it may be cut",
-                                (int)name.length, name.bytes);
-        } else if (process->delivery_count == 0 && any_delivered && !has_volume) {
-            history_add_problem(history, p, true, "%.*s's log has no deliver event and no stop event",
                                 (int)name.length, name.bytes);
         }
     }

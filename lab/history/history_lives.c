@@ -99,6 +99,12 @@ static bool may_repeat(const struct event *event)
     return uncounted || is_of_exercise || is_of_paxos || is_of_chat;
 }
 
+static void drop_delivery(struct history *history, struct process *log)
+{
+    log->delivery_count--;
+    history->has_copies = true;
+}
+
 /* Drops repeated lines, as in a log that was joined from overlapping pieces. */
 static void drop_copies(struct history *history, struct process *log)
 {
@@ -109,6 +115,10 @@ static void drop_copies(struct history *history, struct process *log)
     for (size_t i = 0; i < log->event_count; i++) {
         uint32_t number = log->events[i];
         const struct event *event = &history->events[number];
+        if (log->is_doubled && i % 2 == 1 && event->kind == EVENT_DELIVER) {
+            drop_delivery(history, log);
+            continue;
+        }
         if (may_repeat(event)) {
             log->events[kept++] = number;
             continue;
@@ -121,8 +131,7 @@ static void drop_copies(struct history *history, struct process *log)
             seen[place] = number;
             log->events[kept++] = number;
         } else if (event->kind == EVENT_DELIVER) {
-            log->delivery_count--;
-            history->has_copies = true;
+            drop_delivery(history, log);
         }
     }
     log->event_count = kept;
@@ -139,13 +148,13 @@ static bool restarts_unlogged(struct history *history, struct process *log, uint
 {
     int64_t ordem_local = history->events[number].ordem_local;
 
-    if (history->events[number].kind != EVENT_DELIVER || ordem_local <= 0) {
+    if (history->events[number].kind != EVENT_DELIVER || ordem_local < process_first_count(log)) {
         return false;
     }
     uint32_t *place = &counted[(size_t)ordem_local % room];
     bool again =
         *place != HISTORY_NONE && *place >= first && history->events[*place].ordem_local == ordem_local;
-    if (again && (log->starts > 0 || ordem_local > 1)) {
+    if (again && (log->starts > 0 || ordem_local > process_first_count(log))) {
         log->cut = history->incomplete = true;
     }
     *place = number;

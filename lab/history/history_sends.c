@@ -37,7 +37,9 @@ void history_find_sends(struct history *history)
             continue;
         }
         struct command_record *command = &history->commands[event->command];
-        bool passes_on = history->processes[event->process].role == ROLE_COORDINATOR;
+        const struct process *process = &history->processes[event->process];
+        bool passes_on = process->role == ROLE_COORDINATOR &&
+                         !text_is(history_text(history, process->role_name), "client");
         if (!passes_on && is_better_send(history, number, command->send_event)) {
             command->send_event = number;
         }

@@ -10,11 +10,17 @@ void history_find_sends(struct history *history);
 /* Converts all times to one clock, as far as the messages allow. (history_clocks.c) */
 void history_set_clocks(struct history *history);
 
+/* Records a problem for each log that repeats lines. (history_gaps.c) */
+void history_find_repeats(struct history *history);
+
 /* Splits the logs into lives, and finds how each life ended. (history_lives.c) */
 void history_find_lives(struct history *history);
 
 /* Chooses among the repeated sends of a command, and numbers each sender's commands. (history_sends.c) */
 void history_order_sends(struct history *history);
+
+/* Finds the clients and sequencers among the processes that state no such role. (history_roles.c) */
+void history_find_roles(struct history *history);
 
 /* Finds the links that were down when their processes stopped. (history_links.c) */
 void history_find_cuts(struct history *history);
@@ -24,6 +30,9 @@ void history_apply_cuts(struct history *history);
 
 /* Records a problem for each log that may lack its beginning or its end. (history_gaps.c) */
 void history_find_gaps(struct history *history);
+
+/* Lists the stuck replicas, and the files and processes without any event. (history_roles.c) */
+void history_find_left_out(struct history *history);
 
 /* ---- a helper of several steps ---- */
 

@@ -10,6 +10,14 @@ void explain_order_at(struct verdict *verdict, const struct life *life, uint32_t
     verdict_cite(verdict, life_delivery(life, earlier), life_delivery(life, later));
 }
 
+void explain_shared_number(struct verdict *verdict, uint32_t one, uint32_t other)
+{
+    verdict_explain(verdict, _("number {1} is {2} at {3} and {4} at {5}: the number was used twice"),
+                    the_count(verdict->history->events[one].seq), the_logged(one), the_writer(one),
+                    the_logged(other), the_writer(other));
+    verdict_cite(verdict, one, other);
+}
+
 /* Returns the process's first receive line for the command, or HISTORY_NONE. The command HISTORY_NONE matches
  * any. */
 static uint32_t find_arrival(const struct history *history, uint32_t process, uint32_t command)

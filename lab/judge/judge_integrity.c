@@ -43,6 +43,7 @@ static void find_duplicates(struct judging *judging, const struct life *life, st
         if (first != number) {
             const struct command_record *command = &history->commands[event->command];
             judging->ambiguous |= command->unnamed && command->sends == 0;
+            judging->repeats_content |= command->unnamed;
             if (verdict_break(verdict)) {
                 explain_duplicate(verdict, first, number);
             }

@@ -30,14 +30,44 @@ static void check_one_to_one(const struct history *history, struct verdict *verd
         const struct numbered *one = &history->numbered[i - 1];
         const struct numbered *other = &history->numbered[i];
         if (one->seq == other->seq && verdict_break(verdict)) {
-            uint32_t first = line_about(history, one->command);
-            uint32_t second = line_about(history, other->command);
-            verdict_explain(verdict, _("number {1} is {2} at {3} and {4} at {5}: the number was used twice"),
-                            the_count(one->seq), the_command(one->command), the_writer(first),
-                            the_command(other->command), the_writer(second));
-            verdict_cite(verdict, first, second);
+            explain_shared_number(verdict, line_about(history, one->command),
+                                  line_about(history, other->command));
         }
     }
+}
+
+bool deliveries_conflict(const struct history *history, uint32_t one, uint32_t other)
+{
+    uint32_t command = history->events[one].command;
+    const struct command_record *first = history_command_at(history, one);
+    const struct command_record *second = history_command_at(history, other);
+
+    if (command != history->events[other].command) {
+        return true;
+    }
+    return history->commands[command].named_by_seq &&
+           (first->type_name != second->type_name || first->key != second->key ||
+            first->value != second->value);
+}
+
+/* Where only the seq identifies a command, the history has two commands with one number as variants of one.
+ */
+static void check_contents(const struct history *history, struct verdict *verdict)
+{
+    bool *is_counted = memory_new_zeroed(history->command_count, sizeof *is_counted);
+
+    for (uint32_t number = 0; history->variant_count > 0 && number < history->event_count; number++) {
+        const struct event *line = &history->events[number];
+        if (line->kind != EVENT_DELIVER || is_counted[line->command]) {
+            continue;
+        }
+        uint32_t first = history->commands[line->command].delivery;
+        is_counted[line->command] = first != HISTORY_NONE && deliveries_conflict(history, first, number);
+        if (is_counted[line->command] && verdict_break(verdict)) {
+            explain_shared_number(verdict, first, number);
+        }
+    }
+    free(is_counted);
 }
 
 /* ---- epochs ---- */
@@ -112,7 +142,8 @@ static bool check_delivery(struct verdict *verdict, const struct life *life, uin
     const struct history *history = verdict->history;
     const struct event *event = &history->events[number];
     bool cut = history->processes[life->process].cut; /* In a cut log, a gap may only be a missing line. */
-    bool from_start = history->events[life->events[0]].kind == EVENT_START || event->ordem_local == 1;
+    bool from_start = history->events[life->events[0]].kind == EVENT_START ||
+                      event->ordem_local == process_first_count(&history->processes[life->process]);
     int64_t lowest = history->numbered[0].seq;
     int64_t first = from_start ? lowest : event->seq;
     int64_t expected = last != HISTORY_NONE ? history->events[last].seq + 1 : first;
@@ -168,6 +199,7 @@ void judge_gap_free(struct judging *judging, struct verdict *verdict)
         return;
     }
     check_one_to_one(history, verdict);
+    check_contents(history, verdict);
     for (size_t i = 0; i < history->numbered_count; i++) {
         check_epoch(verdict, &highest_epoch, history->commands[history->numbered[i].command].seq_event);
     }

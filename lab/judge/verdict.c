@@ -31,6 +31,11 @@ void verdict_cite_lines(struct verdict *verdict, const uint32_t *events, size_t 
 
 void verdict_doubt_effect(struct verdict *verdict, uint32_t command)
 {
+    if (command_is_set(&verdict->history->commands[command])) {
+        verdict_doubt_that(verdict, _("the logs do not show the value that a SET wrote to {1}"),
+                           the_name(verdict->history->commands[command].key));
+        return;
+    }
     verdict_doubt_that(verdict,
                        _("the effect of command {1} is unknown: the judge does not know its type, or it "
                          "lacks its key or value"),

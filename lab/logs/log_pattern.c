@@ -118,15 +118,25 @@ void log_patterns_free(struct log_patterns *patterns)
     free(patterns);
 }
 
-/* The lines of the Python systems that parts 1 to 4 descend from, and a common variant of them: "… [UUID] de
- * [SENDER] … SET(k, "v") | ordem_local=3". */
+#define ORIGINAL_HEAD                                                                                        \
+    "(?<time>\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d,\\d+) \\[\\w+\\] +\\[node=(?<node>[^\\]]+)\\]"
+#define ORIGINAL_SEQ " \\[seq=(?<seq>\\d+)\\]"
+#define ORIGINAL_IDS "\\[(?<uuid>[^\\]]+)\\] de \\[(?<sender>[^\\]]+)\\]"
+
+/* The lines of the Python systems that parts 1 to 4 descend from. */
 static const char *const known[] = {
-    "(?<time>\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d,\\d+) \\[\\w+\\] +\\[node=(?<node>[^\\]]+)\\].*"
-    "\\[(?<uuid>[^\\]]+)\\] de \\[(?<sender>[^\\]]+)\\].*?\\b(?<command>[A-Z]+)"
-    "(?:\\((?<key>.*?)(?:, (?<value>.*))?\\))? \\| ordem_local=(?<order>\\d+)",
-    "(?<time>\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d,\\d+) \\[\\w+\\] +\\[node=(?<node>[^\\]]+)\\].*? "
-    "(?<uuid>[0-9a-fA-F]{8}-[-0-9a-fA-F]{27}) de (?<sender>[^ :]+): (?<command>[A-Z]+)(?: (?<key>[^ ]+))?"
-    "(?: = (?<value>.*))? \\(ordem_local=(?<order>\\d+)\\)"};
+    /* Parts 1 to 3: … [UUID] de [SENDER] … SET(k, "v") | ordem_local=3 */
+    ORIGINAL_HEAD "(?:" ORIGINAL_SEQ ")?.*?" ORIGINAL_IDS ".*?\\b(?<command>[A-Z]+)"
+                  "(?:\\((?<key>.*?)(?:, (?<value>.*))?\\))? \\| ordem_local=(?<order>\\d+)",
+    /* Parte 4: [seq=3] [UUID] de [SENDER] -> SET(k) and free text */
+    ORIGINAL_HEAD ORIGINAL_SEQ " " ORIGINAL_IDS " -> (?<command>[A-Z]+)"
+                               "(?:\\((?<key>.*?)(?:, (?<value>.*))?\\))?(?: |$)",
+    /* A common variant: … UUID de SENDER: SET k = v (ordem_local=3) */
+    ORIGINAL_HEAD
+    ".*? (?<uuid>[0-9a-fA-F]{8}-[-0-9a-fA-F]{27}) de (?<sender>[^ :]+): "
+    "(?<command>[A-Z]+)(?: (?<key>[^ ]+))?(?: = (?<value>.*))? \\(ordem_local=(?<order>\\d+)\\)",
+    /* The first line of a node. */
+    ORIGINAL_HEAD " (?<start>Iniciando) \\S+ com ID=(?:.* role=(?<role>\\w+))?"};
 
 const struct log_patterns *log_patterns_known(void)
 {
@@ -207,12 +217,14 @@ static struct text event_of(const struct line_match *match)
 }
 
 /* The group `node`, else the container in Compose's prefix, else the name of the file. */
-static struct text node_of(const struct line_match *match, const struct log_line_reader *reader,
-                           struct text line)
+static struct text node_of(const struct line_match *match, struct log_line_reader *reader, struct text line)
 {
     struct text node = group_text(match, "node");
     const char *bar = memchr(line.bytes, '|', line.length);
 
+    if (node.length > 0 && reader->node_place.word == 0) {
+        reader->node_place = name_place_of(line, node);
+    }
     if (node.bytes == NULL && bar != NULL && bar > line.bytes && bar[-1] == ' ') {
         node = text_trim((struct text){line.bytes, (size_t)(bar - line.bytes)});
     }
@@ -264,6 +276,7 @@ static void name_command(struct log_line_reader *reader, struct text seq, struct
     }
     if (groups & BY_SEQ) {
         add_to_name(&reader->name, seq);
+        record->named_by_seq = true;
     } else {
         add_to_name(&reader->name, record->command_type);
         add_to_name(&reader->name, record->key);
@@ -279,7 +292,7 @@ static enum log_line_kind fill(struct log_line_reader *reader, const struct line
     struct text seq = group_text(match, "seq");
 
     *record = log_record_empty();
-    record->by_pattern = true;
+    record->format = RECORD_BY_PATTERN;
     record->ts = group_text(match, "time");
     record->event = event_of(match);
     record->node = node_of(match, reader, line);
@@ -294,6 +307,7 @@ static enum log_line_kind fill(struct log_line_reader *reader, const struct line
         return LOG_LINE_DAMAGED;
     }
     if (text_is_one_of(record->event, "start ready stop request enter leave leader elect")) {
+        record->role = group_text(match, "role");
         return LOG_LINE_RECORD;
     }
     if (record->command_type.bytes == NULL && record->value.bytes != NULL) {

@@ -109,6 +109,21 @@ static void add_history(cJSON *document, const struct history *history)
     }
 }
 
+static void add_left_out(cJSON *document, const struct history *history)
+{
+    static const char *const kinds[] = {[LEFT_OUT_REPLICA] = "replica",
+                                        [LEFT_OUT_UNCLEAR] = "unclear",
+                                        [LEFT_OUT_BY_DESIGN] = "not_a_replica",
+                                        [LEFT_OUT_OTHER_FILE] = "other_file"};
+    cJSON *list = cJSON_AddArrayToObject(document, "left_out");
+
+    for (size_t i = 0; i < history->left_out_count; i++) {
+        cJSON *object = document_add(list, NULL, cJSON_CreateObject());
+        document_add_text(object, "name", history_text(history, history->left_out[i].name));
+        cJSON_AddStringToObject(object, "kind", kinds[history->left_out[i].kind]);
+    }
+}
+
 cJSON *report_document(const struct report *report)
 {
     const struct judgement *judgement = &report->judgement;
@@ -130,6 +145,7 @@ cJSON *report_document(const struct report *report)
         add_difference(differences, report, &judgement->differences[d]);
     }
     cJSON_AddBoolToObject(document, "running", report->history.running);
+    add_left_out(document, &report->history);
     return document;
 }
 

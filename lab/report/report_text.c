@@ -358,6 +358,25 @@ static void print_silence(struct page *page)
     }
 }
 
+/* Names the clients, sequencers and files that are left out. Each possible replica is among the problems. */
+static void print_left_out(struct page *page)
+{
+    const struct history *history = &page->report->history;
+    struct buffer *line = &page->scratch;
+
+    buffer_clear(line);
+    for (size_t i = 0; i < history->left_out_count; i++) {
+        enum left_out_kind kind = history->left_out[i].kind;
+        if (kind == LEFT_OUT_BY_DESIGN || kind == LEFT_OUT_OTHER_FILE) {
+            buffer_add_string(line, line->length == 0 ? _("  not counted as replicas: ") : ", ");
+            buffer_add_text(line, history_text(history, history->left_out[i].name));
+        }
+    }
+    if (line->length > 0) {
+        print_scratch(page);
+    }
+}
+
 static void print_summary(struct page *page)
 {
     const struct judgement *judgement = &page->report->judgement;
@@ -385,6 +404,7 @@ static void print_summary(struct page *page)
     buffer_add_string(line, page->report->history.running ? _("; still running (no stop event)") : "");
     fputc('\n', page->out);
     print_scratch(page);
+    print_left_out(page);
     print_clients(page);
     print_interventions(page);
     print_silence(page);

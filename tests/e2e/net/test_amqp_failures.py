@@ -135,6 +135,8 @@ def test_a_silent_broker_is_noticed_and_the_loop_goes_on():
             probe.wait_for("state disconnected", before + 1)
             probe.ping()
         assert "silent for 2 s" in idle.lines("state disconnected")[lost[0]]
+        wait_until(lambda: idle.log("disconnect")[lost[0] :], "the disconnect line")
+        assert idle.log("disconnect")[lost[0]]["silent_ms"] >= 2000, "it includes the two missed heartbeats"
 
         idle.leave()
         patient.leave()  # still connected to a broker that does not answer

@@ -1,0 +1,249 @@
+#!/usr/bin/python3
+"""`lab compare` on other programs' logs: no node vanishes, and each log is judged by its own format."""
+
+import json
+import os
+import random
+import sys
+from pathlib import Path
+
+from ordem import lab, scratch_folder
+from tap import main
+from test_lab_compare_cases import judge, log, outcomes
+
+SEEDS = int(os.environ.get("SEEDS", "100"))
+LAYOUTS = ("folder", "files", "merged", "compose")
+
+
+def judge_logs(logs, *arguments, layout="folder"):
+    """Judges {process: lines} as a folder, as named files, as one file, or as Compose prints them."""
+    if layout in ("merged", "compose"):
+        prefix = "kv_{}  | " if layout == "compose" else ""
+        text = "".join(f"{prefix.format(name)}{line}\n" for name, lines in logs.items() for line in lines)
+        return judge(*arguments, text=text)
+    with scratch_folder() as folder:
+        paths = [f"{folder}/{name}.log" for name in logs]
+        for path, lines in zip(paths, logs.values()):
+            Path(path).write_text("".join(line + "\n" for line in lines), encoding="utf-8")
+        return judge(*arguments, *(paths if layout == "files" else [folder]))
+
+
+def left_out(found):
+    return {item["name"].removeprefix("kv_").removesuffix(".log"): item["kind"] for item in found["left_out"]}
+
+
+def holding(found):
+    return {name for name, verdict in found["verdicts"].items() if verdict["outcome"] == "holds"}
+
+
+# ---- random logs ----
+
+
+class RandomRun:
+    """Replicas that apply the commands of one client, in a random format."""
+
+    def __init__(self, seed):
+        self.random = draw = random.Random(seed)
+        self.layout = draw.choice(LAYOUTS)
+        self.is_json, self.has_ends = draw.random() < 0.4, draw.random() < 0.5
+        self.time_group, self.id_group = draw.choice(["?<time>", ""]), draw.choice(["?<uuid>", ""])
+        names = draw.choice([["node1", "node2", "node3", "node10"], ["ana", "bia", "caio", "davi"], "1234"])
+        self.replicas = list(names[: draw.randint(3, 4)])
+        self.keys = draw.choices("xyz", k=12)
+        self.commands = list(range(1, draw.randint(2, 9)))
+        self.logs = {}
+        for name in self.replicas:
+            order = draw.sample(self.commands, len(self.commands)) if draw.random() < 0.1 else self.commands
+            self.logs[name] = self.life(name, "deliver", order, self.has_ends)
+
+    def line(self, second, name, event, command=None):
+        time = f"2026-01-01T10:00:{second:02}Z"
+        if not self.is_json:
+            return f"{time} [{name}] {event}" + (
+                f" m{command} {self.keys[command]}={command}" if command else ""
+            )
+        record = {"ts": time, "node": name, "event": event}
+        if command:
+            record |= {"message_uuid": f"m{command}", "command_type": "SET"}
+            record |= {"key": self.keys[command], "value": command}
+        return json.dumps(record)
+
+    def life(self, name, event, commands, has_ends):
+        lines = [self.line(second, name, event, command) for second, command in enumerate(commands, 1)]
+        if has_ends:
+            return [self.line(0, name, "start"), *lines, self.line(30, name, "stop")]
+        return [self.line(0, name, "listening"), *lines]
+
+    def judge(self):
+        pattern = (
+            rf"({self.time_group}\S+) \[(?<node>\w+)\] (?<event>start|stop|send|deliver)"
+            rf"( ({self.id_group}m\d+) (?<key>\w)=(?<value>\d+))?"
+        )
+        logs = dict(self.random.sample(list(self.logs.items()), len(self.logs)))
+        return judge_logs(logs, *([] if self.is_json else ["--lines", pattern]), layout=self.layout)
+
+
+def test_the_complete_log_of_a_client_takes_no_tick_away():
+    ticks = 0
+    for seed in range(SEEDS):
+        run = RandomRun(seed)
+        before = holding(run.judge())
+        client = run.random.choice(["client1", "cliente", "writer", "zeca"])
+        unanswered = run.random.choice([[], [11], run.commands[-1:]])  # a new command, or a retry
+        run.logs[client] = run.life(client, "send", run.commands + unanswered, run.random.random() < 0.5)
+        found = run.judge()
+        assert before <= holding(found) and client in left_out(found), (seed, before, found)
+        ticks += len(before & {"total_order", "convergence"})
+    assert ticks > SEEDS
+
+
+def test_a_replica_without_its_deliveries_is_named():
+    for seed in range(SEEDS):
+        run = RandomRun(seed)
+        stuck = run.random.choice(run.replicas)
+        run.logs[stuck] = run.life(stuck, "deliver", [], run.has_ends)
+        found = run.judge()
+        verdict = found["convergence"]
+        assert stuck in left_out(found) or f"; {stuck} has delivered nothing" in verdict["finding"], (
+            seed,
+            found,
+        )
+        if verdict["outcome"] == "holds":
+            is_known = run.has_ends or stuck.startswith("node")
+            assert not is_known and "left out" in verdict["finding"] and found["problems"], (seed, found)
+
+
+# ---- who is a replica ----
+
+BOTH_DELIVER = "a start; b start; a send a1; a deliver a1; b deliver a1"
+
+
+def test_the_role_or_the_events_of_a_process_show_what_it_is():
+    for script, kind in (
+        ('s start role="sequenciador"; s stop', "not_a_replica"),
+        ("s start; s invoke a1; s stop", "not_a_replica"),
+        ("s receive a1; s send a1", "unclear"),
+    ):
+        found = judge(text=log(f"{BOTH_DELIVER}; {script}; a stop; b stop"))
+        assert (found["status"], left_out(found)) == (0, {"s": kind}), (script, found)
+
+    for name, role in ("c", ""), ("client", 'role="node"'):
+        found = judge(text=log(f"{name} start {role}; {BOTH_DELIVER}; a stop; b stop; {name} stop"))
+        assert found["delivery"]["outcome"] == found["convergence"]["outcome"] == "violated", found
+
+
+def test_a_replica_that_is_down_at_the_end_is_named():
+    found = judge(text=log(f'c start; lab kill target="c"; {BOTH_DELIVER}; a stop; b stop'))
+    assert found["status"] == 0 and "c was down at the end" in found["convergence"]["finding"], found
+
+
+def test_the_screen_names_each_file_that_is_left_out():
+    with scratch_folder() as folder:
+        Path(folder, "all.jsonl").write_text(log(f"{BOTH_DELIVER}; a stop; b stop"), encoding="utf-8")
+        for name in "notes.txt", "sequencer.log", "caio.log":
+            Path(folder, name).write_text("listening\n", encoding="utf-8")
+        status, out, _ = lab("compare", folder)
+    assert (
+        status == 0 and "replicas: notes.txt, sequencer.log" in out and "! caio.log is left out" in out
+    ), out
+
+
+# ---- the original programs ----
+
+
+def original(node, count, role="", second=0):
+    """The log of an original node that applies `count` commands: of Parte 4 with a role, else of Parte 3."""
+    messages = [f"Iniciando nó com ID={node}" + (f" role={role}" if role else "")]
+    for n in range(1, count + 1):
+        command = "[leader] -> SET(x) feito" if role else f'[a] -> SET(x, "a{n}") | ordem_local={n}'
+        messages.append(f"[seq={n}] [a{n}] de {command}")
+    return [
+        f"2026-01-01 10:00:{second + 3 * i:02},500 [INFO] [node={node}] {text}"
+        for i, text in enumerate(messages)
+    ]
+
+
+# Tier: edit
+def test_a_stuck_original_node_counts_and_its_sequencer_does_not():
+    logs = {name: original(name, 2) for name in "abc"}
+    logs["sequencer"] = ["2026-01-01 10:00:00,000 [INFO] [comp=sequencer] pronto"]
+    for layout in LAYOUTS:
+        found = judge_logs(logs, layout=layout)
+        assert {"total_order", "convergence", "gap_free_seq"} <= holding(found), found
+        assert left_out(found) == {"sequencer": "not_a_replica"} and not found["running"], found
+
+        found = judge_logs(logs | {"c": original("c", 0)}, layout=layout)
+        assert found["nodes"] == 3 and left_out(found)["c"] == "replica", found
+        assert holding(found) & {"total_order", "convergence"} == {"total_order"}, found
+
+    restarted = judge_logs(logs | {"c": logs["c"] + original("c", 0, second=20)})
+    assert "c crashed and started again" in restarted["convergence"]["story"], restarted
+
+
+def test_the_original_parte4_is_read():
+    logs = {name: original(name, 3, "follower") for name in "ab"} | {
+        "leader": original("leader", 0, "leader")
+    }
+    found = judge_logs(logs, layout="files")
+    assert holding(found) == {"no_duplicates", "total_order", "gap_free_seq"}, found
+    assert left_out(found) == {"leader": "unclear"} and "value" in found["convergence"]["finding"], found
+
+    del logs["b"][2]
+    assert judge_logs(logs)["gap_free_seq"]["outcome"] == "violated"
+
+
+def test_only_a_log_of_the_same_format_shows_that_another_is_truncated():
+    ours = log(f"{BOTH_DELIVER}; a stop; b stop").splitlines()
+    for python in original("c", 1), original("c", 1)[1:]:
+        found = judge_logs({"ours": ours, "c": [line.replace("[seq=1] ", "") for line in python]})
+        assert (found["status"], found["nodes"], found["problems"]) == (0, 3, []), found
+    assert "b's log has no end" in judge_logs({"ours": ours[:-1]})["problems"][0]
+
+
+def test_doubled_lines_suggest_two_handlers():
+    for role in "", "follower":
+        doubled = [line for line in original("b", 3, role) for _ in range(2)]
+        found = judge_logs({"a": original("a", 3, role), "b": doubled})
+        assert len(found["problems"]) == 1 and "two handlers" in found["problems"][0], found
+        assert "violated" not in outcomes(found) and "no_duplicates" not in holding(found), found
+
+    lines = original("b", 3)
+    assert judge_logs({"b": lines + lines[-1:]})["problems"] == ["b's log has a line twice: line 5 is a copy"]
+
+
+# ---- numbers ----
+
+
+def judge_numbered(group, a, b):
+    pattern = rf"(?<{group}>\d) (?<key>\w)=(?<value>\w)( from (?<sender>\w))?( id (?<uuid>\w))?"
+    return judge_logs({"a": a.split(", "), "b": b.split(", ")}, "--lines", pattern)
+
+
+def test_a_counter_may_begin_at_zero():
+    whole = "0 x=A, 1 x=B, 2 x=C"
+    found = judge_numbered("order", whole, whole)
+    assert {"total_order", "convergence"} <= holding(found) and not found["problems"], found
+    assert "from 0 to 2" in judge_numbered("order", whole, "0 x=A, 2 x=C")["problems"][0]
+
+
+def test_two_commands_under_one_number_break_total_order_and_gap_free_seq():
+    for a, b in (
+        ("1 x=A, 2 x=B", "1 x=B, 2 x=A"),
+        ("1 x=A", "1 y=A"),
+        ("1 x=A from p, 2 x=B from q", "1 x=B from q, 2 x=A from p"),
+        ("1 x=A id a, 2 x=B id b, 3 x=C id c", "1 x=A id a, 2 x=B id b, 3 x=D id d"),
+    ):
+        found = judge_numbered("seq", a, b)
+        for name in "total_order", "gap_free_seq":
+            assert "the number was used twice" in found[name].get("story", ""), (a, b, found)
+        assert {"total_order", "gap_free_seq"} <= holding(judge_numbered("seq", a, a))
+
+
+def test_total_order_says_when_it_had_nothing_to_compare():
+    for other, is_empty in ("1 x=A, 2 x=C", True), ("1 x=A, 2 x=B", False):
+        verdict = judge_numbered("order", "1 x=A, 2 x=B", other)["total_order"]
+        assert verdict["outcome"] == "holds" and ("nothing to compare" in verdict["finding"]) == is_empty
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
