@@ -68,10 +68,7 @@ static enum cell_outcome judge_drill(struct drill_logs logs)
     write_log(&run, "lab", LINE(6, "lab", "restart", "\"target\":\"node2\""));
 
     matrix_init(&matrix, true);
-    const struct matrix_row *row = matrix.rows;
-    while (strcmp(row->part, logs.part) != 0) {
-        row++;
-    }
+    const struct matrix_row *row = matrix_find_row(&matrix, logs.part);
     bool is_repeated = matrix_add_run(&matrix, run.directory, true, &error) == MATRIX_REPEAT;
     if (is_repeated) {
         assert_int_equal(row->runs, 0);
@@ -205,16 +202,61 @@ static void large_figures_keep_their_columns_apart(void **state)
         .part = "paxos",
         .title = "Paxos",
         .is_measured = true,
-        .price = {.messages = 6, .p50_us = 228460, .p99_us = 12345600, .rate = 1e7}};
+        .price = {.messages = 6, .hops = 2, .p50_us = 228460, .p99_us = 12345600, .rate = 1e7}};
     char shown[1024] = "";
     const struct page page = {.out = fmemopen(shown, sizeof shown, "w")};
 
     matrix_print_row(&page, &row);
     fclose(page.out);
-    assert_non_null(strstr(shown, " 6.0 228.5  12346 10000000\n"));
+    assert_non_null(strstr(shown, " 6.0      2 228.5  12346 10000000\n"));
 }
 
-UNIT_MAIN(cmocka_unit_test(large_figures_keep_their_columns_apart),
+/* ---- hops ---- */
+
+/* Two writes are sent at second 1, and node1 delivers them at once. Each message is delayed by 3 seconds. */
+static int count_hops(const char *node2)
+{
+    static struct matrix matrix;
+    struct run_options run = run_options_default("parte1");
+    struct error error;
+
+    snprintf(run.directory, sizeof run.directory, "/tmp/ordem-test-XXXXXX");
+    assert_non_null(mkdtemp(run.directory));
+    run.members[MEMBER_NODE] = 2;
+    run.counts_hops = true;
+    run.network.delay_min_ms = run.network.delay_max_ms = 3000;
+    assert_int_equal(run_write_description(&run, &error), 0);
+    write_log(&run, "node1", START(0, "node1"));
+    write_log(&run, "node1", LINE(1, "node1", "send", WRITE("a", "x")) DELIVER(1, "node1", "a", "x"));
+    write_log(&run, "node1", LINE(1, "node1", "send", WRITE("b", "x")) DELIVER(1, "node1", "b", "x"));
+    write_log(&run, "node2", START(0, "node2"));
+    write_log(&run, "node2", node2);
+
+    matrix_init(&matrix, true);
+    int code = matrix_add_run(&matrix, run.directory, true, &error);
+    int hops = matrix_find_row(&matrix, "parte1")->price.hops;
+    assert_int_equal(code, hops < 0 ? MATRIX_REPEAT : 0);
+    matrix_free(&matrix);
+    directory_remove(run.directory, &error);
+    return hops;
+}
+
+static void hops_are_those_of_the_fastest_write_to_the_last_replica(void **state)
+{
+    (void)state;
+    assert_int_equal(count_hops(DELIVER(4, "node2", "a", "x") DELIVER(9, "node2", "b", "x")), 1);
+    assert_int_equal(count_hops(DELIVER(8, "node2", "b", "x")), 2);
+}
+
+static void hops_are_not_guessed(void **state)
+{
+    (void)state;
+    assert_int_equal(count_hops(DELIVER(6, "node2", "a", "x")), -1);
+    assert_int_equal(count_hops(""), -1);
+}
+
+UNIT_MAIN(cmocka_unit_test(hops_are_those_of_the_fastest_write_to_the_last_replica),
+          cmocka_unit_test(hops_are_not_guessed), cmocka_unit_test(large_figures_keep_their_columns_apart),
           cmocka_unit_test(a_silence_that_began_before_the_kill_proves_nothing),
           cmocka_unit_test(a_silence_on_a_slow_machine_proves_nothing),
           cmocka_unit_test(one_missing_answer_counts_unless_the_machine_was_slow),
