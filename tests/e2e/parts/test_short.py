@@ -321,6 +321,7 @@ static void join(void)
     multicast_join(receive_once);
     control_listen(on_control);
     multicast_send(control_new("hello"));
+    multicast_send(control_new("hello")); /* the screens show it once */
 }
 
 int main("""
@@ -338,7 +339,7 @@ def test_a_control_message_is_not_logged_and_exit_waits_only_for_new_commands():
         ana.type("SET x 1")
         bia.wait_for_events("deliver")
         unedited.wait_for_text("The control message hello was ignored", 2)
-        assert "control  hello" in ana.screen() and len(unedited.events("deliver")) >= 1
+        assert ana.screen().count("control  hello") == 1 and len(unedited.events("deliver")) >= 1
         assert all("key" in event for event in ana.events("send") + unedited.events("deliver"))
 
         ana.kill()
