@@ -104,12 +104,13 @@ struct cluster_engine {
     unsigned scene_properties; /* a bit for each violation that a scene can show */
     const char *scene_part;
     const char *legend; /* explains the notation of stories, in English; may be NULL */
-
-    /* A run starts real processes, so the search limits its time and its shrinking. It saves one run: that of
-     * the first violated property, with all its steps. A replay may drop or add steps. */
-    bool is_costly;
-    unsigned decisive; /* a bit for each property after whose violation a costly search need not go on */
 };
+
+/* Ends the search without a verdict, because the engine cannot make this run. The rule is not at fault. */
+_Noreturn void cluster_give_up(const char *reason);
+
+/* Writes the reason for a fork that has just failed. */
+void cluster_explain_fork(char reason[SHORT_STRING_MAX]);
 
 extern const struct cluster_engine paxos_engine, parte5_engine;
 

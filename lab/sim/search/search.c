@@ -9,9 +9,13 @@
 #include "common/memory.h"
 #include "common/system/directory.h"
 #include "common/system/file.h"
+#include "lab/base/progress.h"
 #include "lab/base/subprocess.h"
+#include "lab/base/wrap.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <math.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -21,18 +25,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define CANDIDATES     3 /* each share shrinks this many failing runs of a property, and keeps the shortest */
-#define FAILURES_MAX   25 /* a share ends a stage after this many failing runs, because they are slow */
-#define REORDER_PASSES 2  /* each pass tries to move every step to every place */
-#define RUN_SECONDS    2  /* of processor time */
-#define LONG_SECONDS   20 /* of a costly run, and of the replay of a random schedule, which also shrinks it */
-
-/* The limits for a costly engine. Usually only the count is reached, so a seed gives the same answer again.
- * The times are a share's processor time: with them, a search takes at most ten seconds on two cores. */
-#define COSTLY_REPLAYS   300 /* to shrink one run, or to reorder it */
-#define COSTLY_SEARCH_S  2.4
-#define COSTLY_SHRINK_S  3.4 /* with the search */
-#define COSTLY_REORDER_S 0.4
+#define FAILURES_MAX   25     /* a share ends a stage after this many failing runs, because they are slow */
+#define REORDER_PASSES 2      /* each pass tries to move every step to every place */
+#define LONG_SECONDS   20     /* of CPU time, for the replay of a random schedule, which also shrinks it */
+#define PROGRESS_US    100000 /* between two drawings of the progress bar */
 
 static struct cluster_search *search; /* in shared memory */
 static struct search_share *share;    /* the one that this process works on */
@@ -42,11 +38,11 @@ static bool is_script(const struct cluster_run *run)
     return run->stage < search->engine->scripted_stages;
 }
 
-/* ---- the limits of a costly engine ---- */
+/* ---- limits ---- */
 
 static struct {
-    unsigned replays;
-    double seconds;
+    uint64_t replays;
+    double until_s;
 } allowed;
 
 static double seconds_of(int who)
@@ -58,24 +54,26 @@ static double seconds_of(int who)
            (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
 }
 
-static bool has_time(double seconds)
+static double used_seconds(void)
 {
-    return !search->engine->is_costly || seconds_of(RUSAGE_SELF) + seconds_of(RUSAGE_CHILDREN) < seconds;
+    return seconds_of(RUSAGE_SELF) + seconds_of(RUSAGE_CHILDREN);
+}
+
+static bool has_time(double until_s)
+{
+    return isinf(until_s) || used_seconds() < until_s;
 }
 
 static void allow_replays(double seconds)
 {
-    allowed.replays = COSTLY_REPLAYS;
-    allowed.seconds = seconds;
+    allowed.replays = search->limits->replays;
+    allowed.until_s = used_seconds() + seconds;
 }
 
 /* Counts a replay, if the limits allow it. */
 static bool may_replay(void)
 {
-    if (!search->engine->is_costly) {
-        return true;
-    }
-    if (allowed.replays == 0 || !has_time(allowed.seconds)) {
+    if (allowed.replays == 0 || !has_time(allowed.until_s)) {
         return false;
     }
     allowed.replays--;
@@ -88,10 +86,9 @@ static bool may_replay(void)
 static unsigned run_current(unsigned fatal, bool recorded)
 {
     bool shrinks = share->current.replays && !is_script(&share->current);
-    bool is_long = shrinks || search->engine->is_costly;
+    unsigned seconds = shrinks ? LONG_SECONDS : search->limits->run_s;
 
-    setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = is_long ? LONG_SECONDS : RUN_SECONDS},
-              NULL);
+    setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = seconds}, NULL);
     recorder.tolerated = is_script(&share->current) ? ~fatal : 0;
     recorder_begin(recorded);
     return search->engine->run(&share->current);
@@ -165,12 +162,12 @@ static void reorder(struct property_result *result, unsigned property)
 {
     size_t count = result->smallest.count;
 
-    allow_replays(COSTLY_REORDER_S);
+    allow_replays(search->limits->reorder_s);
     for (size_t i = 0; i < REORDER_PASSES * count * count; i++) {
         struct cluster_run moved = result->smallest;
         size_t from = i / count % count;
         size_t to = i % count;
-        if (search->engine->is_costly && !joins_its_like(&moved, from, to)) {
+        if (!search->limits->tries_all_moves && !joins_its_like(&moved, from, to)) {
             continue;
         }
         move_step(&moved, from, to);
@@ -194,11 +191,10 @@ static bool is_simpler(unsigned stage, size_t length, const struct property_resu
 static void add_failure(struct cluster_run run, unsigned property)
 {
     struct property_result *result = &share->of[property];
-    unsigned candidates = search->engine->is_costly ? 1 : CANDIDATES;
 
-    if (result->tally.broken < candidates && is_simpler(run.stage, 0, result)) {
+    if (result->tally.broken < search->limits->candidates && is_simpler(run.stage, 0, result)) {
         run.replays = is_script(&run);
-        allow_replays(COSTLY_SHRINK_S);
+        allow_replays(search->limits->shrink_s);
         shrink(&run, property, false);
         shrink(&run, property, true);
         violates(&run, property, true);
@@ -236,22 +232,28 @@ static bool count_run(unsigned stage, uint64_t seed)
 static bool may_go_on(void)
 {
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-        if ((search->engine->decisive & 1U << p) != 0 && share->of[p].tally.broken > 0) {
+        if ((search->limits->decisive & 1U << p) != 0 && share->of[p].tally.broken > 0) {
             return false;
         }
     }
-    share->ran_out_of_time = !has_time(COSTLY_SEARCH_S);
+    share->ran_out_of_time = !has_time(search->limits->search_s);
     return !share->ran_out_of_time && !search->found;
 }
 
-/* Makes the runs of one share. A smaller TRY_RUNS leaves out the last runs of each stage. */
-static void run_stages(unsigned number)
+/* A smaller TRY_RUNS leaves out the last runs of each stage. */
+static uint64_t runs_of_stage(unsigned stage)
 {
     const char *wanted = config_text(TRY_RUNS_VARIABLE, NULL);
     uint64_t effort = wanted != NULL ? strtoull(wanted, NULL, 10) : USUAL_RUNS;
 
+    return search->engine->runs[stage] * effort / USUAL_RUNS;
+}
+
+/* Makes the runs of one share. */
+static void run_stages(unsigned number)
+{
     for (unsigned stage = 0; stage < CLUSTER_STAGES; stage++) {
-        uint64_t runs = search->engine->runs[stage] * effort / USUAL_RUNS;
+        uint64_t runs = runs_of_stage(stage);
         unsigned failures = 0;
         for (uint64_t i = 1 + number; i <= runs && failures < FAILURES_MAX && may_go_on(); i += SHARES) {
             failures += count_run(stage, search->seed + i);
@@ -297,7 +299,7 @@ static void save_smallest(unsigned property)
                  _("This run has failed once, and not again. The program does not do the same twice"));
     }
     memcpy(result->finding, recorder.finding, sizeof recorder.finding);
-    recorder_add_story(&text, search->engine->is_costly ? RECORDER_WHOLE_LINES : RECORDER_STORY_LINES);
+    recorder_add_story(&text, search->limits->story_lines);
     text_copy(result->story, sizeof result->story, buffer_text(&text));
     buffer_clear(&text);
     buffer_add(&text, (const char *)&result->smallest, sizeof result->smallest);
@@ -323,7 +325,7 @@ static void save_share(unsigned number)
     unsigned broken = 0;
 
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-        bool is_passed_over = search->engine->is_costly && p != cluster_find_shown(search);
+        bool is_passed_over = search->limits->saves_only_first && p != cluster_find_shown(search);
         if (search->sum.of[p].tally.broken == 0 || is_passed_over) {
             continue;
         }
@@ -334,17 +336,43 @@ static void save_share(unsigned number)
     }
 }
 
+/* ---- a search without a verdict ---- */
+
+static void print_obstacle(const char *reason)
+{
+    struct buffer lines = {0};
+
+    wrap_paragraph(&lines, "lab: ", reason);
+    fputs(buffer_string(&lines), stderr);
+    buffer_free(&lines);
+}
+
+void cluster_give_up(const char *reason)
+{
+    text_copy(share->obstacle, sizeof share->obstacle, text_of(reason));
+    print_obstacle(reason); /* for --again; the parent of a share prints its obstacle */
+    exit(OUTCOME_UNKNOWN);
+}
+
+void cluster_explain_fork(char reason[SHORT_STRING_MAX])
+{
+    string_format(reason,
+                  _("cannot start a process (%s). Close some programs, or raise the limit of processes "
+                    "(ulimit -u)."),
+                  strerror(errno));
+}
+
 /* ---- the program ---- */
 
-/* Starts a child that does `job` for a share, and writes its output to a file. */
+/* Starts a child that does `job` for a share, and writes its output to a file. Returns -1 if it cannot, and
+ * the share then has an obstacle. */
 static pid_t start_child(void (*job)(unsigned), unsigned number, const char *output)
 {
     search->shares[number].finished = false;
     pid_t child = fork();
 
     if (child < 0) {
-        perror("lab try");
-        exit(OUTCOME_UNKNOWN);
+        cluster_explain_fork(search->shares[number].obstacle);
     }
     if (child == 0) {
         int file = open(output, O_WRONLY | O_CREAT | O_TRUNC, 0666);
@@ -352,7 +380,7 @@ static pid_t start_child(void (*job)(unsigned), unsigned number, const char *out
         share = &search->shares[number];
         if (file >= 0 && dup2(file, STDOUT_FILENO) >= 0 && dup2(file, STDERR_FILENO) >= 0) {
             job(number);
-            share->finished = true;
+            share->finished = share->obstacle[0] == '\0';
         }
         _exit(EXIT_SUCCESS);
     }
@@ -373,12 +401,22 @@ static void repeat_crash(unsigned number)
     run_current(0, true);
 }
 
+/* Repeats the run with its story, which also adds the line of the source to an obstacle. */
 static void report_crash(unsigned number, int status)
 {
     const char *path = cluster_saved_path(search, "crash", ".txt");
     const char *cause = "exit";
+    const char *obstacle = search->shares[number].obstacle;
+    pid_t child = start_child(repeat_crash, number, path);
 
-    waitpid(start_child(repeat_crash, number, path), NULL, 0);
+    if (child > 0) {
+        waitpid(child, NULL, 0);
+    }
+    if (obstacle[0] != '\0') {
+        memcpy(search->sum.obstacle, obstacle, sizeof search->sum.obstacle);
+        print_obstacle(obstacle);
+        return;
+    }
     if (WIFSIGNALED(status)) {
         cause = WTERMSIG(status) == SIGVTALRM ? _("an endless loop") : strsignal(WTERMSIG(status));
     }
@@ -387,6 +425,37 @@ static void report_crash(unsigned number, int status)
     if (subprocess_run(&(struct subprocess){LIST_OF("tail", "-n", "10", "--", path)}) == 0) {
         printf(_("\n  All steps: %s\n"), path);
     }
+}
+
+static void draw_progress(void)
+{
+    uint64_t done = 0;
+    uint64_t total = 0;
+
+    for (unsigned i = 0; i < SHARES; i++) {
+        done += search->shares[i].runs;
+    }
+    for (unsigned stage = 0; stage < CLUSTER_STAGES; stage++) {
+        total += runs_of_stage(stage);
+    }
+    progress_draw(search->progress_label, (unsigned)done, (unsigned)total);
+}
+
+/* Returns false if there is no such child. */
+static bool await_child(pid_t child, int *status)
+{
+    if (child < 0) {
+        return false;
+    }
+    if (search->progress_label == NULL || !isatty(STDERR_FILENO)) {
+        return waitpid(child, status, 0) > 0;
+    }
+    while (waitpid(child, status, WNOHANG) == 0) {
+        draw_progress();
+        usleep(PROGRESS_US);
+    }
+    progress_clear();
+    return true;
 }
 
 /* Does `job` for all shares at once. If the rule crashes, reports the crash of the first share and returns
@@ -400,13 +469,15 @@ static bool run_shares(void (*job)(unsigned))
     for (unsigned i = 0; i < SHARES; i++) {
         children[i] = start_child(job, i, "/dev/null");
     }
-    while (finished < SHARES && waitpid(children[finished], &status, 0) > 0 &&
+    while (finished < SHARES && await_child(children[finished], &status) &&
            search->shares[finished].finished) {
         finished++;
     }
     for (unsigned i = finished + 1; i < SHARES; i++) {
-        kill(children[i], SIGKILL);
-        waitpid(children[i], NULL, 0);
+        if (children[i] > 0) {
+            kill(children[i], SIGKILL);
+            waitpid(children[i], NULL, 0);
+        }
     }
     if (finished < SHARES) {
         report_crash(finished, status);
@@ -463,6 +534,7 @@ bool cluster_search_run(struct cluster_search *searched)
 
     search = searched;
     if (directory_make(cluster_saved_path(search, "", ""), "cd", &error) != 0) {
+        text_copy(search->sum.obstacle, sizeof search->sum.obstacle, text_of(error.words));
         fprintf(stderr, "lab: %s\n", error.words);
         return false;
     }
@@ -495,6 +567,18 @@ static int search_and_answer(bool is_json)
     return cluster_find_shown(search) < CLUSTER_PROPERTIES ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
 }
 
+/* These runs are only calls of functions, so the search can afford every replay. */
+static const struct search_limits limits_for_rules = {
+    .run_s = 2,
+    .search_s = INFINITY,
+    .candidates = 3,
+    .replays = UINT64_MAX,
+    .shrink_s = INFINITY,
+    .reorder_s = INFINITY,
+    .tries_all_moves = true,
+    .story_lines = RECORDER_STORY_LINES,
+};
+
 int cluster_main(const struct cluster_engine *engine, bool is_impure, int argc, char **argv)
 {
     enum { TASK = 1, FORM, RULE, SEED, VARIANT }; /* the positions of the arguments */
@@ -513,6 +597,7 @@ int cluster_main(const struct cluster_engine *engine, bool is_impure, int argc, 
     search = cluster_search_new(
         (struct cluster_search){.engine = engine,
                                 .task = cluster_task_find(argv[TASK]),
+                                .limits = &limits_for_rules,
                                 .program = argv[0],
                                 .rule = argv[RULE],
                                 .seed = strtoull(argv[SEED], NULL, 10),

@@ -1,9 +1,10 @@
-/* The answer of `lab try paxos` and `lab try parte5`, as text or as JSON. */
+/* The output of a search, as text or as JSON. */
 #include "lab/sim/search/search.h"
 
 #include "common/config.h"
 #include "common/system/file.h"
 #include "lab/base/program_image.h"
+#include "lab/base/wrap.h"
 
 #include <inttypes.h>
 
@@ -40,7 +41,7 @@ unsigned cluster_find_shown(const struct cluster_search *search)
 
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
         const struct property_result *result = &search->sum.of[p];
-        if (result->tally.broken > 0 && search->engine->is_costly) {
+        if (result->tally.broken > 0 && search->limits->saves_only_first) {
             return p;
         }
         if (result->tally.broken > 0 &&
@@ -51,22 +52,63 @@ unsigned cluster_find_shown(const struct cluster_search *search)
     return shown;
 }
 
-static void print_smallest(const struct cluster_search *search, unsigned property)
-{
-    const struct cluster_property *about = &search->task->properties[property];
-    const struct property_result *result = &search->sum.of[property];
-    const char *lab = config_text(TRY_LAB_VARIABLE, "lab");
+/* ---- the pieces that `lab try PART --short` also prints ---- */
 
-    printf(_("\n  The smallest run found that breaks \"%s\":\n"), _(about->title));
-    printf("%s  ✗ %s.\n\n", result->story, result->finding);
-    if (search->engine->legend != NULL) {
-        printf("  %s\n", _(search->engine->legend));
-    }
-    printf(_("  All steps: %s try %s --again %s"), lab, search->task->name, about->name);
+void cluster_print_held(struct try_tally tally)
+{
+    printf(_("held in %" PRIu64 " runs"), tally.held);
+    putchar('\n');
+}
+
+void cluster_print_command(const struct cluster_search *search, const char *label, const char *options)
+{
+    printf("  %s%s try %s %s", label, config_text(TRY_LAB_VARIABLE, "lab"), search->task->name, options);
     if (search->rule[0] != '\0') {
         try_print_argument(stdout, "--rule", search->rule);
     }
-    printf(_("\n  Picture:   %s\n"), cluster_saved_path(search, about->name, ".html"));
+    putchar('\n');
+}
+
+void cluster_print_smallest(const struct cluster_search *search, unsigned property, const char *title,
+                            const char *legend, const char *again)
+{
+    const struct property_result *result = &search->sum.of[property];
+    const char *name = search->task->properties[property].name;
+    struct buffer finding = {0};
+
+    wrap_paragraph(&finding, "  ✗ ", STRING_OF("%s.", result->finding));
+    printf(_("\n  The smallest run found that breaks \"%s\":\n"), title);
+    printf("%s%s\n", result->story, buffer_string(&finding));
+    buffer_free(&finding);
+    if (legend != NULL) {
+        printf("  %s\n", legend);
+    }
+    cluster_print_command(search, _("All steps: "), again);
+    printf(_("  Picture:   %s\n"), cluster_saved_path(search, name, ".html"));
+}
+
+void cluster_add_smallest(const struct cluster_search *search, unsigned property, cJSON *item)
+{
+    const struct property_result *result = &search->sum.of[property];
+    const char *name = search->task->properties[property].name;
+
+    cJSON_AddStringToObject(item, "story", result->finding);
+    cJSON_AddStringToObject(item, "run", result->story);
+    cJSON_AddStringToObject(item, "picture", cluster_saved_path(search, name, ".html"));
+    if (cluster_scene_obstacle(search, property) == NULL) {
+        cJSON_AddStringToObject(item, "scene", cluster_saved_path(search, name, ".scene"));
+    }
+}
+
+/* ---- Paxos and the chat ---- */
+
+static void print_violation(const struct cluster_search *search, unsigned property)
+{
+    const struct cluster_property *about = &search->task->properties[property];
+    const char *lab = config_text(TRY_LAB_VARIABLE, "lab");
+    const char *legend = search->engine->legend != NULL ? _(search->engine->legend) : NULL;
+
+    cluster_print_smallest(search, property, _(about->title), legend, STRING_OF("--again %s", about->name));
     if (cluster_scene_obstacle(search, property) == NULL) {
         printf(_("  Scene:     %s live %s\n"), program_lab_for_live(lab),
                cluster_saved_path(search, about->name, ".scene"));
@@ -88,13 +130,13 @@ void cluster_print_text(const struct cluster_search *search)
                "");
         if (tally.broken > 0) {
             printf(_("broken in %" PRIu64 " of %" PRIu64 " runs"), tally.broken, tally.broken + tally.held);
+            putchar('\n');
         } else {
-            printf(_("held in %" PRIu64 " runs"), tally.held);
+            cluster_print_held(tally);
         }
-        putchar('\n');
     }
     if (cluster_find_shown(search) < CLUSTER_PROPERTIES) {
-        print_smallest(search, cluster_find_shown(search));
+        print_violation(search, cluster_find_shown(search));
     }
     putchar('\n');
 }
@@ -111,12 +153,7 @@ void cluster_print_json(const struct cluster_search *search)
         const char *name = search->task->properties[p].name;
         cJSON *item = try_add_tally(guarantees, name, true, result->tally);
         if (result->tally.broken > 0) {
-            cJSON_AddStringToObject(item, "story", result->finding);
-            cJSON_AddStringToObject(item, "run", result->story);
-            cJSON_AddStringToObject(item, "picture", cluster_saved_path(search, name, ".html"));
-            if (cluster_scene_obstacle(search, p) == NULL) {
-                cJSON_AddStringToObject(item, "scene", cluster_saved_path(search, name, ".scene"));
-            }
+            cluster_add_smallest(search, p, item);
         }
     }
     document_print(stdout, document);

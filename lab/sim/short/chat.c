@@ -11,6 +11,7 @@
 #include <sys/param.h> /* MAX, MIN */
 
 #define EXITS_MAX          60
+#define LATE_START         (4500 * MS) /* enough for the other servers to elect a primary */
 #define FIRST_LEVEL_ONE_IN 6
 
 static struct chat {
@@ -22,17 +23,20 @@ static struct chat {
 
 /* ---- the servers ---- */
 
-/* The servers start at slightly different times, so their heartbeats have different orders. */
-static void start_dead_servers(void)
+/* The servers start at slightly different times, so their heartbeats have different orders. `except` may
+ * be NO_PROCESS. */
+static void start_dead_servers(unsigned except)
 {
     uint64_t bits = random_mix(world.run->seed, world.processes[0].lives);
 
     for (unsigned i = 0; i < world.count; i++) {
         unsigned server = (unsigned)((bits + i) % world.count);
 
-        if (!is_running(server)) {
+        if (!is_running(server) && server != except) {
             mailbox->now_us += random_mix(bits, server) % (100 * MS);
-            world_start(server);
+            if (!world_try_restart(server)) {
+                world_start(server);
+            }
             chat.settled_at_us = mailbox->now_us + SETTLED;
         }
     }
@@ -46,7 +50,6 @@ static void kill_all(void)
         }
     }
     mailbox->now_us += 500 * MS;
-    start_dead_servers();
 }
 
 /* A server that exits is started again at once, as its user would do. */
@@ -58,6 +61,7 @@ void chat_after_step(unsigned server, enum step_end end)
     if (end == STEP_KILLED && world.level->kills_all) {
         TELL("", _("the other servers are killed at the same moment"));
         kill_all();
+        start_dead_servers(NO_PROCESS);
     } else if (end == STEP_ENDED && ++chat.exits == EXITS_MAX) {
         recorder_violation(FAILURE_STALL, _("%s exits again and again"), name_of(server));
     } else if (end == STEP_ENDED) {
@@ -142,11 +146,24 @@ bool chat_may_kill(void)
     return world.level->kills_all || (world.level->killed != 0 && is_settled);
 }
 
+/* The task assumes that the servers return together if their copies may differ. */
+static void restart_all(unsigned last_server)
+{
+    bool are_copies_equal = is_all_answered() && mailbox->now_us >= chat.settled_at_us;
+
+    TELL("", _("all servers are killed"));
+    kill_all();
+    if (condition_holds(CONDITION_LATE_SERVER) && are_copies_equal) {
+        start_dead_servers(last_server);
+        pass_time(LATE_START, NULL);
+    }
+    start_dead_servers(NO_PROCESS);
+}
+
 static void kill_server(unsigned server)
 {
     if (world.level->kills_all) {
-        TELL("", _("all servers are killed"));
-        kill_all();
+        restart_all(server);
     } else {
         TELL(name_of(server), _("%s is killed"), name_of(server));
         world_kill(server);
@@ -179,7 +196,7 @@ static void heal(void)
         story_note_change(world.cut_off);
         world.cut_off = NO_PROCESS;
     }
-    start_dead_servers();
+    start_dead_servers(NO_PROCESS);
 }
 
 static size_t oldest_for(unsigned server)
@@ -249,7 +266,7 @@ static void begin(void)
 {
     story_hide_repetitions(true);
     story_mute(true);
-    start_dead_servers();
+    start_dead_servers(NO_PROCESS);
     pass_time(PATIENCE, has_primary);
     pass_time(500 * MS, NULL);
     story_mute(false);

@@ -31,7 +31,9 @@ static bool take_half_post(void)
 
     for (unsigned left = below(7);; left--) {
         if (is_dangerous && (left == 0 || below(4) == 0)) {
-            chat_take((struct cluster_step){DO_SCHEDULE_KILL, 1 + below(4)});
+            unsigned first_point = below(3) == 0 ? AFTER_FILE_CALL + 1 : 1;
+
+            chat_take((struct cluster_step){DO_SCHEDULE_KILL, first_point + below(below(2) == 0 ? 2 : 4)});
         }
         bool has_killed = chat_take(step);
         if (has_killed || left == 0 || world.packet_count == 0) {

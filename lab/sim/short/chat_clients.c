@@ -3,11 +3,10 @@
 
 #include <assert.h>
 
-#define POSTS_MAX    20
-#define ASK_AGAIN    (2000 * MS) /* as a short client does */
-#define HISTORY      POSTS_MAX   /* the number of the request for the history; that of a post is its index */
-#define NO_REQUEST   (HISTORY + 1)
-#define REQUEST_SIZE 256
+#define POSTS_MAX  20
+#define ASK_AGAIN  (2000 * MS) /* as a short client does */
+#define HISTORY    POSTS_MAX   /* the number of the request for the history; that of a post is its index */
+#define NO_REQUEST (HISTORY + 1)
 
 static const char *const client_names[CLIENTS] = {"ana", "bia"};
 
@@ -46,9 +45,9 @@ static char text_of_post(unsigned post)
 static unsigned post_in(const cJSON *item)
 {
     const char *text = content_string(item, "message");
-    unsigned post = (unsigned)(text[0] - 'A');
+    unsigned post = conditions_number_of(text);
 
-    if (post >= chat.post_count || text[1] != '\0') {
+    if (post >= chat.post_count || strcmp(text, conditions_text(post)) != 0) {
         return chat.post_count;
     }
     bool has_its_user = strcmp(content_string(item, "user"), client_names[chat.posts[post].client]) == 0;
@@ -74,8 +73,13 @@ static void judge_history(const cJSON *answer, const char *server)
         unsigned post = post_in(item);
 
         if (post == chat.post_count) {
+            char text[CONTENT_WORDS_SIZE];
+            char user[CONTENT_WORDS_SIZE];
+
             recorder_violation(FAILURE_DISAGREEMENT,
-                               _("The history of %s has a text or a user that was never typed"), server);
+                               _("The history of %s has the post %s by %s, which was never typed"), server,
+                               content_quote(content_string(item, "message"), text),
+                               content_quote(content_string(item, "user"), user));
             return;
         }
         if ((listed & 1U << post) != 0) {
@@ -164,36 +168,41 @@ unsigned clients_next_server(void)
     return NO_PROCESS;
 }
 
-static struct text write_request(unsigned request, char json[REQUEST_SIZE])
+/* Returns JSON, which the caller frees. */
+static char *write_request(unsigned request)
 {
-    const char *fields = STRING_OF("\"user\":\"%s\",\"channel\":\"geral\",\"clock\":1,"
-                                   "\"request_id\":\"00000000-0000-4000-8000-%012u\"",
-                                   client_names[client_of(request)], request + 1);
+    cJSON *message = cJSON_CreateObject();
 
-    if (request == HISTORY) {
-        snprintf(json, REQUEST_SIZE, "{\"service\":\"history\",\"data\":{%.150s}}", fields);
-    } else {
-        snprintf(json, REQUEST_SIZE, "{\"service\":\"publish\",\"data\":{%.150s,\"message\":\"%c\"}}", fields,
-                 text_of_post(request));
+    cJSON_AddStringToObject(message, "service", request == HISTORY ? "history" : "publish");
+    cJSON *data = cJSON_AddObjectToObject(message, "data");
+    cJSON_AddStringToObject(data, "user", client_names[client_of(request)]);
+    cJSON_AddStringToObject(data, "channel", "geral");
+    cJSON_AddNumberToObject(data, "clock", 1);
+    cJSON_AddStringToObject(data, "request_id", STRING_OF("00000000-0000-4000-8000-%012u", request + 1));
+    if (request != HISTORY) {
+        cJSON_AddStringToObject(data, "message", conditions_text(request));
     }
-    return text_of(json);
+    char *json = cJSON_PrintUnformatted(message);
+    cJSON_Delete(message);
+    return json;
 }
 
 static void ask(unsigned client)
 {
     unsigned request = chat.clients[client].request;
     unsigned server = clients_next_server();
-    char json[REQUEST_SIZE];
     char words[CONTENT_WORDS_SIZE];
 
     chat.clients[client].asks_at_us = mailbox->now_us + ASK_AGAIN;
     if (server != NO_PROCESS) {
         struct step_event event = {ON_MESSAGE, world_listener(server, ADDRESS_REQUESTS)->number, request};
-        struct text bytes = write_request(request, json);
+        char *json = write_request(request);
+        struct text bytes = text_of(json);
 
         chat.last_asked = server;
         story_tell_message(client_names[client], name_of(server), content_words(bytes, words));
         chat_after_step(server, world_dispatch(server, event, bytes));
+        cJSON_free(json);
     }
 }
 
@@ -219,8 +228,9 @@ bool clients_can_post(unsigned client)
 void clients_post(unsigned client)
 {
     const char *name = client_names[client];
+    char words[CONTENT_WORDS_SIZE];
 
-    TELL(name, _("%s types the post %c"), name, text_of_post(chat.post_count));
+    TELL(name, _("%s types the post %s"), name, content_quote(conditions_text(chat.post_count), words));
     chat.posts[chat.post_count] =
         (struct post){client, .earlier = chat.acknowledged, .moment = recorder_now()};
     chat.clients[client].request = chat.post_count++;

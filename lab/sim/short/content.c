@@ -1,9 +1,11 @@
 #include "lab/sim/short/content.h"
 
 #include "common/base/buffer.h"
+#include "common/base/words.h"
 #include "common/memory.h"
 
 #include <msgpack.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* The fields that name the kind of a message, the most specific first. */
@@ -113,6 +115,24 @@ static void separate(struct buffer *out)
     }
 }
 
+const char *content_quote(const char *text, char words[CONTENT_WORDS_SIZE])
+{
+    const size_t whole_max = 40; /* bytes */
+    const size_t start_bytes = 8;
+    struct text whole = text_of(text);
+
+    if (whole.length > whole_max) {
+        snprintf(words, CONTENT_WORDS_SIZE, "\"%.*s…\" (%zu bytes)", (int)text_cut(whole, start_bytes).length,
+                 text, whole.length);
+    } else if (text_is_name(whole, whole_max, "-_.")) {
+        text_copy(words, CONTENT_WORDS_SIZE, whole);
+    } else {
+        snprintf(words, CONTENT_WORDS_SIZE, "\"%s\"", text);
+    }
+    text_make_printable(words);
+    return words;
+}
+
 static void add_value(struct buffer *out, const cJSON *value)
 {
     if (cJSON_IsObject(value)) {
@@ -126,8 +146,9 @@ static void add_value(struct buffer *out, const cJSON *value)
             add_value(out, item);
         }
         buffer_add_char(out, ']');
-    } else if (cJSON_IsString(value) && text_is_name(text_of(value->valuestring), SIZE_MAX, "-_.")) {
-        buffer_add_string(out, value->valuestring);
+    } else if (cJSON_IsString(value)) {
+        char words[CONTENT_WORDS_SIZE];
+        buffer_add_string(out, content_quote(value->valuestring, words));
     } else {
         char *json = cJSON_PrintUnformatted(value);
         buffer_add_string(out, json != NULL ? json : "null");
@@ -166,6 +187,20 @@ static void add_number(struct buffer *out, const cJSON *message)
     }
 }
 
+/* The fields of Paxos are in the user's language, as on a node's screen. */
+static void add_label(struct buffer *out, const char *field)
+{
+    static const char *const translated[] = {N_("ballot="), N_("voted_ballot="), N_("promised=")};
+    const char *label = STRING_OF("%s=", field);
+
+    for (size_t i = 0; i < COUNT_OF(translated); i++) {
+        if (strcmp(label, translated[i]) == 0) {
+            label = _(translated[i]);
+        }
+    }
+    buffer_add_string(out, label);
+}
+
 /* As on a node's screen, a command has its number first. */
 static void add_object(struct buffer *out, const cJSON *message)
 {
@@ -185,7 +220,7 @@ static void add_object(struct buffer *out, const cJSON *message)
         }
         separate(out);
         if (!text_is_one_of(text_of(field->string), "key value command message messages status")) {
-            buffer_add_format(out, "%s=", field->string);
+            add_label(out, field->string);
         }
         add_value(out, field);
     }

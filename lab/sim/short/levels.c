@@ -8,48 +8,55 @@
 #define ANY    (FIRST | OTHERS)
 
 static const struct short_part parts[] = {
-    {"parte1", .runs = 1000,
+    {"parte1",
      .members = {{"ana", "node", .reads_sets = true, .is_replica = true},
                  {"bia", "node", .reads_sets = true, .is_replica = true}},
-     .levels = {{"order", N_("messages overtake each other")}}},
+     .levels = {{"order", N_("messages overtake each other"), .runs = 1000}}},
 
-    {"parte2", .keeps_order = true, .runs = 1000,
+    {"parte2", .keeps_order = true,
      .members = {{"ana", "node", .reads_sets = true, .is_replica = true},
                  {"bia", "node", .reads_sets = true, .is_replica = true}},
-     .levels = {{"order", N_("two senders' messages overtake each other")}}},
+     .levels = {{"order", N_("two senders' messages overtake each other"), .runs = 1000}}},
 
-    {"parte3", .runs = 1000,
+    {"parte3",
      .members = {{"sequencer", "sequencer"},
                  {"ana", "node", .reads_sets = true, .is_replica = true},
                  {"bia", "node", .reads_sets = true, .is_replica = true}},
-     .levels = {{"order", N_("messages overtake each other")},
-                {"catch-up", N_("a node is killed, and no SET follows"), OTHERS, .lacks_last_set = true},
-                {"restart", N_("the sequencer is killed"), FIRST},
-                {"both", N_("any process is killed, and no SET follows"), ANY, .lacks_last_set = true}}},
+     .levels = {{"order", N_("messages overtake each other"), .runs = 1000},
+                {"catch-up", N_("a node is killed, and no SET follows"), .task = 1, .runs = 1000,
+                 .killed = OTHERS, .lacks_last_set = true},
+                {"restart", N_("the sequencer is killed"), .task = 3, .runs = 1000, .killed = FIRST},
+                {"both", N_("any process is killed, and no SET follows"), .task = 6, .runs = 1000,
+                 .killed = ANY, .lacks_last_set = true}}},
 
-    {"parte4", .runs = 1000,
+    {"parte4",
      .members = {{"leader", "leader", .reads_sets = true, .is_replica = true},
                  {"ana", "follower", .is_replica = true},
                  {"bia", "follower", .is_replica = true}},
-     .levels = {{"order", N_("messages overtake each other")},
-                {"catch-up", N_("a follower is killed, and no SET follows"), OTHERS, .lacks_last_set = true},
-                {"restart", N_("the leader is killed"), FIRST},
-                {"both", N_("any process is killed, and no SET follows"), ANY, .lacks_last_set = true}}},
+     .levels = {{"order", N_("messages overtake each other"), .runs = 1000},
+                {"catch-up", N_("a follower is killed, and no SET follows"), .task = 2, .runs = 1000,
+                 .killed = OTHERS, .lacks_last_set = true},
+                {"restart", N_("the leader is killed"), .task = 4, .runs = 1000, .killed = FIRST},
+                {"both", N_("any process is killed, and no SET follows"), .task = 7, .runs = 1000,
+                 .killed = ANY, .lacks_last_set = true}}},
 
-    {"paxos", .is_paxos = true, .loses_messages = true, .runs = 1600,
+    {"paxos", .is_paxos = true, .loses_messages = true,
      .members = {{"node1", "node1", .reads_sets = true, .is_replica = true},
                  {"node2", "node2", .reads_sets = true, .is_replica = true},
                  {"node3", "node3", .reads_sets = true, .is_replica = true}},
-     .levels = {{"order", N_("messages are late or lost")},
-                {"catch-up", N_("messages are lost, and no SET follows"), .lacks_last_set = true},
-                {"restart", N_("any node is killed"), ANY},
-                {"both", N_("any node is killed, and no SET follows"), ANY, .lacks_last_set = true}}},
+     .levels = {{"order", N_("messages are late or lost"), .runs = 1600},
+                {"catch-up", N_("messages are lost, and no SET follows"), .task = 8, .runs = 1000,
+                 .lacks_last_set = true},
+                {"restart", N_("any node is killed"), .task = 9, .runs = 1600, .killed = ANY},
+                {"both", N_("any node is killed, and no SET follows"), .task = 10, .runs = 1600,
+                 .killed = ANY, .lacks_last_set = true}}},
 
-    {"parte5", .is_chat = true, .keeps_order = true, .runs = 300,
+    {"parte5", .is_chat = true, .keeps_order = true,
      .members = {{"server1", "server1"}, {"server2", "server2"}, {"server3", "server3"}},
-     .levels = {{"crash", N_("one server is killed at a time"), ANY},
-                {"restart", N_("all servers are killed at once"), ANY, .kills_all = true},
-                {"cut", N_("a server is cut off from the others"), .cuts = true}}},
+     .levels = {{"crash", N_("one server is killed at a time"), .runs = 300, .killed = ANY},
+                {"restart", N_("all servers are killed at once"), .task = 5, .runs = 300, .killed = ANY,
+                 .kills_all = true},
+                {"cut", N_("a server is cut off from the others"), .task = 11, .runs = 300, .cuts = true}}},
 };
 
 const struct short_part *short_part_find(const char *name)
@@ -57,6 +64,19 @@ const struct short_part *short_part_find(const char *name)
     for (size_t i = 0; i < COUNT_OF(parts); i++) {
         if (strcmp(parts[i].name, name) == 0) {
             return &parts[i];
+        }
+    }
+    return NULL;
+}
+
+const struct level *short_task_find(unsigned task, const struct short_part **part)
+{
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
+        for (const struct level *level = parts[i].levels; level->name != NULL; level++) {
+            if (level->task == task) {
+                *part = &parts[i];
+                return level;
+            }
         }
     }
     return NULL;

@@ -17,6 +17,8 @@ enum failure {
 struct level {
     const char *name;
     const char *title;   /* in English; pass it to _() */
+    unsigned task;       /* its number on that page; 0 for a part's first level */
+    unsigned runs;       /* with the model repair, they take up to about ten seconds on two cores */
     unsigned killed;     /* a bit for each process that may be killed */
     bool lacks_last_set; /* no SET follows the faults, so a node must notice by itself what it has missed */
     bool kills_all;      /* the chat: all servers die at once */
@@ -35,12 +37,14 @@ struct short_part {
     bool is_paxos;       /* the choice of steps reads its messages */
     bool keeps_order;    /* a message never overtakes an earlier one of its sender to the same receiver */
     bool loses_messages; /* the network does, at every level */
-    unsigned runs;       /* of a level that holds */
     struct short_member members[PROCESSES_MAX + 1]; /* these two end with an empty name */
     struct level levels[LEVELS_MAX + 1];
 };
 
 /* Returns NULL for another name than parte1 to parte5 and paxos. */
 const struct short_part *short_part_find(const char *name);
+
+/* Returns the level of a task, and writes its part. Returns NULL after the last task. */
+const struct level *short_task_find(unsigned task, const struct short_part **part);
 
 #endif

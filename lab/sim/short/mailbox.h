@@ -13,6 +13,7 @@
 #define MAILBOX_BYTES_MAX   (512 * 1024) /* of all messages of one step */
 #define MAILBOX_ACTS_MAX    1024
 #define ADDRESS_SIZE        96
+#define AFTER_FILE_CALL     100000 /* see `dies_at` */
 #define NO_TIMER            UINT64_MAX
 
 /* The addresses to which a process sends, and at which it listens. A listener's address may end with "*",
@@ -30,13 +31,32 @@ struct step_event {
     unsigned request;  /* ON_MESSAGE: a number that the answer to this message repeats */
 
     /* If not 0, the process kills itself within this step. Its outputs are its ACT_SEND and ACT_DELIVER.
-     * 1 is just before the first output, 2 just after it, 3 just before the second, and so on. */
+     * 1 is just before the first output, 2 just after it, 3 just before the second, and so on.
+     * AFTER_FILE_CALL + 1 is just after the first call that changes a file, and so on. */
     unsigned dies_at;
     size_t length; /* of the line or the message */
 };
 
+enum act_kind {
+    ACT_LISTEN,
+    ACT_STOP_LISTENING,
+    ACT_SEND,
+    ACT_DELIVER,
+    ACT_FILE_CALL, /* only the one after which the process is killed; its bytes name the call */
+
+    /* These have no effect. A process reports them only for a story. */
+    ACT_HOLD,         /* its number is that of the command */
+    ACT_DISCARD,      /* the same */
+    ACT_CANCEL_TIMER, /* its bytes are a struct timer_change */
+};
+
+/* The addresses of the functions in two calls of timer_set. */
+struct timer_change {
+    uintptr_t cancelled, started;
+};
+
 struct act {
-    enum act_kind { ACT_LISTEN, ACT_STOP_LISTENING, ACT_SEND, ACT_DELIVER } kind;
+    enum act_kind kind;
     unsigned number; /* that of a listener; in an answer, that of its request */
     char address[ADDRESS_SIZE];
     size_t start, length; /* of its message or command, in `bytes` */
@@ -44,11 +64,14 @@ struct act {
 
 struct mailbox {
     uint64_t now_us; /* the clock of all processes */
+    bool has_story;  /* the engine keeps what the processes print */
     struct step_event event;
 
     /* The results of a step. */
     uint64_t timer_due_us; /* of the process's next timer, or NO_TIMER */
     bool has_killed_itself;
+    char unsupported[256]; /* what the process needed and the simulation lacks, or "" */
+    size_t printed_at_act; /* the bytes that the process had printed at its last act */
     size_t act_count, byte_count;
     struct act acts[MAILBOX_ACTS_MAX];
     char bytes[MAILBOX_BYTES_MAX];

@@ -6,8 +6,8 @@
 #include "common/system/file.h"
 #include "lab/base/activity.h"
 #include "lab/sim/harness/checks.h"
+#include "lab/sim/search/cluster.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -31,12 +31,10 @@ struct mailbox *mailbox;
 static char top[PATH_MAX]; /* the temporary folder */
 static pid_t top_owner;
 static int output = -1, nothing = -1; /* a file in memory, and /dev/null */
-static bool is_output_kept;
 
 static _Noreturn void fail(const char *what)
 {
-    fprintf(stderr, "lab try: %s: %s\n", what, strerror(errno));
-    _exit(EXIT_FAILURE);
+    cluster_give_up(STRING_OF("%s: %s", what, strerror(errno)));
 }
 
 /* ---- folders ---- */
@@ -116,33 +114,13 @@ void processes_begin(bool keeps_output)
     directory_remove(run_folder, NULL);
     mkdir(run_folder, 0700);
     mailbox->now_us = 0;
-    is_output_kept = keeps_output;
+    mailbox->has_story = keeps_output;
     checks_name_lines = keeps_output;
 }
 
-static int is_visible(const struct dirent *entry)
+const char *process_folder(const struct short_process *process, char path[PATH_MAX])
 {
-    return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
-}
-
-void process_list_files(const struct short_process *process, struct buffer *out)
-{
-    const char *folder = PATH_OF("%s/%s", run_folder, process->member->name);
-    struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, is_visible, alphasort);
-
-    for (int i = 0; i < count; i++) {
-        struct stat status = {0};
-
-        lstat(PATH_OF("%s/%s", folder, entries[i]->d_name), &status);
-        buffer_add_format(out, "%s%s", i > 0 ? ", " : "", entries[i]->d_name);
-        if (S_ISREG(status.st_mode)) {
-            unsigned long size = (unsigned long)status.st_size;
-            buffer_add_format(out, ngettext(" (%lu byte)", " (%lu bytes)", size), size);
-        }
-        free(entries[i]);
-    }
-    free(entries);
+    return path_format(path, "%s/%s", run_folder, process->folder);
 }
 
 /* ---- the end of a step ---- */
@@ -202,9 +180,10 @@ static void begin_step(struct step_event event)
 
     mailbox->now_us += step_us;
     mailbox->event = event;
-    mailbox->act_count = mailbox->byte_count = 0;
+    mailbox->act_count = mailbox->byte_count = mailbox->printed_at_act = 0;
+    mailbox->unsupported[0] = '\0';
     mailbox->has_killed_itself = false;
-    if (is_output_kept && ftruncate(output, 0) != 0) {
+    if (mailbox->has_story && ftruncate(output, 0) != 0) {
         fail("ftruncate");
     }
 }
@@ -222,15 +201,15 @@ static void replace_environment(const char *name)
 
 static _Noreturn void become(const struct short_process *process, int socket, uint64_t seed)
 {
-    const char *folder = PATH_OF("%s/%s", run_folder, process->member->name);
-    int screen = is_output_kept ? output : nothing;
+    char folder[PATH_MAX];
+    int screen = mailbox->has_story ? output : nothing;
 
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     setrlimit(RLIMIT_FSIZE, &(struct rlimit){FILE_BYTES_MAX, FILE_BYTES_MAX});
     dup2(nothing, STDIN_FILENO);
     dup2(screen, STDOUT_FILENO);
     dup2(screen, STDERR_FILENO);
-    mkdir(folder, 0700);
+    mkdir(process_folder(process, folder), 0700);
     if (chdir(folder) != 0) {
         fail(folder);
     }
@@ -238,7 +217,7 @@ static _Noreturn void become(const struct short_process *process, int socket, ui
     inside_run((struct short_life){mailbox, socket, process->member->role, seed});
 }
 
-enum step_end process_start(struct short_process *process, uint64_t seed)
+enum step_end process_start(struct short_process *process, uint64_t seed, unsigned dies_at)
 {
     const struct timeval patience = {.tv_usec = PATIENCE_US};
     int ends[2];
@@ -247,13 +226,16 @@ enum step_end process_start(struct short_process *process, uint64_t seed)
         fail("socketpair");
     }
     setsockopt(ends[0], SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-    begin_step((struct step_event){0});
+    begin_step((struct step_event){.dies_at = dies_at});
     fflush(stdout);
     process->lives++;
     process->socket = ends[0];
     process->pid = fork();
     if (process->pid < 0) {
-        fail("fork");
+        char reason[SHORT_STRING_MAX];
+
+        cluster_explain_fork(reason);
+        cluster_give_up(reason);
     }
     if (process->pid == 0) {
         close(ends[0]);
@@ -286,6 +268,11 @@ void processes_kill(struct short_process *processes, size_t count)
             reap(&processes[i]);
         }
     }
+}
+
+size_t process_printed_after_acts(void)
+{
+    return (size_t)lseek(output, 0, SEEK_END) - mailbox->printed_at_act;
 }
 
 void process_read_output(struct buffer *out)

@@ -1,4 +1,4 @@
-/* The real processes in which a short program runs. Each is a fork of the engine, and has a folder of its own
+/* The real processes in which a short program runs. Each is a fork of the engine, and has a temporary folder
  * for its files. It takes one step for each event (mailbox.h). */
 #ifndef ORDEM_SHORT_PROCESS_H
 #define ORDEM_SHORT_PROCESS_H
@@ -7,11 +7,13 @@
 #include "lab/sim/short/levels.h"
 #include "lab/sim/short/mailbox.h"
 
+#include <limits.h>
 #include <sys/types.h>
 
 struct short_process {
     const struct short_member *member;
-    pid_t pid; /* 0 while it does not run */
+    const char *folder; /* its name */
+    pid_t pid;          /* 0 while it does not run */
     int socket;
     int status; /* of waitpid, after it has ended */
     unsigned lives;
@@ -34,8 +36,8 @@ bool processes_prepare(void);
  * processes print is dropped. */
 void processes_begin(bool keeps_output);
 
-/* Starts a process, and waits until it enters its event loop. */
-enum step_end process_start(struct short_process *process, uint64_t seed);
+/* Starts a process, and waits until it enters its event loop. `dies_at` is as in a struct step_event. */
+enum step_end process_start(struct short_process *process, uint64_t seed, unsigned dies_at);
 
 /* Makes a process take a step. `input` has the event's line or message. */
 enum step_end process_step(struct short_process *process, struct step_event event, struct text input);
@@ -46,7 +48,10 @@ void processes_kill(struct short_process *processes, size_t count);
 /* Replaces the content of `out` by the end of what the last step has printed. */
 void process_read_output(struct buffer *out);
 
-/* Appends a list such as: seq.txt (0 bytes), log.txt (210 bytes). */
-void process_list_files(const struct short_process *process, struct buffer *out);
+/* Returns how many bytes the last step has printed after its last act. */
+size_t process_printed_after_acts(void);
+
+/* Writes the path of the process's folder, and returns it. */
+const char *process_folder(const struct short_process *process, char path[PATH_MAX]);
 
 #endif

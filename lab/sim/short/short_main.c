@@ -5,23 +5,36 @@
  * MODEL is the part whose levels apply; it differs from PART for a part of one's own. RULE and LEVEL may be
  * empty. */
 #include "common/config.h"
-#include "lab/base/wrap.h"
 #include "lab/sim/harness/checks.h"
 #include "lab/sim/search/search.h"
 #include "lab/sim/short/world.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h> /* MAX */
 
 #define LEVEL_COLUMNS 10
-#define TITLE_COLUMNS 44
+#define TITLE_COLUMNS 42
 
 static struct {
     const char *program, *name, *rule, *level;
     const struct short_part *part;
     uint64_t seed;
+    bool is_json;
 } wanted;
+
+/* A run starts real processes, so replays are few. The counts decide, and a seed gives the same verdict on
+ * any machine. Only a program that is far slower than the model repairs reaches `search_s`. */
+static const struct search_limits limits = {
+    .run_s = 20,
+    .search_s = 40,
+    .decisive = 1U << FAILURE_CRASH | 1U << FAILURE_DISAGREEMENT,
+    .candidates = 1,
+    .replays = 300,
+    .shrink_s = 2.5,
+    .reorder_s = 0.4,
+    .story_lines = RECORDER_WHOLE_LINES,
+    .saves_only_first = true,
+};
 
 /* The search of one level. All its properties have the level's name, so it saves one run under that name. */
 struct trial {
@@ -52,27 +65,18 @@ static void prepare(struct trial *trial, unsigned number)
         trial->properties[p] = (struct cluster_property){trial->level->name, trial->level->title};
     }
     trial->task = (struct cluster_task){wanted.name, .properties = trial->properties};
-    trial->engine = (struct cluster_engine){run_one,
-                                            {wanted.part->runs},
-                                            .scripted_stages = 1,
-                                            .is_costly = true,
-                                            .decisive = 1U << FAILURE_CRASH | 1U << FAILURE_DISAGREEMENT};
+    trial->engine = (struct cluster_engine){run_one, {trial->level->runs}, .scripted_stages = 1};
     trial->search = cluster_search_new((struct cluster_search){.engine = &trial->engine,
                                                                .task = &trial->task,
+                                                               .limits = &limits,
                                                                .program = wanted.program,
+                                                               .rule = wanted.rule,
+                                                               .progress_label = trial->level->name,
                                                                .seed = random_mix(wanted.seed, number),
                                                                .variant = number});
 }
 
 /* ---- the answer ---- */
-
-/* Returns NULL if the level holds. */
-static const struct property_result *failure_of(const struct trial *trial)
-{
-    unsigned property = cluster_find_shown(trial->search);
-
-    return property < CLUSTER_PROPERTIES ? &trial->search->sum.of[property] : NULL;
-}
 
 static struct try_tally tally_of(const struct trial *trial)
 {
@@ -97,74 +101,94 @@ static void print_level(const struct trial *trial)
     if (tally.broken > 0) {
         puts(_("fails"));
     } else {
-        printf(_("holds in %" PRIu64 " runs\n"), tally.held);
+        cluster_print_held(tally);
     }
     if (tally.broken == 0 && trial->search->sum.ran_out_of_time) {
-        puts(_("    Its time ended before the last run. Another --seed tries other runs."));
+        puts(_("    The lab left out runs, because this program is slow. Is a timer too short?"));
     }
     fflush(stdout);
 }
 
-/* Ends the line of a command. */
-static void print_option(const char *option, const char *level)
-{
-    printf(" %s %s", option, level);
-    if (wanted.rule[0] != '\0') {
-        try_print_argument(stdout, "--rule", wanted.rule);
-    }
-    putchar('\n');
-}
-
 static void print_story(const struct trial *trial)
 {
-    const struct property_result *failure = failure_of(trial);
     const char *level = trial->level->name;
-    const char *command = STRING_OF("%s try %s --short", config_text(TRY_LAB_VARIABLE, "lab"), wanted.name);
-    struct buffer finding = {0};
 
-    wrap_paragraph(&finding, "  ✗ ", STRING_OF("%s.", failure->finding));
-    printf(_("\n  The smallest run found that breaks \"%s\":\n"), level);
-    printf("%s%s\n", failure->story, buffer_string(&finding));
-    buffer_free(&finding);
-    printf("  %s\n", _("An arrow is the moment at which a message arrives."));
-    printf(_("  All steps: %s"), command);
-    print_option("--again", level);
-    printf(_("  Picture:   %s\n"), cluster_saved_path(trial->search, level, ".html"));
+    cluster_print_smallest(trial->search, cluster_find_shown(trial->search), level,
+                           _("An arrow is the moment at which a message arrives."),
+                           STRING_OF("--short --again %s", level));
     if (wanted.level[0] == '\0' && wanted.part->levels[1].name != NULL) {
-        printf(_("  One level: %s"), command);
-        print_option("--level", level);
+        cluster_print_command(trial->search, _("One level: "), STRING_OF("--short --level %s", level));
     }
 }
 
+static void print_next_task(unsigned passed)
+{
+    const struct short_part *part;
+    const struct level *next = short_task_find(passed + 1, &part);
+
+    printf(_("\n  Task %u has passed. Now repeat its experiment by hand: docs/tasks.md has the\n"
+             "  steps, and lists what a ✓ does not cover.\n"),
+           passed);
+    if (next == NULL) {
+        puts(_("  That was the last task. Next: docs/break.md"));
+        return;
+    }
+    printf(_("  Next is task %u:\n"), next->task);
+    printf("    %s try %s --short --level %s\n", config_text(TRY_LAB_VARIABLE, "lab"), part->name,
+           next->name);
+}
+
+/* Shows the first failure. Without one, says what follows the last level. */
 static void print_ending(const struct trial *trials, size_t count)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (failure_of(&trials[i]) != NULL) {
-            print_story(&trials[i]);
-            break;
-        }
+    const struct trial *shown = trials;
+
+    while (shown + 1 < trials + count && tally_of(shown).broken == 0) {
+        shown++;
+    }
+    if (tally_of(shown).broken > 0) {
+        print_story(shown);
+    } else if (tally_of(shown).held > 0 && shown->level->task != 0) {
+        print_next_task(shown->level->task);
     }
     putchar('\n');
+}
+
+static cJSON *begin_json(void)
+{
+    cJSON *document = cJSON_CreateObject();
+
+    cJSON_AddStringToObject(document, "part", wanted.name);
+    cJSON_AddStringToObject(document, "file", checks_rule_file);
+    return document;
+}
+
+/* For an error that is already on standard error. Returns the exit status. */
+static int end_without_verdict(const char *reason)
+{
+    if (wanted.is_json) {
+        cJSON *document = begin_json();
+
+        cJSON_AddStringToObject(document, "error", reason[0] != '\0' ? reason : _("the search has failed"));
+        document_print(stdout, document);
+    }
+    return OUTCOME_UNKNOWN;
 }
 
 static void print_json(const struct trial *trials, size_t count)
 {
-    cJSON *document = cJSON_CreateObject();
+    cJSON *document = begin_json();
     uint64_t runs = 0;
 
-    cJSON_AddStringToObject(document, "part", wanted.name);
     document_add_unsigned(document, "seed", wanted.seed);
     cJSON *levels = cJSON_AddObjectToObject(document, "guarantees");
     for (size_t i = 0; i < count; i++) {
-        const struct property_result *failure = failure_of(&trials[i]);
         const char *level = trials[i].level->name;
         cJSON *item = try_add_tally(levels, level, i == 0, tally_of(&trials[i]));
 
         runs += trials[i].search->sum.runs;
-        if (failure != NULL) {
-            cJSON_AddStringToObject(item, "story", failure->finding);
-            cJSON_AddStringToObject(item, "run", failure->story);
-            cJSON_AddStringToObject(item, "picture", cluster_saved_path(trials[i].search, level, ".html"));
+        if (tally_of(&trials[i]).broken > 0) {
+            cluster_add_smallest(trials[i].search, cluster_find_shown(trials[i].search), item);
         }
     }
     document_add_unsigned(document, "runs", runs);
@@ -204,7 +228,7 @@ static int run_again(const char *level)
 }
 
 /* The first level that is tried decides the exit status. */
-static int try_levels(bool is_json)
+static int try_levels(void)
 {
     static struct trial trials[LEVELS_MAX];
     bool is_single = wanted.level[0] != '\0';
@@ -212,9 +236,9 @@ static int try_levels(bool is_json)
     size_t count = 0;
 
     if (first == LEVELS_MAX) {
-        return OUTCOME_UNKNOWN;
+        return end_without_verdict(_("there is no such level"));
     }
-    if (!is_json) {
+    if (!wanted.is_json) {
         printf(_("\n  %s, on a simulated network\n\n"), checks_rule_file);
         fflush(stdout);
     }
@@ -223,13 +247,13 @@ static int try_levels(bool is_json)
 
         prepare(trial, first + (unsigned)count++);
         if (!cluster_search_run(trial->search)) {
-            return OUTCOME_UNKNOWN;
+            return end_without_verdict(trial->search->sum.obstacle);
         }
-        if (!is_json) {
+        if (!wanted.is_json) {
             print_level(trial);
         }
     } while (!is_single && wanted.part->levels[count].name != NULL);
-    if (is_json) {
+    if (wanted.is_json) {
         print_json(trials, count);
     } else {
         print_ending(trials, count);
@@ -252,11 +276,12 @@ int main(int argc, char **argv)
     wanted.rule = argv[RULE];
     wanted.seed = strtoull(argv[SEED], NULL, 10);
     wanted.level = argv[LEVEL];
+    wanted.is_json = strcmp(argv[FORM], "--json") == 0;
     if (!processes_prepare()) {
-        return OUTCOME_UNKNOWN;
+        return end_without_verdict(_("there is no temporary folder"));
     }
     if (strncmp(argv[FORM], TRY_AGAIN_OPTION, strlen(TRY_AGAIN_OPTION)) == 0) {
         return run_again(argv[FORM] + strlen(TRY_AGAIN_OPTION));
     }
-    return try_levels(strcmp(argv[FORM], "--json") == 0);
+    return try_levels();
 }

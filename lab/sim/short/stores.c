@@ -46,9 +46,9 @@ static char value_of(unsigned set)
 /* Returns set_count for a value that was never typed. */
 static unsigned set_with(const char *value)
 {
-    unsigned set = (unsigned)(value[0] - 'A');
+    unsigned set = conditions_number_of(value);
 
-    return set < stores.set_count && value[1] == '\0' ? set : stores.set_count;
+    return set < stores.set_count && strcmp(value, conditions_text(set)) == 0 ? set : stores.set_count;
 }
 
 /* ---- judging deliveries ---- */
@@ -198,12 +198,52 @@ static bool may_be_killed(unsigned process)
     return (world.level->killed & 1U << process) != 0;
 }
 
-static void start_again(unsigned process)
+static bool is_broadcast_of_another(const struct packet *packet, unsigned process)
+{
+    return packet->to == process && packet->from != process && strcmp(packet->address, ADDRESS_EXCHANGE) == 0;
+}
+
+/* The messages that `main` has sent before broker_subscribe arrive at once. So the process misses the
+ * answers. */
+static void answer_before_subscription(unsigned process)
+{
+    const struct listener *subscription = world_listener(process, ADDRESS_EXCHANGE);
+    const unsigned until = subscription != NULL ? subscription->since : 0;
+
+    for (size_t i = 0; i < world.packet_count && !recorder.failed;) {
+        const struct packet *packet = &world.packets[i];
+        bool is_of_main = packet->from == process && packet->life == world.processes[process].lives;
+
+        if (is_of_main && packet->sending <= until && world_is_offered(i) &&
+            world_receiver(packet) != process) {
+            world_receive(i);
+        } else {
+            i++;
+        }
+    }
+    if (world_lose(is_broadcast_of_another, process) > 0) {
+        TELL(name_of(process), _("%s calls broker_subscribe only now"), name_of(process));
+    }
+}
+
+static void prepare_restart(unsigned process)
 {
     stores.first_owed = stores.set_count;
     stores.delivered[process] = 0;
     mailbox->now_us += RESTART_TIME;
-    world_start(process);
+    world.dies_at = 0;
+}
+
+static void start_again(unsigned process)
+{
+    prepare_restart(process);
+    if (!world_try_restart(process)) {
+        prepare_restart(process);
+        world_start(process);
+    }
+    if (condition_holds(CONDITION_EARLY_ANSWER)) {
+        answer_before_subscription(process);
+    }
 }
 
 /* Records a scheduled kill only if it happened. */
@@ -219,9 +259,11 @@ static void finish(struct cluster_step step, struct cluster_step scheduled_kill,
 static enum step_end type_set(struct cluster_step step)
 {
     const char *name = name_of(step.to);
-    const char *line = STRING_OF("SET " KEY " %c\n", value_of(stores.set_count));
+    const char *value = conditions_text(stores.set_count);
+    const char *line = STRING_OF("SET " KEY " %s\n", value);
+    char words[CONTENT_WORDS_SIZE];
 
-    TELL(name, _("%s reads SET x %c from its keyboard"), name, value_of(stores.set_count));
+    TELL(name, _("%s reads SET x %s from its keyboard"), name, content_quote(value, words));
     stores.sets[stores.set_count++] = (struct set){step.message, step.to, .typing = recorder_now()};
     stores.last_progress_us = mailbox->now_us;
     return world_dispatch(step.to, (struct step_event){ON_LINE}, text_of(line));

@@ -174,6 +174,14 @@ static void note_kill(unsigned process)
     }
 }
 
+static unsigned draw_kill_point(void)
+{
+    if (stores_happens(30)) {
+        return AFTER_FILE_CALL + ONE_OF(1, 1, 2, 3, 4, 5);
+    }
+    return ONE_OF(1, 1, 2, 2, 2, 3, 4, 1 + stores_below(8));
+}
+
 /* A kill matters most within a step, or just after it, when a process has something new to forget. */
 static void take_with_kills(struct cluster_step step)
 {
@@ -183,8 +191,7 @@ static void take_with_kills(struct cluster_step step)
     bool dies_within = is_in_danger && stores_happens(50);
 
     if (dies_within) {
-        stores_take((struct cluster_step){DO_SCHEDULE_KILL, ONE_OF(1, 1, 2, 2, 2, 3, 4, 1 + stores_below(8)),
-                                          .to = step.to});
+        stores_take((struct cluster_step){DO_SCHEDULE_KILL, draw_kill_point(), .to = step.to});
     }
     take(step);
     if (is_in_danger && !dies_within) {
@@ -197,11 +204,15 @@ static void take_with_kills(struct cluster_step step)
 
 /* ---- the run ---- */
 
+static bool has_room(void)
+{
+    return !recorder.failed && world.run->count + LAST_STEPS < CLUSTER_STEPS;
+}
+
 /* Returns false if no message can arrive, or if the run is almost full. */
 static bool find_next_arrival(struct cluster_step *step)
 {
-    bool is_possible = !recorder.failed && world.run->count + LAST_STEPS < CLUSTER_STEPS &&
-                       world_oldest_offered() < world.packet_count;
+    bool is_possible = has_room() && world_oldest_offered() < world.packet_count;
 
     if (is_possible) {
         *step = stores_arrival_of(world_oldest_offered());
@@ -209,14 +220,21 @@ static bool find_next_arrival(struct cluster_step *step)
     return is_possible;
 }
 
-/* A process restarts in a quiet group, and another one dies while it helps the first to recover. */
-static void disturb_a_recovery(void)
+static void take_all_arrivals(void)
 {
     struct cluster_step step;
 
     while (find_next_arrival(&step)) {
         stores_take(step);
     }
+}
+
+/* A process restarts in a quiet group, and another one dies while it helps the first to recover. */
+static void disturb_a_recovery(void)
+{
+    struct cluster_step step;
+
+    take_all_arrivals();
     stores_take((struct cluster_step){DO_RESTART, .to = draw_victim()});
     for (unsigned left = ONE_OF(1, 1, 2, 3, 6); left > 0 && find_next_arrival(&step); left--) {
         if (left == 1) {
@@ -248,14 +266,62 @@ static void take_last_losses(void)
     }
 }
 
+/* Returns the oldest message that leads to a delivery at the learner alone, or packet_count. */
+static size_t find_packet_for_lone(unsigned learner, unsigned non_voter)
+{
+    size_t i = 0;
+
+    for (; i < world.packet_count; i++) {
+        unsigned to = world.packets[i].to;
+
+        if (stores_has_kind(i, "prepare promise") || (stores_has_kind(i, "accept") && to != non_voter) ||
+            (stores_has_kind(i, "vote") && to == learner)) {
+            break;
+        }
+    }
+    return i;
+}
+
+/* In Paxos, only one node counts the votes for a command, often without a vote of its own. It delivers, and
+ * is killed if the level allows that. All other messages are lost. */
+static void play_lone_learner(void)
+{
+    const unsigned learner = stores_below(world.count);
+    const unsigned non_voter = stores_happens(50) ? learner : stores_below(world.count);
+    const bool dies_at_delivery = stores_happens(50);
+
+    if (stores_happens(30)) {
+        stores_take((struct cluster_step){DO_SET, 2, .to = stores_below(world.count)});
+        take_all_arrivals();
+    }
+    stores_take((struct cluster_step){DO_SET, 1, .to = stores_below(world.count)});
+    while (has_room() && world.processes[learner].lives == 1) {
+        size_t packet = find_packet_for_lone(learner, non_voter);
+
+        if (packet == world.packet_count) {
+            stores_take((struct cluster_step){DO_RESTART, .to = learner});
+            break;
+        }
+        if (dies_at_delivery && stores_has_kind(packet, "vote")) {
+            stores_take((struct cluster_step){DO_SCHEDULE_KILL, 2, .to = learner});
+        }
+        stores_take(stores_arrival_of(packet));
+    }
+    stores_take((struct cluster_step){DO_LOSE});
+}
+
 void stores_choose(void)
 {
     struct cluster_step step;
 
+    if (world.part->is_paxos && stores_happens(10)) {
+        play_lone_learner();
+        return;
+    }
     last_typist = NO_PROCESS;
     draw_profile();
-    while (!recorder.failed && world.run->count < profile.length &&
-           world.run->count + LAST_STEPS < CLUSTER_STEPS && draw_step(&step)) {
+    const size_t end = world.run->count + profile.length;
+    while (has_room() && world.run->count < end && draw_step(&step)) {
         take_with_kills(step);
     }
     if (world.part->is_paxos && world.level->killed != 0 && stores_happens(50)) {

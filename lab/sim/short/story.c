@@ -1,6 +1,8 @@
 /* Says what happens in a run. These functions do nothing while the recorder is off. */
 #include "lab/sim/short/world.h"
 
+#include "lab/sim/short/symbols.h"
+
 #define SHOWN_MAX      1024
 #define LINES_IN_A_ROW 24 /* of messages and timers, after which a stall has become clear */
 
@@ -140,7 +142,7 @@ void story_tell_loss(const struct packet *packet, bool is_shown)
 
     if (recorder.on) {
         const char *from = name_of(packet->from);
-        const char *to = name_of(packet->to % world.count);
+        const char *to = name_of(world_receiver(packet));
         const char *line = STRING_OF(_("%s (lost)"), content_words(packet->bytes, words));
         enum recorder_level level = level_of_line(is_shown && is_news(from, to, line), RECORD_MESSAGE);
 
@@ -171,11 +173,36 @@ void story_tell_idle_delivery(unsigned process, struct text bytes)
     }
 }
 
+static void tell_cancelled_timer(const char *name, const struct act *act)
+{
+    struct timer_change change;
+    char started[SYMBOL_SIZE];
+    char cancelled[SYMBOL_SIZE];
+
+    memcpy(&change, mailbox->bytes + act->start, sizeof change);
+    story_tell_if_news(name, STRING_OF(_("%s calls timer_set for %s(), which cancels the timer of %s()"),
+                                       name, symbol_name(change.started, started),
+                                       symbol_name(change.cancelled, cancelled)));
+}
+
+void story_tell_remark(unsigned process, const struct act *act)
+{
+    const char *name = name_of(process);
+
+    if (act->kind == ACT_HOLD) {
+        story_tell_if_news(name, STRING_OF(_("%s holds #%u back"), name, act->number));
+    } else if (act->kind == ACT_DISCARD) {
+        story_tell_if_news(name, STRING_OF(_("%s discards #%u"), name, act->number));
+    } else {
+        tell_cancelled_timer(name, act);
+    }
+}
+
 /* The chat's timers run all the time. In a run's ending, a timer matters only if it has an effect. */
 void story_tell_timer(unsigned process)
 {
     const char *name = name_of(process);
-    bool matters = !world.part->is_chat && (!story.hides_repetitions || mailbox->act_count > 0);
+    bool matters = !world.part->is_chat && (!story.hides_repetitions || world_step_had_effect());
 
     if (recorder.on) {
         recorder_act(level_of_line(matters && is_news(name, name, ""), RECORD_MESSAGE), name,
@@ -183,7 +210,7 @@ void story_tell_timer(unsigned process)
     }
 }
 
-/* The sizes of the files show what a process has not flushed. */
+/* The files show what a process has not flushed. */
 void story_tell_start(unsigned process)
 {
     const char *name = name_of(process);
@@ -193,7 +220,7 @@ void story_tell_start(unsigned process)
         return;
     }
     story_note_change(process);
-    process_list_files(&world.processes[process], &files);
+    story_list_files(process, &files);
     text_make_printable(buffer_string(&files));
     if (files.length == 0) {
         TELL(name, _("%s starts again, and has no file"), name);
@@ -201,6 +228,7 @@ void story_tell_start(unsigned process)
         TELL(name, _("%s starts again, and has %s"), name, buffer_string(&files));
     }
     recorder_mark(name, DIAGRAM_RESTART);
+    story_show_files(process);
     buffer_free(&files);
 }
 
@@ -213,7 +241,10 @@ void story_tell_kill(unsigned process, const struct act *act, bool has_happened)
         return;
     }
     content_words((struct text){mailbox->bytes + act->start, act->length}, words);
-    if (act->kind == ACT_DELIVER && has_happened) {
+    if (act->kind == ACT_FILE_CALL) {
+        TELL(name, _("%s is killed just after its call of %.*s"), name, (int)act->length,
+             mailbox->bytes + act->start);
+    } else if (act->kind == ACT_DELIVER && has_happened) {
         TELL(name, _("%s is killed just after that"), name);
     } else if (act->kind == ACT_DELIVER) {
         TELL(name, _("%s is killed just before it delivers %s"), name, words);

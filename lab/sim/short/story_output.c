@@ -39,25 +39,7 @@ static void tell_printed(unsigned process, struct text line, bool explains_end)
     }
 }
 
-/* Retells a line of log_command that explains why a command is not delivered: "hold     #2 SET …". */
-static void tell_if_undelivered(unsigned process, struct text line)
-{
-    const char *name = name_of(process);
-    struct text event = text_take(&line, ' ');
-
-    line = text_trim(line);
-    struct text number = text_take(&line, ' ');
-    if (!text_skip(&number, "#") || !text_is_name(number, 8, "")) {
-        return;
-    }
-    if (text_is(event, "hold")) {
-        story_tell_if_news(name, STRING_OF(_("%s holds #%.*s back"), name, (int)number.length, number.bytes));
-    } else if (text_is(event, "discard")) {
-        story_tell_if_news(name, STRING_OF(_("%s discards #%.*s"), name, (int)number.length, number.bytes));
-    }
-}
-
-static size_t count_lines(struct text text)
+size_t story_count_lines(struct text text)
 {
     size_t count = 0;
 
@@ -76,15 +58,6 @@ static bool read_frame(struct text line, struct text *number, struct text *funct
     *number = text_take(&line, ':');
     *function = text_trim(line);
     return true;
-}
-
-/* True for a line of log_command, or of its like in the short Paxos and the short chat. */
-static bool is_routine(struct text line)
-{
-    struct text word = text_take(&line, ' ');
-
-    return word.length == 0 ||
-           text_is_one_of(word, "send deliver hold discard control clock prepare promise refuse accept vote");
 }
 
 static bool is_frame(struct text line)
@@ -106,13 +79,13 @@ void story_tell_output(unsigned process)
     struct text rest = buffer_text(&output);
     bool has_ended = !is_running(process) && !mailbox->has_killed_itself;
 
-    for (size_t left = count_lines(rest); left > 0; left--) {
+    for (size_t left = story_count_lines(rest); left > 0; left--) {
+        bool follows_acts = rest.length <= process_printed_after_acts();
         struct text line = text_take(&rest, '\n');
-        bool explains_end = has_ended && left <= LAST_WORDS && !is_routine(line);
+        bool explains_end = has_ended && left <= LAST_WORDS && follows_acts && line.length > 0;
 
         if (!is_frame(line)) {
             tell_printed(process, line, explains_end);
-            tell_if_undelivered(process, line);
         }
     }
     buffer_free(&output);
@@ -151,6 +124,10 @@ void story_tell_end(unsigned process, bool fails)
 
     if (recorder.on) {
         tell_frames(name, place);
+    }
+    if (mailbox->unsupported[0] != '\0') {
+        cluster_give_up(STRING_OF(_("the simulation cannot run this program%s, so there is no verdict. %.*s"),
+                                  place, (int)sizeof mailbox->unsupported, mailbox->unsupported));
     }
     if (!fails) {
         TELL(name, _("%s exits with status %d"), name, WEXITSTATUS(status));

@@ -20,18 +20,25 @@ void world_begin(const struct short_part *part, struct cluster_run *run,
                            .packets = world.packets,
                            .packet_capacity = world.packet_capacity,
                            .on_act = on_act};
+    conditions_begin(run);
     for (; part->members[world.count].name != NULL; world.count++) {
-        world.processes[world.count] =
-            (struct short_process){.member = &part->members[world.count], .timer_due_us = NO_TIMER};
+        const char *folder = condition_holds(CONDITION_SHARED_FOLDER) ? "all" : name_of(world.count);
+
+        world.processes[world.count] = (struct short_process){.member = &part->members[world.count],
+                                                              .folder = folder,
+                                                              .timer_due_us = NO_TIMER};
     }
-    run->count = 0;
     recorder.tolerated = 0; /* each failure ends the run */
     processes_begin(recorder.on);
     story_begin();
+    if (condition_holds(CONDITION_SHARED_FOLDER)) {
+        TELL("", _("all processes run in the same folder"));
+    }
 }
 
 void world_end(void)
 {
+    conditions_end(world.run);
     processes_kill(world.processes, world.count);
     for (size_t i = 0; i < world.packet_count; i++) {
         free((void *)world.packets[i].bytes.bytes);
@@ -84,7 +91,7 @@ static void add_listener(unsigned process, const struct act *act)
                            name_of(consumer->process));
     } else if (world.listener_count < LISTENERS_MAX) {
         struct listener *listener = &world.listeners[world.listener_count++];
-        *listener = (struct listener){process, act->number};
+        *listener = (struct listener){process, act->number, .since = world.sendings};
         memcpy(listener->address, act->address, ADDRESS_SIZE);
     }
 }
@@ -228,12 +235,16 @@ size_t world_lose(bool (*is_lost)(const struct packet *packet, unsigned process)
 
 /* ---- steps ---- */
 
-/* A private queue ends with its process, and a named one does not. A datagram can reach the next life of its
- * receiver. ZeroMQ sends from the memory of its process, and so loses what has not left yet. */
+/* A private queue ends with its process. A named one loses only what the broker has already sent. A datagram
+ * can reach the next life of its receiver. ZeroMQ sends from the memory of its process, and so loses what has
+ * not left yet. */
 static bool dies_with(const struct packet *packet, unsigned process)
 {
     if (world.part->is_chat) {
         return packet->to == process || packet->from == process;
+    }
+    if (packet->to == NO_PROCESS) {
+        return condition_holds(CONDITION_PREFETCH) && world_receiver(packet) == process;
     }
     return packet->to == process && strcmp(packet->address, ADDRESS_MULTICAST) != 0;
 }
@@ -241,13 +252,28 @@ static bool dies_with(const struct packet *packet, unsigned process)
 static void disconnect(unsigned process)
 {
     recorder_mark(name_of(process), DIAGRAM_CRASH);
-    remove_listeners(process, NULL);
     world_lose(dies_with, process);
+    remove_listeners(process, NULL);
 }
 
-static bool is_output(const struct act *act)
+static bool is_kill_point(const struct act *act)
 {
-    return act->kind == ACT_SEND || act->kind == ACT_DELIVER;
+    return act->kind == ACT_SEND || act->kind == ACT_DELIVER || act->kind == ACT_FILE_CALL;
+}
+
+static bool is_remark(const struct act *act)
+{
+    return act->kind == ACT_HOLD || act->kind == ACT_DISCARD || act->kind == ACT_CANCEL_TIMER;
+}
+
+bool world_step_had_effect(void)
+{
+    for (size_t i = 0; i < mailbox->act_count && i < MAILBOX_ACTS_MAX; i++) {
+        if (!is_remark(&mailbox->acts[i])) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void carry_out(unsigned process, unsigned cause, const struct act *act)
@@ -259,6 +285,8 @@ static void carry_out(unsigned process, unsigned cause, const struct act *act)
         remove_listeners(process, &act->number);
     } else if (act->kind == ACT_SEND) {
         send_packets(process, cause, act);
+    } else if (is_remark(act)) {
+        story_tell_remark(process, act);
     }
 }
 
@@ -272,9 +300,9 @@ static bool is_mailbox_sound(void)
         }
         act->address[ADDRESS_SIZE - 1] = '\0';
     }
-    bool has_last_output = mailbox->act_count > 0 && mailbox->act_count <= MAILBOX_ACTS_MAX &&
-                           is_output(&mailbox->acts[mailbox->act_count - 1]);
-    return mailbox->act_count <= MAILBOX_ACTS_MAX && (has_last_output || !mailbox->has_killed_itself);
+    bool ends_at_kill_point = mailbox->act_count > 0 && mailbox->act_count <= MAILBOX_ACTS_MAX &&
+                              is_kill_point(&mailbox->acts[mailbox->act_count - 1]);
+    return mailbox->act_count <= MAILBOX_ACTS_MAX && (ends_at_kill_point || !mailbox->has_killed_itself);
 }
 
 /* A server of the chat may give up, as the unedited one does when it meets another primary. */
@@ -308,15 +336,29 @@ static enum step_end finish_step(unsigned process, unsigned cause, enum step_end
     return end;
 }
 
-void world_start(unsigned process)
+static enum step_end start(unsigned process, unsigned dies_at)
 {
     uint64_t seed = random_mix(world.run->seed, world.processes[process].lives * PROCESSES_MAX + process);
 
     if (recorder.failed) {
-        return;
+        return STEP_ENDED;
     }
     story_tell_start(process);
-    finish_step(process, NO_PROCESS, process_start(&world.processes[process], seed), true);
+    return finish_step(process, NO_PROCESS, process_start(&world.processes[process], seed, dies_at), true);
+}
+
+void world_start(unsigned process)
+{
+    start(process, 0);
+}
+
+bool world_try_restart(unsigned process)
+{
+    const unsigned calls_max = 3;
+    unsigned call = 1 + (unsigned)(world.run->seed % calls_max);
+    bool may_die = condition_holds(CONDITION_KILL_IN_RECOVERY) && world.processes[process].lives > 0;
+
+    return start(process, may_die ? AFTER_FILE_CALL + call : 0) != STEP_KILLED;
 }
 
 void world_kill(unsigned process)
@@ -356,7 +398,7 @@ enum step_end world_receive(size_t packet)
     bool is_heard = world_listener(to, taken.address) != NULL;
     struct step_event event = {ON_MESSAGE, listener};
     enum step_end end = is_heard ? take_step(to, taken.from, event, taken.bytes) : STEP_DONE;
-    if (is_heard && end == STEP_DONE && mailbox->act_count == 0) {
+    if (is_heard && end == STEP_DONE && !world_step_had_effect()) {
         story_tell_silence(&taken, to);
     }
     free((void *)taken.bytes.bytes);

@@ -7,6 +7,7 @@
 
 #include "common/base/random.h"
 #include "lab/sim/search/cluster.h"
+#include "lab/sim/short/conditions.h"
 #include "lab/sim/short/content.h"
 #include "lab/sim/short/process.h"
 
@@ -39,6 +40,7 @@ struct packet {
 
 struct listener {
     unsigned process, number;
+    unsigned since; /* the last sending before it began to listen */
     char address[ADDRESS_SIZE];
 };
 
@@ -87,6 +89,10 @@ bool world_note(struct cluster_step step);
  */
 void world_start(unsigned process);
 
+/* The same for a process that was killed. With CONDITION_KILL_IN_RECOVERY, it may be killed again in `main`.
+ * The result is then false, and the caller must call world_start. */
+bool world_try_restart(unsigned process);
+
 /* Kills a process between two steps. */
 void world_kill(unsigned process);
 
@@ -113,6 +119,9 @@ unsigned world_next_timer(void);
 
 /* Loses the packets for which `is_lost` is true. Returns their number. */
 size_t world_lose(bool (*is_lost)(const struct packet *packet, unsigned process), unsigned process);
+
+/* True if the last step has sent, delivered or begun to listen. */
+bool world_step_had_effect(void);
 
 /* Fails the run, because its messages never stop. */
 void world_fail_with_storm(void);
@@ -142,17 +151,28 @@ void story_tell_arrival(const struct packet *packet, unsigned to);
 void story_tell_loss(const struct packet *packet, bool is_shown);
 void story_tell_idle_delivery(unsigned process, struct text bytes); /* of a command that is not judged */
 void story_tell_start(unsigned process);
+void story_tell_remark(unsigned process, const struct act *act); /* an act without an effect */
 
 /* These speak of the step that has just ended. */
 void story_tell_timer(unsigned process);
 void story_tell_silence(const struct packet *packet, unsigned to);
 void story_tell_kill(unsigned process, const struct act *act, bool has_happened);
 
+/* ---- story_files.c ---- */
+
+/* Appends a list such as: seq.txt (0 bytes), log.txt (210 bytes). */
+void story_list_files(unsigned process, struct buffer *out);
+
+/* Shows what these files contain. */
+void story_show_files(unsigned process);
+
 /* ---- story_output.c ---- */
 
+size_t story_count_lines(struct text text);
 void story_tell_output(unsigned process);
 
-/* Says how a process has ended by itself. If `fails`, that is the run's finding. */
+/* Says how a process has ended by itself. If `fails`, that is the run's finding. If the process
+ * needed something that the simulation lacks, the search ends without a verdict. */
 void story_tell_end(unsigned process, bool fails);
 
 /* ---- stores.c and chat.c: each simulates a whole run ---- */

@@ -65,6 +65,9 @@ static const char *queue_address(const char *queue)
 void broker_connect(const char *exchange)
 {
     (void)exchange;
+    if (is_connected) {
+        inside_refuse(_("Call broker_connect only once: a process has one exchange."));
+    }
     is_connected = true;
 }
 

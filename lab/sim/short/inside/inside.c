@@ -7,11 +7,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
 
 #define LISTENERS_MAX 32
-#define STEP_US       500000 /* of processor time; then SIGPROF reports an endless loop */
+#define STEP_US       500000 /* of CPU time; then SIGPROF reports an endless loop */
 
 int main(int argc, char **argv); /* the student's */
 
@@ -24,21 +25,36 @@ static struct listener {
 static unsigned listener_count;
 
 static unsigned kill_points; /* of this step, at which the process could have been killed */
+static unsigned file_calls;  /* of this step */
 
-void inside_refuse(const char *reason)
+void inside_refuse(const char *mistake)
 {
-    fprintf(stderr, "%s\n", reason);
+    fprintf(stderr, "%s\n", mistake);
+    abort();
+}
+
+void inside_give_up(const char *remedy)
+{
+    snprintf(inside_life.mailbox->unsupported, sizeof inside_life.mailbox->unsupported, "%s", remedy);
     abort();
 }
 
 /* ---- acts ---- */
+
+/* The shared code prints a line for most acts. Only later lines can explain why a process ends. */
+static void mark_printed(void)
+{
+    if (inside_life.mailbox->has_story) {
+        inside_life.mailbox->printed_at_act = (size_t)lseek(STDOUT_FILENO, 0, SEEK_END);
+    }
+}
 
 static void report(struct act act, const char *bytes)
 {
     struct mailbox *mailbox = inside_life.mailbox;
 
     if (act.length > MAILBOX_MESSAGE_MAX) {
-        inside_refuse(_("A message has more than 64 KiB."));
+        inside_give_up(_("A message has more than 64 KiB."));
     }
     if (mailbox->act_count == MAILBOX_ACTS_MAX || mailbox->byte_count + act.length > MAILBOX_BYTES_MAX) {
         inside_refuse(_("One step sends or delivers without end. Does a loop not stop?"));
@@ -47,14 +63,36 @@ static void report(struct act act, const char *bytes)
     memcpy(mailbox->bytes + act.start, bytes, act.length);
     mailbox->byte_count += act.length;
     mailbox->acts[mailbox->act_count++] = act;
+    mark_printed();
+}
+
+/* Remarks leave room for the other acts, so that a run does the same with and without its story. */
+void inside_remark(struct act act, const void *bytes)
+{
+    if (inside_life.mailbox->has_story && inside_life.mailbox->act_count < MAILBOX_ACTS_MAX / 16) {
+        report(act, bytes);
+    }
 }
 
 /* This is a real kill -9: what the process has not flushed to its files is lost. */
+static void kill_self(void)
+{
+    inside_life.mailbox->has_killed_itself = true;
+    raise(SIGKILL);
+}
+
 static void reach_kill_point(void)
 {
     if (++kill_points == inside_life.mailbox->event.dies_at) {
-        inside_life.mailbox->has_killed_itself = true;
-        raise(SIGKILL);
+        kill_self();
+    }
+}
+
+void inside_after_file_call(const char *call)
+{
+    if (AFTER_FILE_CALL + ++file_calls == inside_life.mailbox->event.dies_at) {
+        report((struct act){ACT_FILE_CALL, .length = strlen(call)}, call);
+        kill_self();
     }
 }
 
@@ -77,17 +115,35 @@ char *inside_print(const cJSON *message)
     return json;
 }
 
-/* The linker sends the student's calls of node_deliver here. */
-void __real_node_deliver(cJSON *command);
-void __wrap_node_deliver(cJSON *command);
+/* ---- the functions of node.c that are acts ---- */
 
-void __wrap_node_deliver(cJSON *command)
+/* The script `compile` gives node_deliver of node.c this name. So even the calls within that file come here.
+ */
+void original_node_deliver(cJSON *command);
+
+void node_deliver(cJSON *command)
 {
     char *json = inside_print(command);
 
     inside_output((struct act){ACT_DELIVER, .length = strlen(json)}, json);
     free(json);
-    __real_node_deliver(command);
+    original_node_deliver(command);
+    mark_printed();
+}
+
+void __real_node_report_hold(const cJSON *command, int missing_seq);
+void __real_node_report_discard(const cJSON *command);
+
+void __wrap_node_report_hold(const cJSON *command, int missing_seq)
+{
+    __real_node_report_hold(command, missing_seq);
+    inside_remark((struct act){ACT_HOLD, (unsigned)command_seq(command)}, "");
+}
+
+void __wrap_node_report_discard(const cJSON *command)
+{
+    __real_node_report_discard(command);
+    inside_remark((struct act){ACT_DISCARD, (unsigned)command_seq(command)}, "");
 }
 
 /* ---- listeners ---- */
@@ -108,7 +164,7 @@ void inside_listen(const char *address, inside_receiver *receive, void *context)
     struct act act = {ACT_LISTEN, .number = find_listener(context)};
 
     if (act.number == LISTENERS_MAX) {
-        inside_refuse(_("This process listens at too many queues or sockets."));
+        inside_give_up(_("This process listens at too many queues or sockets."));
     }
     if (act.number == listener_count) {
         listeners[listener_count++] = (struct listener){receive, context};
@@ -133,7 +189,7 @@ void inside_receive(const struct step_event *event)
 
 static void begin_step(void)
 {
-    kill_points = 0;
+    kill_points = file_calls = 0;
     setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_usec = STEP_US}, NULL);
 }
 
@@ -142,7 +198,7 @@ const struct step_event *inside_await_event(uint64_t timer_due_us)
     char byte = 0;
 
     inside_life.mailbox->timer_due_us = timer_due_us;
-    if (write(inside_life.socket, &byte, 1) != 1 || read(inside_life.socket, &byte, 1) != 1) {
+    if (send(inside_life.socket, &byte, 1, 0) != 1 || read(inside_life.socket, &byte, 1) != 1) {
         _exit(EXIT_FAILURE); /* the engine has ended */
     }
     begin_step();

@@ -52,7 +52,8 @@ void uv_sleep(unsigned msec)
 /* The running timers, in the order in which they expire. */
 static struct running {
     uv_timer_t *timer;
-    uint64_t due_us; /* 0 for a timer of 0 ms */
+    uint64_t due_us;    /* 0 for a timer of 0 ms */
+    uintptr_t function; /* that timer_set has got; 0 for another timer */
 } running[TIMERS_MAX];
 static size_t running_count;
 
@@ -65,6 +66,30 @@ static size_t find_timer(const void *timer)
         place++;
     }
     return place;
+}
+
+static uintptr_t function_being_set; /* while timer_set runs */
+
+void __real_timer_set(int ms, void (*function)(void));
+
+void __wrap_timer_set(int ms, void (*function)(void))
+{
+    function_being_set = (uintptr_t)function;
+    __real_timer_set(ms, function);
+    function_being_set = 0;
+}
+
+/* Students expect timer_set to have a timer for each function. So the story says when one replaces another.
+ */
+static void remark_if_cancelled(const uv_timer_t *timer)
+{
+    size_t place = find_timer(timer);
+
+    if (place < running_count && running[place].function != function_being_set) {
+        struct timer_change change = {running[place].function, function_being_set};
+
+        inside_remark((struct act){ACT_CANCEL_TIMER, .length = sizeof change}, &change);
+    }
 }
 
 int uv_timer_init(uv_loop_t *loop, uv_timer_t *handle)
@@ -94,6 +119,7 @@ int uv_timer_start(uv_timer_t *handle, uv_timer_cb cb, uint64_t timeout, uint64_
     if (handle->type != UV_TIMER) {
         inside_refuse(_("A timer was started before uv_timer_init, or before node_start."));
     }
+    remark_if_cancelled(handle);
     uv_timer_stop(handle);
     if (running_count == TIMERS_MAX) {
         inside_refuse(_("This process has started too many timers."));
@@ -105,7 +131,7 @@ int uv_timer_start(uv_timer_t *handle, uv_timer_cb cb, uint64_t timeout, uint64_
     for (; place > 0 && running[place - 1].due_us > due_us; place--) {
         running[place] = running[place - 1];
     }
-    running[place] = (struct running){handle, due_us};
+    running[place] = (struct running){handle, due_us, function_being_set};
     return 0;
 }
 
@@ -115,6 +141,15 @@ int uv_timer_again(uv_timer_t *handle)
         uv_timer_start(handle, handle->timer_cb, handle->repeat, handle->repeat);
     }
     return 0;
+}
+
+uint64_t uv_timer_get_due_in(const uv_timer_t *handle)
+{
+    size_t place = find_timer(handle);
+    uint64_t now_us = inside_life.mailbox->now_us;
+
+    return place < running_count && running[place].due_us > now_us ? (running[place].due_us - now_us) / 1000
+                                                                   : 0;
 }
 
 int uv_is_active(const uv_handle_t *handle)
@@ -204,21 +239,34 @@ int uv_prepare_init(uv_loop_t *loop, uv_prepare_t *prepare)
 
 int uv_prepare_start(uv_prepare_t *prepare, uv_prepare_cb cb)
 {
+    if (before_wait != NULL && before_wait != prepare) {
+        inside_give_up(_("It has only one uv_prepare_t. Use a uv_timer_t instead."));
+    }
     before_wait = prepare;
     before_wait->prepare_cb = cb;
     return 0;
 }
 
+int uv_prepare_stop(uv_prepare_t *prepare)
+{
+    if (before_wait == prepare) {
+        before_wait = NULL;
+    }
+    return 0;
+}
+
 int uv_async_init(uv_loop_t *loop, uv_async_t *async, uv_async_cb async_cb)
 {
-    (void)async_cb; /* only Ctrl-C has one */
+    async->async_cb = async_cb;
     async->loop = loop;
     return 0;
 }
 
 int uv_async_send(uv_async_t *async)
 {
-    (void)async;
+    if (async->async_cb != NULL) {
+        inside_give_up(_("It runs no callback of a uv_async_t. Use a uv_timer_t instead."));
+    }
     is_woken = true;
     return 0;
 }
@@ -234,6 +282,21 @@ int uv_poll_start(uv_poll_t *handle, int events, uv_poll_cb cb)
 {
     (void)events; /* each event wakes the loop */
     handle->poll_cb = cb;
+    return 0;
+}
+
+/* ---- signals: a process gets none that it could handle ---- */
+
+int uv_signal_init(uv_loop_t *loop, uv_signal_t *handle)
+{
+    *handle = (uv_signal_t){.data = handle->data, .loop = loop, .type = UV_SIGNAL};
+    return 0;
+}
+
+int uv_signal_start(uv_signal_t *handle, uv_signal_cb signal_cb, int signum)
+{
+    (void)signum;
+    handle->signal_cb = signal_cb;
     return 0;
 }
 
@@ -253,13 +316,16 @@ static void finish_step(void)
         }
         has_work = is_woken || (running_count > 0 && running[0].due_us == 0);
     }
+    if (the_loop.active_reqs.count > 0) {
+        inside_give_up(_("It runs no callback of uv_fs_* or another request. Pass NULL as the callback."));
+    }
 }
 
 int uv_run(uv_loop_t *loop, uv_run_mode mode)
 {
     (void)loop;
     if (mode != UV_RUN_DEFAULT) {
-        inside_refuse(_("The simulation cannot wait inside a function. Return, and go on in a handler."));
+        inside_give_up(_("The simulation cannot wait inside a function. Return, and go on in a handler."));
     }
     for (finish_step(); !is_stopped; finish_step()) {
         const struct step_event *event = inside_await_event(running_count > 0 ? running[0].due_us : NO_TIMER);
