@@ -7,11 +7,17 @@
 include common/build.mk # the compiler, the system's libraries, and the recipes compile, archive and link
 include common/modules.mk # the files of common/ that each program uses
 
+# A student's copy of short.c or of a rule may lie beside the original, for `lab try --rule`. It is not a module of the
+# part. A copy includes common/short/, defines the main function of a rule, or was saved as UTF-16.
+copy_pattern := ^\s*\x23\s*include.*common/short/|^\w+ (order|sequencer)_receive\b[^;]*$$|\x00
+copies := $(filter-out %/short.c %/order.c %/sequencer.c, \
+	$(shell LC_ALL=C grep -alP '$(copy_pattern)' p*/*.c p*/*/*.c 2>/dev/null))
+
 # A part is a folder such as parte1-multicast. Its program is build/parte1: the C files of that folder, linked
 # with its modules of common/. Its short.c is a program of its own (common/short/short.mk).
 parts := $(call part_of,$(wildcard parte*-*))
 folder_of = $(wildcard $(1)-* $(1))
-sources_of = $(filter-out %/short.c,$(call sources_in,$(call folder_of,$(1))))
+sources_of = $(filter-out %/short.c $(copies),$(call sources_in,$(call folder_of,$(1))))
 objects_of = $(call objects,$(call sources_of,$(1)) $(call modules_of,$(1))) \
 	$(if $(filter common/net/http/%,$(call modules_of,$(1))),$(llhttp_objects))
 catalogue := $(OUT)/locale/pt_BR/LC_MESSAGES/ordem.mo

@@ -62,8 +62,9 @@ ALL_LDFLAGS = $(LDFLAGS) $(if $(SANITIZE),-fsanitize=$(SANITIZE)) -Wl,--as-neede
 Q := $(if $(V),,@)
 say = $(if $(V),,@printf '  %-8s %s\n' $(1) $(2))
 
-# The C files in these folders and one level below them, and the objects of these C files.
-sources_in = $(wildcard $(addsuffix /*.c,$(1)) $(addsuffix /*/*.c,$(1)))
+# The C files in these folders and one level below them, and the objects of these C files. make splits a name such as
+# "short copy.c" at the space, and the filter drops the pieces.
+sources_in = $(filter $(addsuffix /%.c,$(1)),$(wildcard $(addsuffix /*.c,$(1)) $(addsuffix /*/*.c,$(1))))
 objects = $(patsubst %.c,$(OUT)/obj/%.o,$(1))
 
 define compile
