@@ -1,6 +1,7 @@
 # Any lab command, on a machine that has only Docker (docs/install.md):
 #
 #   docker compose run --rm lab --help
+#   docker compose run --rm core --help      a smaller image, without the course
 #   docker compose run --rm shell
 #
 # Each part's group starts in the part's folder.
@@ -11,6 +12,9 @@ services:
   lab:
     extends: {file: common/docker-compose.yml, service: lab}
     profiles: [lab] # not started by `up`
+  core:
+    extends: {file: common/docker-compose.yml, service: core}
+    profiles: [lab]
   demo:
     extends: {file: common/docker-compose.yml, service: demo}
     profiles: [lab]

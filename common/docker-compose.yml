@@ -1,11 +1,12 @@
 # Any lab command, on a machine that has only Docker. In the folder above, or in a part's folder:
 #
 #   docker compose run --rm lab try parte3
+#   docker compose run --rm core try parte3 --short       a smaller image: the lab without the course
 #   docker compose run --rm shell         a prompt at which the commands of the pages work as they are written
 #   docker compose run --rm grade mutual-exclusion submissions
 #
 # The commands run on the clone's current sources, as the clone's owner, and leave their results in the clone.
-# The other compositions extend these services; `-f common/docker-compose.yml` works, too.
+# The other Compose files extend these services; `-f common/docker-compose.yml` works, too.
 
 name: ordem
 
@@ -51,8 +52,13 @@ services:
     entrypoint: [bash, /ordem/tools/lab-in-container]
     network_mode: bridge
     ports: &page ["${PORT_PREFIX:-0}8800:8800"] # the page of lab live; published only with run --service-ports
-  demo:
+  core: &core
     <<: *command
+    image: ordem-core
+    build: {<<: *build, target: core}
+    entrypoint: [bash, /ordem/tools/lab-in-container]
+  demo:
+    <<: *core
     entrypoint: [bash, /ordem/tools/lab-in-container, demo, --out, build/report]
   try:
     <<: *command

@@ -1,7 +1,10 @@
 # The large images, with compilers and RabbitMQ. The build context is the repository root.
 #
-#   --target lab     runs any lab command (common/docker-compose.yml)
+#   --target core    runs the lab without the course (common/docker-compose.yml)
+#   --target lab     runs any lab command
 #   --target dev     the dev container
+#
+# Without buildx, Docker builds every stage up to its target, so the course comes after `core`.
 
 # The first three steps are those of a part's compiler (common/Dockerfile), so Docker reuses its layers.
 FROM docker.io/library/debian:trixie-slim AS toolchain
@@ -10,24 +13,18 @@ COPY tools/setup tools/
 RUN ldconfig --print-cache >/base-libraries && sh tools/setup --verbose group-lab
 RUN sh tools/setup --verbose build
 
-# RabbitMQ for parts 2 to 4, the languages of the exercises, the grader's sandbox, and the tools of the pages.
-FROM toolchain AS languages
+# ---- the six programs and their lab ----
+
+FROM toolchain AS broker
 RUN apt-get update -q \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
-        rabbitmq-server python3 nodejs default-jdk-headless bubblewrap curl git jq less
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends rabbitmq-server
 ENV LANG=C.UTF-8
 
-# A clone may lack the course, and COPY refuses a missing folder.
-FROM docker.io/library/debian:trixie-slim AS clone
-COPY . /clone
-RUN mkdir -p /clone/course
-
-FROM toolchain AS everything
+FROM toolchain AS parts
 COPY Makefile ./
 COPY tools/container.mk tools/
 COPY common common
 COPY lab lab
-COPY --from=clone /clone/course course
 COPY po po
 COPY parte5-chat parte5-chat
 # The build keeps these CFLAGS. Without -g it is faster.
@@ -38,6 +35,32 @@ COPY parte2-multipub parte2-multipub
 COPY parte3-sequencer parte3-sequencer
 COPY parte4-leader parte4-leader
 RUN find . -type f ! -path './build/*' -exec sha1sum {} + >/checksums && make prebuilt
+
+FROM broker AS core
+COPY tools/as-owner /usr/local/bin/
+COPY --from=parts /checksums /usr/local/share/ordem/checksums
+COPY --from=parts /src/build /ordem/build
+RUN install -d -m 777 /cache /group
+# ORDEM_IMAGE is what the lab recommends for a command that this image cannot run.
+ENV ORDEM_SERVICE=core ORDEM_IMAGE="docker compose run --rm lab"
+WORKDIR /ordem
+
+# ---- with the course ----
+
+# The languages of the exercises, the grader's sandbox, and the tools of the pages.
+FROM broker AS languages
+RUN apt-get update -q \
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
+        python3 nodejs default-jdk-headless bubblewrap curl git jq less
+
+# A clone may lack the course, and COPY refuses a missing folder.
+FROM docker.io/library/debian:trixie-slim AS clone
+COPY . /clone
+RUN mkdir -p /clone/course
+
+FROM parts AS everything
+COPY --from=clone /clone/course course
+RUN find ./course -type f -exec sha1sum {} + >>/checksums && make build/lab
 
 FROM languages AS lab
 COPY tools/as-owner /usr/local/bin/

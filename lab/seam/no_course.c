@@ -5,6 +5,7 @@
 #include "common/base/words.h"
 #include "common/system/file.h"
 #include "lab/base/arguments.h"
+#include "lab/base/program_image.h"
 #include "lab/base/subprocess.h"
 #include "lab/plan/run_programs.h"
 
@@ -86,6 +87,10 @@ int course_provide(char **argv, struct error *error)
     if (!find_sources_with_course(top)) {
         return error_set(error, ERROR_CONFIG,
                          "exercises, handouts and grading need the course, and this copy of Ordem has none");
+    }
+    /* A container would build it again for each command, and lacks the languages of the exercises. */
+    if (program_is_missing_in_image(_("exercises"), error)) {
+        return ERROR_PROCESS;
     }
     if (!build_whole_lab(top)) {
         return error_set(error, ERROR_PROCESS, "the course could not be built: see the output of make lab");

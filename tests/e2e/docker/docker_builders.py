@@ -15,12 +15,14 @@ BUILD_PATIENCE = 3600  # seconds, on a busy machine
 CLASSIC, BUILDKIT = ("env", "DOCKER_BUILDKIT=0"), ("env", "DOCKER_BUILDKIT=1")
 PARTS = ["parte1", "parte2", "parte3", "parte4", "parte5", "paxos"]
 PART_STAGES = ["sorted", "compiler", "group-lab", "build", ""]
-LAB_STAGES = ["toolchain", "languages", "clone", "everything", "lab"]
+CORE_STAGES = ["toolchain", "broker", "parts", "core"]
+LAB_STAGES = [*CORE_STAGES, "languages", "clone", "everything", "lab"]
 
 # For each image: its Dockerfile and options, its stages, and a command that must succeed in it.
 IMAGES = {
     **{part: (["Dockerfile", f"--build-arg=PART={part}"], PART_STAGES, ["--version"]) for part in PARTS},
     "relay": (["relay.Dockerfile"], [""], ["socat", "-V"]),
+    "core": (["lab.Dockerfile", "--target=core"], CORE_STAGES, ["build/lab", "--version"]),
     "lab": (["lab.Dockerfile", "--target=lab"], LAB_STAGES, ["build/lab", "--version"]),
     "dev": (["lab.Dockerfile", "--target=dev"], [*LAB_STAGES, "dev"], ["gdb", "--version"]),
 }

@@ -230,6 +230,34 @@ def lab_story():
         clone.leaves_nothing()
 
 
+def core_story():
+    """A student does a task in a copy of short.c, and compares two parts."""
+    with fresh_clone(other_user()) as folder:
+        part = Composition(folder / "parte3-sequencer", [])
+        shutil.copy(part.folder / "short.c", part.folder / "mine.c")
+
+        def core(line, *options):
+            return part.compose("run", "--rm", "-T", *options, "core", *shlex.split(line))
+
+        try:
+            status, output = core("try parte3 --short --level catch-up --rule mine.c")
+            again = re.search(r"docker compose run --rm core (try .*--again.*)", output)
+            if not check("core tries a copy, and suggests itself", status == 1 and again, output[-3000:]):
+                return
+            status, output = core(again[1])
+            check("the saved run fails again", status == 1, output[-3000:])
+            status, output = core("demo parte2 parte3")
+            check("core compares two parts", status == 0, output[-3000:])
+            _, output = core("-c 'which gcc java node'", "--entrypoint=sh")
+            check("its image lacks Java and Node.js", re.findall(r"/bin/(\w+)", output) == ["gcc"], output)
+            if HAS_COURSE:
+                status, output = core("handout election")
+                refers = status == 2 and "run --rm lab" in output and "Building" not in output
+                check("for the course, it names the service lab", refers, output[-3000:])
+        finally:
+            part.remove()
+
+
 def dev_container_story():
     """Builds the image of .devcontainer/ and runs commands in it. Skips its features: they need an editor."""
     settings = json.loads((ROOT / ".devcontainer/devcontainer.json").read_text())
@@ -258,4 +286,4 @@ def dev_container_story():
 
 
 if __name__ == "__main__":
-    sys.exit(main(lab_story, dev_container_story))
+    sys.exit(main(core_story, lab_story, dev_container_story))
