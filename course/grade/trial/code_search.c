@@ -220,6 +220,11 @@ static bool has_other_interface(const struct grading *grading, const struct code
     return has_other;
 }
 
+static bool is_short_program(const struct code *code)
+{
+    return code != NULL && code_matches(code, "#\\s*include.*common/short/");
+}
+
 /* Writes a reason if the files do not show what the student wrote. */
 static void find_refusal(const struct grading *grading, const struct bundle *files, const struct codes *codes,
                          const struct candidate *best, const struct code *rival, struct result *result)
@@ -234,6 +239,11 @@ static void find_refusal(const struct grading *grading, const struct bundle *fil
     } else if (files->is_full && !has_solution) {
         snprintf(result->reason, sizeof result->reason, "%s",
                  _("the submission has more than 1 GiB or 100000 files. Unpack its code yourself"));
+    } else if (is_short_program(best->code)) {
+        snprintf(result->reason, sizeof result->reason,
+                 _("%.150s is a short program, which lab grade does not grade. Use lab try --short: see "
+                   "docs/tasks.md#for-teachers"),
+                 best->code->file->path);
     } else if (has_solution && rival != NULL) {
         snprintf(result->reason, sizeof result->reason,
                  _("both %.150s and %.150s look like the solution. Remove one"), best->code->file->path,

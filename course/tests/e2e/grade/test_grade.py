@@ -333,6 +333,18 @@ def long_the_skeleton_in_a_returned_handout_is_not_taken_for_the_rule():
         assert column(rows, "points") == {"ana": "4"}, text
 
 
+def long_a_short_program_is_named_and_gets_no_grade():
+    need_sandbox()
+    short = read(ROOT, "parte2-multipub/short.c")
+    with tempfile.TemporaryDirectory() as folder:
+        for name in ("ana/short.c", "bia/order.c", "caio/short.c"):
+            write(folder, f"class/{name}", short)
+        write(folder, "class/caio/order.c", rule())
+        _, output, rows = grade(folder, f"{folder}/class", TRY_RUNS="20")
+    assert [name for name, row in rows.items() if "not_graded" in row.values()] == ["ana", "bia"], rows
+    assert "ana/short.c is a short program" in output and "does not compile" not in output, output
+
+
 def long_an_impossible_deadline_is_refused():
     with tempfile.TemporaryDirectory() as folder:
         for due in "26-12-01 23:59", "2026-02-31 12:00", "2026-12-01":
