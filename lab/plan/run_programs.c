@@ -39,10 +39,12 @@ int run_find_program(const struct part_plan *plan, char *out, size_t size, struc
 
 /* ---- Ordem's sources ---- */
 
-/* Shortens `folder` to the top of the sources. */
-static bool go_up_to_sources(char *folder)
+#define SOURCES_MARK "lab/lab.mk" /* earlier releases have it, too */
+
+/* Shortens `folder` until it contains `path`. */
+static bool go_up_to(const char *path, char *folder)
 {
-    while (access(PATH_OF("%s/lab/sim/try/try.h", folder), R_OK) != 0) {
+    while (access(PATH_OF("%s/%s", folder, path), R_OK) != 0) {
         char *slash = strrchr(folder, '/');
         if (slash == NULL) {
             return false;
@@ -52,12 +54,17 @@ static bool go_up_to_sources(char *folder)
     return true;
 }
 
+bool run_find_above(const char *path, char *folder, size_t size)
+{
+    return getcwd(folder, size) != NULL && go_up_to(path, folder);
+}
+
 bool run_find_sources(char *sources, size_t size)
 {
-    if (run_program_folder(sources, size, NULL) == 0 && go_up_to_sources(sources)) {
+    if (run_program_folder(sources, size, NULL) == 0 && go_up_to(SOURCES_MARK, sources)) {
         return true;
     }
-    return getcwd(sources, size) != NULL && go_up_to_sources(sources);
+    return run_find_above(SOURCES_MARK, sources, size);
 }
 
 bool run_make(const char *sources, const char *target)

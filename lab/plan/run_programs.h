@@ -10,6 +10,9 @@ int run_program_folder(char *out, size_t size, struct error *error);
 /* The program of a part, "build/parte3". Fails if it is not built. */
 int run_find_program(const struct part_plan *plan, char *out, size_t size, struct error *error);
 
+/* Finds the nearest folder that contains `path`: the working directory, or one above it. */
+bool run_find_above(const char *path, char *folder, size_t size);
+
 /* Finds the top of the sources, above this program or above the working directory. */
 bool run_find_sources(char *sources, size_t size);
 

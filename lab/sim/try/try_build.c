@@ -23,6 +23,12 @@ static bool has_file(const char *folder, const char *name)
     return access(PATH_OF("%s/%s", folder, name), R_OK) == 0;
 }
 
+/* The sources of releases up to 1.7.0 lack the simulations that this lab builds. */
+static bool find_sources(char top[PATH_MAX])
+{
+    return run_find_sources(top, PATH_MAX) && has_file(top, "lab/sim/try/try.h");
+}
+
 static bool find_installed(char top[PATH_MAX])
 {
     return run_program_folder(top, PATH_MAX, NULL) == 0 &&
@@ -62,7 +68,7 @@ int task_find(struct task *task, const char *name, struct error *error)
         name = plan->name; /* the user may have typed its folder */
     }
     *task = (struct task){.name = name, .cluster = cluster_task_find(name)};
-    task->is_installed = !run_find_sources(task->top, sizeof task->top);
+    task->is_installed = !find_sources(task->top);
     if (task->is_installed && !find_installed(task->top)) {
         return error_set(error, ERROR_CONFIG,
                          "Ordem's files were not found: run this in its sources, or after make install");
@@ -97,14 +103,41 @@ int task_choose_short(struct task *task, struct error *error)
     return 0;
 }
 
+const char *task_relative_rule(const struct task *task)
+{
+    return task->rule_file != NULL ? task->own_rule + strlen(task->top) + 1 : task->folder;
+}
+
+const char *task_shown_rule(const struct task *task)
+{
+    char folder[PATH_MAX];
+    const char *relative = task_relative_rule(task);
+    bool is_inside = run_find_above(relative, folder, sizeof folder) && strcmp(folder, task->top) == 0;
+
+    return is_inside ? relative : task->own_rule;
+}
+
 /* ---- building ---- */
+
+bool task_has_writable_build(const struct task *task)
+{
+    const char *folder = has_file(task->top, "build") ? PATH_OF("%s/build", task->top) : task->top;
+
+    return !task->is_installed && access(folder, W_OK) == 0;
+}
 
 int task_make(const struct task *task, struct error *error)
 {
-    if (!task->is_installed && !run_make(task->top, PATH_OF("build/%s", task->library))) {
-        return error_set(error, ERROR_PROCESS, "the simulation could not be built");
+    if (task->is_installed || run_make(task->top, PATH_OF("build/%s", task->library))) {
+        return 0;
     }
-    return 0;
+    if (!task_has_writable_build(task)) {
+        return error_set(
+            error, ERROR_PROCESS,
+            "the simulation is not built, and %.150s is read-only: ask its owner to run make prebuilt",
+            task->top);
+    }
+    return error_set(error, ERROR_PROCESS, "the simulation could not be built");
 }
 
 /* Runs one of the scripts `compile`. */

@@ -25,6 +25,16 @@ int task_find(struct task *task, const char *name, struct error *error);
 /* Makes a part's task that of its short program. ERROR_CONFIG for any other task. */
 int task_choose_short(struct task *task, struct error *error);
 
+/* The path of the task's own rule below `top`. For all of Paxos or the chat, it is the folder of the rules.
+ */
+const char *task_relative_rule(const struct task *task);
+
+/* The name of `own_rule` in the output: relative if the user works below `top`, and otherwise absolute. */
+const char *task_shown_rule(const struct task *task);
+
+/* False for an installed copy, and for sources that the user can only read. */
+bool task_has_writable_build(const struct task *task);
+
 /* Brings the task's library up to date. ERROR_PROCESS. */
 int task_make(const struct task *task, struct error *error);
 

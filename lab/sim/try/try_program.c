@@ -24,22 +24,28 @@ static int find_place(const struct task *task, struct rule_choice choice, char p
                       struct error *error)
 {
     char here[PATH_MAX];
-    const char *folder =
-        task->is_installed || task->cluster != NULL ? "runs" : PATH_OF("%s/build", task->top);
+    bool has_build = task_has_writable_build(task);
+    const char *folder = has_build && task->cluster == NULL ? PATH_OF("%s/build", task->top) : "runs";
     const char *suffix = choice.file != NULL ? "-own" : "";
 
-    if (!task->is_installed && getcwd(here, sizeof here) != NULL && strcmp(here, task->top) == 0) {
+    if (has_build && getcwd(here, sizeof here) != NULL && strcmp(here, task->top) == 0) {
         folder = "build";
     }
     if (choice.command != NULL) {
         suffix = "-program";
     }
     path_format(program, "%s/try-%s%s%s", folder, task->name, task->is_short ? "-short" : "", suffix);
-    return directory_make(folder, "cd", error);
+    if (directory_make(folder, "cd", error) != 0) {
+        return ERROR_FILE;
+    }
+    if (access(folder, W_OK) != 0) { /* the compiler would fail, as if the rule had an error */
+        return error_set_errno(error, ERROR_FILE, errno, "%s cannot be written", folder);
+    }
+    return 0;
 }
 
 /* Two searches for one task would replace each other's program and findings, so the second one waits. The
- * lock survives exec, and ends with this process. A file system without locks is no error. */
+ * lock survives exec, and ends with this process. A file system without locks is not an error. */
 static void lock_place(const char *program)
 {
     int lock = open(PATH_OF("%s.lock", program), O_WRONLY | O_CREAT, 0666);
@@ -207,7 +213,7 @@ static int build_short(const struct task *task, struct rule_choice choice, const
     if (short_source_check(rule, task->name, error) != 0) {
         return ERROR_CONFIG;
     }
-    const char *name = choice.file != NULL ? choice.file : PATH_OF("%s/short.c", task->folder);
+    const char *name = choice.file != NULL ? choice.file : task_shown_rule(task);
     return task_compile_short(task, rule, name, program, error);
 }
 

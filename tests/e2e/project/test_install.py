@@ -1,7 +1,8 @@
 #!/usr/bin/python3
-"""Tests an installed laboratory, run by an ordinary user in an empty folder and in the user's language."""
+"""Tests the laboratory outside the user's own clone: installed, packaged, or shared with a class."""
 
 import contextlib
+import json
 import os
 import re
 import shutil
@@ -10,7 +11,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from ordem import HAS_COURSE, LIMIT, ROOT, Skip, environment_without
+from ordem import HAS_COURSE, LIMIT, ROOT, Skip, environment_without, lab
 from released import old_rule
 from tap import main
 
@@ -79,6 +80,7 @@ def check_use(programs):
         short = ["try", "paxos", "--short", "--level", "order"]
         status, output = as_user(folder, f"{programs}/lab", *short, TRY_RUNS="20")
         assert status == 0 and "✓ order" in output, output
+        assert "/lib/ordem/paxos/short.c" in output, output
 
         status, output = as_user(folder, f"{programs}/lab", "try", "parte3", PATH=folder)
         found = (status, output)
@@ -86,6 +88,22 @@ def check_use(programs):
 
         _, output = as_user(folder, f"{programs}/lab", "--version")
         assert re.fullmatch(r"lab \(Ordem\) \d+\.\d+\.\d+\n", output), output
+
+
+def check_edits_in_an_earlier_clone(programs):
+    """The lab cannot build the simulations of such a clone, but must not try its own files instead."""
+    with user_folder() as folder:
+        for name in (
+            "lab/lab.mk",
+            "parte3-sequencer/short.c",
+            "parte3-sequencer/order.c",
+            "paxos/rules/kept.c",
+        ):
+            Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+            Path(folder, name).write_text(Path(ROOT, name).read_text() + "#error edited\n")
+        for task, words in (("parte3 --short", "#error"), ("parte3", "#error"), ("paxos", "with --rule")):
+            status, output = as_user(folder, f"{programs}/lab", "try", *task.split())
+            assert status == 2 and words in output, output
 
 
 def check_demo(programs):
@@ -105,10 +123,15 @@ def check_demo(programs):
 def long_make_install_gives_a_working_lab_and_make_uninstall_removes_it():
     with tempfile.TemporaryDirectory(prefix="ordem-image-") as image:
         os.chmod(image, 0o755)
+        obsolete = Path(image, "opt/ordem/lib/ordem/sources/lab/rules/short/short.mk")
+        obsolete.parent.mkdir(parents=True)
+        obsolete.touch()
         make("install", f"DESTDIR={image}", "PREFIX=/opt/ordem")
+        assert not obsolete.exists()
         installed = files(image)
         assert all(name.startswith("opt/ordem/") for name in installed), installed
         check_use(f"{image}/opt/ordem/bin")
+        check_edits_in_an_earlier_clone(f"{image}/opt/ordem/bin")
 
         for page, heading in (("man1/lab.1", "usage: lab run PART"), ("pt_BR/man1/lab.1", "uso: lab run")):
             with open(f"{image}/opt/ordem/share/man/{page}", encoding="utf-8") as manual:
@@ -128,6 +151,33 @@ def long_make_install_gives_a_working_lab_and_make_uninstall_removes_it():
 
         make("uninstall", f"DESTDIR={image}", "PREFIX=/opt/ordem")
         assert files(image) == []
+
+
+def test_a_student_uses_a_clone_that_she_can_only_read():
+    if os.geteuid() != 0 or as_user("/", "test", "-x", f"{ROOT}/build/lab")[0] != 0:
+        raise Skip("needs root, and a clone that another user can read")
+    make("build/libshort-engine.a", "build/libtry-parte3.a")
+    short = f"{ROOT}/build/lab", "try", "parte3", "--short", "--level", "order"
+    with user_folder() as folder:
+        status, output = as_user(folder, *short, TRY_RUNS="5", HOME=folder)
+        assert status == 0 and f"{ROOT}/parte3-sequencer/short.c" in output, output
+        status, output = as_user(folder, *short[:3], TRY_RUNS="5", HOME=folder)
+        assert status == 0, output
+        status, output = as_user(folder, *short, TRY_MAKE="false")
+        assert status == 2 and "is read-only" in output, output
+        os.chmod(f"{folder}/runs", 0o555)
+        status, output = as_user(folder, *short)
+        assert status == 2 and "runs cannot be written" in output, output
+
+
+def test_a_loop_over_a_class_gets_json_for_a_file_that_cannot_be_tried():
+    with tempfile.TemporaryDirectory() as folder:
+        broken, missing = f'{folder}/Érica "D".c', f"{folder}/none.c"
+        Path(broken).write_text(Path(ROOT, "parte3-sequencer/short.c").read_text() + "#error edited\n")
+        for file, reason in ((broken, "does not compile"), (missing, "cannot be read")):
+            status, output, _ = lab("try", "parte3", "--short", "--rule", file, "--json")
+            result = json.loads(output)
+            assert (status, result["file"]) == (2, file) and reason in result["error"], result
 
 
 def long_make_install_recovers_from_a_failed_attempt():
@@ -165,6 +215,17 @@ def long_the_debian_package_works_and_names_its_dependencies():
         assert "libc6" in names and "libuv1" in " ".join(names), names
         # Each dependency exists in this release of the distribution.
         subprocess.run(["dpkg-query", "--show", *names], check=True, capture_output=True)
+
+        with user_folder() as folder:
+            short = f"{image}/usr/bin/lab", "try", "parte3", "--short"
+            _, advice = as_user(folder, *short, PKG_CONFIG_LIBDIR=folder)
+        recommends = subprocess.check_output(
+            ["dpkg-deb", "--field", package, "Recommends"], cwd=ROOT, text=True
+        )
+        assert all(name in recommends for name in advice.split("apt install")[1].split()), (
+            advice,
+            recommends,
+        )
 
 
 def long_the_demo_of_the_debian_package_runs_all_parts():
