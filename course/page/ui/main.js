@@ -229,7 +229,7 @@ function openView(view) {
     drawWork();
   }
   showView(view);
-  lesson.pause();
+  lesson.leave();
   if (view === "lesson") {
     lesson.open();
   } else if (view === "course") {

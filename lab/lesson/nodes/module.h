@@ -30,12 +30,12 @@ enum lesson_event {
 
 EXPORT(start) void lesson_start(void);
 
-/* A client sends `SET x DIGIT` to a node. */
+/* A client sends a write with this value to a node. The page chooses its key. */
 EXPORT(write) void lesson_write(int node, int digit);
 
 EXPORT(receive) void lesson_receive(int process, void *message);
 
-/* Only Paxos has the next three. The time-out of this node's proposer fires. */
+/* Only Paxos has the next three. The timeout of this node's proposer fires. */
 EXPORT(timeOut) void lesson_time_out(int node);
 
 /* If this node's learner knows that it is behind, it asks the acceptors for their votes. */

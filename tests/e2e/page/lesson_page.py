@@ -42,8 +42,13 @@ class Lesson:
         self.page.press(f"#lesson-steps button:nth-child({step})")
 
     def press(self, button):
-        """The buttons are main, again, undo, reset and code."""
+        """The buttons are main, pause, again, undo, reset and code."""
         self.page.press(f"#lesson-buttons .{button}")
+
+    def click(self, selector):
+        """With the mouse, which also moves the focus. Browser.click would wait for a timer."""
+        browser = self.page.browser
+        browser.send(f"element/{browser.find(selector)}/click")
 
     def deliver(self, node, value):
         self.page.press(f"#lesson [data-door=node{node}] .place:has(.tone{value})")
@@ -66,9 +71,10 @@ class Lesson:
             for (settle(); find(); settle()) find().click()"""
         )
 
-    def values(self):
+    def values(self, key="x"):
         """The letter of each replica."""
-        return "".join(text[-1] for text in self.page.texts("#lesson .column > .card .value"))
+        texts = self.page.texts("#lesson .column > .card .value")
+        return "".join(text[-1] for text in texts if text.startswith(key))
 
     def outlined(self):
         """For each outline, the numbers of the nodes whose cards lie inside it."""

@@ -25,14 +25,14 @@ function makeDice(seed) {
 
 const wordsOf = ({ tag, label, detail }) => [detail, tag, label].filter(Boolean).join(" ");
 
-function readCard({ role, note, isDown, isCutOff, value, lines = [], queue, tallies }) {
+function readCard({ role, note, isDown, isCutOff, values, lines = [], queue, tallies }) {
   const rows = lines.map(({ name, cells }) => [name, cells.map(wordsOf)]);
   return {
     role,
     note,
     isDown,
     isCutOff,
-    value: value?.label,
+    value: values?.map(({ label }) => label).join(", "),
     ...Object.fromEntries(rows),
     queue: queue?.cells.map(wordsOf),
     tallies: tallies?.rows.map(({ write, votes, status, isFresh }) => ({
@@ -59,7 +59,7 @@ function look({ cluster }) {
     ...judge(cluster, false),
     messages: messages.map((each) => `${each.from}>${each.to} ${wordsOf(each)}`),
     outlines: Object.fromEntries(outlines.map(({ key, first, last }) => [key, [first + 1, last + 1]])),
-    logs: cluster.nodes.map(({ delivered }) => delivered.map(({ value }) => wordValue(value))),
+    logs: cluster.nodes.map(({ delivered }) => delivered.map(({ value }) => wordValue(cluster, value))),
   };
 }
 

@@ -113,7 +113,9 @@ def test_the_new_leader_keeps_the_decided_write_in_every_order():
     for seed, states in enumerate(runs, start=1):
         messages = {message for state in states for message in state["messages"]}
         assert not any(map(disagrees, states)), seed
-        assert states[-1]["logs"] == [["x = A", "x = B"]] * 3, seed
+        assert states[-1]["logs"] == [["x = A", "y = B"]] * 3, seed
+        assert [states[-1][node]["value"] for node in NODES] == ["x = A, y = B"] * 3, seed
+        assert not any("lost" in state[node]["value"] for state in states for node in NODES), seed
         assert "node2>node3 promise I voted for #1 x = A" in messages, seed
         assert "node3>node1 refusal I promised ballot 23" in messages, seed
         assert states[-1]["outlines"] == {"voted": [1, 2], "promised": [2, 3], "shared": [2, 2]}, seed
@@ -123,7 +125,9 @@ def test_the_new_leader_keeps_the_decided_write_in_every_order():
 
 def test_without_the_earlier_vote_an_acknowledged_write_is_lost():
     for seed, states in enumerate(played(6, "hidden"), start=1):
-        assert states[-1]["logs"] == [["x = A"], ["x = B"], ["x = B"]], seed
+        assert states[-1]["logs"] == [["x = A"], ["y = B"], ["y = B"]], seed
+        values = [states[-1][node]["value"] for node in NODES]
+        assert values == ["x = A, y = ?", "x is lost, y = B", "x is lost, y = B"], seed
         assert (states[-1]["result"], states[-1]["A"]["role"]) == ("lost", "got OK"), seed
 
 
@@ -144,7 +148,7 @@ def has_majority(state, node, number, rest):
     return (
         len(voters(state, node, number)) >= 2
         and ("must wait" in rest) == (len(log) < int(number))
-        and all(log[int(number) - 1] == value for value in re.findall(r"x = \w", rest))
+        and all(log[int(number) - 1] == value for value in re.findall(r"[xy] = \w", rest))
         and (is_late or "before its own" not in rest)
         and (len(log) > int(number) or "has waited" not in rest)
     )
@@ -166,7 +170,7 @@ def test_each_sentence_of_the_last_step_is_true_of_its_picture():
         "node2 is in both.*says so": lambda state: has(state, "I voted") and "shared" in state["outlines"],
         "node2 is in both.*hides": lambda state: has(state, "no vote") and "shared" in state["outlines"],
         "node3 leads, and keeps": lambda state: leads(state, "node3") and proposes(state, "#1 x = A"),
-        "x = B gets the next": lambda state: not proposes(state, "#1 x = B"),
+        "y = B gets the next": lambda state: not proposes(state, "#1 y = B"),
         "node3 leads, and takes": lambda state: leads(state, "node3") and not proposes(state, "#1 x = A"),
         "#1 is": lambda state: leads(state, "node1") and all(log[0] == "x = A" for log in state["logs"]),
         "node1 is back": lambda state: leads(state, "node1") and has(state, "accept, ballot 11"),

@@ -14,15 +14,16 @@ from files import read
 from lesson_page import ARRIVALS, STEPS, TAKEOVER, Lesson
 from ordem import ROOT, scratch_folder
 from tap import main
-from web_page import DELETE, DOWN, ENTER, WebPage
+from web_page import DELETE, DOWN, ENTER, PAGE_DOWN, PAGE_UP, TAB, WebPage
 
 
-@functools.cache
-def shared_lesson():
-    """For the first tests. The later ones open pages of their own."""
+def new_lesson():
     page = WebPage(f"file://{ROOT}/docs/lesson.html")
     page.browser.resize(*SCREENS[0][:2])
     return Lesson(page)
+
+
+shared_lesson = functools.cache(new_lesson)  # for the first tests; the later ones open pages of their own
 
 
 # The names of the clients that are not wholly on the screen.
@@ -141,13 +142,14 @@ def play_the_last_step(lesson):
     assert "I voted for #1 x = A promise" in page.text("#lesson [data-seat='node2>node3']")
     assert lesson.outlined() == {"voted": [1, 2], "promised": [2, 3], "shared": [2]}
     lesson.deliver_all()
-    assert (lesson.values(), lesson.verdict()) == ("ABB", "#1 is x = A at all three nodes.")
+    assert (lesson.values(), lesson.verdict()) == ("AAA", "#1 is x = A at all three nodes.")
+    assert lesson.values("y") == "?BB"
     lesson.press("main")
     lesson.deliver_on(1, 3)
     assert lesson.verdict() == "node3 refuses the old leader’s “accept”."
     while page.text("#lesson-buttons .main") == "Go on":
         lesson.press("main")
-    assert (lesson.values(), lesson.verdict()) == ("BBB", "No write is lost.")
+    assert (lesson.values(), lesson.values("y"), lesson.verdict()) == ("AAA", "BBB", "No write is lost.")
 
     for switch, verdict in (
         ("#lesson-buttons .main", "An acknowledged write is gone."),
@@ -158,6 +160,7 @@ def play_the_last_step(lesson):
         assert lesson.values() == "A??"
         lesson.deliver_all()
         assert lesson.verdict() == verdict
+        assert page.texts("#lesson .is-lost") == (["x is lost"] * 2 if "gone" in verdict else [])
     lesson.press("main")
     assert page.is_shown("#onward") and "docs/short.md" in page.text("#onward")
 
@@ -289,6 +292,9 @@ def long_no_client_leaves_the_screen_in_any_order():
 def long_the_votes_stay_inside_their_cards_at_any_width():
     find_overflows = """return [...document.querySelectorAll("#lesson .tally > *")].filter((each) =>
         each.getBoundingClientRect().right > each.closest(".card").getBoundingClientRect().right).length"""
+    read_vote = """const vote = document.querySelector("#lesson .vote.cast");
+        const hasText = getComputedStyle(vote).fontSize !== "0px";
+        return hasText ? vote.innerText.trim() : getComputedStyle(vote, "::before").content"""
     lesson = shared_lesson()
     fill_the_cards(lesson)
     try:
@@ -296,6 +302,7 @@ def long_the_votes_stay_inside_their_cards_at_any_width():
         for width in range(360, 1400, 20):
             lesson.page.browser.resize(width, 720)
             assert lesson.run(find_overflows) == 0, width
+            assert re.fullmatch(r'node\d|"✓"', lesson.run(read_vote)), width  # a digit would read as a count
     finally:
         lesson.page.speak("en")
         lesson.page.browser.resize(*SCREENS[0][:2])
@@ -312,6 +319,69 @@ def long_paxos_goes_on_without_any_one_node_and_stops_without_two():
             lesson.deliver_all()
             assert lesson.verdict() == verdict, (first, second)
         assert sorted(lesson.values()) == ["B", "C", "C"]
+
+
+def long_one_key_of_a_remote_leads_through_the_whole_lesson():
+    lesson = new_lesson()
+    verdicts = []
+    while not lesson.page.is_shown("#onward"):
+        lesson.page.browser.keys(PAGE_DOWN)
+        verdicts.append(lesson.verdict())
+        assert lesson.run("return nextPause()") is None and len(verdicts) < 200, verdicts
+    story = ["The replicas disagree.", "node3 holds #2 back.", "Everything stops.", "node2 wants to lead."]
+    story += [
+        "node2 now leads.",
+        "The store survives.",
+        "No write is lost.",
+        "An acknowledged write is gone.",
+    ]
+    assert [each for each in dict.fromkeys(verdicts) if each in story] == story, verdicts
+
+
+def long_a_paused_replay_waits_for_space():
+    lesson = new_lesson()
+    browser = lesson.page.browser
+    lesson.deliver_all()
+    lesson.click("#lesson-steps button:nth-child(1)")
+    lesson.click("#lesson-buttons .pause")
+    assert lesson.run("return nextPause()") is None
+    browser.keys(3 * " ")  # the clients write, the nodes send, and one message arrives
+    assert lesson.values() == "A??" and lesson.run("return nextPause()") is None
+    lesson.click("#lesson-buttons .pause")
+    lesson.settle()
+    assert lesson.values() == "BBB"
+    browser.keys(PAGE_UP)
+    assert lesson.values() == "BBA"
+
+    lesson.click("#lesson-steps button:nth-child(1)")
+    browser.keys(TAB + " ")
+    assert lesson.run("return location.hash") == "#lesson/2"
+
+
+def long_a_replay_of_paxos_can_be_read():
+    lesson = new_lesson()
+    lesson.deliver_all()
+    lesson.go(5)
+    moments = [(lesson.page.text("#lesson-verdict"), pause) for pause in lesson.own_moves()]
+    words = sum(len(sentence.split()) for sentence in dict(moments))
+    minutes = sum(pause for _, pause in moments) / 60_000
+    assert words / minutes < 250, moments
+
+
+def long_without_webassembly_the_page_says_what_it_needs():
+    page = WebPage(f"file://{ROOT}/docs/lesson.html")
+    script = page.browser.devtools(
+        "Page.addScriptToEvaluateOnNewDocument", source="delete window.WebAssembly"
+    )
+    try:
+        page.show_lesson(page.browser.clear_logs)
+        for language, words in (("pt-BR", "precisa de WebAssembly"), ("en", "needs WebAssembly")):
+            page.speak(language)
+            page.browser.keys(" ")
+            assert words in page.browser.run("return document.body.innerText")
+        assert page.browser.errors() == []
+    finally:
+        page.browser.devtools("Page.removeScriptToEvaluateOnNewDocument", **script)
 
 
 # Tier: submission

@@ -9,7 +9,7 @@ from browser import shared_browser
 from ordem import BUILD, ROOT, environment_without
 
 CONTROL, ENTER, SHIFT, TAB, ESCAPE, F8, DOWN, END = "\ue009\ue007\ue008\ue004\ue00c\ue038\ue015\ue010"
-DELETE = "\ue017"
+DELETE, PAGE_UP, PAGE_DOWN = "\ue017\ue00e\ue00f"
 
 
 @functools.cache

@@ -19,8 +19,8 @@ const NODES = ["node1", "node2", "node3"];
  * @property {boolean} [hasLeader]
  * @property {boolean} [hasElection] */
 
-/** `SET x VALUE`. Values count from 1, and the screen shows them as letters. A no-op of Paxos has the value
- * 0. The seq is below 1 until the write has one.
+/** `SET KEY VALUE`. Values count from 1, and the screen shows them as letters. A no-op of Paxos has the
+ * value 0. The seq is below 1 until the write has one.
  * @typedef {{id: string, value: number, seq: number}} Write */
 
 /** @typedef {object} Route
@@ -59,6 +59,8 @@ const NODES = ["node1", "node2", "node3"];
 const isUpkeep = ({ kind, from, to, ballot }) => kind === "upkeep" || (from === to && ballot > 0);
 
 export class Cluster {
+  /** The keys of the store. */
+  keys = ["x"];
   /** @type {Message[]} In transit, oldest first. */
   messages = [];
   /** @type {Message[]} All that have been in transit, but for those of the clients. */
@@ -128,6 +130,12 @@ export class Cluster {
   /** @param {string} id */
   process(id) {
     return /** @type {Process} */ (this.processes.find((each) => each.id === id));
+  }
+
+  /** The key to which this value is written. The clients take the keys in turn.
+   * @param {number} value */
+  keyOf(value) {
+    return this.keys[(value - 1) % this.keys.length];
   }
 
   /** The replicas that run. */
@@ -248,7 +256,7 @@ export class Cluster {
   }
 
   /** A client turns from a crashed node to a running one, and after a refusal to the leader. If there is no
-   * leader, the time-out of its node fires.
+   * leader, the timeout of its node fires.
    * @param {Client} client */
   #findRetry(client) {
     const leader = this.nodes.find(({ leads }) => leads);

@@ -12,6 +12,7 @@ import { findingOf, forgetFindings, noteFinding } from "./findings.js";
 import { judge } from "./outcome.js";
 import { describeCluster } from "./picture.js";
 import { drawRecap } from "./recap.js";
+import { listenToRemote } from "./remote.js";
 import { Run, carryOver } from "./run.js";
 import { STEPS, makeCluster } from "./steps.js";
 import { Takeover } from "./takeover.js";
@@ -23,6 +24,7 @@ import { Takeover } from "./takeover.js";
 
 /** The time until the lesson's own next move. */
 const PAUSE_MS = { start: 300, travel: 1200, announce: 400, nextChoice: 450, held: 1800, reading: 3200 };
+const WORD_MS = 280; // the time to read one word of a replay
 
 /** @type {Choice} */
 const CUT = { kind: "cut", to: "node1" };
@@ -36,6 +38,8 @@ const MOODS = /** @type {const} */ ({
   safe: "good",
   lucky: "",
 });
+
+const hasWebAssembly = typeof WebAssembly === "object";
 
 export const hasLesson = files.has("/lesson/code.json");
 
@@ -69,6 +73,16 @@ function pauseAfter(move, cluster, { isMoment }) {
   return hasSent || (move === "event" && !isQueueEmptied) ? PAUSE_MS.travel : PAUSE_MS.nextChoice;
 }
 
+/** The message that "Go on" lets arrive: the oldest. Up to step 5, node3 gets its newest instead, so that the
+ * two writes race.
+ * @param {Cluster} cluster */
+function findNextArrival(cluster) {
+  const offers = cluster.offers();
+  const [oldest] = offers;
+  const isOvertaken = oldest.to === "node3" && !(cluster instanceof Takeover);
+  return (isOvertaken && offers.findLast(({ to }) => to === oldest.to)) || oldest;
+}
+
 export class Lesson {
   /** From 0. */
   step = 0;
@@ -78,6 +92,8 @@ export class Lesson {
   /** @type {Choice[]} The visitor's, in the last run that had any. The last step has no part in them. */
   #choices = [];
   #timer = 0;
+  /** If so, the lesson makes its own next move only on request, also in the later steps. */
+  #isPaused = false;
   #switch = /** @type {HTMLInputElement} */ (part("lesson-reports"));
 
   constructor() {
@@ -94,6 +110,10 @@ export class Lesson {
       this.#choices = [];
       this.#go(0);
     };
+    part("lesson-unsupported").hidden = hasWebAssembly;
+    if (hasWebAssembly) {
+      listenToRemote(part("lesson"), { forward: () => this.#onForward(), back: () => this.#onBack() });
+    }
   }
 
   /** The dialog that ends the lesson. */
@@ -105,9 +125,16 @@ export class Lesson {
     return STEPS[this.step].name === "takeover";
   }
 
+  get #isPlaying() {
+    return this.#run.hasOwnMove() && !this.#isPaused;
+  }
+
   /** Continues the run, if it has that step.
    * @param {number} step */
   open(step = this.step) {
+    if (!hasWebAssembly) {
+      return;
+    }
     if (this.#runs > 0 && step === this.step) {
       this.#show("start");
     } else {
@@ -115,7 +142,7 @@ export class Lesson {
     }
   }
 
-  pause() {
+  leave() {
     clearTimeout(this.#timer);
     this.#onward.close();
   }
@@ -125,7 +152,7 @@ export class Lesson {
   /** The visitor decides anew about a crash.
    * @param {number} step */
   #go(step) {
-    this.pause();
+    this.leave();
     this.step = step;
     this.#choices = carryOver(this.#choices);
     this.#switch.checked = true;
@@ -160,12 +187,14 @@ export class Lesson {
     this.#choose({ kind, to, value, id });
   }
 
-  /** Makes the lesson's own next move now, or else lets the oldest message arrive. */
+  /** Makes the lesson's own next move now, or else lets a message arrive. */
   #goOn() {
-    if (this.#run.hasOwnMove()) {
-      this.#show(this.#run.makeOwnMove());
+    const run = this.#run;
+    if (run.hasOwnMove()) {
+      const move = run.makeOwnMove();
+      this.#show(move === "announcement" ? run.makeOwnMove() : move);
     } else {
-      this.#letArrive(this.#run.cluster.offers()[0]);
+      this.#letArrive(findNextArrival(run.cluster));
     }
   }
 
@@ -194,6 +223,47 @@ export class Lesson {
     }
   }
 
+  // ---- The pace ----
+
+  /** @param {boolean} isPaused */
+  #setPaused(isPaused) {
+    this.#isPaused = isPaused;
+    this.#show("start");
+  }
+
+  /** The key pauses a lesson that is playing, and otherwise presses the main button. */
+  #onForward() {
+    if (this.#isPlaying) {
+      this.#setPaused(true);
+    } else {
+      this.#findMainAction(judge(this.#run.cluster, this.#run.isReplay())).perform?.();
+    }
+  }
+
+  #onBack() {
+    if (this.#isPlaying) {
+      this.#setPaused(true);
+    } else if (this.#run.made.length > 0) {
+      this.#undo();
+    }
+  }
+
+  /** Sets the timer for the lesson's own next move. A replay of Paxos waits until a new sentence can be read.
+   * @param {Move} move that has led to this state
+   * @param {Outcome} outcome that is about to be drawn */
+  #schedule(move, outcome) {
+    const run = this.#run;
+    const sentence = `${outcome.head} ${outcome.text}`;
+    const isNew = sentence !== part("lesson-verdict").textContent;
+    const mustBeRead = isNew && run.isReplay() && run.cluster.design.hasElection && move !== "start";
+    const pause = mustBeRead ? sentence.split(" ").length * WORD_MS : pauseAfter(move, run.cluster, outcome);
+
+    clearTimeout(this.#timer);
+    if (this.#isPlaying) {
+      this.#timer = window.setTimeout(() => this.#show(run.makeOwnMove()), pause);
+    }
+  }
+
   // ---- Drawing ----
 
   /** @param {Move} move that has led to this state */
@@ -204,18 +274,14 @@ export class Lesson {
     const outcome = judge(cluster, run.isReplay());
     const { result, head, text } = outcome;
 
-    clearTimeout(this.#timer);
-    if (run.hasOwnMove()) {
-      const pause = pauseAfter(move, cluster, outcome);
-      this.#timer = window.setTimeout(() => this.#show(run.makeOwnMove()), pause);
-    }
+    this.#schedule(move, outcome);
     if (result) {
       const hasFault = this.#isTakeover || cluster.processes.some(({ isDown }) => isDown);
       noteFinding(this.step, result, hasFault ? undefined : cluster.counted.length);
     }
     part("lesson").dataset.step = name;
     part("lesson").classList.toggle("has-votes", design.hasElection === true);
-    part("lesson-stage").setAttribute("aria-busy", String(run.hasOwnMove()));
+    part("lesson-stage").setAttribute("aria-busy", String(this.#isPlaying));
     part("lesson-title").textContent = say(`${name}Title`);
     part("lesson-text").textContent = say(`${name}Text`);
     part("lesson-command").textContent =
@@ -277,9 +343,6 @@ export class Lesson {
     if (move) {
       return { label: say(`${move}Leader`), perform: () => this.#choose({ kind: move, to: "node1" }) };
     }
-    if (result === undefined) {
-      return { label: say("goOn"), perform: () => this.#goOn() };
-    }
     if (result === "safe") {
       return { label: say("withoutVote"), perform: () => this.#startAtCut(false) };
     }
@@ -294,6 +357,9 @@ export class Lesson {
   #findMainAction(outcome) {
     const { result, victim } = outcome;
     const { name } = STEPS[this.step];
+    if (result === undefined && outcome.move === undefined) {
+      return { label: say("goOn"), perform: () => this.#goOn() };
+    }
     if (name === "takeover") {
       return this.#findTakeoverAction(outcome);
     }
@@ -304,12 +370,13 @@ export class Lesson {
     if (result === "lucky" || (result === "stop" && name === "paxos")) {
       return { label: say("tryAgain"), perform: () => this.#start([]) };
     }
-    return { label: say(result ? `${name}After` : "nextStep"), perform: () => this.#go(this.step + 1) };
+    return { label: say(`${name}After`), perform: () => this.#go(this.step + 1) };
   }
 
   /** @param {Outcome} outcome */
   #drawButtons(outcome) {
     const showsCode = !part("lesson-code").hidden;
+    const isWaiting = outcome.result || outcome.move || (this.#isPaused && this.#run.hasOwnMove());
     const toggleCode = () => {
       part("lesson-code").hidden = showsCode;
       this.#show("event");
@@ -331,8 +398,14 @@ export class Lesson {
         perform: () => this.#start(this.#choices),
       },
       {
+        key: "pause",
+        label: say(this.#isPaused ? "resumeLesson" : "pauseLesson"),
+        look: classes("pause", this.#isPaused && "paused"),
+        perform: () => this.#setPaused(!this.#isPaused),
+      },
+      {
         key: "main",
-        look: classes("main", (outcome.result || outcome.move) && "ready"),
+        look: classes("main", isWaiting && "ready"),
         ...this.#findMainAction(outcome),
       },
     ];

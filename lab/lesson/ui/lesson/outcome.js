@@ -76,10 +76,11 @@ function explainStop({ design }) {
 /** Without a rule for the order. A write after a crash replaces all values, but not the orders before it.
  * @param {Cluster} cluster
  * @returns {Outcome} */
-function describeLuck({ nodes, clients, processes }) {
+function describeLuck(cluster) {
+  const { nodes, clients, processes } = cluster;
   const firstWrites = nodes.map(({ delivered }) => delivered.filter(({ value }) => value <= clients.length));
   const orders = firstWrites.filter(({ length }) => length === clients.length).map(([{ value }]) => value);
-  const last = wordValue(clients[1].value);
+  const last = wordValue(cluster, clients[1].value);
 
   if (new Set(orders).size > 1) {
     return { result: "disagree", head: say("hidesDisagreement", last), text: say("whyHidden") };
@@ -98,7 +99,7 @@ function describeAgreement(cluster) {
 
   if (design.hasElection && hasCrash) {
     const leader = cluster.nodes.find(({ leads, promised }) => leads && promised > FIRST_BALLOT);
-    const last = wordValue(clients[1].value);
+    const last = wordValue(cluster, clients[1].value);
     const text = leader ? say("whySurvivesLeader", last, leader.id) : say("whySurvives", last);
     return { result: "survive", head: say("survives"), text };
   }

@@ -21,12 +21,12 @@ function explainMajority(cluster, { to, seq, value }) {
     return { text: say("decidedEmpty"), surprise: 2 };
   }
   if (isAcceptLate) {
-    return { text: say("decidedWithoutAccept", wordValue(value)), surprise: 1 };
+    return { text: say("decidedWithoutAccept", wordValue(cluster, value)), surprise: 1 };
   }
   if (seq < delivered.length) {
-    return { text: say("decidedAtLast", wordValue(value), seq + 1), surprise: 0 };
+    return { text: say("decidedAtLast", wordValue(cluster, value), seq + 1), surprise: 0 };
   }
-  return { text: say("decided", wordValue(value), to), surprise: 0 };
+  return { text: say("decided", wordValue(cluster, value), to), surprise: 0 };
 }
 
 /** Tells of a majority that the last move has completed, if there is one: of several, the most surprising.

@@ -11,13 +11,17 @@ import { MAJORITY, countVotes, findFirstVoters, findPromisers } from "./votes.js
 const PROMISE_TONE = 4; // only the write after a second crash shares it
 
 /** Nodes, numbers and ballots are digits, so a value is a letter.
+ * @param {Cluster} cluster
  * @param {number} value */
-export const wordValue = (value) => (value > 0 ? `x\u00a0=\u00a0${"ABCDEF"[value - 1]}` : say("noOp"));
+export function wordValue(cluster, value) {
+  return value > 0 ? `${cluster.keyOf(value)}\u00a0=\u00a0${"ABCDEF"[value - 1]}` : say("noOp");
+}
 
-/** @param {import("./cluster.js").Write} write
+/** @param {Cluster} cluster
+ * @param {import("./cluster.js").Write} write
  * @returns {Token} */
-function tokenOf({ id, value, seq }) {
-  return { id, label: wordValue(value), tag: seq > 0 ? `#${seq}` : undefined, tone: value };
+function tokenOf(cluster, { id, value, seq }) {
+  return { id, label: wordValue(cluster, value), tag: seq > 0 ? `#${seq}` : undefined, tone: value };
 }
 
 /** @param {string} id of a process */
@@ -37,13 +41,13 @@ function tokenOfMessage(cluster, message) {
     cluster instanceof Takeover ? say("withBallot", name, ballot) : name;
 
   if (!cluster.design.hasElection || kind === "request") {
-    return tokenOf(message);
+    return tokenOf(cluster, message);
   }
   if (kind === "vote") {
     return { id, label: say("vote", seq), tone: value, look: "note" };
   }
   if (kind === "update") {
-    return { ...tokenOf(message), detail: withBallot("accept") };
+    return { ...tokenOf(cluster, message), detail: withBallot("accept") };
   }
   if (kind === "prepare") {
     return { id, detail: withBallot(kind), label: say("mayILead"), tone: PROMISE_TONE };
@@ -52,7 +56,7 @@ function tokenOfMessage(cluster, message) {
     return { id, label: say(kind === "promise" ? kind : "refusal"), tone: PROMISE_TONE, look: "note" };
   }
   if (kind === "promise") {
-    const label = seq > 0 ? say("iVoted", seq, wordValue(value)) : say("iDidNotVote");
+    const label = seq > 0 ? say("iVoted", seq, wordValue(cluster, value)) : say("iDidNotVote");
     return { id, detail: say(kind), label, tone: value || PROMISE_TONE };
   }
   return { id, detail: say("refusal"), label: say("iPromised", ballot), tone: PROMISE_TONE };
@@ -110,10 +114,14 @@ export function missingAt({ held, delivered }) {
 /** The writes that a replica holds back, and those that it has delivered.
  * @param {Cluster} cluster
  * @param {Process} node */
-function describeLines({ design }, node) {
+function describeLines(cluster, node) {
+  const { design } = cluster;
   const missing = missingAt(node);
-  const held = node.held.map((write) => ({ ...tokenOf(write), look: /** @type {const} */ ("hollow") }));
-  const delivered = node.delivered.map(tokenOf);
+  const held = node.held.map((write) => ({
+    ...tokenOf(cluster, write),
+    look: /** @type {const} */ ("hollow"),
+  }));
+  const delivered = node.delivered.map((write) => tokenOf(cluster, write));
   const isNumbered = design.hasLeader || design.hub === "sequencer";
 
   if (missing !== undefined) {
@@ -133,7 +141,7 @@ function describeLines({ design }, node) {
 function describeTally(cluster, node, votes) {
   const [{ seq, value, ballot }] = votes;
   const isDelivered = seq <= node.delivered.length;
-  const write = tokenOf({ id: `${node.id} #${seq} ${ballot}`, value, seq });
+  const write = tokenOf(cluster, { id: `${node.id} #${seq} ${ballot}`, value, seq });
   let status = cluster instanceof Takeover ? say("inBallot", ballot) : say("needsVote");
 
   if (isDelivered) {
@@ -154,14 +162,29 @@ function describeTally(cluster, node, votes) {
 /** A copy that has left the queue stays in it as a trace.
  * @param {Broker} cluster
  * @param {Process} node */
-function describeQueue({ entered, messages }, { id }) {
+function describeQueue(cluster, { id }) {
+  const { entered, messages } = cluster;
   const cells = entered
     .filter(({ to }) => to === id)
     .map((copy) => {
       const trace = { id: `${copy.id} trace`, look: /** @type {const} */ ("gone") };
-      return { ...tokenOf(copy), ...(messages.includes(copy) ? {} : trace) };
+      return { ...tokenOf(cluster, copy), ...(messages.includes(copy) ? {} : trace) };
     });
   return { name: say("queueOf", id), cells };
+}
+
+/** In the last step, x = A is decided as #1. A node that has delivered another #1 has lost it for good.
+ * @param {Cluster} cluster
+ * @param {Process} node
+ * @param {string} key
+ * @returns {StageValue} */
+function describeValue(cluster, { delivered }, key) {
+  const write = delivered.findLast(({ value }) => value > 0 && cluster.keyOf(value) === key);
+  if (write) {
+    return { label: wordValue(cluster, write.value), tone: write.value };
+  }
+  const isLost = cluster instanceof Takeover && key === "x" && delivered.length > 0;
+  return { label: isLost ? say("keyIsLost", key) : `${key} = ?`, isLost };
 }
 
 /** @param {Cluster} cluster
@@ -169,7 +192,6 @@ function describeQueue({ entered, messages }, { id }) {
  * @returns {Pick<StageProcess, "to"> & Partial<StageProcess>} */
 function describeNode(cluster, node) {
   const { hasElection } = cluster.design;
-  const value = node.delivered.findLast((write) => write.value > 0)?.value;
   const rows = countVotes(node).map((votes) => describeTally(cluster, node, votes));
 
   return {
@@ -177,7 +199,7 @@ function describeNode(cluster, node) {
     places: placesOf(cluster, node),
     role: node.leads ? say("leader") : undefined,
     note: cluster instanceof Takeover ? say("promisedBallot", node.promised) : undefined,
-    value: { label: value === undefined ? "x = ?" : wordValue(value), tone: value },
+    values: cluster.keys.map((key) => describeValue(cluster, node, key)),
     queue: cluster instanceof Broker ? describeQueue(cluster, node) : undefined,
     ...(hasElection ? { tallies: { name: say("votes"), rows } } : { lines: describeLines(cluster, node) }),
   };
@@ -185,12 +207,13 @@ function describeNode(cluster, node) {
 
 /** @param {Cluster} cluster
  * @param {Process} hub */
-function describeHub({ nodes }, { id, delivered }) {
+function describeHub(cluster, { id, delivered }) {
+  const cells = delivered.map((write) => tokenOf(cluster, write));
   return {
     position: /** @type {const} */ ("above"),
-    to: nodes.map((node) => node.id),
+    to: cluster.nodes.map((node) => node.id),
     places: 2,
-    lines: id === "sequencer" ? [{ name: say("numbered"), cells: delivered.map(tokenOf) }] : [],
+    lines: id === "sequencer" ? [{ name: say("numbered"), cells }] : [],
   };
 }
 
@@ -224,13 +247,13 @@ function describeClient(cluster, client, index) {
     position: "below",
     column: cluster instanceof Takeover ? cluster.nodes.indexOf(cluster.process(node)) : undefined,
     to: [node],
-    value: { label: wordValue(shown), tone: shown },
+    values: [{ label: wordValue(cluster, shown), tone: shown }],
     ...describeAnswer(cluster, client),
   };
 }
 
 /** An election comes only after node1 has failed, so the members of each outline are neighbours. An outline
- * ends with the crash of a member, because the others are then no majority.
+ * ends with the crash of a member, because the others are then not a majority.
  * @param {Cluster} cluster
  * @returns {Outline[]} */
 function describeOutlines(cluster) {

@@ -4,6 +4,8 @@ import { Cluster } from "./cluster.js";
 /** @typedef {import("./cluster.js").Message} Message */
 
 export class Takeover extends Cluster {
+  /** Client B has its own key: a second write to x would hide the loss of the first. */
+  keys = ["x", "y"];
   /** Until the cut, the network lets through only what node1 needs for its majority. */
   isBeforeCut = true;
   /** The new leader's heartbeat and the timer of node1's learner fire once, after node1 has returned. */

@@ -1,6 +1,13 @@
 /* The texts of the lesson: [English, Portuguese]. */
 
 export const LESSON_WORDS = {
+  needsWebAssembly: [
+    "This lesson needs WebAssembly, which this browser lacks or has turned off. Allow it for this page " +
+      "(a lockdown or high-security mode may block it), or use another browser.",
+    "Esta aula precisa de WebAssembly, que este navegador não tem ou desativou. Libere-o para esta página " +
+      "(um modo de bloqueio ou de segurança reforçada pode impedi-lo) ou use outro navegador.",
+  ],
+
   // The steps
   lesson: ["Lesson", "Aula"],
   steps: ["The steps of the lesson", "As etapas da aula"],
@@ -106,6 +113,7 @@ export const LESSON_WORDS = {
   // On the stage of the last step
   reportsVotes: ["A promise reports earlier votes", "A promessa informa os votos anteriores"],
   haveVoted: ["voted for x\u00a0=\u00a0A", "votos em x\u00a0=\u00a0A"],
+  keyIsLost: ["{0} is lost", "{0} sumiu"],
   inBoth: ["in both majorities", "nas duas maiorias"],
   promisedBallot: ["promised ballot\u00a0{0}", "prometeu à proposta\u00a0{0}"],
   inBallot: ["ballot {0}", "proposta {0}"],
@@ -214,8 +222,8 @@ export const LESSON_WORDS = {
     "O node1 fica isolado, e os votos lentos se perdem.",
   ],
   whyAlone: [
-    "Only node1 knows that #1 is decided. Now client B turns to node3.",
-    "Só o node1 sabe que a #1 está decidida. Agora o cliente B procura o node3.",
+    "Only node1 knows that #1 is decided. Now client B writes another key, y, at node3.",
+    "Só o node1 sabe que a #1 está decidida. Agora o cliente B escreve outra chave, y, no node3.",
   ],
   asksFirst: [
     "node3 wants to lead, and #1 looks free to it.",
@@ -245,14 +253,14 @@ export const LESSON_WORDS = {
     "Ele só soube dessa escrita pela promessa do node2, e pede novos votos.",
   ],
   getsNextNumber: [
-    "x\u00a0=\u00a0B gets the next number, #2.",
-    "x\u00a0=\u00a0B fica com o número seguinte, a #2.",
+    "y\u00a0=\u00a0B gets the next number, #2.",
+    "y\u00a0=\u00a0B fica com o número seguinte, a #2.",
   ],
   whyNextNumber: ["It needs two votes, like every write.", "Ela precisa de dois votos, como toda escrita."],
   takesNumber: ["node3 leads, and takes #1 to be free.", "O node3 lidera e acha que a #1 está livre."],
   whyTakesNumber: [
-    "No promise reported a vote, so #1 goes to x\u00a0=\u00a0B.",
-    "Nenhuma promessa informou voto, e a #1 vai para x\u00a0=\u00a0B.",
+    "No promise reported a vote, so #1 goes to y\u00a0=\u00a0B.",
+    "Nenhuma promessa informou voto, e a #1 vai para y\u00a0=\u00a0B.",
   ],
   bothKept: ["#1 is x\u00a0=\u00a0A at all three nodes.", "A #1 é x\u00a0=\u00a0A nos três nós."],
   whyReconnect: [
@@ -330,7 +338,7 @@ export const LESSON_WORDS = {
     "Só o líder pode numerar uma escrita, e ele caiu.",
   ],
   noMajority: [
-    "One of three is no majority, so Paxos decides nothing.",
+    "One of three is not a majority, so Paxos decides nothing.",
     "Um de três não é maioria, e o Paxos não decide nada.",
   ],
   survives: ["The store survives.", "O sistema sobrevive."],
@@ -349,16 +357,17 @@ export const LESSON_WORDS = {
   ],
   isLost: ["An acknowledged write is gone.", "Uma escrita confirmada sumiu."],
   whyLost: [
-    "Client A got OK, but node2 and node3 have x\u00a0=\u00a0B as #1. So a promise must " +
+    "Client A got OK, but node2 and node3 will never have x\u00a0=\u00a0A. So a promise must " +
       "report earlier votes.",
-    "O cliente A recebeu OK, mas a #1 é x\u00a0=\u00a0B no node2 e no node3. Por isso a promessa precisa " +
-      "informar os votos.",
+    "O cliente A recebeu OK, mas o node2 e o node3 nunca terão x\u00a0=\u00a0A. Por isso a promessa " +
+      "precisa informar os votos.",
   ],
 
   // The buttons
   reset: ["Start over", "Recomeçar"],
   sameChoices: ["Same choices again", "Repetir as escolhas"],
-  nextStep: ["Next step", "Próxima etapa"],
+  pauseLesson: ["Pause", "Pausar"],
+  resumeLesson: ["Resume", "Retomar"],
   tryAgain: ["Try again", "Tentar de novo"],
   crashSequencer: ["Crash the sequencer", "Derrubar o sequenciador"],
   crashLeader: ["Crash the leader", "Derrubar o líder"],

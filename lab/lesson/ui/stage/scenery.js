@@ -82,15 +82,13 @@ function drawLine({ name, cells }, kind) {
   );
 }
 
-/** A narrow card shows only the number of a voter.
+/** A narrow card shows a check mark instead of the voter's name.
  * @param {Tally["votes"][number] | undefined} vote */
 function drawVote(vote) {
   if (vote === undefined) {
     return sketch("span", { class: "vote" });
   }
-  const number = numberOf(vote.from);
-  const attributes = { key: vote.id, class: "vote cast", "data-id": vote.id };
-  return sketch("span", attributes, sketch("span", {}, vote.from.slice(0, -number.length)), `${number} `);
+  return sketch("span", { key: vote.id, class: "vote cast", "data-id": vote.id }, `${vote.from} `);
 }
 
 /** The places that make a majority form one group.
@@ -119,9 +117,22 @@ function drawTallies({ name, rows }) {
   return sketch("div", { key: "tallies", class: "tallies" }, caption, rows.map(drawTally));
 }
 
+/** @param {string} id of the process
+ * @param {StageValue[]} values */
+function drawValues(id, values) {
+  const lines = values.map(({ label, tone, isLost }) =>
+    sketch(
+      "p",
+      { class: classes("value", toneClass(tone), isLost && "is-lost") },
+      sketch("span", { key: label, "data-id": id + label }, label),
+    ),
+  );
+  return sketch("div", { key: "values", class: classes("values", values.length > 1 && "several") }, lines);
+}
+
 /** @param {StageProcess} process */
 function drawCard(process) {
-  const { id, name, value, lines = [], tallies, facts = [], actions = [], choice } = process;
+  const { id, name, values, lines = [], tallies, facts = [], actions = [], choice } = process;
   const role = process.isDown ? say("down") : process.role;
   const looks = classes(
     "card",
@@ -131,7 +142,6 @@ function drawCard(process) {
     process.isDown && "down",
     process.isCutOff && "cut-off",
   );
-  const shownValue = value && sketch("span", { key: value.label, "data-id": id + value.label }, value.label);
   return sketch(
     "div",
     { key: id, class: looks, "data-card": id, role: "group", "aria-label": name },
@@ -143,7 +153,7 @@ function drawCard(process) {
       process.isCutOff && sketch("mark", {}, say("isCutOff")),
       process.note && sketch("span", { key: process.note, class: "remark" }, process.note),
     ),
-    value && sketch("p", { key: "value", class: `value ${toneClass(value.tone)}` }, shownValue),
+    values && drawValues(id, values),
     choice && drawChoice(choice),
     sketch("div", { key: "actions", class: "actions" }, ...actions.map((each) => drawAction(each, name))),
     lines.map((line) => drawLine(line, "row")),

@@ -83,7 +83,8 @@ interface StageProcess {
   isDown?: boolean;
   isCutOff?: boolean;
   mood?: "good" | "bad";
-  value?: { label: string; tone?: number };
+  /** One for each key. */
+  values?: StageValue[];
   lines?: { name: string; cells: Token[] }[];
   tallies?: { name: string; rows: Tally[] };
   /** It stands between the door and the card. */
@@ -91,6 +92,13 @@ interface StageProcess {
   facts?: Fact[];
   actions?: StageAction[];
   choice?: { label: string; options: string[]; chosen: number; choose: (index: number) => void };
+}
+
+/** The large text of a card, such as "x = A". */
+interface StageValue {
+  label: string;
+  tone?: number;
+  isLost?: boolean;
 }
 
 /** A named text on a card, such as a variable. */
