@@ -127,8 +127,7 @@ static void add_steps(struct column *column, const struct side *side, uint32_t r
     for (size_t i = 0; i < process->event_count; i++) {
         uint32_t event = process->events[i];
         if (event_is_step(history, event) && side_stage_of(side, event) == stage) {
-            bool is_delivery = history->events[event].kind == EVENT_DELIVER;
-            column_add_step(column, is_delivery ? STYLE_PLAIN : STYLE_DOUBT, history, event);
+            column_add_step(column, history, event);
         }
     }
     if (column->count == count_before) {

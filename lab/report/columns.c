@@ -118,7 +118,7 @@ static void describe_numbered(struct buffer *out, const struct history *history,
     }
     const struct command_record *command = history_command_at(history, (uint32_t)number);
     int64_t seq = event->seq;
-    if (seq == LOG_RECORD_NO_NUMBER) { /* a learner numbers a command only when it delivers it */
+    if (event->kind == EVENT_HOLD && seq == LOG_RECORD_NO_NUMBER) { /* a learner logs it at the delivery */
         seq = history->commands[event->command].seq;
     }
     if (seq != LOG_RECORD_NO_NUMBER) {
@@ -132,9 +132,10 @@ static void describe_numbered(struct buffer *out, const struct history *history,
     }
 }
 
-void column_add_step(struct column *column, enum style style, const struct history *history, uint32_t event)
+void column_add_step(struct column *column, const struct history *history, uint32_t event)
 {
     const struct sentence_part command = {describe_numbered, event};
+    enum style style = history->events[event].kind == EVENT_DELIVER ? STYLE_PLAIN : STYLE_DOUBT;
     struct buffer step = {0};
 
     sentence_add(&step, history, _(form_of_step(history, &history->events[event])), command);

@@ -32,8 +32,8 @@ void columns_print(const struct page *page, const struct column *columns, size_t
  * network loses one, or the replica copies the state of another. */
 bool event_is_step(const struct history *history, uint32_t event);
 
-/* Adds a cell such as "deliver #2 x = 1". */
-void column_add_step(struct column *column, enum style style, const struct history *history, uint32_t event);
+/* Adds a cell such as "deliver #2 x = 1". Any other step than a delivery stands out. */
+void column_add_step(struct column *column, const struct history *history, uint32_t event);
 
 /* A value of `texts` as a user types it: a single word has no quotes. */
 struct text value_as_typed(const struct history *history, uint32_t value);

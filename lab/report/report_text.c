@@ -2,6 +2,7 @@
 #include "common/base/words.h"
 #include "common/system/clock.h"
 #include "lab/history/sentence.h"
+#include "lab/report/columns.h"
 #include "lab/report/luck.h"
 
 #include <inttypes.h>
@@ -18,7 +19,7 @@
 #define CELL_MIN            8
 #define CELL_GAP            2
 #define TABLE_INDENT        6
-#define POSITION_WIDTH      6
+#define STEPS_SHOWN         8 /* of each replica, in a short run */
 #define INTERVENTIONS_SHOWN 8
 #define NODE_WIDTH          8
 #define DATE_LENGTH         11 /* of "2000-01-01T", which precedes the time of day */
@@ -132,32 +133,37 @@ static size_t fit_cells(const struct page *page, size_t used, size_t count)
     return MIN(width, CELL_MAX);
 }
 
-/* Prints two spaces and `text`, which is cut after `most` columns and padded to `width`. */
-static void print_cell(const struct page *page, enum style style, struct text text, size_t width, size_t most)
-{
-    bool cut = text_width(text) > most;
-    size_t bytes = cut ? text_of_width(text, most - 1).length : text.length;
-    size_t used = MIN(text_width(text), most);
+/* The first column names the rows. */
+struct table {
+    struct column columns[1 + REPLICAS_SHOWN];
+    size_t replicas;
+};
 
-    fputs("  ", page->out);
-    page_set_style(page, style);
-    fprintf(page->out, "%.*s%s", (int)bytes, text.bytes, cut ? "…" : "");
-    page_set_style(page, STYLE_PLAIN);
-    fprintf(page->out, "%*s", (int)(MAX(width, used) - used), "");
+static void table_begin(struct table *table, const struct report *report, const char *margin,
+                        const char *corner)
+{
+    *table = (struct table){.columns[0].margin = margin,
+                            .replicas = MIN(REPLICAS_SHOWN, report->judgement.replica_count)};
+    column_add(&table->columns[0], STYLE_PLAIN, text_of(corner));
+    for (size_t r = 0; r < table->replicas; r++) {
+        struct column *column = &table->columns[1 + r];
+        column->margin = "  ";
+        column_add(column, STYLE_STRONG,
+                   history_process_name(&report->history, report->judgement.replicas[r]));
+    }
 }
 
-static void print_table_head(const struct page *page, const char *first, size_t first_width, size_t width,
-                             size_t most)
+static void table_print(const struct page *page, struct table *table, const char *heading)
 {
-    const struct judgement *judgement = &page->report->judgement;
+    struct column *first = &table->columns[0];
 
-    fputs("      ", page->out);
-    page_print_padded(page, first, first_width);
-    for (size_t r = 0; r < judgement->replica_count && r < REPLICAS_SHOWN; r++) {
-        print_cell(page, STYLE_STRONG, history_process_name(&page->report->history, judgement->replicas[r]),
-                   width, most);
+    column_fit(first, 0, fit_cells(page, strlen(first->margin), 1 + table->replicas));
+    size_t most = fit_cells(page, strlen(first->margin) + first->width, table->replicas);
+    for (size_t r = 0; r < table->replicas; r++) {
+        column_fit(&table->columns[1 + r], CELL_MIN, most);
     }
-    fputc('\n', page->out);
+    page_print_heading(page, heading);
+    columns_print(page, table->columns, 1 + table->replicas);
 }
 
 static struct text final_value(const struct history *history, uint32_t last_set)
@@ -175,32 +181,19 @@ static void print_differences(const struct page *page)
     const struct history *history = &page->report->history;
     const struct judgement *judgement = &page->report->judgement;
     size_t shown = MIN(DIFFERENCES_SHOWN, judgement->difference_count);
-    size_t replicas = MIN(REPLICAS_SHOWN, judgement->replica_count);
-    size_t most = fit_cells(page, TABLE_INDENT, replicas + 1);
-    size_t key_width = text_width(text_of(_("key")));
-    size_t width = CELL_MIN;
+    struct table table;
 
-    for (size_t d = 0; d < shown; d++) {
-        key_width = MAX(key_width, text_width(history_text(history, judgement->differences[d].key)));
-        for (size_t r = 0; r < replicas; r++) {
-            width = MAX(width, text_width(final_value(history, judgement->differences[d].last_set[r])));
-        }
-    }
-    key_width = MIN(key_width, most);
-    width = MIN(width, most);
-    page_print_heading(page, _("Keys that end differently"));
-    print_table_head(page, _("key"), key_width, width, most);
+    table_begin(&table, page->report, "      ", _("key"));
     for (size_t d = 0; d < shown; d++) {
         const struct difference *difference = &judgement->differences[d];
-        fputs("    ", page->out);
-        print_cell(page, STYLE_PLAIN, history_text(history, difference->key), key_width, most);
-        for (size_t r = 0; r < replicas; r++) {
+        column_add(&table.columns[0], STYLE_PLAIN, history_text(history, difference->key));
+        for (size_t r = 0; r < table.replicas; r++) {
             struct text value = final_value(history, difference->last_set[r]);
             bool same = text_equal(value, final_value(history, difference->last_set[0]));
-            print_cell(page, same ? STYLE_PLAIN : STYLE_BAD, value, width, most);
+            column_add(&table.columns[1 + r], same ? STYLE_PLAIN : STYLE_BAD, value);
         }
-        fputc('\n', page->out);
     }
+    table_print(page, &table, _("Keys that end differently"));
     if (shown < judgement->difference_count) {
         fprintf(page->out, _("      … and %zu more\n"), judgement->difference_count - shown);
     }
@@ -245,16 +238,14 @@ static size_t find_divergence(const struct report *report)
 
 static void print_orders(struct page *page, size_t divergence)
 {
-    size_t replicas = MIN(REPLICAS_SHOWN, page->report->judgement.replica_count);
-    size_t width = fit_cells(page, TABLE_INDENT + POSITION_WIDTH, replicas);
     size_t next[REPLICAS_SHOWN] = {0};
     uint32_t commands[REPLICAS_SHOWN];
+    struct table table;
 
-    page_print_heading(page, _("Where the delivery orders diverge"));
-    print_table_head(page, _("place"), POSITION_WIDTH, width, width);
+    table_begin(&table, page->report, "    ", STRING_OF("  %s", _("place")));
     for (size_t place = 1; place <= divergence + ORDER_ROWS_AFTER; place++) {
         bool has_command = false;
-        for (size_t r = 0; r < replicas; r++) {
+        for (size_t r = 0; r < table.replicas; r++) {
             commands[r] = next_command(page->report, r, &next[r]);
             has_command |= commands[r] != HISTORY_NONE;
         }
@@ -264,17 +255,66 @@ static void print_orders(struct page *page, size_t divergence)
         if (place + ORDER_ROWS_BEFORE < divergence) {
             continue;
         }
-        fprintf(page->out, "    %s %5zu ", place == divergence ? "→" : " ", place);
-        for (size_t r = 0; r < replicas; r++) {
+        column_add(&table.columns[0], STYLE_PLAIN,
+                   text_of(STRING_OF("%s %5zu", place == divergence ? "→" : " ", place)));
+        for (size_t r = 0; r < table.replicas; r++) {
             buffer_clear(&page->scratch);
             if (commands[r] != HISTORY_NONE) {
                 describe_command(&page->scratch, &page->report->history, commands[r]);
             }
-            print_cell(page, commands[r] == commands[0] ? STYLE_PLAIN : STYLE_BAD,
-                       buffer_text(&page->scratch), width, width);
+            column_add(&table.columns[1 + r], commands[r] == commands[0] ? STYLE_PLAIN : STYLE_BAD,
+                       text_of(buffer_string(&page->scratch)));
         }
-        fputc('\n', page->out);
     }
+    table_print(page, &table, _("Where the delivery orders diverge"));
+}
+
+/* True if one table can show all that the replicas of a store did. A restart would need an explanation. */
+static bool is_short_run(const struct report *report)
+{
+    const struct judgement *judgement = &report->judgement;
+    bool is_store = judgement->first == GUARANTEE_DELIVERY && report->history.about_commands;
+
+    if (!is_store || judgement->deliveries == 0 || judgement->replica_count < 2 ||
+        judgement->replica_count > REPLICAS_SHOWN) {
+        return false;
+    }
+    for (size_t r = 0; r < judgement->replica_count; r++) {
+        const struct process *process = &report->history.processes[judgement->replicas[r]];
+        size_t steps = 0;
+        for (size_t i = 0; i < process->event_count && steps <= STEPS_SHOWN; i++) {
+            steps += event_is_step(&report->history, process->events[i]);
+        }
+        if (steps > STEPS_SHOWN || process->life_count > 1) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Returns false, and prints nothing, if the page is too narrow for whole steps. */
+static bool print_steps(const struct page *page)
+{
+    const struct history *history = &page->report->history;
+    struct table table;
+
+    table_begin(&table, page->report, "    ", "");
+    size_t room = fit_cells(page, strlen(table.columns[0].margin), table.replicas);
+    for (size_t r = 0; r < table.replicas; r++) {
+        const struct process *process = &history->processes[page->report->judgement.replicas[r]];
+        struct column *column = &table.columns[1 + r];
+        for (size_t i = 0; i < process->event_count; i++) {
+            if (event_is_step(history, process->events[i])) {
+                column_add_step(column, history, process->events[i]);
+            }
+        }
+        column_fit(column, 0, SIZE_MAX);
+        if (column->width > room) {
+            return false;
+        }
+    }
+    table_print(page, &table, _("What each replica did"));
+    return true;
 }
 
 /* ---- summary ---- */
@@ -481,7 +521,8 @@ static void print_proofs(struct page *page)
     if (judgement->difference_count > 0) {
         print_differences(page);
     }
-    if (divergence > 0) {
+    bool has_shown_all = is_short_run(page->report) && print_steps(page);
+    if (divergence > 0 && !has_shown_all) {
         print_orders(page, divergence);
     }
 }

@@ -25,6 +25,7 @@ from tap import main
 from terminal import Terminal
 
 NODES = ["node1", "node2", "node3"]
+PAXOS_MEMBERS = "proposer-1\nproposer-2\nproposer-3\nlearner-1\nlearner-2\n"  # as the guide lists them
 # The lab chooses the order at each node, so a rule without an order always ends with these values.
 STAGED_VALUES = [line.split() for line in ("C1 A1 B1", "A2 B2 C2", "B3 C3 A3", "C4 A4 B4", "A5 B5 C5")]
 
@@ -238,6 +239,7 @@ def test_the_nodes_of_parte4_agree():
 def test_the_learners_of_paxos_agree():
     with Folder() as folder, Cluster(learners=2, **folder.settings) as cluster:
         cluster.start().leader()
+        (folder.path / "members").write_text(PAXOS_MEMBERS)
         proposers = cluster.environment()["PROPOSERS"]
         screen = folder.race("paxos", ["learner-1", "learner-2"], PROPOSERS=proposers)
         assert screen.fits() and screen.shows_agreement(2), screen
@@ -245,14 +247,15 @@ def test_the_learners_of_paxos_agree():
 
         stop_all(cluster.all())
         cluster.start().leader()
+        (folder.path / "members").write_text(PAXOS_MEMBERS)
         check_as_first(folder.race("paxos", ["learner-1", "learner-2"], PROPOSERS=proposers), screen)
 
 
 def long_paxos_survives_the_kill_that_its_demo_proposes():
-    learners, proposers = ["learner-1", "learner-2"], ["proposer-1", "proposer-2", "proposer-3"]
+    learners = ["learner-1", "learner-2"]
     with Folder() as folder, Cluster(learners=2, **folder.settings) as cluster:
         cluster.start().leader()
-        (folder.path / "members").write_text("".join(f"{name}\n" for name in proposers + learners))
+        (folder.path / "members").write_text(PAXOS_MEMBERS)
         addresses = cluster.environment()["PROPOSERS"]
         screen = folder.race("paxos", learners, PROPOSERS=addresses)
         leader = re.search(r"docker compose kill (\S+)\n", screen.text)[1]
