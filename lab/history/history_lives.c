@@ -93,7 +93,7 @@ static bool may_repeat(const struct event *event)
 {
     bool uncounted = event->kind == EVENT_DELIVER && event->ordem_local == LOG_RECORD_NO_NUMBER;
     bool is_of_exercise = event->kind >= EVENT_LEAVE && event->kind <= EVENT_LEADER;
-    bool is_of_paxos = event->kind == EVENT_ACCEPT || event->kind == EVENT_ACCEPTED;
+    bool is_of_paxos = event->kind >= EVENT_ACCEPT && event->kind <= EVENT_VOTE;
     bool is_of_chat = event->kind == EVENT_CHAT_SEND || event->kind == EVENT_CHAT_RECEIVE;
 
     return uncounted || is_of_exercise || is_of_paxos || is_of_chat;

@@ -1,8 +1,10 @@
 #include "lab/play/log_view.h"
 
+#include "common/base/words.h"
 #include "common/config.h"
 #include "common/log/log_steps.h"
 #include "common/memory.h"
+#include "lab/report/log_message.h"
 #include "lab/report/report_page.h"
 
 #include <stdlib.h>
@@ -30,14 +32,45 @@ static bool is_detail(const struct json_object *event)
     return json_object_get(event, "circuit") != NULL;
 }
 
-void log_view_add(struct log_view *view, struct text json)
+/* True if a server of the chat sends or receives one of the messages that a post causes. */
+static bool is_step_of_post(const struct log_view *view)
+{
+    const struct json_object *event = &view->event;
+
+    if (json_object_get(event, "message_id") == NULL) {
+        return false;
+    }
+    if (field_is(event, "service", "replicate_ack")) {
+        return view->follows_post;
+    }
+    return field_is(event, "service",
+                    "publish message replicate_publish replicate_message publication private_message");
+}
+
+/* Rewrites such a line, so that the screen has only "server1 send    copy clock=12". */
+static void write_step(const struct json_object *event, struct buffer *json)
+{
+    struct text service = json_object_get(event, "service")->text;
+    const char *step = log_message_chat_step(service, field_is(event, "event", "receive"));
+
+    buffer_add_char(json, '{');
+    for (size_t i = 0; i < event->count; i++) {
+        const struct json_member *field = &event->members[i];
+        if (text_is_one_of(field->name, "ts level node event clock")) {
+            buffer_add_format(json, "\"%.*s\":", (int)field->name.length, field->name.bytes);
+            json_write_member(json, field);
+            buffer_add_char(json, ',');
+        }
+    }
+    json_add_string(json, "\"message\":", text_of(_(step)));
+    buffer_add_char(json, '}');
+}
+
+static void add_line(struct log_view *view, struct text json)
 {
     size_t columns = page_on(stdout, false).width;
     struct log_view_line line = {0};
 
-    if (json_object_read(&view->event, json, NULL) != 0 || is_detail(&view->event)) {
-        return;
-    }
     if (columns == 0) {
         columns = DEFAULT_COLUMNS;
     }
@@ -53,6 +86,24 @@ void log_view_add(struct log_view *view, struct text json)
         *place = place[-1];
     }
     *place = line;
+}
+
+void log_view_add(struct log_view *view, struct text json)
+{
+    if (json_object_read(&view->event, json, NULL) != 0) {
+        return;
+    }
+    if (field_is(&view->event, "event", "deliver")) {
+        view->follows_post = field_is(&view->event, "command_type", "publish message");
+    }
+    if (is_step_of_post(view)) {
+        struct buffer step = {0};
+        write_step(&view->event, &step);
+        add_line(view, buffer_text(&step));
+        buffer_free(&step);
+    } else if (!is_detail(&view->event)) {
+        add_line(view, json);
+    }
 }
 
 bool log_view_show(struct log_view *view, struct prompt *prompt)

@@ -6,7 +6,7 @@
 #include "common/term/prompt.h"
 
 struct log_view_line {
-    char time[40]; /* the start of the JSON line, which holds "ts" */
+    char time[36]; /* the start of the JSON line, up to the end of "ts" */
     struct buffer text;
 };
 
@@ -15,6 +15,7 @@ struct log_view {
     bool digests_ids;            /* see log_short.h */
     struct log_view_line *lines; /* not shown yet, in the order of time */
     size_t count, capacity;
+    bool follows_post;        /* the chat's last change was a post */
     struct json_object event; /* reused for each line */
 };
 

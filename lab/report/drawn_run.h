@@ -9,6 +9,11 @@
 #define BLOCK_EVENTS 32768
 #define TEXT_SHOWN   4096 /* bytes of a key, a value or a line that go into the report */
 
+/* Some commands, as a range of `drawn_run.carried`. */
+struct batch {
+    uint32_t first, count;
+};
+
 struct drawn_event {
     uint32_t rank;  /* its position when the events are sorted by time */
     uint32_t cause; /* an event, or HISTORY_NONE */
@@ -16,6 +21,11 @@ struct drawn_event {
     uint32_t life;  /* for a delivery: its index in `lives` */
     bool repeated;  /* the message had arrived before */
     bool lost;      /* the message never arrived */
+
+    /* The lines about messages of Paxos and of the chat name no command. */
+    struct batch batch; /* the commands that the message is about */
+    const char *step;   /* the chat: see log_message_chat_step */
+    int64_t counter;    /* the chat: the Lamport time. A vote: its number at its receiver, from 1 */
 };
 
 /* The deliveries of one life, a column in the table of orders. A command's place is its seq, if it has
@@ -43,6 +53,8 @@ struct drawn_run {
     struct short_number *short_texts;    /* indexed by the text's number; owned */
     size_t lines_quoted;                 /* by the blocks so far */
     struct buffer line;
+    uint32_t *carried; /* the commands of all batches; owned */
+    size_t carried_count, carried_capacity;
 };
 
 /* Sorts the events by time, and finds their causes and their places. The report must outlive the run. */
@@ -53,8 +65,25 @@ struct text drawn_run_line(struct drawn_run *run, uint32_t event);
 
 void drawn_run_free(struct drawn_run *run);
 
+/* ---- the steps of drawn_run_open for two parts: drawn_paxos.c and drawn_chat.c ---- */
+
+void drawn_run_trace_paxos(struct drawn_run *run);
+void drawn_run_trace_chat(struct drawn_run *run);
+
+/* Returns the batch of the commands that were added to `carried` since it had `first` entries. */
+static inline struct batch batch_since(const struct drawn_run *run, size_t first)
+{
+    return (struct batch){(uint32_t)first, (uint32_t)(run->carried_count - first)};
+}
+
+/* ---- the page's data: html_summary.c, html_sequence.c and html_blocks.c ---- */
+
 /* The data that the page needs at once: processes, verdicts, final states and figures. The caller owns it. */
 cJSON *html_summarize(struct drawn_run *run, const char *name);
+
+/* Adds "sequence", a diagram in HTML, and "sequenceNote" to the summary. It adds nothing unless the run is
+ * short, as those of `lab try` are, or holds messages, as a staged race and `lab live` do. */
+void html_add_sequence(const struct drawn_run *run, cJSON *summary);
 
 /* Appends the block of events with that number, from 0. */
 void html_write_block(struct drawn_run *run, size_t number, struct buffer *out);

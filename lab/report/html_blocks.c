@@ -4,7 +4,9 @@
  *   counts    events, commands, texts
  *   columns   see enum column. Kind and flags are bytes; time and cause are distances. A, B and C hold a
  *             fault's name and delay, a completion's status, latency and value, a delivery's altered
- *             value, or the target and text of a line without a command
+ *             value, or the target and text of a line without a command. For a message of Paxos or the chat,
+ *             A and B hold its step and its counter
+ *   batches   for each event the size of its batch, and the commands in it
  *   commands  number, sender, key, value, type; then the UUIDs
  *   texts     lengths, then bytes
  *
@@ -13,6 +15,7 @@
 #include "lab/report/drawn_run.h"
 
 #include "common/base/uuid.h"
+#include "common/base/words.h"
 #include "common/memory.h"
 
 #include <stdlib.h>
@@ -41,6 +44,7 @@ enum column {
     COLUMN_A,
     COLUMN_B,
     COLUMN_C,
+    COLUMN_BATCHES,
     /* From here on, a column has one entry for each command or text, not for each event. */
     COLUMN_NEW_COMMANDS,
     COLUMN_UUIDS,
@@ -169,6 +173,7 @@ static void add_details(struct block *block, uint32_t number)
     const struct history *history = block->run->history;
     const struct event *event = &history->events[number];
     const struct operation *operation = history_operation_of(history, event->command);
+    const struct drawn_event *drawn = &block->run->drawn[number];
     uint64_t a = 0;
     uint64_t b = 0;
     uint64_t c = 0;
@@ -188,7 +193,10 @@ static void add_details(struct block *block, uint32_t number)
     } else if (event->kind != EVENT_COMPLETE && event->command == HISTORY_NONE) {
         if (event_is_intervention(event)) {
             a = text_number(block, event->target);
+        } else if (drawn->step != NULL) {
+            a = add_text(block, text_of(_(drawn->step))) + 1;
         }
+        b = optional(drawn->counter);
         if (block->run->lines_quoted < LINES_SHOWN) {
             block->run->lines_quoted++;
             c = add_text(block, drawn_run_line(block->run, number)) + 1;
@@ -197,6 +205,15 @@ static void add_details(struct block *block, uint32_t number)
     add_varint(&block->columns[COLUMN_A], a);
     add_varint(&block->columns[COLUMN_B], b);
     add_varint(&block->columns[COLUMN_C], c);
+}
+
+static void add_batch(struct block *block, struct batch batch)
+{
+    add_varint(&block->columns[COLUMN_BATCHES], batch.count);
+    for (uint32_t i = 0; i < batch.count; i++) {
+        add_varint(&block->columns[COLUMN_BATCHES],
+                   command_number(block, block->run->carried[batch.first + i]));
+    }
 }
 
 static char flags_of(const struct drawn_event *drawn)
@@ -230,6 +247,7 @@ static void add_event(struct block *block, size_t rank, int64_t previous_us)
     struct previous_event *previous = &block->previous[event->process];
 
     add_details(block, number);
+    add_batch(block, drawn->batch);
     buffer_add_char(&block->columns[COLUMN_KIND], (char)event->kind);
     add_varint(&block->columns[COLUMN_PROCESS], event->process);
     add_varint(&block->columns[COLUMN_TIME], (uint64_t)event->wall_us - (uint64_t)previous_us);

@@ -1,8 +1,11 @@
-#include "lab/report/html_sequence.h"
+/* The sequence diagram in the report of a run. */
+#include "lab/report/drawn_run.h"
 
 #include "common/base/words.h"
+#include "common/memory.h"
 #include "lab/report/traffic.h"
 
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -50,15 +53,45 @@ static void add_lines(struct traffic *traffic, struct text logs)
     }
 }
 
-void html_add_sequence(const struct report *report, cJSON *summary)
+/* The time of the last delivery of a command that the lab has held, or 0. */
+static int64_t find_end_of_race(const struct drawn_run *run)
 {
+    const struct history *history = run->history;
+    bool *was_held = memory_new_zeroed(history->command_count, sizeof *was_held);
+    int64_t end_us = 0;
+
+    for (size_t rank = 0; rank < history->event_count; rank++) {
+        const struct event *event = &history->events[run->order[rank]];
+        if (history_is_fault(history, event, "hold")) {
+            was_held[event->command] = true;
+        } else if (event->kind == EVENT_DELIVER && was_held[event->command]) {
+            end_us = event->wall_us;
+        }
+    }
+    free(was_held);
+    return end_us;
+}
+
+static const char *describe_omission(const struct traffic *traffic, const struct diagram *diagram)
+{
+    if (traffic->until_us != 0) {
+        return _("The diagram ends with the staged race.");
+    }
+    bool is_partial = traffic->is_partial || diagram->event_count > EVENTS_MAX;
+    return is_partial ? _("Only the end of the run is shown.") : "";
+}
+
+void html_add_sequence(const struct drawn_run *run, cJSON *summary)
+{
+    const struct report *report = run->report;
+    bool is_short = run->history->event_count <= SHORT_RUN_EVENTS;
     struct buffer logs = {0};
-    struct traffic traffic = {0};
+    struct traffic traffic = {.until_us = is_short ? 0 : find_end_of_race(run)};
 
     if (read_logs(&report->sources, &logs)) {
         struct text text = buffer_text(&logs);
         bool has_protocol = contains(text, "\"fault\":\"hold\"") || contains(text, "\"fault\":\"pass\"");
-        if (has_protocol || report->history.event_count <= SHORT_RUN_EVENTS) {
+        if (has_protocol || is_short) {
             add_lines(&traffic, text);
         }
     }
@@ -68,8 +101,7 @@ void html_add_sequence(const struct report *report, cJSON *summary)
         traffic_draw(&traffic, &diagram);
         diagram_write_html(&diagram, _("Sequence diagram"), &html);
         document_add_text(summary, "sequence", buffer_text(&html));
-        cJSON_AddBoolToObject(summary, "isSequencePartial",
-                              traffic.is_partial || diagram.event_count > EVENTS_MAX);
+        cJSON_AddStringToObject(summary, "sequenceNote", describe_omission(&traffic, &diagram));
         buffer_free(&html);
         diagram_free(&diagram);
     }

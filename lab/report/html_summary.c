@@ -3,7 +3,6 @@
 
 #include "common/base/words.h"
 #include "common/memory.h"
-#include "lab/report/html_sequence.h"
 #include "lab/report/luck.h"
 
 #include <math.h>
@@ -42,8 +41,11 @@ static void add_life(const struct drawn_run *run, const struct life *life, cJSON
     document_add_int(out, "start", since_start(run, life->start_us));
     document_add_int(out, "last", since_start(run, life->last_us));
     if (life->crashed) {
-        int64_t end_us =
-            life->kill_event != HISTORY_NONE ? history_time(run->history, life->kill_event) : life->last_us;
+        int64_t end_us = life->last_us;
+        if (life->kill_event !=
+            HISTORY_NONE) { /* the process may still act after the lab has logged the kill */
+            end_us = MAX(end_us, history_time(run->history, life->kill_event));
+        }
         document_add_int(out, "crashed", since_start(run, end_us));
     }
     cJSON_AddBoolToObject(out, "killed", life->kill_event != HISTORY_NONE);
@@ -476,6 +478,6 @@ cJSON *html_summarize(struct drawn_run *run, const char *name)
     add_orders(run, out);
     add_all_latencies(run, out);
     add_traffic(run, out);
-    html_add_sequence(run->report, out);
+    html_add_sequence(run, out);
     return out;
 }

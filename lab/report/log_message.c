@@ -1,5 +1,7 @@
 #include "lab/report/log_message.h"
 
+#include "common/base/words.h"
+
 /* ---- fields ---- */
 
 const cJSON *logged_member(const cJSON *object, const char *name)
@@ -125,6 +127,24 @@ static void read_paxos_body(struct log_message *message, const cJSON *body)
         append_item(message->detail, STRING_OF("#%d…", logged_number(body, "instanceId")));
     }
     read_ballot(message, body);
+}
+
+/* ---- the chat; its services are in parte5-chat/protocol.md ---- */
+
+const char *log_message_chat_step(struct text service, bool is_to_server)
+{
+    if (text_is_one_of(service, "login channel publish message")) {
+        return is_to_server ? N_("request") : N_("answer");
+    }
+    if (text_is_one_of(service, "publication private_message")) {
+        return N_("publication");
+    }
+    if (text_is(service, "replicate_ack")) {
+        return N_("ack");
+    }
+    bool is_copy =
+        text_skip(&service, "replicate_") && text_is_one_of(service, "login channel publish message changes");
+    return is_copy ? N_("copy") : NULL;
 }
 
 /* ---- a line ---- */

@@ -24,6 +24,10 @@ struct log_message log_message_of_line(const cJSON *line);
 /* Reads a proposal of Paxos, or an object that has only a ballot. */
 struct log_message log_message_of_proposal(const cJSON *proposal);
 
+/* Names a message of the chat by its job in a write: "request", "copy", "ack", "answer" or "publication". The
+ * result is not translated yet. It is NULL for other messages, such as those of an election. */
+const char *log_message_chat_step(struct text service, bool is_to_server);
+
 /* Appends "KEY = VALUE" to the message's text. */
 void log_message_add_assignment(struct log_message *message, const char *key, const cJSON *value);
 

@@ -87,7 +87,8 @@ static bool draw_next(struct drawing *drawing, uint32_t process, bool force)
     }
     uint32_t number = history->processes[process].events[drawing->next[process]];
     enum event_kind kind = history->events[number].kind;
-    if (kind == EVENT_ACCEPT || kind == EVENT_ACCEPTED) { /* only the report can link these steps */
+    if (kind == EVENT_ACCEPT || kind == EVENT_ACCEPTED ||
+        kind == EVENT_VOTE) { /* only the report can link these steps */
         drawing->next[process]++;
         return true;
     }

@@ -197,6 +197,9 @@ static void read_line(struct traffic *traffic, const cJSON *line)
     if (event.type == TRAFFIC_IGNORED || !clock_parse(text_of(logged_string(line, "ts")), &event.wall_us)) {
         return;
     }
+    if (traffic->until_us != 0 && event.wall_us > traffic->until_us) {
+        return;
+    }
     event.message = log_message_of_line(line);
     event.is_going = logged_is(line, "direction", "going");
     event.is_answer = logged_is(line, "direction", "coming");
@@ -329,6 +332,9 @@ static struct flight *add_flight(struct flights *flights, size_t at)
     }
     if (flight.start == at && event->type == TRAFFIC_ARRIVAL) {
         flight.start = find_cause(flights, at, flight.to);
+    }
+    if (is_down(flights->traffic, flight.start, flight.from)) {
+        flight.start = find_latest(flights->traffic, flight.start, TRAFFIC_KILL, flight.from);
     }
     struct flight *added = memory_add(flights->items, flights->count, flights->capacity);
     *added = flight;
@@ -594,8 +600,7 @@ static void draw_start(const struct traffic *traffic, struct flight *flight, str
     buffer_free(&label);
 }
 
-/* Draws the messages that end at an event, and then those that start there. */
-static void draw_flights(struct flights *flights, size_t at, struct diagram *diagram)
+static void draw_ends(struct flights *flights, size_t at, struct diagram *diagram)
 {
     for (size_t i = 0; i < flights->count; i++) {
         struct flight *flight = &flights->items[i];
@@ -606,6 +611,10 @@ static void draw_flights(struct flights *flights, size_t at, struct diagram *dia
             draw_end(flight, diagram);
         }
     }
+}
+
+static void draw_starts(struct flights *flights, size_t at, struct diagram *diagram)
+{
     for (size_t i = 0; i < flights->count; i++) {
         if (flights->items[i].start == at && flights->items[i].end != at) {
             draw_start(flights->traffic, &flights->items[i], diagram);
@@ -613,37 +622,20 @@ static void draw_flights(struct flights *flights, size_t at, struct diagram *dia
     }
 }
 
-static bool is_proposer(const char *name)
+/* A message leaves after the event that causes it. One that was first logged when its sender was dead leaves
+ * just before the kill. */
+static void draw_event(struct flights *flights, size_t at, struct diagram *diagram)
 {
-    return strncmp(name, "proposer", strlen("proposer")) == 0;
-}
+    bool is_kill = flights->traffic->events[at].type == TRAFFIC_KILL;
 
-/* The processes of Paxos are sorted in the order in which a value travels, and all others by name. */
-static int compare_processes(const void *first, const void *second)
-{
-    const char *a = *(const char *const *)first;
-    const char *b = *(const char *const *)second;
-    int by_role = is_proposer(b) - is_proposer(a);
-
-    if (by_role != 0) {
-        return by_role;
+    if (is_kill) {
+        draw_starts(flights, at, diagram);
     }
-    return strverscmp(a, b);
-}
-
-static void add_processes(const struct flights *flights, struct diagram *diagram)
-{
-    const char **names = memory_new_zeroed(2 * flights->count + 1, sizeof *names);
-
-    for (size_t i = 0; i < flights->count; i++) {
-        names[2 * i] = flights->items[i].from;
-        names[2 * i + 1] = flights->items[i].to;
+    draw_mark(flights->traffic, at, diagram);
+    draw_ends(flights, at, diagram);
+    if (!is_kill) {
+        draw_starts(flights, at, diagram);
     }
-    qsort(names, 2 * flights->count, sizeof *names, compare_processes);
-    for (size_t i = 0; i < 2 * flights->count; i++) {
-        diagram_add_process(diagram, names[i]);
-    }
-    free(names);
 }
 
 void traffic_draw(struct traffic *traffic, struct diagram *diagram)
@@ -652,10 +644,12 @@ void traffic_draw(struct traffic *traffic, struct diagram *diagram)
 
     sort_events(traffic);
     follow_all(&flights);
-    add_processes(&flights, diagram);
+    for (size_t i = 0; i < flights.count; i++) {
+        diagram_add_process_sorted(diagram, flights.items[i].from);
+        diagram_add_process_sorted(diagram, flights.items[i].to);
+    }
     for (size_t at = 0; at < traffic->count; at++) {
-        draw_mark(traffic, at, diagram);
-        draw_flights(&flights, at, diagram);
+        draw_event(&flights, at, diagram);
     }
     free(flights.items);
 }

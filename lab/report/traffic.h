@@ -13,6 +13,7 @@
 
 /* Initialise it with zeros. */
 struct traffic {
+    int64_t until_us;  /* later lines are ignored, unless it is 0 */
     int64_t changes;   /* counts the lines that the diagram shows */
     bool has_messages; /* the diagram has an arrow */
     bool is_partial;   /* events were forgotten */

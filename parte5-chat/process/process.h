@@ -27,6 +27,7 @@ struct chat_process {
     struct lamport clock;
     int64_t ahead_us; /* added to timestamps; set by sync_time */
     struct discards discards;
+    int64_t acked_seq[SERVERS_MAX + 1]; /* by server: the seq of its last logged acknowledgement */
     uv_timer_t tick;
     struct chat_message received;                /* the last decoded message */
     struct buffer encoded;                       /* the last encoded message */

@@ -5,7 +5,8 @@
  *     outbid     an acceptor has promised a higher ballot, so this attempt ends
  *     elect      a majority has promised: it leads
  *     adopt      it proposes a reported value again, or fills a gap
- *     accept     it asks the acceptors to accept an instance */
+ *     accept     it asks the acceptors to accept an instance
+ *     vote       an acceptor has accepted it; a majority of votes decides it */
 #include "paxos/proposer/proposer_process.h"
 
 #define ADOPTED_LINES_MAX 10 /* after a restart, a leader may adopt thousands of commands */
@@ -63,6 +64,9 @@ void proposer_log_answer(struct proposer_process *proposer, const struct paxos_m
     struct log *log = &proposer->process.log;
     int order = ballot_compare(message->ballot, rule->ballot);
 
+    if (rule->phase == PROPOSER_LEADS && order == 0) {
+        process_log_votes(&proposer->process, message, &rule->slots, rule->options.acceptors);
+    }
     if (rule->phase != PROPOSER_PREPARES) {
         return;
     }

@@ -11,7 +11,26 @@ const WAIT_WIDTH_MIN = 4; /* pixels: shorter waits are not drawn */
 const BIN_WIDTH = 2; /* pixels of one bar of density */
 const BADGE_DISTANCE = 18;
 const LABEL_LENGTH_MAX = 18; /* characters */
+const LABEL_HEIGHT = 13;
+const BELOW = 17; /* from a process's line to the middle of a label */
+const ABOVE = -13;
 const FULL_CIRCLE = 2 * Math.PI;
+
+/* The mark for each kind of event. Other kinds get a tick. */
+const SHAPES = {
+  invoke: "send",
+  send: "send",
+  accept: "send",
+  say: "send",
+  receive: "receive",
+  accepted: "receive",
+  vote: "receive",
+  hear: "receive",
+  complete: "receive",
+  deliver: "deliver",
+  elect: "elect",
+  recover: "recover",
+};
 
 function dashOf({ lost, repeated, light }) {
   if (lost) return [5, 3];
@@ -24,6 +43,33 @@ function labelOf(command) {
   const value = (command.value ?? "").replace(/^"(.*)"$/, "$1");
   const text = value === "" ? `${command.type} ${key}` : `${key}=${value}`;
   return text.length > LABEL_LENGTH_MAX ? `${text.slice(0, LABEL_LENGTH_MAX - 1)}…` : text;
+}
+
+/* Names the step of a followed command that an event is. Returns "" if its mark says enough. */
+function stepLabelOf(run, block, i) {
+  const counter = block.b[i] > 0 ? String(block.b[i] - 1) : "";
+  const kind = run.kindOf(block, i);
+  switch (kind) {
+    case "invoke":
+      return labelOf(run.commandOf(block, i));
+    case "send":
+      return block.seq[i] > 0 && run.transport !== "chat" ? `#${block.seq[i]}` : "";
+    case "accept":
+    case "accepted":
+      return kind;
+    case "vote":
+      return word("step_vote", counter);
+    case "hold":
+      return word("step_hold");
+    case "say":
+      return `${textOf(block, block.a[i]) ?? ""} ${counter}`;
+    case "hear":
+      return counter;
+    case "complete":
+      return STATUS[block.a[i]] === "ok" ? "OK" : "";
+    default:
+      return "";
+  }
 }
 
 class Drawing extends Sheet {
@@ -47,24 +93,28 @@ class Drawing extends Sheet {
     }
     if (this.focus.follows) this.drawFollowed(from - margin, to + margin);
     if (this.focus.searching && !isDetailed) this.drawMatches(from - margin, to + margin);
+    this.labels = []; /* the places that are taken: {left, right, y} */
     this.drawEvidence();
     /* An entry into a critical section has no value that a label could show. */
-    if (isDetailed && this.run.sections.length === 0) this.drawLabels(from, to);
+    if ((isDetailed || this.path !== undefined) && this.run.sections.length === 0) this.drawLabels();
   }
 
   /* The colour of a command that is followed or found, or null. */
   colourOf(block, i) {
-    const command = this.run.commandOf(block, i);
-    if (command === null) return null;
     const { first, second, third, search } = this.palette;
-    const place = this.focus.placeOf(this.run, command);
-    if (place >= 0) return [first, second, third][place % 3];
-    return this.focus.matches(command) ? search : null;
+    const commands = this.run.commandsOf(block, i);
+    const place = commands.map((command) => this.focus.placeOf(this.run, command)).find((each) => each >= 0);
+    if (place !== undefined) return [first, second, third][place % 3];
+    return commands.some(this.focus.matches) ? search : null;
   }
 
   isFollowed(block, i) {
-    const command = this.run.commandOf(block, i);
-    return command !== null && this.focus.placeOf(this.run, command) >= 0;
+    return this.run.commandsOf(block, i).some((command) => this.focus.placeOf(this.run, command) >= 0);
+  }
+
+  /* The legend explains only signs that are not faded. `colour` is the result of colourOf. */
+  useSign(sign, colour) {
+    if (colour !== null || !this.focus.dims) this.signs.add(sign);
   }
 
   /* ---- waits: of a command for its turn, or of a client for its answer ---- */
@@ -79,7 +129,7 @@ class Drawing extends Sheet {
     if (start === null || start.block.process[start.i] !== block.process[i]) return;
     const x1 = this.xOf(start.block.t[start.i]);
     const x2 = this.xOf(block.t[i]);
-    if (x2 - x1 < WAIT_WIDTH_MIN) return;
+    if (x2 - x1 < WAIT_WIDTH_MIN || x2 < this.left || x1 > this.right) return;
 
     const style = isClient
       ? { colour: this.palette.operation, opacity: 0.35, radius: 5 }
@@ -94,6 +144,7 @@ class Drawing extends Sheet {
     this.paper.fill();
     this.paper.globalAlpha = 1;
     this.drawn[isClient ? "operations" : "waits"]++;
+    this.useSign(isClient ? "operation" : "wait", colour);
   }
 
   /* Returns the rank of the latest earlier invocation of the same command, or -1. */
@@ -134,6 +185,8 @@ class Drawing extends Sheet {
     this.paper.globalAlpha = style.opacity;
     this.arrow(x1, y1, x2, y2, style.colour, style.width, { lost, repeated, light });
     this.paper.globalAlpha = 1;
+    this.useSign(lost ? "lost" : "message", colour);
+    if (repeated) this.useSign("repeated", colour);
   }
 
   /* Draws one message, also in the legend. */
@@ -198,34 +251,35 @@ class Drawing extends Sheet {
 
   /* ---- marks ---- */
 
-  /* As in drawArrow, the mark of a followed command is drawn only `onTop`. */
+  /* As in drawArrow, the mark of a followed command or of the evidence is drawn only `onTop`. */
   drawMark(block, i, onTop = false) {
-    if (!onTop && this.isFollowed(block, i)) return;
+    if (!onTop && (this.isFollowed(block, i) || this.focus.evidence.includes(block.first + i))) return;
     const y = this.yOf(block.process[i]);
     if (y === null) return;
     const kind = this.run.kindOf(block, i);
-    if (!onTop && (kind === "say" || kind === "hear")) return; /* only shown in a proof */
+    if (!onTop && (kind === "say" || kind === "hear")) return; /* only shown in focus */
     const x = this.xOf(block.t[i]);
     const colour = this.colourOf(block, i);
     this.marks.push({ x, y, block, i });
     this.drawn.marks++;
     this.paper.globalAlpha = colour === null && this.focus.dims ? 0.25 : 1;
-    this.shape(kind, x, y, colour);
+    this.shape(SHAPES[kind], x, y, colour);
+    if (this.isInView(x)) this.useSign(SHAPES[kind], colour);
     this.paper.globalAlpha = 1;
   }
 
-  /* Draws the mark for a kind of event, also in the legend. `colour` is null for the kind's own colour. */
+  /* Draws one of the SHAPES, also in the legend. `colour` is null for the shape's own colour. */
   shape(kind, x, y, colour) {
     const { paper, palette } = this;
     const size = colour === null ? 4 : 5.5;
     paper.beginPath();
     if (kind === "deliver") {
       this.diamond(x, y, size + 1, colour ?? palette.deliver);
-    } else if (kind === "send" || kind === "invoke" || kind === "accept") {
+    } else if (kind === "send") {
       paper.fillStyle = colour ?? palette.send;
       paper.arc(x, y, size, 0, FULL_CIRCLE);
       paper.fill();
-    } else if (kind === "receive" || kind === "complete" || kind === "accepted") {
+    } else if (kind === "receive") {
       paper.arc(x, y, size - 0.8, 0, FULL_CIRCLE);
       this.outline(colour ?? palette.message);
     } else if (kind === "elect") {
@@ -279,6 +333,7 @@ class Drawing extends Sheet {
   /* ---- density ---- */
 
   drawDensity(from, to) {
+    this.signs.add("density");
     const rows = this.lanes.map(() => new Float64Array(Math.floor(this.width / BIN_WIDTH)));
     const areBlocksLoaded = Number.isFinite(this.inView);
     if (areBlocksLoaded) {
@@ -366,12 +421,13 @@ class Drawing extends Sheet {
       const y = this.yOf(block.process[i]);
       if (y === null) return;
       const x = this.xOf(block.t[i]);
-      this.drawMark(block, i, true);
+      if (!this.isFollowed(block, i)) this.drawMark(block, i, true);
       this.setPen(this.palette.bad, 2);
       this.paper.beginPath();
       this.paper.arc(x, y, 10, 0, FULL_CIRCLE);
       this.paper.stroke();
       badges.push({ number: index + 1, x, y });
+      this.signs.add("evidence");
       this.drawn.highlighted++;
       this.drawn.rings.push([x, y]);
     });
@@ -382,50 +438,58 @@ class Drawing extends Sheet {
       this.paper.arc(x, y - 19, 8, 0, FULL_CIRCLE);
       this.paper.fill();
       this.caption(String(number), x, y - 18.5, this.palette.surface);
+      this.labels.push({ left: x - 4, right: x + 4, y: y - 19 });
     }
   }
 
-  /* ---- labels of deliveries ---- */
+  /* ---- labels ---- */
 
-  /* Labels the evidence first. Other deliveries get a label if they are in focus, or if there are few. */
-  drawLabels(from, to) {
-    this.labels = new Map(); /* for each lane's y, its labels so far: {row, left, right} */
-    for (const rank of this.focus.evidence) {
-      const event = this.run.find(rank);
-      if (event !== null) this.drawLabel(event.block, event.i, FONTS.strong);
-    }
+  /* The more important labels come first, and so get the room. Those of a single path are its steps. */
+  drawLabels() {
     const deliveries = this.marks.filter(({ block, i }) => this.run.kindOf(block, i) === "deliver");
-    const haveRoom = deliveries.length * 40 < this.width * this.lanes.length;
-    if (this.laneHeight < 34 || (!haveRoom && !this.focus.dims)) return;
-    this.run.forEachEvent(from, to, (block, i) => {
-      if (this.run.kindOf(block, i) !== "deliver" || this.focus.evidence.includes(block.first + i)) return;
-      if (!this.focus.dims || this.colourOf(block, i) !== null) this.drawLabel(block, i, FONTS.small);
-    });
+    const isEvidence = ({ block, i }) => this.focus.evidence.includes(block.first + i);
+    const isInFocus = ({ block, i }) => this.colourOf(block, i) !== null;
+    const label = (mark, font) => {
+      const offsets = isInFocus(mark) ? [BELOW, ABOVE, BELOW + LABEL_HEIGHT] : [BELOW];
+      this.drawLabel(mark, labelOf(this.run.commandOf(mark.block, mark.i)), font, offsets);
+    };
+    const isSinglePath = this.path?.followed.length === 1;
+    const haveRoom = this.laneHeight >= 34 && deliveries.length * 40 < this.width * this.lanes.length;
+
+    if (isSinglePath) this.drawStepLabels();
+    for (const mark of deliveries.filter(isEvidence)) label(mark, FONTS.strong);
+    for (const mark of deliveries.filter((each) => !isEvidence(each))) {
+      const isInTitle = isSinglePath && this.isFollowed(mark.block, mark.i);
+      if (this.focus.dims ? isInFocus(mark) && !isInTitle : haveRoom) label(mark, FONTS.small);
+    }
+    if (!isSinglePath) this.drawStepLabels();
   }
 
-  /* Leaves out a label that would overlap another. Only a command in focus may use a second row. */
-  drawLabel(block, i, font) {
-    const y = this.yOf(block.process[i]);
-    const command = this.run.commandOf(block, i);
-    if (y === null || command === null || this.run.kindOf(block, i) !== "deliver") return;
-    const markX = this.xOf(block.t[i]);
-    if (!this.isInView(markX)) return;
+  /* Among several followed commands, the messages of a protocol would need more room than there is. */
+  drawStepLabels() {
+    const isCrowded = (this.path ?? this.view.proof)?.followed.length > 1;
+    for (const mark of this.marks.filter(({ block, i }) => this.isFollowed(block, i))) {
+      if (isCrowded && this.run.commandOf(mark.block, mark.i) === null) continue;
+      this.drawLabel(mark, stepLabelOf(this.run, mark.block, mark.i), FONTS.normal, [ABOVE, BELOW]);
+    }
+  }
 
-    const colour = this.colourOf(block, i);
-    const text = labelOf(command);
+  /* Takes the first of the vertical `offsets` at which the label covers no other, or leaves the label out. */
+  drawLabel(mark, text, font, offsets) {
+    if (text === "" || !this.isInView(mark.x)) return;
     this.paper.font = font;
     const half = this.paper.measureText(text).width / 2;
-    const x = clamp(this.left + half, this.right - half, markX);
-    const others = this.labels.get(y) ?? [];
-    const neighbours = others.filter(({ left, right }) => x - half < right + 6 && x + half > left - 6);
-    const rows = colour === null ? [0] : [0, 1];
-    const row = rows.find((each) => !neighbours.some((label) => label.row === each));
-    if (row === undefined) return;
+    const x = clamp(this.left + half, this.right - half, mark.x);
+    const neighbours = this.labels.filter(({ left, right }) => x - half < right + 4 && x + half > left - 4);
+    const isFree = (y) => neighbours.every((label) => Math.abs(label.y - y) >= LABEL_HEIGHT - 1);
+    const y = offsets.map((offset) => mark.y + offset).find(isFree);
+    if (y === undefined) return;
 
-    this.labels.set(y, [...others, { row, left: x - half, right: x + half }]);
-    const style = { font, align: "center", hasHalo: true };
-    this.text(text, x, y + 18 + row * 14, colour ?? this.palette.muted, style);
+    this.labels.push({ left: x - half, right: x + half, y });
+    const colour = this.colourOf(mark.block, mark.i) ?? this.palette.muted;
+    this.text(text, x, y, colour, { font, align: "center", hasHalo: true });
     this.drawn.labels++;
+    this.drawn.texts.push(text);
   }
 }
 

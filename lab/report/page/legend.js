@@ -16,7 +16,6 @@ const LEGEND = {
   elect: "l_elect",
   recover: "l_recover",
   evidence: "l_evidence",
-  network: "l_network",
   cut: "l_cut",
   density: "l_dense",
   stretch: "l_stretch",
@@ -39,7 +38,6 @@ const SAMPLES = {
   repeated: (drawing, palette) => drawing.arrow(4, 3, 34, 15, palette.repeated, 1.6, { repeated: true }),
   wait: ({ paper }, palette) => fillArea(paper, palette.wait, 0.5, 4, 5.5, 30, 7, 3.5),
   operation: ({ paper }, palette) => fillArea(paper, palette.operation, 0.35, 4, 4, 30, 10, 5),
-  network: ({ paper }, palette) => fillArea(paper, palette.wait, 0.2, 3, 3, 32, 12),
   cut: ({ paper }, palette) => fillArea(paper, palette.bad, 0.2, 3, 3, 32, 12),
   section: (drawing) => drawing.drawCriticalSection(4, 34, 9),
   stretch: (drawing) => drawing.drawStretch(6, 32, 1, 17),
@@ -72,6 +70,7 @@ function drawSample(canvas, kind) {
     left: 0,
     width: SAMPLE_WIDTH,
     drawn: {},
+    signs: new Set(),
     lastLabelX: new Map(),
     text() {},
   });
@@ -82,9 +81,9 @@ function drawSample(canvas, kind) {
   }
 }
 
-function legendEntries(runs) {
-  const hasSections = runs.some((run) => run.sections.length > 0);
-  const kinds = Object.keys(LEGEND).filter((kind) => hasSections || kind !== "section");
+/* Explains the signs that a drawing has used. */
+function legendEntries(signs) {
+  const kinds = Object.keys(LEGEND).filter((kind) => signs.has(kind));
   return kinds.map((kind) => {
     const canvas = make("canvas");
     drawSample(canvas, kind);

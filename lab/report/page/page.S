@@ -12,6 +12,7 @@ page_script:
     .incbin "lab/report/page/sheet.js"
     .incbin "lab/report/page/draw.js"
     .incbin "lab/report/page/view.js"
+    .incbin "lab/report/page/path.js"
     .incbin "lab/report/page/controls.js"
     .incbin "lab/report/page/panel.js"
     .incbin "lab/report/page/legend.js"

@@ -1,31 +1,11 @@
 /* Builds the page, and rebuilds it when the reader chooses other runs. */
 
-const EVENT_SURROUNDINGS_US = 60000; /* the most that is shown on each side of a single event */
-
-/* The page opens with a counterexample to one of these guarantees, the most instructive first. */
-const PREFERRED_GUARANTEES = [
-  "total_order",
-  "convergence",
-  "linearizable_reads",
-  "causal_order",
-  "fifo",
-  "gap_free_seq",
-  "delivery",
-  "one_primary",
-];
+const EVENT_SURROUNDINGS_US = 60000; /* shown on each side of a single event */
 
 const prefersDark = matchMedia("(prefers-color-scheme: dark)");
 
 function currentTheme() {
   return document.documentElement.dataset.theme ?? (prefersDark.matches ? "dark" : "light");
-}
-
-/* Returns undefined if the run has no counterexample. After --reorder, the violation of FIFO comes first. */
-function mostInstructiveVerdict(run) {
-  const violated = run.verdicts.filter(hasCounterexample);
-  const named = (name) => violated.find((verdict) => verdict.name === name);
-  if (named("fifo")?.evidence.some(({ text }) => text.includes('"reorder"'))) return named("fifo");
-  return PREFERRED_GUARANTEES.map(named).find(Boolean) ?? violated[0];
 }
 
 function scrollToDiagram() {
@@ -56,7 +36,6 @@ class Page {
       priceSection(this.shown),
     ];
     document.getElementById("page").replaceChildren(...sections);
-    this.drawLegend();
   }
 
   /* ---- the header ---- */
@@ -71,13 +50,7 @@ class Page {
 
   toggleTheme() {
     document.documentElement.dataset.theme = currentTheme() === "dark" ? "light" : "dark";
-    this.repaint();
-  }
-
-  /* A canvas does not follow a change of the theme by itself. */
-  repaint() {
-    this.view.redraw();
-    this.drawLegend();
+    this.view.redraw(); /* a canvas does not follow the theme by itself */
   }
 
   /* ---- the choice of runs ---- */
@@ -126,17 +99,12 @@ class Page {
 
   diagramSection() {
     this.search = new Search(this);
-    this.legend = make("div", { className: "legend" });
-    const showAll = () => {
-      this.view.unfocus();
-      this.view.showAll();
-    };
     const tools = make(
       "div",
       { className: "tools", id: "tools" },
       button({ id: "zoom-in", title: word("zoom_in") }, () => this.view.zoom(0.6), "+"),
       button({ id: "zoom-out", title: word("zoom_out") }, () => this.view.zoom(1.6), "−"),
-      button({ id: "all", title: word("all") }, showAll, word("all")),
+      button({ id: "all", title: word("all") }, () => this.showAll(), word("all")),
       this.counterexampleChooser(),
       this.search.element,
       this.clientsChoice(),
@@ -144,7 +112,7 @@ class Page {
     const panels = make("div", { id: "panels", className: this.isSideBySide ? "beside" : "" });
     panels.append(...this.view.panels.map((panel) => panel.element));
     const notes = partNotes("diagram", this.shown);
-    return section("diagram", tools, panels, lead("diagram_note"), ...notes, this.legend);
+    return section("diagram", tools, panels, lead("diagram_note"), ...notes);
   }
 
   clientsChoice() {
@@ -175,28 +143,34 @@ class Page {
     return make("label", {}, word("counterexample"), " ", select);
   }
 
-  drawLegend() {
-    this.legend.replaceChildren(...legendEntries(this.shown));
-  }
-
   /* ---- navigation ---- */
 
-  /* Zooms to an event, and pins it. */
+  /* Shows the path of an event's command, or else the event's surroundings, and pins the event. */
   async showEvent(run, rank) {
     const block = await run.load(run.blockOf(rank));
     const i = rank - block.first;
-    const time = block.t[i] - run.origin;
-    const half = Math.min((this.view.to - this.view.from) / 2, EVENT_SURROUNDINGS_US);
-    const panel = this.view.panels.find((each) => each.run === run);
-    await this.view.show(time - half, time + half);
-    this.view.pin(panel.eventOf({ block, i }));
+    const event = this.view.panels.find((each) => each.run === run).eventOf({ block, i });
+    const path = event.command && (await findPathOf(run, event.command, rank));
+    if (path) {
+      await this.view.focusPaths([path]);
+    } else {
+      const time = block.t[i] - run.origin;
+      await this.view.show(time - EVENT_SURROUNDINGS_US, time + EVENT_SURROUNDINGS_US);
+    }
+    this.view.pin(event);
+    this.updateCounterexampleChooser();
     scrollToDiagram();
+  }
+
+  updateCounterexampleChooser() {
+    const index = this.counterexamples.findIndex(({ verdict }) => verdict === this.view.proof?.verdict);
+    const select = document.getElementById("counterexample");
+    if (select !== null) select.value = index >= 0 ? String(index) : "";
   }
 
   async focusVerdict(run, verdict) {
     await this.view.focusVerdict(run, verdict);
-    const index = this.counterexamples.findIndex((choice) => choice.verdict === verdict);
-    if (index >= 0) document.getElementById("counterexample").value = String(index);
+    this.updateCounterexampleChooser();
   }
 
   async showVerdict(run, verdict) {
@@ -205,19 +179,31 @@ class Page {
     scrollToDiagram();
   }
 
+  async showAll() {
+    this.view.unfocus();
+    this.updateCounterexampleChooser();
+    await this.view.showAll();
+  }
+
   async showRun(run) {
     await this.chooseRuns(run);
+    await this.showAll();
     scrollToDiagram();
   }
 
-  /* Opens a counterexample if there is one, and otherwise shows the whole runs. */
+  /* `find` returns a path of a run, or null. */
+  async findPaths(find) {
+    return (await Promise.all(this.shown.map(find))).filter((path) => path !== null);
+  }
+
+  /* Opens on the first of these that the runs have: a staged race, a counterexample, a write. */
   async showFirstView() {
+    const races = await this.findPaths(findStagedRace);
+    if (races.length > 0) return this.view.focusPaths(races);
     const run = this.shown.find((each) => each.verdicts.some(hasCounterexample));
-    if (run === undefined) {
-      await this.view.showAll();
-    } else {
-      await this.focusVerdict(run, mostInstructiveVerdict(run));
-    }
+    if (run !== undefined) return this.focusVerdict(run, mostInstructiveVerdict(run.verdicts));
+    const paths = await this.findPaths(findPlainPath);
+    return paths.length > 0 ? this.view.focusPaths(paths) : this.view.showAll();
   }
 }
 
@@ -292,7 +278,7 @@ async function start() {
     page.view.drawNow();
     window.addEventListener("resize", () => page.view.redraw());
     window.addEventListener("beforeprint", () => page.view.drawNow());
-    prefersDark.addEventListener("change", () => page.repaint());
+    prefersDark.addEventListener("change", () => page.view.redraw());
     window.ordem = inspect(page);
   } catch (error) {
     main.append(findingLine(word("broken", String(error)), true));

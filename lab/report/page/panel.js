@@ -1,4 +1,4 @@
-/* The panel of one run: its diagram and overview, the counterexample, and the log line of a mark. */
+/* The panel of one run: its diagram and overview, the story, the legend, and the log line of a mark. */
 
 const OVERVIEW_HEIGHT = 44;
 const PADDING = 8; /* pixels at the sides of the overview, and around the tooltip */
@@ -16,6 +16,7 @@ class Panel {
     this.overview = make("canvas", { className: "small" });
     this.tip = make("div", { className: "tip", hidden: true });
     this.story = make("div", { className: "story" });
+    this.legend = make("div", { className: "legend" });
     this.pinned = make("div", { className: "pinned", hidden: true });
     this.note = make("p", { className: "note" });
     this.element = make(
@@ -28,6 +29,7 @@ class Panel {
         {},
         make("div", { className: "frame" }, this.canvas, this.tip),
         this.story,
+        this.legend,
         this.note,
         make("div", { className: "frame" }, this.overview),
         this.pinned,
@@ -39,7 +41,7 @@ class Panel {
     this.overview.addEventListener("pointermove", (event) => {
       if (event.buttons === 1) this.centreOnPointer(event);
     });
-    this.showCounterexample();
+    this.showStory();
   }
 
   describeSize() {
@@ -54,6 +56,7 @@ class Panel {
   draw() {
     this.drawing.layOut();
     this.drawn = this.drawing.draw();
+    this.legend.replaceChildren(...legendEntries(this.drawing.signs));
     this.note.textContent = this.describeDensity();
     this.drawOverview();
   }
@@ -166,7 +169,8 @@ class Panel {
 
   /* The event of a mark, as the view needs it to point at the event or to pin it. */
   eventOf({ block, i }) {
-    const command = this.run.commandOf(block, i);
+    const commands = this.run.commandsOf(block, i);
+    const command = commands.length === 1 ? commands[0] : null;
     const file = isolated(this.run.files[block.file[i]] ?? "");
     const where = word("line_of", file, formatNumber(block.line[i]));
     const when = word("after_start", formatTime(block.t[i] - this.run.origin));
@@ -213,7 +217,7 @@ class Panel {
     this.pinned.replaceChildren(make("strong", {}, word("pinned")), " ", close, ...drawLogLine(event));
   }
 
-  /* ---- the counterexample in words ---- */
+  /* ---- the story: the path or the counterexample in words ---- */
 
   drawEvidence({ file, line, text }) {
     const where = make("span", { className: "where" }, `${isolated(this.run.files[file] ?? "")}:${line}`);
@@ -221,15 +225,22 @@ class Panel {
     return make("li", {}, make("div", { className: "proof" }, where, code));
   }
 
-  showCounterexample() {
-    this.story.hidden = this.view.proof?.run !== this.run;
-    if (this.story.hidden) return;
-    const { verdict } = this.view.proof;
-    const title = make("strong", {}, word("counterexample_of", verdict.title));
-    this.story.replaceChildren(
-      make("p", {}, title, ". ", logText(verdict.story)),
-      make("ol", {}, ...verdict.evidence.map((evidence) => this.drawEvidence(evidence))),
-    );
+  showStory() {
+    const path = this.view.pathOf(this.run);
+    const verdict = this.view.verdictOf(this.run);
+    const paragraph = (title, text) => make("p", {}, make("strong", {}, title), ". ", logText(text));
+    const parts = [];
+    if (path !== undefined) {
+      parts.push(paragraph(path.title, path.sentences.join(" ")));
+    } else if (verdict !== undefined) {
+      parts.push(paragraph(word("counterexample_of", verdict.title), verdict.story));
+    }
+    if (verdict !== undefined) {
+      parts.push(make("ol", {}, ...verdict.evidence.map((evidence) => this.drawEvidence(evidence))));
+    }
+    this.story.replaceChildren(...parts);
+    this.story.hidden = parts.length === 0;
+    this.story.classList.toggle("violation", verdict !== undefined);
   }
 }
 

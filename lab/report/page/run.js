@@ -170,7 +170,9 @@ function readBlock(bytes, first) {
   }
   block.life = readColumn(Int32Array).map((number) => number - 1);
   for (const name of ["a", "b", "c"]) block[name] = readColumn(Float64Array);
+  const batches = Array.from({ length: count }, () => reader.column(new Array(reader.next())));
   block.commands = readCommands(reader, commandCount);
+  block.batch = batches.map((batch) => batch.map((number) => block.commands[number - 1]));
   block.texts = readTexts(reader, textCount);
   for (const command of block.commands) resolveTexts(block, command);
   return block;
@@ -274,6 +276,11 @@ class Run {
 
   commandOf(block, i) {
     return block.command[i] < 0 ? null : block.commands[block.command[i]];
+  }
+
+  /* A message of Paxos or of the chat names no command, but may be about several. */
+  commandsOf(block, i) {
+    return block.command[i] < 0 ? block.batch[i] : [this.commandOf(block, i)];
   }
 
   describeCommand(command) {

@@ -7,10 +7,12 @@ const ALL_LANES_MIN = 200;
 const ALL_LANES_MAX = 700;
 const STRIP_HEIGHT = 26; /* the network's settings, above the lanes */
 const AXIS_HEIGHT = 28;
+const LEGEND_HEIGHT = 24; /* of its first line */
 const RIM = 8;
 const TOP_MAX = 340; /* the reader scrolls to a diagram that begins further down */
 const NAME_WIDTH_MAX = 150;
 const TICK_DISTANCE = 110;
+const TICK_DISTANCE_MIN = 75; /* beside a stretch, the rest of the axis is narrower */
 
 const FONTS = {
   name: "600 13px system-ui, sans-serif",
@@ -55,6 +57,12 @@ function paperOf(canvas, width, height) {
   return paper;
 }
 
+/* A path hides the lanes that it does not touch. A replica or an acceptor stays, because its silence matters. */
+function isBystander({ role, job, processes }, path) {
+  const isMember = role === "replica" || job === "acceptor";
+  return path !== undefined && !isMember && !processes.some((process) => path.processes.has(process));
+}
+
 /* Returns the lanes from top to bottom, as {name, role, job, processes}. The slots of one client
  * ("client1.7") share a lane. The lab has none. */
 function lanesOf(run, showsClients) {
@@ -67,9 +75,9 @@ function lanesOf(run, showsClients) {
     if (!lanes.has(key)) lanes.set(key, { name, role: process.role, job: process.job, processes: [] });
     lanes.get(key).processes.push(number);
   });
-  /* In Paxos, this is the order in which a command travels. */
-  const ranks = { client: 0, proposer: 1, acceptor: 2, replica: 3, coordinator: 4 };
-  const rank = ({ role, job }) => ranks[job === "proposer" || job === "acceptor" ? job : role];
+  /* This is the order in which a command travels. */
+  const ranks = { client: 0, proposer: 1, acceptor: 2, replica: 3, coordinator: 4, listener: 5 };
+  const rank = ({ role, job }) => ranks[["proposer", "acceptor", "listener"].includes(job) ? job : role];
   const compareNames = new Intl.Collator("en", { numeric: true }).compare;
   return [...lanes.values()].sort((a, b) => rank(a) - rank(b) || compareNames(a.name, b.name));
 }
@@ -83,7 +91,8 @@ class Sheet {
   /* ---- positions ---- */
 
   layOut() {
-    this.lanes = lanesOf(this.run, this.view.showsClients);
+    this.path = this.view.pathOf(this.run);
+    this.lanes = lanesOf(this.run, this.view.showsClients).filter((lane) => !isBystander(lane, this.path));
     const room = clamp(ALL_LANES_MIN, ALL_LANES_MAX, this.freeHeight() - STRIP_HEIGHT - AXIS_HEIGHT - RIM);
     this.laneHeight = clamp(LANE_HEIGHT_MIN, LANE_HEIGHT_MAX, room / Math.max(1, this.lanes.length));
     this.laneOf = []; /* indexed by process */
@@ -95,8 +104,8 @@ class Sheet {
     this.height = STRIP_HEIGHT + this.laneHeight * this.lanes.length + RIM + AXIS_HEIGHT;
   }
 
-  /* The height at which the diagram and its counterexample fit on the first screen. With two runs, only the
-   * counterexample's sentence must fit. */
+  /* The height at which the diagram, its story and its legend fit on the first screen. With two runs, only
+   * the story's sentence must fit. */
   freeHeight() {
     const frame = this.canvas.parentElement;
     const panel = frame.closest(".panel");
@@ -104,7 +113,7 @@ class Sheet {
     const selector = panel.matches(":only-child") ? ".story" : ".story p";
     const stories = [...(panel.parentElement?.querySelectorAll(selector) ?? [])];
     const storyHeight = Math.max(0, ...stories.map((story) => story.offsetHeight));
-    return window.innerHeight - top - storyHeight - 3 * RIM;
+    return window.innerHeight - top - storyHeight - LEGEND_HEIGHT - 3 * RIM;
   }
 
   /* The time axis runs from `left` to `right`. */
@@ -139,8 +148,9 @@ class Sheet {
     this.palette = readPalette();
     this.left = this.view.margin(); /* the same for all runs, so their axes line up */
     this.width = Math.max(50, fullWidth - this.left - 12);
-    this.scale = this.view.scale(this.width);
-    this.drawn = { ...Object.fromEntries(COUNTED.map((name) => [name, 0])), ticks: [], rings: [] };
+    this.scale = this.view.scale(this.run, this.width);
+    this.drawn = { ...Object.fromEntries(COUNTED.map((name) => [name, 0])), ticks: [], rings: [], texts: [] };
+    this.signs = new Set(); /* the entries of the legend that this drawing needs */
     this.marks = []; /* {x, y, block, i} for each event that the reader can point at */
     this.lastLabelX = new Map(); /* the position of the last "leads" label on each line */
 
@@ -210,7 +220,7 @@ class Sheet {
   /* The time between two ticks: 1, 2 or 5 times a power of ten. */
   tickStep() {
     const tickCount = Math.max(this.width / TICK_DISTANCE, 3.5);
-    const wanted = Math.max(1, this.scale.span / tickCount);
+    const wanted = Math.max(1, (this.view.to - this.view.from) / tickCount);
     const power = 10 ** Math.floor(Math.log10(wanted));
     return power * [1, 2, 5, 10].find((factor) => factor * power >= wanted);
   }
@@ -220,11 +230,15 @@ class Sheet {
     const bottom = this.height - AXIS_HEIGHT;
     for (const { from, to } of this.scale.stretches) {
       const x1 = this.left + Math.max(0, this.scale.xOf(from));
-      this.drawStretch(x1, this.left + this.scale.xOf(to), STRIP_HEIGHT, bottom);
+      const top = this.path === undefined ? STRIP_HEIGHT : bottom - RIM; /* a path has too many for bands */
+      this.drawStretch(x1, this.left + this.scale.xOf(to), top, bottom);
     }
+    let previousX = -Infinity;
     for (let n = Math.ceil(this.view.from / step); n * step <= this.view.to; n++) {
       const time = n * step || 0; /* -0 would be printed with its sign */
       const x = this.left + this.scale.xOf(time);
+      if (x - previousX < TICK_DISTANCE_MIN) continue;
+      previousX = x;
       this.setPen(this.palette.line, 1);
       this.segment(Math.round(x) + 0.5, STRIP_HEIGHT, Math.round(x) + 0.5, bottom);
       const isAtEdge = x > this.right - 30;
@@ -236,6 +250,7 @@ class Sheet {
 
   /* A band with a zigzag at its foot, the usual sign for a broken axis. */
   drawStretch(x1, x2, top, bottom) {
+    this.signs.add("stretch");
     this.paper.fillStyle = this.palette.raised;
     this.paper.fillRect(x1, top, x2 - x1, bottom - top);
     this.setPen(this.palette.muted, 1);
@@ -281,6 +296,7 @@ class Sheet {
     this.setPen(this.palette.bad, 1.5, [2, 5]);
     this.segment(x1, y, x2, y);
     this.paper.setLineDash([]);
+    if (hasCrashed && x1 < this.right && x2 > this.left) this.signs.add("crash");
     if (hasCrashed && x2 - x1 > 60) {
       const middle = (Math.max(x1, this.left) + Math.min(x2, this.right)) / 2;
       this.caption(word("down"), middle, y - 10, this.palette.bad);
@@ -314,6 +330,7 @@ class Sheet {
     this.paper.globalAlpha = 1;
     if (x2 - x1 > 150) this.caption(word("l_section"), (x1 + x2) / 2, y - 17, this.palette.third);
     this.drawn.sections++;
+    this.signs.add("section");
   }
 
   /* ---- faults ---- */
@@ -323,13 +340,14 @@ class Sheet {
     for (const { from, to, text, cut } of this.view.windowsOf(this.run)) {
       const x1 = Math.max(this.left, this.xOf(from));
       const x2 = Math.min(this.right, this.xOf(to));
-      if (x2 <= x1 || text === "") continue;
+      if (x2 <= x1) continue;
       this.paper.fillStyle = cut ? this.palette.bad : this.palette.wait;
       this.paper.globalAlpha = 0.12;
       this.paper.fillRect(x1, 2, x2 - x1, STRIP_HEIGHT - 6);
       if (cut) {
         this.paper.fillRect(x1, STRIP_HEIGHT, x2 - x1, this.height - AXIS_HEIGHT - STRIP_HEIGHT);
         this.drawn.cuts++;
+        this.signs.add("cut");
       }
       this.paper.globalAlpha = 1;
       const colour = cut ? this.palette.bad : this.palette.muted;
@@ -368,5 +386,6 @@ class Sheet {
     this.paper.strokeRect(x1, top, x2 - x1, height);
     if (x2 - x1 > 50) this.caption(word("paused"), (x1 + x2) / 2, y - 17, this.palette.pause);
     this.drawn.pauses++;
+    this.signs.add("pause");
   }
 }

@@ -23,12 +23,11 @@ function sequenceSection(runs) {
   const drawn = runs.filter((run) => run.sequence !== undefined);
   if (drawn.length === 0) return "";
   const figures = drawn.map((run) => {
-    const picture = make("div", { innerHTML: run.sequence });
-    const note = run.isSequencePartial ? word("sequence_partial") : "";
-    const heading = make("h3", {}, logText(run.name), " ", make("small", {}, note));
+    const picture = make("div", { className: "scroll", tabIndex: 0, innerHTML: run.sequence });
+    const heading = make("h3", {}, logText(run.name), " ", make("small", {}, run.sequenceNote));
     return make("figure", {}, heading, picture);
   });
-  return section("sequence", lead("sequence_note"), ...figures);
+  return section("sequence", lead("sequence_note"), make("div", { className: "columns" }, ...figures));
 }
 
 /* ---- guarantees ---- */
@@ -184,6 +183,12 @@ class OrderTable {
     const rows = [];
     for (let row = first; row <= last; row++) rows.push(this.drawRow(row, deliveries));
     this.body.replaceChildren(make("table", { className: "orders" }, this.drawHead(), ...rows));
+    this.scrollTo(rows[place - first]);
+  }
+
+  /* The table is higher than its box. Without a row, the box shows its start. */
+  scrollTo(row) {
+    this.body.scrollTop = row === undefined ? 0 : row.offsetTop - row.offsetHeight;
   }
 
   /* Returns a map from "LIFE PLACE" to {command, rank}. */

@@ -6,7 +6,8 @@ const FOLLOWED_MAX = 3; /* commands of a counterexample that get a colour */
 
 /* ---- the settings of the network over time ---- */
 
-/* Every node logs a change of the faults. This merges those lines into one window for each change. */
+/* Every node logs a change of the faults. This merges those lines into one window for each change,
+ * and leaves out the times without faults. */
 function networkWindows(run) {
   const windows = [];
   let last = null;
@@ -18,7 +19,7 @@ function networkWindows(run) {
     last = { from: mark.t, to: run.span, ...network };
     windows.push(last);
   }
-  return windows.every(({ text }) => text === word("net_good")) ? [] : windows;
+  return windows.filter(({ text }) => text !== "");
 }
 
 function describeNetwork(line) {
@@ -28,7 +29,8 @@ function describeNetwork(line) {
   } catch {
     return { text: "", cut: false };
   }
-  const parts = [];
+  const isHeld = typeof settings.hold === "string" && settings.hold !== "";
+  const parts = isHeld ? [word("net_hold")] : [];
   if (typeof settings.delay_ms === "string" && !/^0(-0)?$/.test(settings.delay_ms)) {
     parts.push(word("net_delay", settings.delay_ms.replace("-", "–").slice(0, 40)));
   }
@@ -37,24 +39,25 @@ function describeNetwork(line) {
   if (settings.reorder > 0) parts.push(word("net_reorder", formatShare(settings.reorder)));
   const cut = typeof settings.partition === "string" && settings.partition !== "";
   if (cut) parts.push(word("net_cut", isolated(settings.partition.slice(0, 200))));
-  return { text: parts.length > 0 ? parts.join(" · ") : word("net_good"), cut };
+  return { text: parts.join(" · "), cut, isHeld };
 }
 
 /* ---- the time axis ---- */
 
 const PROOF_GAP = 26; /* pixels between two events of a proof on one line */
-const STRETCHED_SHARE_MAX = 0.6; /* of the width, for all gaps together */
+const PATH_GAP = 60; /* pixels between two steps of a path, which have labels */
+const STRETCHED_SHARE_MAX = 0.85; /* of the width, for all gaps together */
 
 /* Maps times to pixels. The events of a proof may be microseconds apart on one line and milliseconds apart on
  * another, so no linear scale shows them all. This scale stretches those of the `gaps` that would be narrower
- * than PROOF_GAP. */
+ * than `gapWidth`. */
 class TimeScale {
-  constructor(from, to, width, gaps) {
+  constructor(from, to, width, gaps, gapWidth) {
     const inView = gaps.filter((gap) => gap.to > from && gap.from < to);
-    const share = Math.min(PROOF_GAP / width, STRETCHED_SHARE_MAX / inView.length);
+    const share = Math.min(gapWidth / width, STRETCHED_SHARE_MAX / inView.length);
     Object.assign(this, { from, to, width, span: to - from });
-    /* Each stretch lengthens the axis, which narrows the other gaps. A few rounds settle that. */
-    for (let round = 0; round < 10; round++) {
+    /* Each stretch lengthens the axis, which narrows the other gaps. Repetition settles that. */
+    for (let round = 0; round < 30; round++) {
       const withExtra = inView.map((gap) => ({ ...gap, extra: share * this.span - (gap.to - gap.from) }));
       this.stretches = withExtra.filter(({ extra }) => extra > 0);
       this.start = this.stretched(from);
@@ -107,9 +110,13 @@ function isSameCommand(followed, run, command) {
   return followed.description === run.describeCommand(command);
 }
 
+function followedOf(run, command) {
+  return { run, number: command.number, description: run.describeCommand(command) };
+}
+
 function follow(followed, run, command) {
   const isKnown = followed.some((each) => each.run === run && each.number === command.number);
-  if (!isKnown) followed.push({ run, number: command.number, description: run.describeCommand(command) });
+  if (!isKnown) followed.push(followedOf(run, command));
 }
 
 class View {
@@ -119,6 +126,7 @@ class View {
     this.showsClients = true;
     this.panels = [];
     this.proof = null; /* the counterexample in focus: {run, verdict, followed, gaps} */
+    this.paths = []; /* in focus, at most one for each run (path.js) */
     this.hovered = null; /* an event, from Panel.eventOf */
     this.pinned = null;
     this.query = ""; /* of the search, in lower case */
@@ -131,23 +139,33 @@ class View {
     return this.windows.get(run);
   }
 
+  /* Returns undefined if no path of that run is in focus. */
+  pathOf(run) {
+    return this.paths.find((path) => path.run === run);
+  }
+
+  /* Returns undefined if no counterexample of that run is in focus. */
+  verdictOf(run) {
+    return this.proof?.run === run ? this.proof.verdict : this.pathOf(run)?.verdict;
+  }
+
   /* Describes what a drawing of that run must emphasise:
    *
    *     evidence    the ranks of the counterexample's events
-   *     follows     some commands are followed: those of the counterexample, the hovered and the pinned one
+   *     follows     some commands are followed: of the path or the counterexample, hovered or pinned
    *     searching   there is a query
    *     dims        other commands fade
    *     placeOf     returns a command's index among the followed ones, or -1
    *     matches     returns true if the query finds a command */
   focusOf(run) {
-    const followed = [...(this.proof?.followed ?? [])];
+    const followed = [...((this.pathOf(run) ?? this.proof ?? this.paths[0])?.followed ?? [])];
     for (const event of [this.hovered, this.pinned]) {
       if (event?.command) follow(followed, event.run, event.command);
     }
     const follows = followed.length > 0;
     const searching = this.query !== "";
     return {
-      evidence: this.proof?.run === run ? this.proof.verdict.evidence.map(({ event }) => event) : [],
+      evidence: this.verdictOf(run)?.evidence.map(({ event }) => event) ?? [],
       follows,
       searching,
       dims: follows || searching,
@@ -161,8 +179,21 @@ class View {
     return 24 + Math.max(30, ...this.panels.map(({ drawing }) => drawing.nameWidth));
   }
 
-  scale(width) {
-    return new TimeScale(this.from, this.to, width, this.proof?.gaps ?? []);
+  /* The stretching of a path fades as the reader zooms out. */
+  scale(run, width) {
+    const path = this.pathOf(run);
+    if (path === undefined) return new TimeScale(this.from, this.to, width, this.proof?.gaps ?? [], PROOF_GAP);
+    const { from, to } = this.rangeOfPaths();
+    const gaps = [{ from, to: path.from }, ...path.gaps, { from: path.to, to }];
+    const zoom = Math.min(1, (to - from) / (this.to - this.from));
+    return new TimeScale(this.from, this.to, width, gaps, PATH_GAP * zoom);
+  }
+
+  rangeOfPaths() {
+    const from = Math.min(...this.paths.map((path) => path.from));
+    const to = Math.max(...this.paths.map((path) => path.to));
+    const padding = Math.max(SHORTEST_VIEW_US, (to - from) * 0.03);
+    return { from: from - padding, to: to + padding };
   }
 
   /* The times of the first and the last event of all shown runs. */
@@ -231,6 +262,14 @@ class View {
     for (const panel of this.panels) panel.draw();
   }
 
+  async focusPaths(paths) {
+    this.paths = paths;
+    this.proof = null;
+    const { from, to } = this.rangeOfPaths();
+    this.panels.forEach((panel) => panel.showStory());
+    await this.show(from, to);
+  }
+
   /* Shows the counterexample of a verdict. */
   async focusVerdict(run, verdict) {
     const blocks = new Set(verdict.evidence.map(({ event }) => run.blockOf(event)));
@@ -246,6 +285,7 @@ class View {
       timesOfCommands.push(t);
     }
     const gaps = proofGaps(run, verdict.evidence);
+    this.paths = [];
     this.proof = { run, verdict, followed: followed.slice(0, FOLLOWED_MAX), gaps };
 
     /* The range ignores lines without a command, such as a stop long after the violation. */
@@ -253,7 +293,7 @@ class View {
     const { low, high } = await this.widen(Math.min(...times) - run.origin, Math.max(...times) - run.origin);
     const padding = Math.max(2000, (high - low) * 0.12);
     await this.show(low - padding, high + padding);
-    this.panels.forEach((panel) => panel.showCounterexample());
+    this.panels.forEach((panel) => panel.showStory());
   }
 
   /* Widens the range of the proof up to five times, to include the other events of its commands. Those in the
@@ -280,10 +320,11 @@ class View {
 
   unfocus() {
     this.proof = null;
+    this.paths = [];
     this.hovered = null;
     this.pinned = null;
     this.panels.forEach((panel) => {
-      panel.showCounterexample();
+      panel.showStory();
       panel.showPinned();
     });
     this.redraw();

@@ -390,6 +390,7 @@ def long_a_chat_and_a_store_share_one_table_of_verdicts():
     assert "servers end with the same" in rows["identical data"][0], rows
 
     browser = open_report(os.path.join(chat, "report.html"))
+    show_all(browser)
     assert drawn(browser)["elected"] > 0
     delivered = [line for line in lines_of(chat) if line["event"] == "deliver"]
     posts = [line for line in delivered if line.get("command_type") == "publish"]
@@ -661,7 +662,7 @@ def large_run(events):
 
 def long_a_large_run_is_loaded_window_by_window():
     browser = open_report(report("large", large_run(400000)))
-    browser.frame()
+    show_all(browser)
     whole = browser.run("return window.ordem.runs[0]")
     assert whole["drawn"]["density"] > 1000 and whole["drawn"]["marks"] < 100
     assert len(whole["loaded"]) <= 12 and whole["events"] > 400000
@@ -789,8 +790,9 @@ def long_the_messages_of_paxos_pass_through_its_acceptors():
     browser = open_report(os.path.join(paxos_run(), "report.html"), width=1280, height=720)
     lanes = browser.run("return window.ordem.runs[0].lanes.map(({name}) => name.replace(/-?\\d+$/, ''))")
     assert [name for name, _ in itertools.groupby(lanes)] == ["client", "proposer", "acceptor", "learner"]
+    show_all(browser)
     events = [line["event"] for line in lines_of(paxos_run())]
-    arrows = sum(events.count(event) for event in ("send", "accepted", "deliver", "complete"))
+    arrows = sum(events.count(event) for event in ("send", "accepted", "vote", "complete"))
     assert events.count("accepted") > 0 and drawn(browser)["arrows"] == arrows, drawn(browser)
 
     price = browser.run("return document.getElementById('price').innerText")

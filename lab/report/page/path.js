@@ -1,0 +1,166 @@
+/* Finds what a diagram opens on: a staged race, a counterexample, or the path of one write.
+ *
+ * A write is {command, steps}, and a step is one of its events: {kind, process, t, rank, write}. */
+
+const CANDIDATE_WRITES = 60; /* the first ones of a run */
+
+/* The page opens with a counterexample to one of these guarantees, the most instructive first. */
+const PREFERRED_GUARANTEES = [
+  "total_order",
+  "convergence",
+  "linearizable_reads",
+  "causal_order",
+  "fifo",
+  "gap_free_seq",
+  "delivery",
+  "one_primary",
+];
+
+/* Returns undefined if none has a counterexample. After --reorder, the violation of FIFO comes first. */
+function mostInstructiveVerdict(verdicts) {
+  const violated = verdicts.filter(hasCounterexample);
+  const named = (name) => violated.find((verdict) => verdict.name === name);
+  if (named("fifo")?.evidence.some(({ text }) => text.includes('"reorder"'))) return named("fifo");
+  return PREFERRED_GUARANTEES.map(named).find(Boolean) ?? violated[0];
+}
+
+/* Returns the commands that these blocks mention, each with its steps in the order of time. */
+function writesIn(run, blocks) {
+  const writes = new Map();
+  for (const block of blocks) {
+    for (let i = 0; i < block.count; i++) {
+      const kind = run.kindOf(block, i);
+      if (kind === "fault" && (block.flags[i] & FLAG_LOST) === 0) continue;
+      for (const command of run.commandsOf(block, i)) {
+        if (!writes.has(command.number)) writes.set(command.number, { command, steps: [] });
+        const write = writes.get(command.number);
+        write.steps.push({ kind, process: block.process[i], t: block.t[i], rank: block.first + i, write });
+      }
+    }
+  }
+  return [...writes.values()];
+}
+
+/* Entries into a critical section are commands too, but they write nothing. */
+async function firstWritesOf(run) {
+  if (run.events === 0 || run.sections.length > 0) return [];
+  const writes = writesIn(run, [await run.load(0)]).filter(({ command }) => command.value !== null);
+  return writes.slice(0, CANDIDATE_WRITES);
+}
+
+const deliveriesOf = (write) => write.steps.filter(({ kind }) => kind === "deliver");
+const reachOf = (write) => new Set(deliveriesOf(write).map(({ process }) => process)).size;
+const durationOf = (write) => write.steps.at(-1).t - write.steps[0].t;
+
+/* True if two steps are one act, such as a receipt and its delivery, so that their marks may overlap. */
+function isOneAct(step, next) {
+  if (step.process !== next.process || step.write !== next.write) return false;
+  if (step.kind === "invoke") return next.kind === "say";
+  return step.kind !== "say" && !["say", "hear", "vote", "receive"].includes(next.kind);
+}
+
+/* The steps of some writes through a run, with the words that introduce them. Times count from its origin. */
+class Path {
+  constructor(run, writes, title, sentences) {
+    const steps = writes.flatMap((write) => write.steps).sort((a, b) => a.rank - b.rank);
+    Object.assign(this, { run, title, sentences });
+    this.verdict = undefined; /* of a guarantee that a race has broken */
+    this.followed = writes.map(({ command }) => followedOf(run, command));
+    this.processes = new Set(steps.map(({ process }) => process));
+    this.from = steps[0].t - run.origin;
+    this.to = steps.at(-1).t - run.origin;
+    this.gaps = []; /* for TimeScale */
+    steps.slice(1).forEach((next, index) => {
+      const step = steps[index];
+      if (next.t > step.t && !isOneAct(step, next)) {
+        this.gaps.push({ from: step.t - run.origin, to: next.t - run.origin });
+      }
+    });
+  }
+
+  /* True if the counterexample of a verdict is about these writes alone. */
+  explains(verdict) {
+    const isOwn = ({ event }) => {
+      const found = this.run.find(event);
+      const command = found && this.run.commandOf(found.block, found.i);
+      return this.followed.some(({ number }) => number === command?.number);
+    };
+    return hasCounterexample(verdict) && verdict.evidence.every(isOwn);
+  }
+}
+
+/* ---- one write ---- */
+
+function pathOfWrite(run, write) {
+  const sentences = [];
+  const last = deliveriesOf(write).at(-1);
+  const has = (kind) => write.steps.some((step) => step.kind === kind);
+  if (last?.t > write.steps[0].t) sentences.push(word("path_time", formatTime(last.t - write.steps[0].t)));
+  if (has("vote")) sentences.push(word("path_votes"));
+  if (has("hear")) sentences.push(word("path_clocks"));
+  return new Path(run, [write], word("path", isolated(labelOf(write.command))), sentences);
+}
+
+/* Chooses the fastest of the writes that reached the most processes. Returns null if the run has none. */
+async function findPlainPath(run) {
+  const writes = await firstWritesOf(run);
+  writes.sort((a, b) => reachOf(b) - reachOf(a) || durationOf(a) - durationOf(b));
+  return writes.length > 0 ? pathOfWrite(run, writes[0]) : null;
+}
+
+/* `rank` is any event of the command. */
+async function findPathOf(run, command, rank) {
+  const numbers = [-1, 0, 1].map((step) => run.blockOf(rank) + step).filter((number) => number in run.blocks);
+  const blocks = await Promise.all(numbers.map((number) => run.load(number)));
+  const write = writesIn(run, blocks).find((each) => each.command.number === command.number);
+  return write === undefined ? null : pathOfWrite(run, write);
+}
+
+/* ---- a staged race ---- */
+
+/* These two return NaN if the process has no such step, so every comparison is false then. A write reaches a
+ * learner with its deciding vote. */
+function arrivalTime(write, process) {
+  const own = write.steps.filter((step) => step.process === process);
+  const arrival = own.find(({ kind }) => kind === "receive") ?? own.findLast(({ kind }) => kind === "vote");
+  return arrival?.t ?? NaN;
+}
+
+function deliveryRank(write, process) {
+  return deliveriesOf(write).find((step) => step.process === process)?.rank ?? NaN;
+}
+
+/* Returns null unless two replicas received these writes in opposite orders. */
+function pathOfRace(run, first, second) {
+  const replicas = [...run.processes.keys()].filter((process) => run.processes[process].role === "replica");
+  const inOrder = replicas.find((process) => arrivalTime(first, process) < arrivalTime(second, process));
+  const reversed = replicas.find((process) => arrivalTime(first, process) > arrivalTime(second, process));
+  if (inOrder === undefined || reversed === undefined) return null;
+
+  const names = [inOrder, reversed].map((process) => isolated(run.processes[process].name));
+  const labels = [first, second].map(({ command }) => isolated(labelOf(command)));
+  const sentences = [word("race_arrivals", ...names, ...labels)];
+  const [one, other] = [inOrder, reversed].map((process) => {
+    return Math.sign(deliveryRank(first, process) - deliveryRank(second, process));
+  });
+  if (one === other) sentences.push(word("race_agreed", labels[one < 0 ? 0 : 1]));
+  if (one === -other) sentences.push(word("race_differed"));
+  const race = new Path(run, [first, second], word("race"), sentences);
+  race.verdict = mostInstructiveVerdict(run.verdicts.filter((verdict) => race.explains(verdict)));
+  return race;
+}
+
+/* Searches the writes that began while the lab held messages. Returns null if no two of them crossed. */
+async function findStagedRace(run) {
+  const holds = networkWindows(run).filter(({ isHeld }) => isHeld);
+  if (holds.length === 0) return null;
+  const isStaged = ({ steps }) => holds.some(({ from, to }) => from <= steps[0].t && steps[0].t <= to);
+  const writes = (await firstWritesOf(run)).filter(isStaged);
+  for (const [index, second] of writes.entries()) {
+    for (const first of writes.slice(0, index)) {
+      const race = pathOfRace(run, first, second);
+      if (race !== null) return race;
+    }
+  }
+  return null;
+}
