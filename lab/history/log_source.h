@@ -26,6 +26,7 @@ struct log_sources {
     struct log_patterns *patterns; /* for lines of other programs; NULL for none; owned */
     struct name_place node_place;  /* where the lines that a pattern reads name their node */
     unsigned partial_groups;       /* groups of the patterns that cannot identify commands */
+    bool skips_sends;              /* only the deliveries tell the commands apart */
     bool has_requests;             /* `request` and `leave` are about a critical section */
 };
 

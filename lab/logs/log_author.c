@@ -70,7 +70,7 @@ struct text name_place_read(const struct name_place *place, struct text line)
     struct text rest = line;
     struct text word = {0};
 
-    for (unsigned number = 1; number <= place->word; number++) {
+    for (unsigned number = 1; line.length > 0 && number <= place->word; number++) {
         word = take_word(&rest);
     }
     if (word.length <= place->offset) {

@@ -20,13 +20,28 @@
 struct log_patterns {
     pcre2_code *items[PATTERNS_MAX];
     char *texts[PATTERNS_MAX];
+    bool names_event[PATTERNS_MAX]; /* it has one of the `event_groups` */
     size_t count;
     pcre2_jit_stack *stack;
     pcre2_match_data *match;
     pcre2_match_context *limits;
 };
 
+/* Each of these groups sets the event of its name. */
+static const char *const event_groups[] = {"start", "ready",   "send",  "receive", "deliver",
+                                           "stop",  "request", "enter", "leave"};
+
 /* ---- compiling ---- */
+
+static bool has_event_group(const pcre2_code *code)
+{
+    for (size_t i = 0; i < COUNT_OF(event_groups); i++) {
+        if (pcre2_substring_number_from_name(code, (PCRE2_SPTR)event_groups[i]) != PCRE2_ERROR_NOSUBSTRING) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static int add_pattern(struct log_patterns *patterns, const char *text, size_t length, struct error *error)
 {
@@ -44,6 +59,7 @@ static int add_pattern(struct log_patterns *patterns, const char *text, size_t l
                          why);
     }
     pcre2_jit_compile(compiled, PCRE2_JIT_COMPLETE); /* on failure PCRE2 interprets the pattern */
+    patterns->names_event[patterns->count] = has_event_group(compiled);
     patterns->texts[patterns->count] = memory_copy_text(text, length);
     patterns->items[patterns->count++] = compiled;
     return 0;
@@ -138,6 +154,12 @@ static const char *const known[] = {
     /* The first line of a node. */
     ORIGINAL_HEAD " (?<start>Iniciando) \\S+ com ID=(?:.* role=(?<role>\\w+))?"};
 
+bool log_patterns_may_know(struct text line)
+{
+    return text_contains(line, text_of("] de [")) || text_contains(line, text_of("ordem_local=")) ||
+           text_contains(line, text_of(" com ID="));
+}
+
 const struct log_patterns *log_patterns_known(void)
 {
     static struct log_patterns *patterns;
@@ -157,6 +179,7 @@ struct line_match {
     pcre2_code *code;
     pcre2_match_data *data;
     const char *line;
+    bool names_event;
 };
 
 /* Returns the text of the first group with that name that matched, or no text. */
@@ -201,13 +224,11 @@ static struct text value_of(struct log_line_reader *reader, struct text value)
 
 static struct text event_of(const struct line_match *match)
 {
-    static const char *const events[] = {"start", "ready",   "send",  "receive", "deliver",
-                                         "stop",  "request", "enter", "leave"};
     struct text logged = group_text(match, "event");
 
-    for (size_t i = 0; i < COUNT_OF(events); i++) {
-        if (group_text(match, events[i]).bytes != NULL) {
-            return text_of(events[i]);
+    for (size_t i = 0; match->names_event && i < COUNT_OF(event_groups); i++) {
+        if (group_text(match, event_groups[i]).bytes != NULL) {
+            return text_of(event_groups[i]);
         }
     }
     if (logged.bytes != NULL) {
@@ -265,6 +286,9 @@ static void name_command(struct log_line_reader *reader, struct text seq, struct
         reader->present |= groups;
         reader->absent |= ~groups;
     }
+    if (text_is(record->event, "deliver")) {
+        reader->absent_in_deliveries |= ~groups;
+    }
     groups &= ~reader->ignored;
     if (groups & BY_UUID) {
         return;
@@ -310,6 +334,9 @@ static enum log_line_kind fill(struct log_line_reader *reader, const struct line
         record->role = group_text(match, "role");
         return LOG_LINE_RECORD;
     }
+    if (reader->skips_sends && text_is(record->event, "send")) {
+        record->event = text_of("submit"); /* no verdict uses this event */
+    }
     if (record->command_type.bytes == NULL && record->value.bytes != NULL) {
         record->command_type = text_of("SET");
     }
@@ -331,7 +358,8 @@ enum log_line_kind log_patterns_match(const struct log_patterns *patterns, struc
         int count = pcre2_match(patterns->items[i], (PCRE2_SPTR)line.bytes, line.length, 0, 0,
                                 patterns->match, patterns->limits);
         if (count >= 0) {
-            struct line_match match = {patterns->items[i], patterns->match, line.bytes};
+            struct line_match match = {patterns->items[i], patterns->match, line.bytes,
+                                       patterns->names_event[i]};
             return fill(reader, &match, line, record);
         }
         if (count != PCRE2_ERROR_NOMATCH) {

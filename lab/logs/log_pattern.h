@@ -10,6 +10,9 @@ struct log_patterns;
 /* The built-in patterns. They are never freed. */
 const struct log_patterns *log_patterns_known(void);
 
+/* A quick test: returns false if no built-in pattern can match the line. */
+bool log_patterns_may_know(struct text line);
+
 /* Compiles `text`: a pattern, or "@FILE" for a file with a pattern on each line. Empty lines and lines that
  * begin with # are skipped. Errors: ERROR_CONFIG, which names the place in the pattern; ERROR_FILE. */
 int log_patterns_read(struct log_patterns **patterns, const char *text, struct error *error);

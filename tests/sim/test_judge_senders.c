@@ -183,6 +183,22 @@ static void a_command_that_no_client_invoked_is_a_creation(void **state)
     made_end(&made);
 }
 
+static void a_command_that_is_both_unsent_and_altered_counts_once(void **state)
+{
+    (void)state;
+    struct made_logs made;
+    struct made_command altered = set_b;
+
+    altered.value = "altered";
+    begin(&made);
+    set(&made, &set_a);
+    made_deliver(&made, "learner-1", &set_b);
+    made_deliver(&made, "learner-2", &altered);
+    stop(&made);
+    assert_int_equal(made_judge(&made)->verdicts[GUARANTEE_NO_CREATION].count, 1);
+    made_end(&made);
+}
+
 /* A proposer that repeats another proposer's command does not become its sender. */
 static void a_command_that_two_proposers_send_keeps_its_client_as_sender(void **state)
 {
@@ -237,5 +253,6 @@ UNIT_MAIN(cmocka_unit_test(senders_and_deliverers_may_be_different_processes),
           cmocka_unit_test(an_unanswered_request_is_not_owed),
           cmocka_unit_test(an_acknowledged_or_delivered_command_is_owed_to_every_learner),
           cmocka_unit_test(a_command_that_no_client_invoked_is_a_creation),
+          cmocka_unit_test(a_command_that_is_both_unsent_and_altered_counts_once),
           cmocka_unit_test(a_command_that_two_proposers_send_keeps_its_client_as_sender),
           cmocka_unit_test(a_restarted_learner_owes_only_commands_after_its_state))

@@ -239,6 +239,13 @@ def test_two_commands_under_one_number_break_total_order_and_gap_free_seq():
         assert {"total_order", "gap_free_seq"} <= holding(judge_numbered("seq", a, a))
 
 
+def test_a_client_that_repeats_a_value_does_not_hide_the_numbers_of_the_replicas():
+    logs = {"a": ["1 x=A", "2 x=A"], "b": ["1 x=A", "2 x=A"], "client": ["put x=A", "put x=A"]}
+    found = judge_logs(logs, "--lines", r"((?<send>put)|(?<seq>\d)) (?<key>\w)=(?<value>\w)")
+    assert holding(found) == {"no_duplicates", "total_order", "convergence", "gap_free_seq"}, found
+    assert found["commands"] == 2 and "client" in left_out(found), found
+
+
 def test_total_order_says_when_it_had_nothing_to_compare():
     for other, is_empty in ("1 x=A, 2 x=C", True), ("1 x=A, 2 x=B", False):
         verdict = judge_numbered("order", "1 x=A, 2 x=B", other)["total_order"]
