@@ -15,6 +15,22 @@ function findLeader(members) {
   return leader;
 }
 
+/* Explains why no proposer leads. It blames the acceptors only if too many are known to be down. The client
+ * may watch only some of them, so their own member list gives the total. */
+function explainNoLeader(members) {
+  const acceptors = members.filter(({role}) => role === "acceptor");
+  const answering = acceptors.filter(({state}) => state === "up");
+  const down = acceptors.filter(({state}) => state === "down");
+  const total = Math.max(acceptors.length, ...answering.map(({status}) => status?.members?.length ?? 0));
+  const majority = Math.floor(total / 2) + 1;
+
+  if (down.length > 0 && total - down.length < majority) {
+    return word("no_majority", answering.length, total, majority);
+  }
+  const hasProposer = members.some(({role, state}) => role === "proposer" && state === "up");
+  return word(hasProposer ? "no_leader" : "no_proposer");
+}
+
 /* For each role: the state and the figures that a tile shows for a status. The keys are those of WORDS. */
 const SUMMARIES = {
   proposer: (status) => ({
@@ -172,11 +188,10 @@ class Cluster {
   /* Announces a new leader above the tiles, and highlights its tile for a while. */
   showLeader(leader, members) {
     const name = leader === null ? null : leader.name;
-    const anyUp = members.some(({role, state}) => role === "proposer" && state === "up");
     if (leader !== null) {
       setText(this.headline, word("leads", name, formatBallot(leader.status.ballot)));
     } else {
-      setText(this.headline, word(anyUp ? "no_leader" : "no_proposer"));
+      setText(this.headline, explainNoLeader(members));
     }
     this.headline.classList.toggle("bad", leader === null);
     const now = formatClock(new Date().toISOString(), false);

@@ -28,6 +28,10 @@ const WORDS = {
 
   leads: ["{0} leads with ballot {1}", "{0} lidera com a proposta {1}"],
   no_leader: ["No leader: writes wait", "Sem líder: as escritas esperam"],
+  no_majority: [
+    "No leader. Acceptors that answer: {0} of {1}. A majority needs {2}.",
+    "Sem líder. Acceptors que respondem: {0} de {1}. A maioria exige {2}.",
+  ],
   no_proposer: ["No proposer has answered yet", "Nenhum proposer respondeu ainda"],
   leader_now: ["{0} leads since {1}; before it {2}", "{0} lidera desde {1}; antes, {2}"],
   leader_until: ["{0} led until {1}", "{0} liderou até {1}"],

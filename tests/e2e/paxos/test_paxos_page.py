@@ -221,7 +221,7 @@ def long_the_page_shows_a_dead_leader_and_its_successor():
     wait_until(
         lambda: leader_on_page(browser) == []
         and " led until " in text(browser, "#change")
-        and "No leader" in text(browser, "#leader"),
+        and text(browser, "#leader") == "No leader. Acceptors that answer: 2 of 5. A majority needs 3.",
         lambda: f"no proposer leads without a majority: {text(browser, '#leader')}",
     )
 
