@@ -122,7 +122,7 @@ const WORDS = {
   cut: ["Cut off", "Isolar"],
   heal: ["Heal the network", "Restaurar a rede"],
   cutOrHeal: ["Cut/heal", "Isolar/religar"],
-  time: ["Time-out", "Timeout"],
+  time: ["Timeout", "Timeout"],
   hold: ["Hold all messages", "Reter todas as mensagens"],
   flow: ["Stop holding", "Parar de reter"],
   calm: ["End the faults, and let time pass", "Encerrar as falhas e deixar o tempo passar"],
