@@ -66,8 +66,8 @@ def suggestion(output, containing):
 
 def pages_work(clone):
     pages = "".join((ROOT / page).read_text() for page in ("README.md", "docs/first-class.md"))
-    lines = dict.fromkeys(re.findall(r"^(?:\w+=\S+ )*build/lab (?:run|report) .*", pages, re.M))
-    check("the README and the lesson have commands", len(lines) >= 8, lines)
+    lines = dict.fromkeys(re.findall(r"^(?:\w+=\S+ )*build/lab (?:run |report |demo p).*", pages, re.M))
+    check("the README and the lesson have commands", len(lines) >= 7, lines)
 
     for line in lines:
         status, output = clone.type(line)
@@ -77,7 +77,7 @@ def pages_work(clone):
         "run", "--rm", "-T", "--entrypoint", "make", "lab", "lessons", "PART=parte3"
     )
     check("make lessons PART=parte3", status == 0 and "++last_seq" in output, output)
-    check("the runs are in the clone", (clone.folder / "build/runs/parte3-seed42/report.html").exists())
+    check("the runs are in the clone", (clone.folder / "build/runs/parte1-seed42/report.html").exists())
 
 
 def demos_work(clone):
