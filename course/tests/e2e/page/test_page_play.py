@@ -356,6 +356,7 @@ def long_the_lesson_keeps_its_addresses_in_the_full_page():
     page = shared_page()
     try:
         released.open_lesson_addresses(page.browser, page.url)
+        released.open_lesson_results(page.browser, page.url)
     finally:
         shared_page.cache_clear()
 
