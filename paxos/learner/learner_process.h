@@ -22,7 +22,7 @@ struct learner_reads {
     struct learner_read *list; /* oldest first */
     size_t count, bytes;
     uint64_t last_ticket;
-    struct json_object question, item; /* the request being read, and one read in it */
+    struct json_object object, item; /* the request or reply being parsed, and one read in it */
 };
 
 /* The calls to the cluster stores. */

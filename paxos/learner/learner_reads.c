@@ -34,6 +34,15 @@ static void free_read(struct learner_process *learner, struct learner_read *read
     free(read);
 }
 
+/* Parses the request again. learner_post_read has validated it. */
+static const struct json_object *question_of(struct learner_process *learner, const struct learner_read *read)
+{
+    struct error error;
+
+    (void)json_object_read(&learner->reads.object, buffer_text(&read->question), &error);
+    return &learner->reads.object;
+}
+
 static struct buffer *begin_answer(struct learner_process *learner)
 {
     return process_format(&learner->process, "{\"instanceId\":%" PRIu64 ",\"ageMs\":%" PRIu64,
@@ -53,8 +62,7 @@ static void answer(struct learner_process *learner, struct learner_read *read)
     struct error error;
 
     buffer_add_string(out, ",\"values\":");
-    if (json_object_read(&learner->reads.question, buffer_text(&read->question), &error) != 0 ||
-        reads_answer(&learner->state.resources, &learner->reads.question, &learner->reads.item, out,
+    if (reads_answer(&learner->state.resources, question_of(learner, read), &learner->reads.item, out,
                      &error) != 0) {
         fail(learner, read, HTTP_CONTENT_TOO_LARGE, error.text);
         return;
@@ -84,13 +92,25 @@ static void ask_store(struct learner_process *learner, struct learner_read *read
         return;
     }
     uint32_t store = choose_store(learner->coordinator.live, learner->reads.last_ticket + read->tried);
-    buffer_add(body, read->question.bytes, read->question.length - 1); /* without the closing brace */
+    json_add_value(body, "{\"reads\":", json_object_get(question_of(learner, read), "reads")->text);
     buffer_add_format(body, ",\"number\":%" PRIu64 "}", read->number);
     uint64_t ticket = ++learner->reads.last_ticket;
     uint64_t timeout_ms = learner->process.timeout_ms;
     if (peers_call(&learner->process.peers, ROLE_STORE, store, "/read", body, ticket, timeout_ms) != 0) {
         read->ticket = ticket;
     }
+}
+
+/* Returns the array "values" of a store's reply, or NULL if the call has failed. */
+static const struct json_member *values_of(struct learner_process *learner, const struct peer_reply *reply)
+{
+    struct error error;
+
+    if (reply->status != HTTP_OK || field_read_batch(&learner->reads.object, reply->body, &error) != 0) {
+        return NULL;
+    }
+    const struct json_member *values = json_object_get(&learner->reads.object, "values");
+    return values != NULL && values->kind == JSON_ARRAY ? values : NULL;
 }
 
 void learner_reads_answered(struct learner_process *learner, const struct peer_reply *reply)
@@ -102,15 +122,15 @@ void learner_reads_answered(struct learner_process *learner, const struct peer_r
         return; /* the read has timed out */
     }
     read->ticket = 0;
-    struct text values = text_trim(reply->body);
-    if (reply->status != HTTP_OK || values.length < 2) {
+    const struct json_member *values = values_of(learner, reply);
+    if (values == NULL) {
         read->tried++;
         learner_reads_advance(learner);
         return;
     }
-    /* The store's {"values":…} continues the answer, without its opening brace. */
     struct buffer *out = begin_answer(learner);
-    json_add_value(out, ",", (struct text){values.bytes + 1, values.length - 1});
+    json_add_value(out, ",\"values\":", values->text);
+    buffer_add_char(out, '}');
     process_reply(read->exchange, HTTP_OK, out);
     free_read(learner, read);
 }
@@ -180,7 +200,7 @@ int learner_post_read(struct process_request *request)
     *read = (struct learner_read){.exchange = request->exchange,
                                   .instance = instance,
                                   .deadline_ms = deadline_ms};
-    buffer_add_text(&read->question, text_trim(request->body));
+    buffer_add_text(&read->question, request->body);
     DL_APPEND(learner->reads.list, read);
     learner->reads.count++;
     learner->reads.bytes += read->question.length;
