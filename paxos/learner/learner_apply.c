@@ -40,14 +40,15 @@ static void notify(struct learner_process *learner, const struct paxos_operation
     peers_post(&learner->process.peers, ROLE_CLIENT, members_bit(client), "/notification", body, 0);
 }
 
-/* Warns unless the command is known to equal the first one with its client and timestamp. A leader checks
- * that only against the commands that it has decided itself. */
+/* Warns if the command differs from the first one with its client and timestamp. A snapshot has no digests,
+ * so this learner cannot tell if it got the first one from its disk or from a peer. */
 static void log_repeat(struct learner_process *learner, const struct client_command *command)
 {
     const struct session name = {command->client, command->timestamp};
     const struct message message = command_json_message(&learner->reader);
+    uint32_t first = sessions_get_digest(&learner->rule.sessions, name);
 
-    if (sessions_get_digest(&learner->rule.sessions, name) == command_json_digest(command)) {
+    if (first == 0 || first == command_json_digest(command)) {
         event_repeat(&learner->process.log, &message);
     } else {
         event_clash(&learner->process.log, &message, command_json_explain_clash(&learner->reader));

@@ -123,6 +123,26 @@ def test_a_different_command_with_a_used_timestamp_gets_a_warning():
         assert sum(written) == 1 and written == ["warning" not in reply for reply in replies], replies
 
 
+def test_a_retry_gets_no_warning_from_members_that_have_not_seen_its_first_command():
+    with Cluster(proposers=2, learners=1) as cluster:
+        first = cluster.start().command(**SET)
+        learner = cluster.learners[0]
+        instance = cluster.propose(first)[1]["instanceId"]
+        wait_until(
+            lambda: all(each.status()["forgotten"] >= instance for each in cluster.acceptors), "a checkpoint"
+        )
+        cluster.leader().kill()
+        learner.kill()
+        learner.start().wait_healthy()
+
+        cluster.propose(first | {"data": 2})
+        for query in ("?wait=decided", ""):
+            assert "warning" not in cluster.propose(first, query=query)[1]
+        assert cluster.read("x")["value"] == 1
+        wait_until(lambda: len(learner.events("discard")) >= 3, "the repetitions at the learner")
+        assert {event["level"] for event in learner.events("discard")} == {"info"}
+
+
 def test_a_stale_read_comes_from_any_proposer_and_says_how_old_it_is():
     with Cluster(learners=1) as cluster:
         cluster.start()
