@@ -7,6 +7,12 @@ static bool is_further(const struct replication_member *member, int64_t epoch, i
     return member->last_epoch > epoch || (member->last_epoch == epoch && member->seq > seq);
 }
 
+/* True while the candidate copies the log of another server, its source. */
+static bool is_fetching(const struct replication *replication)
+{
+    return replication->source != replication->options.self;
+}
+
 /* Reports the set of missing servers whenever it changes. */
 static void wait_for_others(struct replication *replication, struct replication_actions *out)
 {
@@ -36,7 +42,7 @@ static void choose_log(struct replication *replication, struct replication_actio
             replication->source = peer;
         }
     }
-    if (replication->source != replication->options.self) {
+    if (is_fetching(replication)) {
         replication->waited_ms = 0;
         replication_fetch(replication, replication->source, out);
     } else if (replication_has_all(replication)) {
@@ -113,7 +119,7 @@ static void hear_answer(struct replication *replication, const struct replicatio
 void replication_hear_as_candidate(struct replication *replication, const struct replication_note *note,
                                    struct replication_actions *out)
 {
-    bool fetching = replication->source != replication->options.self;
+    bool fetching = is_fetching(replication);
 
     INVARIANT(note->epoch == replication->epoch); /* the sender has promised to reject earlier epochs */
     if (note->type == NOTE_ANSWER && !fetching) {
@@ -126,32 +132,44 @@ void replication_hear_as_candidate(struct replication *replication, const struct
     }
 }
 
+/* Some servers have not answered. After the timeout, the candidate tries to go on without them. If it needs
+ * one of them, it asks again at every tick. */
+static void tick_asking(struct replication *replication, bool is_late, struct replication_actions *out)
+{
+    if (is_late && replication->options.never_drops) {
+        replication_begin_takeover(replication, out);
+    } else if (is_late || replication->waits_for != 0) {
+        choose_log(replication, out);
+        if (replication->role == ROLE_TAKING_OVER && !is_fetching(replication)) {
+            replication->waited_ms = 0;
+            ask_all(replication, out); /* a server may have returned, or may vouch by now */
+        }
+    }
+}
+
+/* This server was paused, so the silence of the others proves nothing, and their answers may be stale. */
+static void resume_after_pause(struct replication *replication, uint64_t slept_ms,
+                               struct replication_actions *out)
+{
+    if (slept_ms >= replication->options.patience_ms) {
+        replication_begin_takeover(replication, out);
+    } else if (!is_fetching(replication)) {
+        ask_all(replication, out);
+    }
+}
+
 void replication_tick_candidate(struct replication *replication, uint64_t passed_ms, uint64_t slept_ms,
                                 struct replication_actions *out)
 {
-    bool fetching = replication->source != replication->options.self;
-
-    if (slept_ms >= replication->options.patience_ms) {
-        replication_begin_takeover(replication, out);
-        return;
-    }
-    if (slept_ms > 0 && !fetching) {
-        ask_all(replication, out); /* the request may be lost, or the answers stale */
-    }
     replication->waited_ms += passed_ms;
     bool is_late = replication->waited_ms >= replication->options.patience_ms;
-    bool waits_for_missing = !fetching && replication->waits_for != 0; /* then every tick asks again */
-    if (slept_ms > 0 || (!is_late && !waits_for_missing)) {
-        return;
-    }
-    if (is_late && (fetching || replication->options.never_drops)) {
+
+    if (slept_ms > 0) {
+        resume_after_pause(replication, slept_ms, out);
+    } else if (!is_fetching(replication)) {
+        tick_asking(replication, is_late, out);
+    } else if (is_late) { /* the source has not sent its log */
         replication_begin_takeover(replication, out);
-        return;
-    }
-    choose_log(replication, out);
-    if (replication->role == ROLE_TAKING_OVER && replication->source == replication->options.self) {
-        replication->waited_ms = 0;
-        ask_all(replication, out); /* a server may have returned, or may vouch by now */
     }
 }
 
