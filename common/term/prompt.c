@@ -444,13 +444,11 @@ static void close_terminal(void)
 
 static struct text take_until_line_break(struct text *rest)
 {
-    struct text taken = {rest->bytes, 0};
+    struct text all = *rest;
+    struct text before_lf = text_take(&all, '\n');
+    struct text taken = text_take(&before_lf, '\r');
 
-    while (rest->length > 0 && rest->bytes[0] != '\n' && rest->bytes[0] != '\r') {
-        rest->bytes++;
-        rest->length--;
-        taken.length++;
-    }
+    *rest = (struct text){rest->bytes + taken.length, rest->length - taken.length};
     return taken;
 }
 

@@ -32,7 +32,8 @@ struct service {
     bool says_sucesso; /* its status for success is "sucesso", and not "OK" */
 };
 
-static struct service define_service(enum chat_service service)
+/* Each decoded message searches the names. Inlined, this function builds only the fields that are used. */
+__attribute__((always_inline)) static inline struct service define_service(enum chat_service service)
 {
     switch (service) {
     case SERVICE_LOGIN:
