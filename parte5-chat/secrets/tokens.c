@@ -249,7 +249,10 @@ static int read_key(int descriptor, const char *path, struct token_key *key, str
         return refuse(path, N_("not a file"), error);
     }
     if ((status.st_mode & 077) != 0) {
-        return refuse(path, N_("others may read or write it (chmod 600), and may have done so"), error);
+        return refuse(path,
+                      N_("others may read or write it (chmod 600), and may have done so; if chmod has no "
+                         "effect there, set JWT_SECRET"),
+                      error);
     }
     /* Without an end pointer, sodium_hex2bin fails unless all characters are digits. */
     bool valid = read(descriptor, digits, sizeof digits) == FILE_LENGTH && digits[FILE_LENGTH - 1] == '\n' &&

@@ -20,7 +20,7 @@ import zmq
 from chat import Chat, addresses_of
 from chat_client import Socket
 from chat_process import Process
-from chat_prompt import Prompt, typed
+from chat_prompt import Prompt, run_client, typed
 from chat_steps import post, texts, wait_for_posts
 from ordem import LIMIT, program, wait_until
 from ports import hold_port
@@ -411,6 +411,11 @@ def test_our_client_logs_in_from_a_script():
         shown, status = typed(chat, "register ana x", "login ana", "login ana x", "users", **PATIENT_CLIENT)
         assert status == 1, shown
         assert shown == ["refused: this chat has no passwords: login is all", "OK", "OK", "ana"], shown
+        done = run_client(
+            'login Ana Silva\nlogin\u00a0"Rui Lima"\u00a0\nusers\n', **chat.addresses(), **PATIENT_CLIENT
+        )
+        assert done.stderr.count("you are") == done.stderr.count("you are Ana:") == 1, done
+        assert "Rui Lima" in done.stdout.splitlines(), done
 
 
 def test_our_client_takes_the_servers_time():

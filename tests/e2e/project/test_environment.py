@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 from logs import read_log
-from ordem import LIMIT, ROOT, program, wait_until
+from ordem import LIMIT, ROOT, lab, program, wait_until
 from parte1_group import Group, command
 from paxos import Cluster
 from ports import reserved_port
@@ -221,6 +221,45 @@ def test_a_file_system_without_locks_is_named():
         acceptor = cluster.acceptors[0].start(LD_PRELOAD=library)
         assert acceptor.process.wait(LIMIT) != 0, acceptor.screen()
         assert "its file system has no locks" in acceptor.screen(), acceptor.screen()
+
+
+# Below a folder named "windows", every user can read each new file and folder, as on /mnt/c in WSL.
+NO_PERMISSIONS = """
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <string.h>
+#include <sys/stat.h>
+
+char *mkdtemp(char *template)
+{
+    char *made = ((char *(*)(char *))dlsym(RTLD_NEXT, "mkdtemp"))(template);
+    if (made != NULL && strstr(made, "/windows/") != NULL) {
+        chmod(made, 0777);
+    }
+    return made;
+}
+
+int rename(const char *from, const char *to)
+{
+    if (strstr(to, "/windows/") != NULL) {
+        chmod(from, 0777);
+    }
+    return ((int (*)(const char *, const char *))dlsym(RTLD_NEXT, "rename"))(from, to);
+}
+"""
+
+
+# No sanitizer: a sanitizer must be the first library.
+def long_a_run_starts_its_broker_on_a_file_system_without_permissions():
+    with tempfile.TemporaryDirectory() as folder:
+        library, windows = f"{folder}/no_permissions.so", f"{folder}/windows"
+        subprocess.run(
+            ["cc", "-shared", "-fPIC", "-xc", "-", "-o", library], input=NO_PERMISSIONS, text=True, check=True
+        )
+        os.mkdir(windows)
+        run = "run parte2 --kill broker@1s --restart-after 500ms --rate 20 --ops 30 --out".split()
+        _, out, err = lab(*run, f"{windows}/run", LD_PRELOAD=library, TMPDIR=windows, AMQP_URL="")
+        assert "total order" in out, out + err
 
 
 def test_a_terminal_shows_one_short_line_for_each_event():
