@@ -10,13 +10,15 @@
  *
  * A server that disconnects or misses heartbeats gets no more requests, and its open requests are lost. Our
  * clients retry with the same request id. A REQ socket would wait for ever, so the broker repeats a request
- * that has no id (wire/ticket.h), and in the end refuses a request that stays unanswered. Without any server
- * the broker queues ZMQ_WAITING_MAX requests and refuses further ones. */
+ * that has no id (wire/ticket.h), if all servers recognise repetitions (roll_call.h). In the end it refuses a
+ * request that stays unanswered. Without any server the broker queues ZMQ_WAITING_MAX requests and refuses
+ * further ones. */
 #include "common/base/container_of.h"
 #include "common/base/random.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
 #include "parte5-chat/client/session.h"
+#include "parte5-chat/roll_call.h"
 #include "parte5-chat/wire/refusal.h"
 #include "parte5-chat/wire/ticket.h"
 
@@ -24,12 +26,14 @@
 #include <sys/param.h>
 #include <uthash.h>
 
+#define HEARTBEAT_MS      2000
 #define PENDING_BYTES_MAX ((size_t)64 * 1024 * 1024)
 
 /* A request that waits for its answer. An answer with an unknown ticket is a duplicate or is late. */
 struct pending_request {
     struct ticket ticket;
     uint64_t since_ms;
+    uint64_t view;         /* that of the roll call, when the request was first sent */
     uint64_t repeat_at_ms; /* UINT64_MAX if the broker must not repeat it */
     bool is_repeated;
     size_t bytes; /* the size of this allocation */
@@ -43,12 +47,16 @@ struct chat_broker {
     struct zmq_socket clients, servers;
     struct pending_request *pending; /* a uthash table, the oldest first; owned */
     size_t pending_bytes;
-    struct random random;     /* draws the numbers of tickets */
-    uint64_t timeout_ms;      /* REQUEST_TIMEOUT_MS: the time until a repetition */
-    bool may_repeat;          /* the primary recognises repetitions */
-    bool awaits_first_answer; /* no server has answered yet, and the log does not say so yet */
+    struct random random; /* draws the numbers of tickets */
+    uint64_t timeout_ms;  /* REQUEST_TIMEOUT_MS: the time until a repetition */
+    struct roll_call roll;
+    struct ticket roll_ticket; /* of the last roll call */
+    bool is_primary_ours;      /* the primary stores a write under its ticket, as far as the broker knows */
+    bool awaits_first_answer;  /* no server has answered yet, and the log does not say so yet */
     struct log_limit refusals;
 };
+
+/* ---- requests ---- */
 
 static void free_request(struct chat_broker *broker, struct pending_request *request)
 {
@@ -114,8 +122,9 @@ static int forward(struct chat_broker *broker, const struct text *frames, size_t
     struct pending_request *request = memory_new(bytes);
     *request = (struct pending_request){.ticket = ticket,
                                         .since_ms = now_ms,
-                                        .repeat_at_ms =
-                                            broker->may_repeat ? now_ms + broker->timeout_ms : UINT64_MAX,
+                                        .view = broker->roll.view,
+                                        .repeat_at_ms = broker->is_primary_ours ? now_ms + broker->timeout_ms
+                                                                                : UINT64_MAX,
                                         .bytes = bytes,
                                         .count = count};
     texts_copy(request->frames, (char *)(request->frames + count), frames, count);
@@ -139,6 +148,59 @@ static void on_request(struct zmq_socket *socket, const struct text *frames, siz
         refuse(broker, frames, count, CHAT_NO_SERVER, false);
     }
 }
+
+/* ---- which servers recognise repetitions ---- */
+
+static void watch_servers(struct chat_broker *broker)
+{
+    if (roll_call_update(&broker->roll, zmq_socket_connections(&broker->servers))) {
+        broker->is_primary_ours = false;
+    }
+}
+
+/* Sends each server a read that third-party servers know, too. Does so at most once in a view. */
+static void call_roll(struct chat_broker *broker)
+{
+    struct chat_message request = {.service = SERVICE_CHANNELS, .encoding = CHAT_MESSAGEPACK};
+
+    if (broker->roll.is_called || roll_call_is_complete(&broker->roll)) {
+        return;
+    }
+    broker->roll.is_called = true;
+    broker->roll_ticket = draw_ticket(broker);
+    broker->roll_ticket.mark = TICKET_ROLL_CALL;
+    const struct text frames[] = {ticket_frame(&broker->roll_ticket), text_of(""),
+                                  process_encode(&broker->process, &request, CHAT_REQUEST)};
+    for (int64_t i = 0; i < broker->roll.connected; i++) {
+        (void)zmq_socket_send(&broker->servers, frames, COUNT_OF(frames), NULL);
+    }
+}
+
+/* Learns from a ticket that has returned. `request` is NULL if no client waits for it. The broker calls the
+ * roll only after a marked answer, so a chat without our servers never sees a roll call. */
+static void read_mark(struct chat_broker *broker, const struct ticket *ticket,
+                      const struct pending_request *request)
+{
+    struct roll_call *roll = &broker->roll;
+    bool is_marked = ticket->mark == TICKET_PRIMARY || ticket->mark == TICKET_BACKUP;
+
+    if (ticket->mark != TICKET_BACKUP) {
+        broker->is_primary_ours = ticket->mark == TICKET_PRIMARY;
+    }
+    if (!is_marked || roll_call_is_complete(roll)) {
+        return;
+    }
+    watch_servers(broker);
+    if (request != NULL) {
+        roll_call_count(roll, request->view, false);
+        call_roll(broker);
+    } else if (roll->is_called &&
+               memcmp(ticket->number, broker->roll_ticket.number, sizeof ticket->number) == 0) {
+        roll_call_count(roll, roll->view, true);
+    }
+}
+
+/* ---- answers ---- */
 
 /* A server that cannot serve a repetition does not know what became of the first attempt. Returns true if the
  * answer is such a refusal, which must not reach the client as it is. */
@@ -170,12 +232,10 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
         return;
     }
     broker->awaits_first_answer = false;
-    if (ticket.mark != TICKET_BACKUP) {
-        broker->may_repeat = ticket.mark == TICKET_PRIMARY;
-    }
     HASH_FIND(hh, broker->pending, ticket.number, sizeof ticket.number, request);
+    read_mark(broker, &ticket, request);
     if (request == NULL) {
-        return; /* a duplicate or late answer */
+        return; /* a duplicate, a late answer, or one to a roll call */
     }
     if (request->is_repeated && intercept_outage(broker, request, frames[count - 1])) {
         return;
@@ -186,6 +246,8 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
     free_request(broker, request);
 }
 
+/* ---- requests without an answer ---- */
+
 /* A client that sends a request id repeats its requests itself. */
 static bool has_request_id(struct chat_broker *broker, const struct pending_request *request)
 {
@@ -195,9 +257,13 @@ static bool has_request_id(struct chat_broker *broker, const struct pending_requ
 
 static void repeat(struct chat_broker *broker, struct pending_request *request, uint64_t now_ms)
 {
-    if (!broker->may_repeat || has_request_id(broker, request)) {
+    if (has_request_id(broker, request)) {
         request->repeat_at_ms = UINT64_MAX;
         return;
+    }
+    if (!roll_call_is_complete(&broker->roll)) {
+        call_roll(broker);
+        return; /* the next tick tries again */
     }
     request->repeat_at_ms = now_ms + broker->timeout_ms;
     request->is_repeated = true;
@@ -242,6 +308,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     uint64_t suppressed = log_limit_take_suppressed(&broker->refusals, now_ms, false);
 
     refuse_overdue(broker, now_ms);
+    watch_servers(broker);
     repeat_unanswered(broker, now_ms);
     if (suppressed > 0) {
         log_say(&process->log, LOG_WARNING, "discard", "%llu more questions were refused",
@@ -258,7 +325,8 @@ int broker_main(void)
     const struct zmq_options clients = {.type = ZMQ_ROUTER, .linger_ms = PROCESS_LINGER_MS};
     const struct zmq_options servers = {.type = ZMQ_DEALER,
                                         .linger_ms = PROCESS_LINGER_MS,
-                                        .heartbeat_ms = PROCESS_HEARTBEAT_MS};
+                                        .heartbeat_ms = HEARTBEAT_MS,
+                                        .is_watched = true};
     struct chat_process *process = &broker.process;
 
     broker.timeout_ms = (uint64_t)process_read_int(process, "REQUEST_TIMEOUT_MS", 10, 3600000, 1000);

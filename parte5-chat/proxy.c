@@ -66,7 +66,7 @@ int proxy_main(void)
 {
     static struct proxy proxy = {.process = {.role = "proxy", .on_tick = on_tick},
                                  .servers = {.on_message = on_publication}};
-    const struct zmq_options servers = {.type = ZMQ_XSUB, .heartbeat_ms = PROCESS_HEARTBEAT_MS};
+    const struct zmq_options servers = {.type = ZMQ_XSUB};
     const struct zmq_options clients = {.type = ZMQ_XPUB,
                                         .linger_ms = PROCESS_LINGER_MS,
                                         .frame_max = SUBSCRIPTION_MAX};

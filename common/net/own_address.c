@@ -6,8 +6,8 @@
 
 #define CHECK_EVERY_MS 500
 
-/* True for a numeric address that no interface has: the kernel then refuses to bind a socket to it. */
-static bool is_unassigned(const char *host)
+/* The kernel refuses to bind a socket to such an address. */
+bool own_address_is_unassigned(const char *host)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICHOST};
     struct addrinfo *address;
@@ -22,13 +22,33 @@ static bool is_unassigned(const char *host)
     return is_refused;
 }
 
+/* Connecting a UDP socket sends nothing, but makes the kernel choose its source address. */
+bool own_address_toward(const char *host, char source[TARGET_HOST_MAX])
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICHOST};
+    struct addrinfo *address;
+    struct sockaddr_storage own;
+    socklen_t size = sizeof own;
+
+    if (getaddrinfo(host, NULL, &hints, &address) != 0) {
+        return false;
+    }
+    int probe = socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool has_route = connect(probe, address->ai_addr, address->ai_addrlen) == 0 &&
+                     getsockname(probe, (struct sockaddr *)&own, &size) == 0;
+    close(probe);
+    freeaddrinfo(address);
+    return has_route &&
+           getnameinfo((struct sockaddr *)&own, size, source, TARGET_HOST_MAX, NULL, 0, NI_NUMERICHOST) == 0;
+}
+
 bool own_address_check(struct own_address *own, struct log *log, uint64_t now_ms)
 {
     if (now_ms < own->check_at_ms) {
         return false;
     }
     own->check_at_ms = now_ms + CHECK_EVERY_MS;
-    bool is_missing = is_unassigned(own->target->host);
+    bool is_missing = own_address_is_unassigned(own->target->host);
     own->was_assigned = own->was_assigned || !is_missing;
     if (!own->was_assigned || is_missing == own->is_lost) {
         return false;

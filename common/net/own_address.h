@@ -22,4 +22,10 @@ struct own_address {
 /* Call it often. Updates `is_lost`, and returns true after it has logged a change of it. */
 bool own_address_check(struct own_address *own, struct log *log, uint64_t now_ms);
 
+/* True for a numeric address that no interface of this machine has. */
+bool own_address_is_unassigned(const char *host);
+
+/* Finds the address from which this machine would reach the numeric `host`. Returns false without a route. */
+bool own_address_toward(const char *host, char source[TARGET_HOST_MAX]);
+
 #endif

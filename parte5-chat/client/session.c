@@ -253,7 +253,7 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
  * connection, and when it has one again. */
 static void tick_proxy(struct chat_session *session, uint64_t now_ms)
 {
-    struct zmq_connection connection = zmq_socket_connection(&session->publications);
+    struct zmq_connections connection = zmq_socket_connections(&session->publications);
     bool was_lost = connection.losses > session->proxy_losses;
 
     session->proxy_losses = connection.losses;
@@ -288,10 +288,10 @@ void session_open(struct chat_session *session, struct chat_process *process)
     /* Without a connection, requests stay in the socket's own queue. That reveals a missing broker. */
     const struct zmq_options requests = {.type = ZMQ_DEALER,
                                          .immediate = true,
-                                         .heartbeat_ms = PROCESS_HEARTBEAT_MS};
-    /* Without heartbeats, a socket that only receives never notices that its connection is dead. */
+                                         .outage_ms = PROCESS_OUTAGE_MS};
+    /* Without a limit, a socket that only receives never notices that its connection is dead. */
     const struct zmq_options publications = {.type = ZMQ_SUB,
-                                             .heartbeat_ms = PROCESS_HEARTBEAT_MS,
+                                             .outage_ms = PROCESS_PUBLICATIONS_OUTAGE_MS,
                                              .is_watched = true};
 
     session->process = process;

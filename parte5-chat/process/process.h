@@ -13,7 +13,11 @@
 
 #define PROCESS_ENDPOINT_MAX (TARGET_HOST_MAX + 20)
 #define PROCESS_LINGER_MS    1000 /* how long the last messages may take to leave at exit */
-#define PROCESS_HEARTBEAT_MS 2000 /* ZeroMQ's heartbeats on connections within the chat */
+
+/* How long a connection outlasts a network outage. Requests are repeated on the next connection. Publications
+ * are lost with theirs, so it waits longer. */
+#define PROCESS_OUTAGE_MS              6000
+#define PROCESS_PUBLICATIONS_OUTAGE_MS 60000
 
 /* The reference server's name in NET_PARTITION, whatever its NODE_ID. */
 #define NAME_OF_REFERENCE "reference"

@@ -549,8 +549,13 @@ void server_hear_client(struct server *server, const struct text *frames, size_t
 
     memcpy(marked, frames, count * sizeof *frames);
     if (ticket_read(frames[0], &ticket)) { /* the answer tells the broker whether it may repeat requests */
+        bool is_roll_call = ticket.mark == TICKET_ROLL_CALL;
         ticket.mark = server_leads(server) ? TICKET_PRIMARY : TICKET_BACKUP;
         marked[0] = ticket_frame(&ticket);
+        if (is_roll_call) {
+            process_answer(&server->clients, marked, count, text_of(""));
+            return;
+        }
     }
     if (process_decode(&server->process, CHAT_REQUEST, frames[count - 1], &error) != 0 ||
         process_follow_client(&server->process, frames[count - 1], &error) != 0) {

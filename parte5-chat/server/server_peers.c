@@ -426,10 +426,10 @@ void server_listen(struct server *server)
 
 void server_connect_peers(struct server *server)
 {
-    const struct zmq_options reference = {.type = ZMQ_DEALER, .heartbeat_ms = PROCESS_HEARTBEAT_MS};
+    const struct zmq_options reference = {.type = ZMQ_DEALER, .outage_ms = PROCESS_OUTAGE_MS};
     const struct zmq_options peer = {.type = ZMQ_DEALER,
                                      .frame_max = CHAT_NOTE_MAX,
-                                     .heartbeat_ms = PROCESS_HEARTBEAT_MS};
+                                     .outage_ms = PROCESS_OUTAGE_MS};
 
     server->network.on_frames = on_frames;
     bad_network_open(&server->network, &server->process, server->process.id);

@@ -4,6 +4,7 @@
 #include "common/base/text.h"
 #include "common/base/uuid.h"
 #include "common/memory.h"
+#include "common/net/own_address.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -15,6 +16,7 @@
 #include <zmq.h>
 
 #define LOOKUP_DELAY_MAX_MS 1000 /* the pause between look-ups doubles up to this */
+#define SOURCE_CHECK_MS     1000
 #define CONNECT_MS          3000 /* the time limit for one of several addresses */
 
 struct address {
@@ -25,7 +27,7 @@ struct zmq_peer {
     struct zmq_peer *next;
     struct zmq_peers *peers;
     struct target target;
-    uv_timer_t tick; /* runs unless the target is a numeric address */
+    uv_timer_t tick;
 
     struct target_lookup *lookup; /* NULL between look-ups */
     uint64_t lookup_at_ms;        /* when the next look-up starts; UINT64_MAX if none is due */
@@ -35,6 +37,9 @@ struct zmq_peer {
     size_t address_count, address_capacity;
     struct address current; /* the address that libzmq connects to; empty if there is none */
     bool failed;            /* libzmq's last attempt to connect to `current` has failed */
+
+    struct address source; /* this machine's address on the route to `current`; empty if there was no route */
+    uint64_t source_check_at_ms;
 };
 
 /* ---- endpoints ---- */
@@ -65,8 +70,8 @@ static bool is_current_endpoint(const struct zmq_peer *peer, const char *text)
 
 static void note_connection(struct zmq_peers *peers, bool is_up)
 {
-    peers->connection.losses += peers->connection.is_up && !is_up;
-    peers->connection.is_up = is_up;
+    peers->connections.losses += peers->connections.is_up && !is_up;
+    peers->connections.is_up = is_up;
 }
 
 static void disconnect(struct zmq_peer *peer)
@@ -84,6 +89,9 @@ static int connect_to(struct zmq_peer *peer, const struct address *address)
 {
     disconnect(peer);
     peer->current = *address;
+    if (!own_address_toward(peer->current.host, peer->source.host)) {
+        peer->source.host[0] = '\0';
+    }
     peer->peers->on_used(peer->peers);
     peer->failed = zmq_connect(peer->peers->socket, current_endpoint(peer).text) != 0;
     return peer->failed ? errno : 0;
@@ -94,7 +102,7 @@ static int connect_to(struct zmq_peer *peer, const struct address *address)
 void zmq_peers_watch(struct zmq_peers *peers)
 {
     const int events = ZMQ_EVENT_CONNECTED | ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED |
-                       ZMQ_EVENT_DISCONNECTED;
+                       ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_ACCEPTED;
     const int unlimited = 0; /* a full queue of events would block the I/O thread */
     char name[sizeof "inproc://" + UUID_LENGTH];
 
@@ -128,18 +136,24 @@ static void read_events(struct zmq_peers *peers)
     while (peers->monitor != NULL && zmq_recv(peers->monitor, &type, sizeof type, ZMQ_DONTWAIT) >= 0) {
         struct endpoint endpoint = {0};
         (void)zmq_recv(peers->monitor, endpoint.text, sizeof endpoint.text - 1, ZMQ_DONTWAIT);
-        if (type == ZMQ_EVENT_HANDSHAKE_SUCCEEDED || type == ZMQ_EVENT_DISCONNECTED) {
-            note_connection(peers, type == ZMQ_EVENT_HANDSHAKE_SUCCEEDED);
+        if (type == ZMQ_EVENT_ACCEPTED) {
+            peers->connections.accepted++;
+        } else if (type == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
+            peers->connections.handshakes++;
+            note_connection(peers, true);
+        } else if (type == ZMQ_EVENT_DISCONNECTED) {
+            peers->connections.closed++;
+            note_connection(peers, false);
         } else {
             note_attempt(peers, endpoint.text, type == ZMQ_EVENT_CONNECT_RETRIED);
         }
     }
 }
 
-struct zmq_connection zmq_peers_connection(struct zmq_peers *peers)
+struct zmq_connections zmq_peers_connections(struct zmq_peers *peers)
 {
     read_events(peers);
-    return peers->connection;
+    return peers->connections;
 }
 
 /* ---- choosing an address ---- */
@@ -191,6 +205,20 @@ static void choose_address(struct zmq_peer *peer)
     }
 }
 
+/* Reconnects once the source address is gone and another one has a route. Until then the old address may
+ * return, as after a short loss of Wi-Fi, and the connection then continues. */
+static void follow_source(struct zmq_peer *peer)
+{
+    const struct address current = peer->current;
+    struct address other;
+
+    if (peer->source.host[0] == '\0') {
+        (void)own_address_toward(current.host, peer->source.host);
+    } else if (own_address_is_unassigned(peer->source.host) && own_address_toward(current.host, other.host)) {
+        (void)connect_to(peer, &current);
+    }
+}
+
 /* ---- looking up a name ---- */
 
 static void replace_addresses(struct zmq_peer *peer, const struct addrinfo *addresses)
@@ -233,6 +261,10 @@ static void on_tick(uv_timer_t *tick)
     if (uv_now(tick->loop) >= peer->lookup_at_ms) {
         look_up(peer);
     }
+    if (uv_now(tick->loop) >= peer->source_check_at_ms) {
+        peer->source_check_at_ms = uv_now(tick->loop) + SOURCE_CHECK_MS;
+        follow_source(peer);
+    }
     read_events(peer->peers);
     choose_address(peer);
 }
@@ -258,6 +290,7 @@ int zmq_peers_add(struct zmq_peers *peers, const struct target *target)
     uv_timer_init(peers->loop, &peer->tick);
     if (!is_host_name(target->host)) {
         add_address(peer, target->host);
+        uv_timer_start(&peer->tick, on_tick, SOURCE_CHECK_MS, SOURCE_CHECK_MS);
         return connect_to(peer, &peer->addresses[0]);
     }
     if (strcmp(target->host, "localhost") == 0) { /* /etc/hosts often lists only one of its addresses */

@@ -8,8 +8,10 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#define RECONNECT_MAX_MS 2000 /* without heartbeats, the delay before a reconnect doubles up to this */
+#define RECONNECT_MAX_MS 2000 /* without `outage_ms`, the delay before a reconnect doubles up to this */
 #define KEEPALIVE_S      60   /* idle time before TCP keepalive probes */
+#define PROBE_S          2    /* the same with `outage_ms`, and the interval between probes */
+#define CONNECT_MS       6000 /* with `outage_ms`, the limit for one attempt to connect */
 #define BACKLOG          1024
 
 #ifndef ZMQ_ZERO_COPY_RECV /* zmq.h defines it only with ZMQ_BUILD_DRAFT_API */
@@ -240,12 +242,24 @@ static int set_by_type(const struct zmq_socket *socket)
     }
 }
 
+/* Keep-alive probes test an idle connection. ZMQ_TCP_MAXRT limits how long probes or data may stay
+ * unacknowledged. */
+static int set_outage_limit(const struct zmq_socket *socket)
+{
+    int status = set_option(socket, ZMQ_TCP_MAXRT, socket->options.outage_ms);
+
+    status |= set_option(socket, ZMQ_TCP_KEEPALIVE_IDLE, PROBE_S);
+    status |= set_option(socket, ZMQ_TCP_KEEPALIVE_INTVL, PROBE_S);
+    status |= set_option(socket, ZMQ_RECONNECT_IVL_MAX, ZMQ_RECONNECT_MS);
+    /* An attempt to connect keeps its source address, even if the machine gets another one. */
+    return status | set_option(socket, ZMQ_CONNECT_TIMEOUT, CONNECT_MS);
+}
+
 /* Returns 0, or -1 if libzmq refuses any of the options. */
 static int set_all(const struct zmq_socket *socket)
 {
     const struct zmq_options *options = &socket->options;
     int64_t frame_max = (int64_t)options->frame_max;
-    int reconnect_max_ms = options->heartbeat_ms > 0 ? ZMQ_RECONNECT_MS : RECONNECT_MAX_MS;
     int status = zmq_setsockopt(socket->raw, ZMQ_MAXMSGSIZE, &frame_max, sizeof frame_max);
 
     status |= set_option(socket, ZMQ_SNDHWM, options->high_water);
@@ -257,13 +271,14 @@ static int set_all(const struct zmq_socket *socket)
     status |= set_option(socket, ZMQ_TCP_KEEPALIVE_IDLE, KEEPALIVE_S);
     status |= set_option(socket, ZMQ_IMMEDIATE, options->immediate);
     status |= set_option(socket, ZMQ_RECONNECT_IVL, ZMQ_RECONNECT_MS);
-    status |= set_option(socket, ZMQ_RECONNECT_IVL_MAX, reconnect_max_ms);
+    status |= set_option(socket, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MAX_MS);
+    if (options->outage_ms > 0) {
+        status |= set_outage_limit(socket);
+    }
     if (options->heartbeat_ms > 0) {
         status |= set_option(socket, ZMQ_HEARTBEAT_IVL, options->heartbeat_ms);
         status |= set_option(socket, ZMQ_HEARTBEAT_TIMEOUT, 3 * options->heartbeat_ms);
-        /* An attempt keeps its source address, even if the machine gets another one. TCP tries for minutes.
-         */
-        status |= set_option(socket, ZMQ_CONNECT_TIMEOUT, 3 * options->heartbeat_ms);
+        status |= set_option(socket, ZMQ_RCVHWM, 0);
     }
     return status | set_by_type(socket);
 }
@@ -328,6 +343,9 @@ int zmq_socket_open(struct zmq_socket *socket, struct zmq_hub *hub, const struct
                                        .socket = socket->raw,
                                        .on_used = on_peers_used};
     if (socket->raw != NULL && set_all(socket) == 0 && watch(socket)) {
+        if (options->is_watched) {
+            zmq_peers_watch(&socket->peers);
+        }
         return 0;
     }
     error_set_because(error, ERROR_PROCESS, zmq_strerror(errno), "a ZeroMQ socket cannot be created");
@@ -394,9 +412,6 @@ int zmq_socket_connect(struct zmq_socket *socket, const char *endpoint, struct e
     if (address_of(endpoint) == NULL || target_read(&target, address_of(endpoint), NULL) != 0) {
         return refuse_endpoint(endpoint, EINVAL, error);
     }
-    if (socket->options.is_watched) {
-        zmq_peers_watch(&socket->peers);
-    }
     int reason = zmq_peers_add(&socket->peers, &target);
     if (reason != 0) {
         return refuse_endpoint(endpoint, reason, error);
@@ -411,9 +426,13 @@ void zmq_socket_disconnect(struct zmq_socket *socket, const char *endpoint)
     }
 }
 
-struct zmq_connection zmq_socket_connection(struct zmq_socket *socket)
+struct zmq_connections zmq_socket_connections(struct zmq_socket *socket)
 {
-    return zmq_peers_connection(&socket->peers);
+    struct zmq_connections connections = zmq_peers_connections(&socket->peers);
+
+    (void)poll_events(socket); /* so that the next send knows each peer that was counted */
+    schedule_turn(socket);
+    return connections;
 }
 
 /* ---- closing ---- */

@@ -4,9 +4,9 @@
  * socket may consume that signal. So the descriptor only wakes the loop, and every socket that was woken or
  * used is polled until it has no work left.
  *
- * Queues, frame sizes, frame counts and the work per turn are bounded. Two weaknesses of libzmq remain. It
- * buffers all frames of a message, so an endless message exhausts memory. And it aborts if a ZMTP 1.0 peer
- * connects just while the socket closes. */
+ * Queues, frame sizes, frame counts and the work per turn are bounded (but see `heartbeat_ms`). Two
+ * weaknesses of libzmq remain. It buffers all frames of a message, so an endless message exhausts memory. And
+ * it aborts if a ZMTP 1.0 peer connects just while the socket closes. */
 #ifndef ORDEM_ZMQ_SOCKET_H
 #define ORDEM_ZMQ_SOCKET_H
 
@@ -38,10 +38,14 @@ struct zmq_options {
     size_t waiting_max; /* the limit of the queue `waiting`; 0: ZMQ_WAITING_MAX */
     bool immediate;     /* without a connection, messages stay in `waiting` instead of in libzmq */
     int linger_ms;      /* how long sent messages may take to leave after the close */
-    /* After three missed heartbeats a peer is disconnected, then retried ten times a second. 0: no
-     * heartbeats, and reconnects back off. */
+    /* TCP ends a connection after the peer's machine has been unreachable for this long. That machine's
+     * kernel answers even for a slow or paused process. 0: it takes minutes, and reconnects back off. */
+    int outage_ms;
+    /* ZeroMQ disconnects a peer after three missed heartbeats, so this also detects a paused process. libzmq
+     * can abort if a socket with heartbeats has a full receive queue (its issue 3937). That queue therefore
+     * gets no limit: use heartbeats only on a socket that receives nothing but answers. 0: none. */
     int heartbeat_ms;
-    bool is_watched; /* the owner calls zmq_socket_connection */
+    bool is_watched; /* the owner calls zmq_socket_connections */
 };
 
 struct zmq_socket;
@@ -96,9 +100,8 @@ int zmq_socket_connect(struct zmq_socket *socket, const char *endpoint, struct e
  * lost. */
 void zmq_socket_disconnect(struct zmq_socket *socket, const char *endpoint);
 
-/* For a socket with `is_watched` that connects to one endpoint. Call it regularly: events queue up meanwhile.
- */
-struct zmq_connection zmq_socket_connection(struct zmq_socket *socket);
+/* For a socket with `is_watched` and one endpoint. Call it regularly: events queue up meanwhile. */
+struct zmq_connections zmq_socket_connections(struct zmq_socket *socket);
 
 /* Returns the port of the last endpoint, or 0. */
 unsigned zmq_socket_port(const struct zmq_socket *socket);

@@ -3,6 +3,7 @@
 
 import json
 import os
+import signal
 import subprocess
 import sys
 import time
@@ -11,8 +12,10 @@ import uuid
 import msgpack
 import zmq
 
+from chat import Chat
 from chat_client import Socket, context
 from chat_process import Process
+from chat_steps import create_ana_and_geral, posts_in
 from logs import read_log
 from ordem import LIMIT, program, wait_until
 from tap import main
@@ -147,6 +150,56 @@ def test_the_broker_repeats_only_a_request_without_an_id_and_only_to_a_primary_t
             answer_as(server, frames, backup, status="erro", description=reason, outcome="not done")
         refusal = received()
         assert (refusal["description"], refusal["outcome"]) == (reason, "possibly done"), refusal
+
+
+def posts_at(server):
+    """Returns the texts of the posts that wait at a ROUTER socket."""
+    requests = []
+    while server.socket.poll(0):
+        requests.append(msgpack.unpackb(server.socket.recv_multipart()[-1]))
+    return [request["data"]["message"] for request in requests if request["service"] == "publish"]
+
+
+def check_that_a_silent_server_gets_no_repetition(ours_leaves):
+    """`ours_leaves`: "before" or "after" a third-party server connects, "in flight", or "never"."""
+    with Chat(1) as chat:
+        chat.settings["REQUEST_TIMEOUT_MS"] = "200"
+        chat.restart("broker")
+        ours = chat.servers[1]
+        with chat.client() as client, Socket(zmq.DEALER, chat.broker.endpoint("CLIENTS_PORT")) as bot:
+            create_ana_and_geral(client)
+
+            def post_twice():
+                for text in ("one", "two"):
+                    data = {"user": "ana", "channel": "geral", "message": text}
+                    bot.socket.send_multipart([b"", msgpack.packb({"service": "publish", "data": data})])
+
+            if ours_leaves == "before":
+                ours.stop()
+            if ours_leaves == "in flight":
+                ours.process.send_signal(signal.SIGSTOP)
+                post_twice()
+                bot.socket.send_multipart([b"", b"x" * 500_000])  # the broker refuses it, after the posts
+                bot.socket.recv_multipart()
+                ours.kill()
+            with Socket(zmq.ROUTER, chat.broker.endpoint("SERVERS_PORT")) as foreign:
+                if ours_leaves in ("after", "never"):
+                    wait_until(lambda: client.ask("users") and foreign.socket.poll(0), "both servers")
+                if ours_leaves == "after":
+                    ours.stop()
+                if ours_leaves != "in flight":
+                    post_twice()
+                statuses = [
+                    msgpack.unpackb(bot.socket.recv_multipart()[1])["data"]["status"] for _ in range(2)
+                ]
+                posts = posts_at(foreign)
+        executed = posts + posts_in(chat.data(1))
+        assert len(executed) == len(set(executed)) and "erro" in statuses, (ours_leaves, executed, statuses)
+
+
+def test_the_broker_repeats_no_request_while_a_third_party_server_is_connected():
+    for ours_leaves in ("before", "after", "in flight", "never"):
+        check_that_a_silent_server_gets_no_repetition(ours_leaves)
 
 
 def test_requests_wait_for_a_server_and_the_excess_is_refused_in_its_encoding():

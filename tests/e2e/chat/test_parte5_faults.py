@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Parte 5: processes that die, pause or return, and files that a crash or an operator has damaged."""
 
+import contextlib
 import json
 import os
 import random
@@ -16,7 +17,7 @@ from chat import Chat
 from chat_client import Socket, context
 from chat_prompt import Prompt
 from chat_steps import create_ana_and_geral, post, posts_in
-from ordem import LIMIT, wait_until
+from ordem import LIMIT, paused, wait_until
 from tap import main
 
 
@@ -67,6 +68,59 @@ def test_a_plain_req_client_gets_its_answer_at_a_takeover_and_its_post_is_stored
         answer = bot.answer(True, "publish")
         assert answer["status"] == "OK" and "request_id" not in answer, answer
         assert posts_in(chat.same_data()) == ["once"]
+
+
+def test_a_plain_req_client_gets_its_answer_from_a_server_that_has_just_restarted():
+    """That server has answered no client, so the broker must ask it whether it recognises repetitions."""
+    with Chat(1, REQUEST_TIMEOUT_MS="3000") as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        with Socket(zmq.DEALER, chat.broker.endpoint("CLIENTS_PORT")) as bot:
+            pause(chat.servers[1])
+            data = {"user": "ana", "channel": "geral", "message": "once"}
+            bot.socket.send_multipart([b"", msgpack.packb({"service": "publish", "data": data})])
+            bot.socket.send_multipart([b"", b"x" * 500_000])  # the broker refuses it, after the post
+            bot.socket.recv_multipart()
+            chat.servers[1].kill()
+            chat.start_server(1)
+            assert msgpack.unpackb(bot.socket.recv_multipart()[1])["data"]["status"] == "OK"
+        assert posts_in(chat.data(1)) == ["once"]
+
+
+def check_that_a_subscriber_misses_no_post(obstacle):
+    """The obstacle is a context, which yields the number of posts."""
+    with Chat(1) as chat, chat.client() as client, Prompt(chat, REQUEST_TIMEOUT_MS="30000") as prompt:
+        create_ana_and_geral(client)
+        prompt.expect("login bia", "OK")
+        prompt.expect("join geral", "OK")
+
+        def publish(text):
+            assert client.ask("publish", user="ana", channel="geral", message=text)["status"] == "OK"
+            return f"[geral] ana: {text}"
+
+        wait_until(lambda: publish("hello") in prompt.shown, "the subscription")
+        with obstacle(chat, prompt) as count:
+            lines = [publish(f"{i} {'.' * 300}") for i in range(count)]
+            time.sleep(10)  # ZeroMQ's heartbeats would end the connection by now
+        wait_until(lambda: publish("bye") in prompt.shown or prompt.process.poll(), "the last post")
+        assert [line for line in prompt.shown if line.endswith(".")] == lines, len(prompt.shown)
+
+
+def test_a_subscriber_whose_screen_is_blocked_misses_no_post():
+    @contextlib.contextmanager
+    def blocked_screen(_, prompt):
+        with prompt.screen_lock:
+            yield 1600  # more than the pipe and the client's queue in libzmq hold
+
+    check_that_a_subscriber_misses_no_post(blocked_screen)
+
+
+def test_a_paused_proxy_loses_no_post():
+    @contextlib.contextmanager
+    def paused_proxy(chat, _):
+        with paused(chat.proxy.process):
+            yield 100
+
+    check_that_a_subscriber_misses_no_post(paused_proxy)
 
 
 def test_the_primary_takes_a_ticket_for_a_request_id_but_no_other_address():

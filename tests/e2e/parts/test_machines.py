@@ -7,6 +7,7 @@ import re
 import subprocess
 import sys
 import threading
+import time
 from pathlib import Path
 from typing import NamedTuple
 
@@ -106,6 +107,11 @@ def test_nodes_on_two_machines_share_a_broker():
             check_group(group, first, second, url)
 
 
+def collect_output(client):
+    client.shown = []
+    threading.Thread(target=lambda: client.shown.extend(client.stdout), daemon=True).start()
+
+
 def start_as_the_page_says(heading, machines):
     """Types the exports and the lines for both machines. Returns the members and the client."""
     exports, *blocks = re.findall(r"```sh\n(.*?)```", "\n".join(several_machines(heading)), re.S)
@@ -118,8 +124,7 @@ def start_as_the_page_says(heading, machines):
     *members, client = processes
     for member in members:
         wait_for(member, "ready")
-    client.shown = []
-    threading.Thread(target=lambda: client.shown.extend(client.stdout), daemon=True).start()
+    collect_output(client)
     return members, client
 
 
@@ -176,6 +181,30 @@ def test_the_chat_runs_on_two_machines_and_outlasts_a_new_address():
         change_address(machines[1], 12, 11)
         copy = machines[1].folder / "data/server2/publications.json"
         wait_until(lambda: "mine" in copy.read_text(), "the backup catches up")
+
+
+def test_a_chat_client_misses_no_post_while_its_link_is_briefly_down():
+    with classroom() as (desk, mobile):
+        for role in ("broker", "proxy", "reference", "server"):
+            member = desk.start(f"build/parte5 {role}", SERVERS="server1=127.0.0.1:5560")
+        wait_for(member, "elect")
+        client = mobile.start("build/parte5 client", BROKER="192.168.0.10:5555", PROXY="192.168.0.10:5558")
+        collect_output(client)
+        for line in ("login ana", "create sala", "join sala"):
+            type_until(client, line, "OK")
+
+        def publish(text):
+            ask(desk, "build/parte5 client", f"login bia\npub sala {text}\n")
+            return f"[sala] bia: {text}\n"
+
+        wait_until(lambda: publish("before") in client.shown, lambda: client.shown)
+        mobile.ip("link set eth0 down", "address delete 192.168.0.11/24 dev eth0")
+        during = publish("during")
+        time.sleep(10)
+        mobile.ip("address add 192.168.0.11/24 dev eth0", "link set eth0 up")
+        after = publish("after")
+        wait_until(lambda: after in client.shown, lambda: client.shown)
+        assert during in client.shown, client.shown
 
 
 def test_a_part_without_arguments_prints_its_usage_only_on_a_terminal():

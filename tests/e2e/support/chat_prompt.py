@@ -41,6 +41,7 @@ class Prompt:
             env=os.environ | chat.addresses() | settings,
         )
         self.shown = []
+        self.screen_lock = threading.Lock()  # while a test holds it, the output is not read
         self.reader = threading.Thread(target=self._read, daemon=True)
         self.reader.start()
 
@@ -53,8 +54,9 @@ class Prompt:
 
     def _read(self):
         for line in self.process.stdout:
-            if not line.startswith(self.skipped):
-                self.shown.append(line.removesuffix("\n"))
+            with self.screen_lock:
+                if not line.startswith(self.skipped):
+                    self.shown.append(line.removesuffix("\n"))
 
     def type(self, line):
         print(line, file=self.process.stdin, flush=True)
