@@ -239,7 +239,7 @@ static size_t find_divergence(const struct report *report)
 static void print_orders(struct page *page, size_t divergence)
 {
     size_t next[REPLICAS_SHOWN] = {0};
-    uint32_t commands[REPLICAS_SHOWN];
+    uint32_t commands[REPLICAS_SHOWN] = {0};
     struct table table;
 
     table_begin(&table, page->report, "    ", STRING_OF("  %s", _("place")));
