@@ -106,13 +106,20 @@ void diagram_add_process_sorted(struct diagram *diagram, const char *name)
     diagram->processes[place] = added;
 }
 
+void diagram_begin_sending(struct diagram *diagram, const char *process)
+{
+    size_t sender = find_or_add_process(diagram, process);
+
+    add_event(diagram, (struct diagram_event){.type = DRAWN_SENDING, .process = sender});
+}
+
 size_t diagram_send(struct diagram *diagram, const char *from, const char *to, const char *text)
 {
     size_t sender = find_or_add_process(diagram, from);
     size_t receiver = find_or_add_process(diagram, to);
 
     if (!acted_last(diagram, sender)) {
-        add_event(diagram, (struct diagram_event){.type = DRAWN_SENDING, .process = sender});
+        diagram_begin_sending(diagram, from);
     }
     *memory_add(diagram->messages, diagram->message_count, diagram->message_capacity) =
         (struct diagram_message){.from = sender,

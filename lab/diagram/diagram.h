@@ -53,6 +53,10 @@ void diagram_add_process_sorted(struct diagram *diagram, const char *name);
  * nor is lost is drawn dashed, at the end. */
 size_t diagram_send(struct diagram *diagram, const char *from, const char *to, const char *text);
 
+/* Starts a row for the next messages of a process, whose cause is not drawn. They would otherwise seem to
+ * result from its last event. */
+void diagram_begin_sending(struct diagram *diagram, const char *process);
+
 /* Gives a message the colour that a node, counted from 1, has on the cards of `lab live`. */
 void diagram_set_owner(struct diagram *diagram, size_t message, unsigned node);
 

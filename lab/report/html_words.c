@@ -34,19 +34,27 @@ static const struct {
     {"diagram_note", N_("Time runs from left to right, each line is a process, each arrow a message. Wheel "
                         "or + and − to zoom, drag or arrow keys to move, point at a mark for its log line, "
                         "click to pin it.")},
-    {"diagram_broker", N_("Each arrow between members passes through RabbitMQ, which is not in the logs.")},
+    {"diagram_broker",
+     N_("Each arrow between members passes through RabbitMQ, which is not in the logs. No line says when an "
+        "answer left, so its arrow starts at the node's last step for that command.")},
     {"diagram_paxos", N_("The arrows show phase 2, if the logs have the level debug. The logs contain no "
                          "vote that arrived after the decision, no heartbeat, and no message to a store.")},
     {"diagram_chat", N_("The broker and the proxy log no messages, so the arrows pass them by.")},
     {"path", N_("The path of {0}")},
     {"path_time", N_("The last delivery comes after {0}.")},
     {"path_votes", N_("The leader and each learner wait for the votes of a majority.")},
-    {"path_clocks", N_("The numbers are Lamport clocks.")},
+    {"path_clocks", N_("The numbers are Lamport clocks. Only sends count here, so a receipt shows the time "
+                       "of the next send.")},
+    {"path_forwarded", N_("{0} forwards the request to the primary.")},
+    {"path_flushed", N_("The answer and the publication wait until the post is on disk.")},
     {"race", N_("A staged race")},
     {"race_arrivals", N_("{0} receives {2} first, and {1} receives {3} first.")},
+    {"race_held", N_("{0} holds {1} back.")},
     {"race_agreed", N_("Both deliver {0} first.")},
     {"race_differed", N_("They deliver them in opposite orders.")},
-    {"step_vote", N_("vote {0}")},
+    {"step_vote", N_("1 vote")},
+    {"step_votes", N_("{0} votes")},
+    {"step_flushed", N_("on disk")},
     {"step_hold", N_("holds back")},
     {"zoom_in", N_("Zoom in")},
     {"zoom_out", N_("Zoom out")},

@@ -481,7 +481,7 @@ static bool write_label(const struct traffic *traffic, const struct flight *flig
     return true;
 }
 
-/* True if a node delivers a command as it arrives. The diagram then shows only the arrow. */
+/* True if a node delivers or forwards a command as it arrives. That step needs no row of its own. */
 static bool follows_arrival(const struct traffic *traffic, size_t at)
 {
     const struct traffic_event *event = &traffic->events[at];
@@ -615,10 +615,19 @@ static void draw_ends(struct flights *flights, size_t at, struct diagram *diagra
 
 static void draw_starts(struct flights *flights, size_t at, struct diagram *diagram)
 {
+    const struct traffic *traffic = flights->traffic;
+    bool needs_row = traffic->events[at].type == TRAFFIC_SEND && !follows_arrival(traffic, at);
+
     for (size_t i = 0; i < flights->count; i++) {
-        if (flights->items[i].start == at && flights->items[i].end != at) {
-            draw_start(flights->traffic, &flights->items[i], diagram);
+        struct flight *flight = &flights->items[i];
+        if (flight->start != at || flight->end == at) {
+            continue;
         }
+        if (needs_row) {
+            diagram_begin_sending(diagram, flight->from);
+            needs_row = false;
+        }
+        draw_start(traffic, flight, diagram);
     }
 }
 
@@ -638,16 +647,27 @@ static void draw_event(struct flights *flights, size_t at, struct diagram *diagr
     }
 }
 
+static void add_processes(const struct flights *flights, struct diagram *diagram)
+{
+    for (size_t i = 0; i < flights->count; i++) {
+        diagram_add_process_sorted(diagram, flights->items[i].from);
+        diagram_add_process_sorted(diagram, flights->items[i].to);
+    }
+    for (size_t at = 0; at < flights->traffic->count; at++) {
+        const struct traffic_event *event = &flights->traffic->events[at];
+        if (event->type >= TRAFFIC_DELIVER && event->type <= TRAFFIC_RESTART) {
+            diagram_add_process_sorted(diagram, event->node);
+        }
+    }
+}
+
 void traffic_draw(struct traffic *traffic, struct diagram *diagram)
 {
     struct flights flights = {.traffic = traffic};
 
     sort_events(traffic);
     follow_all(&flights);
-    for (size_t i = 0; i < flights.count; i++) {
-        diagram_add_process_sorted(diagram, flights.items[i].from);
-        diagram_add_process_sorted(diagram, flights.items[i].to);
-    }
+    add_processes(&flights, diagram);
     for (size_t at = 0; at < traffic->count; at++) {
         draw_event(&flights, at, diagram);
     }

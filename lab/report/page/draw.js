@@ -8,11 +8,12 @@ const DETAILED_EVENTS_MAX = 3500; /* more events than this are drawn as density 
 const FAULTY_MESSAGES_MAX = 1500; /* lost and repeated messages that are drawn among density */
 const INVOCATION_DISTANCE_MAX = 20000; /* events that are searched for the request of an answer */
 const WAIT_WIDTH_MIN = 4; /* pixels: shorter waits are not drawn */
+const HANDLING_US = 500; /* a delivery that follows its receipt this soon, as the next line, has not waited */
 const BIN_WIDTH = 2; /* pixels of one bar of density */
 const BADGE_DISTANCE = 18;
 const LABEL_LENGTH_MAX = 18; /* characters */
 const LABEL_HEIGHT = 13;
-const BELOW = 17; /* from a process's line to the middle of a label */
+const BELOW = 16; /* from a process's line to the middle of a label */
 const ABOVE = -13;
 const FULL_CIRCLE = 2 * Math.PI;
 
@@ -41,12 +42,14 @@ function dashOf({ lost, repeated, light }) {
 function labelOf(command) {
   const key = command.key ?? "";
   const value = (command.value ?? "").replace(/^"(.*)"$/, "$1");
-  const text = value === "" ? `${command.type} ${key}` : `${key}=${value}`;
+  const isPost = command.type === "publish" || command.type === "message";
+  const write = isPost ? `[${key}] ${value}` : `${key}=${value}`;
+  const text = value === "" ? `${command.type} ${key}` : write;
   return text.length > LABEL_LENGTH_MAX ? `${text.slice(0, LABEL_LENGTH_MAX - 1)}…` : text;
 }
 
 /* Names the step of a followed command that an event is. Returns "" if its mark says enough. */
-function stepLabelOf(run, block, i) {
+function stepLabelOf({ run, path }, { block, i }) {
   const counter = block.b[i] > 0 ? String(block.b[i] - 1) : "";
   const kind = run.kindOf(block, i);
   switch (kind) {
@@ -58,13 +61,15 @@ function stepLabelOf(run, block, i) {
     case "accepted":
       return kind;
     case "vote":
-      return word("step_vote", counter);
+      return counter === "1" ? word("step_vote") : word("step_votes", counter);
     case "hold":
       return word("step_hold");
     case "say":
       return `${textOf(block, block.a[i]) ?? ""} ${counter}`;
     case "hear":
       return counter;
+    case "reply":
+      return path?.flush?.rank === block.first + i ? word("step_flushed") : "";
     case "complete":
       return STATUS[block.a[i]] === "ok" ? "OK" : "";
     default:
@@ -127,6 +132,8 @@ class Drawing extends Sheet {
     const isClient = kind === "complete";
     const start = this.run.find(isClient ? this.invocationOf(block, i) : block.cause[i]);
     if (start === null || start.block.process[start.i] !== block.process[i]) return;
+    const isNextLine = block.line[i] === start.block.line[start.i] + 1;
+    if (!isClient && isNextLine && block.t[i] - start.block.t[start.i] < HANDLING_US) return;
     const x1 = this.xOf(start.block.t[start.i]);
     const x2 = this.xOf(block.t[i]);
     if (x2 - x1 < WAIT_WIDTH_MIN || x2 < this.left || x1 > this.right) return;
@@ -274,7 +281,7 @@ class Drawing extends Sheet {
     const size = colour === null ? 4 : 5.5;
     paper.beginPath();
     if (kind === "deliver") {
-      this.diamond(x, y, size + 1, colour ?? palette.deliver);
+      this.diamond(x, y, size * 1.45, colour ?? palette.deliver); /* it covers the circle of its receipt */
     } else if (kind === "send") {
       paper.fillStyle = colour ?? palette.send;
       paper.arc(x, y, size, 0, FULL_CIRCLE);
@@ -444,7 +451,7 @@ class Drawing extends Sheet {
 
   /* ---- labels ---- */
 
-  /* The more important labels come first, and so get the room. Those of a single path are its steps. */
+  /* The labels that are drawn first get the room: the steps of a single path, or else the deliveries. */
   drawLabels() {
     const deliveries = this.marks.filter(({ block, i }) => this.run.kindOf(block, i) === "deliver");
     const isEvidence = ({ block, i }) => this.focus.evidence.includes(block.first + i);
@@ -454,11 +461,12 @@ class Drawing extends Sheet {
       this.drawLabel(mark, labelOf(this.run.commandOf(mark.block, mark.i)), font, offsets);
     };
     const isSinglePath = this.path?.followed.length === 1;
-    const haveRoom = this.laneHeight >= 34 && deliveries.length * 40 < this.width * this.lanes.length;
+    const labelsOthers = this.laneHeight >= 34 || this.path !== undefined;
+    const haveRoom = deliveries.length * 40 < this.width * this.lanes.length;
 
     if (isSinglePath) this.drawStepLabels();
     for (const mark of deliveries.filter(isEvidence)) label(mark, FONTS.strong);
-    for (const mark of deliveries.filter((each) => !isEvidence(each))) {
+    for (const mark of deliveries.filter((each) => labelsOthers && !isEvidence(each))) {
       const isInTitle = isSinglePath && this.isFollowed(mark.block, mark.i);
       if (this.focus.dims ? isInFocus(mark) && !isInTitle : haveRoom) label(mark, FONTS.small);
     }
@@ -470,8 +478,15 @@ class Drawing extends Sheet {
     const isCrowded = (this.path ?? this.view.proof)?.followed.length > 1;
     for (const mark of this.marks.filter(({ block, i }) => this.isFollowed(block, i))) {
       if (isCrowded && this.run.commandOf(mark.block, mark.i) === null) continue;
-      this.drawLabel(mark, stepLabelOf(this.run, mark.block, mark.i), FONTS.normal, [ABOVE, BELOW]);
+      this.drawLabel(mark, stepLabelOf(this, mark), FONTS.normal, this.sidesOf(mark));
     }
+  }
+
+  /* A label prefers the side of the line on which it does not cover the head of an arrow. */
+  sidesOf({ block, i, y }) {
+    const cause = this.run.find(block.cause[i]);
+    const senderY = cause === null ? null : this.yOf(cause.block.process[cause.i]);
+    return senderY !== null && senderY < y ? [BELOW, ABOVE] : [ABOVE, BELOW];
   }
 
   /* Takes the first of the vertical `offsets` at which the label covers no other, or leaves the label out. */
@@ -479,7 +494,8 @@ class Drawing extends Sheet {
     if (text === "" || !this.isInView(mark.x)) return;
     this.paper.font = font;
     const half = this.paper.measureText(text).width / 2;
-    const x = clamp(this.left + half, this.right - half, mark.x);
+    const isHold = this.run.kindOf(mark.block, mark.i) === "hold"; /* deliveries follow it closely */
+    const x = clamp(this.left + half, this.right - half, isHold ? mark.x - half : mark.x);
     const neighbours = this.labels.filter(({ left, right }) => x - half < right + 4 && x + half > left - 4);
     const isFree = (y) => neighbours.every((label) => Math.abs(label.y - y) >= LABEL_HEIGHT - 1);
     const y = offsets.map((offset) => mark.y + offset).find(isFree);

@@ -7,7 +7,7 @@ const ALL_LANES_MIN = 200;
 const ALL_LANES_MAX = 700;
 const STRIP_HEIGHT = 26; /* the network's settings, above the lanes */
 const AXIS_HEIGHT = 28;
-const LEGEND_HEIGHT = 24; /* of its first line */
+const LEGEND_HEIGHT = 30; /* of its first line */
 const RIM = 8;
 const TOP_MAX = 340; /* the reader scrolls to a diagram that begins further down */
 const NAME_WIDTH_MAX = 150;
@@ -57,10 +57,10 @@ function paperOf(canvas, width, height) {
   return paper;
 }
 
-/* A path hides the lanes that it does not touch. A replica or an acceptor stays, because its silence matters. */
+/* A path hides the lanes that it does not touch, except for members whose silence matters. */
 function isBystander({ role, job, processes }, path) {
   const isMember = role === "replica" || job === "acceptor";
-  return path !== undefined && !isMember && !processes.some((process) => path.processes.has(process));
+  return !isMember && !processes.some((process) => path.processes.has(process));
 }
 
 /* Returns the lanes from top to bottom, as {name, role, job, processes}. The slots of one client
@@ -92,7 +92,10 @@ class Sheet {
 
   layOut() {
     this.path = this.view.pathOf(this.run);
-    this.lanes = lanesOf(this.run, this.view.showsClients).filter((lane) => !isBystander(lane, this.path));
+    this.lanes = lanesOf(this.run, this.view.showsClients);
+    if (this.path !== undefined && this.view.isNearPaths()) {
+      this.lanes = this.lanes.filter((lane) => !isBystander(lane, this.path));
+    }
     const room = clamp(ALL_LANES_MIN, ALL_LANES_MAX, this.freeHeight() - STRIP_HEIGHT - AXIS_HEIGHT - RIM);
     this.laneHeight = clamp(LANE_HEIGHT_MIN, LANE_HEIGHT_MAX, room / Math.max(1, this.lanes.length));
     this.laneOf = []; /* indexed by process */
@@ -113,7 +116,8 @@ class Sheet {
     const selector = panel.matches(":only-child") ? ".story" : ".story p";
     const stories = [...(panel.parentElement?.querySelectorAll(selector) ?? [])];
     const storyHeight = Math.max(0, ...stories.map((story) => story.offsetHeight));
-    return window.innerHeight - top - storyHeight - LEGEND_HEIGHT - 3 * RIM;
+    const legendHeight = this.path === undefined ? 0 : LEGEND_HEIGHT; /* a proof's story needs that room */
+    return window.innerHeight - top - storyHeight - legendHeight - 3 * RIM;
   }
 
   /* The time axis runs from `left` to `right`. */
@@ -255,7 +259,9 @@ class Sheet {
     this.paper.fillRect(x1, top, x2 - x1, bottom - top);
     this.setPen(this.palette.muted, 1);
     this.paper.beginPath();
-    for (let k = 0; k <= 6; k++) this.paper.lineTo(x1 + ((x2 - x1) * k) / 6, bottom - 4 * (k % 2));
+    const strokes = 2 * clamp(1, 10, Math.round((x2 - x1) / 10));
+    const step = (x2 - x1) / strokes;
+    for (let k = 0; k <= strokes; k++) this.paper.lineTo(x1 + k * step, bottom - 4 * (k % 2));
     this.paper.stroke();
   }
 

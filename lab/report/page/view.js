@@ -182,11 +182,19 @@ class View {
   /* The stretching of a path fades as the reader zooms out. */
   scale(run, width) {
     const path = this.pathOf(run);
-    if (path === undefined) return new TimeScale(this.from, this.to, width, this.proof?.gaps ?? [], PROOF_GAP);
+    if (path === undefined) {
+      return new TimeScale(this.from, this.to, width, this.proof?.gaps ?? [], PROOF_GAP);
+    }
     const { from, to } = this.rangeOfPaths();
     const gaps = [{ from, to: path.from }, ...path.gaps, { from: path.to, to }];
     const zoom = Math.min(1, (to - from) / (this.to - this.from));
     return new TimeScale(this.from, this.to, width, gaps, PATH_GAP * zoom);
+  }
+
+  /* False after the reader has zoomed out, or moved on. */
+  isNearPaths() {
+    const { from, to } = this.rangeOfPaths();
+    return this.from > from - (to - from) && this.to < to + (to - from);
   }
 
   rangeOfPaths() {

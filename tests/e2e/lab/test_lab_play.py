@@ -168,6 +168,17 @@ def test_two_users_of_the_chat_share_one_prompt():
         expect(play, "time", r"(?m)^\d{13}$")  # the client's command, not that of a scene
 
 
+def test_the_chat_shows_the_lamport_clocks_of_a_post():
+    with playing("parte5") as play:
+        expect(play, "login ana", r"(?m)^OK")
+        expect(play, "create sala", r"(?m)^OK")
+        expect(play, "pub sala bom dia", "send +publication clock=")
+        expect(play, None, "send +ack clock=")
+        sends = re.findall(r"server\d +send +(\w+) clock=(\d+)", "".join(play.lines))
+        first = {step: min(int(clock) for name, clock in sends if name == step) for step, _ in sends}
+        assert first["copy"] < first["ack"] < first["answer"] < first["publication"], play.lines
+
+
 def test_the_chat_asks_for_passwords_and_never_shows_them():
     with (
         scratch_folder() as folder,

@@ -197,6 +197,7 @@ def test_the_sequence_diagram_of_a_staged_race_shows_the_race():
     diagram = check_arrows(json.loads(unpack(report_of("parte1 --race"), "run0"))["sequence"])
     labels = [arrow.label for arrow in diagram.arrows]
     assert labels.count("x = 2") == labels.count("x = 3") == 3 and len(labels) < 30, labels
+    assert {diagram.labels[arrow.start] for arrow in diagram.arrows} == {""}, "no arrival causes a write"
 
 
 # ---- the first screen ----
@@ -227,7 +228,7 @@ def long_a_report_without_a_violation_opens_on_one_write():
     browser = open_on_projector(report_of(PAXOS))
     labels = labels_of(browser)
     assert texts_of(browser, ".story")[0].startswith(f"The path of {labels[0]}."), labels
-    assert labels.index("accept") < labels.index("vote 1") < labels.index("vote 2") < labels.index("OK")
+    assert labels.index("accept") < labels.index("1 vote") < labels.index("2 votes") < labels.index("OK")
     legend = texts_of(browser, ".legend .sample")
     assert "send" in legend and "message lost" not in legend and len(legend) <= 7, legend
 
@@ -235,12 +236,13 @@ def long_a_report_without_a_violation_opens_on_one_write():
     wait_until(lambda: browser.run("return window.ordem.found") > 0, "the write is found")
     browser.click("#next")
     wait_until(lambda: "=n2-7" in texts_of(browser, ".story")[0], "its path is shown")
-    assert {"accept", "accepted", "vote 2", "OK"} <= set(labels_of(browser))
+    assert {"accept", "accepted", "2 votes", "OK"} <= set(labels_of(browser))
 
 
 def long_the_path_of_a_post_has_its_lamport_clocks():
     labels = labels_of(open_on_projector(report_of(CHAT)))
-    clocks = {label.split()[0]: int(label.split()[1]) for label in reversed(labels) if " " in label}
+    sends = [label.split() for label in labels if re.fullmatch(r"\w+ \d+", label)]
+    clocks = {step: int(clock) for step, clock in reversed(sends)}
     assert sorted(clocks, key=clocks.get) == ["request", "copy", "ack", "answer", "publication"], labels
 
 
