@@ -81,10 +81,15 @@ static void link_step(struct drawn_run *run, const struct step *steps, size_t fi
     uint32_t number = run->order[steps[at].rank];
     struct drawn_event *drawn = &run->drawn[number];
 
+    /* A new leader logs no `send` for a value that it adopts. The report takes the last accepted one. */
+    bool adopts = history->events[number].kind == EVENT_ACCEPT && drawn->batch.count == 0;
+
     for (size_t i = first; i <= at; i++) {
         uint32_t earlier = run->order[steps[i].rank];
         drawn->counter += are_counted_together(history, earlier, number);
-        if (is_sending_of(history, &history->events[earlier], &history->events[number])) {
+        if (adopts && history->events[earlier].kind == EVENT_ACCEPTED) {
+            drawn->batch = run->drawn[earlier].batch;
+        } else if (is_sending_of(history, &history->events[earlier], &history->events[number])) {
             drawn->batch = run->drawn[earlier].batch;
             drawn->cause = was_running_at(history, number, earlier) ? earlier : HISTORY_NONE;
         }

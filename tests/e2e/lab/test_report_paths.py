@@ -25,6 +25,7 @@ COLUMNS = "kind process time command cause flags file line seq epoch ordem_local
 
 PAXOS = "paxos --ops 30 --rate 40 --reads 0 --delay 0-10ms"
 CHAT = "parte5 --ops 30 --rate 60 --reads 0"
+COMMAND = {"message_uuid": "a", "sender_id": "node1", "command_type": "SET", "key": "x", "value": "1"}
 
 
 def new_folder():
@@ -47,6 +48,14 @@ def report_of_lines(lines):
     (folder / "all.jsonl").write_text("\n".join(lines) + "\n")
     assert lab("report", str(folder), "--out", str(folder / "report.html"))[0] == 0
     return folder / "report.html"
+
+
+def report_of_story(story):
+    """`story` has a node, an event and further fields for each line."""
+    return report_of_lines(
+        json.dumps({"ts": f"2026-01-01T00:00:00.{us:06}Z", "node": node, "event": event} | fields)
+        for us, (node, event, fields) in enumerate(story)
+    )
 
 
 # ---- the data of the diagrams ----
@@ -121,6 +130,18 @@ def test_paxos_answers_and_delivers_after_the_votes_of_a_majority():
         assert effect.cause.node.startswith("proposer" if effect.kind == "complete" else effect.node)
 
 
+def test_the_path_of_a_write_continues_at_the_leader_that_adopts_it():
+    old, new = ({"instance": 1, "proposal_number": n, "proposer_id": n} for n in (1, 2))
+    members = "proposer-1 proposer-2 acceptor-1 acceptor-2 acceptor-3 learner-1".split()
+    story = [(name, "start", {"part": "paxos", "role": name[:-2]}) for name in members]
+    story += [("proposer-1", "send", COMMAND), ("proposer-1", "accept", old), ("acceptor-1", "accepted", old)]
+    story += [("proposer-2", "accept", new)] + [(f"acceptor-{n}", "accepted", new) for n in (1, 2, 3)]
+    story += [("learner-1", "vote", new | {"from": f"acceptor-{n}"}) for n in (3, 1)]
+    events = checked_events(report_of_story(story + [("learner-1", "deliver", COMMAND)]))
+    check_majority(events, events[-1].cause, events[-1].command)
+    assert events[-1].cause.cause.cause.node == "proposer-2"
+
+
 def test_logs_without_votes_do_not_draw_an_early_answer():
     lines = [line for log in report_of(PAXOS).parent.glob("*.jsonl") for line in log.read_text().splitlines()]
     events = checked_events(report_of_lines(line for line in lines if '"event":"vote"' not in line))
@@ -174,20 +195,16 @@ def long_no_arrow_leaves_a_killed_process():
 
 
 def test_a_message_that_outlives_its_sender_leaves_before_the_kill():
-    command = {"message_uuid": "a", "sender_id": "node1", "command_type": "SET", "key": "x", "value": "1"}
     story = [
         ("node1", "start", {"part": "parte2"}),
         ("node2", "start", {"part": "parte2"}),
-        ("client1", "invoke", command),
+        ("client1", "invoke", COMMAND),
         ("lab", "kill", {"target": "node1"}),
-        ("node1", "send", command),  # the signal takes a moment
-        ("node2", "receive", command),
-        ("client1", "complete", command | {"status": "unknown"}),
+        ("node1", "send", COMMAND),  # the signal takes a moment
+        ("node2", "receive", COMMAND),
+        ("client1", "complete", COMMAND | {"status": "unknown"}),
     ]
-    report = report_of_lines(
-        json.dumps({"ts": f"2026-01-01T00:00:00.00000{us}Z", "node": node, "event": event} | fields)
-        for us, (node, event, fields) in enumerate(story)
-    )
+    report = report_of_story(story)
     checked_events(report)
     diagram = check_arrows(json.loads(unpack(report, "run0"))["sequence"])
     assert len(diagram.arrows) == len(diagram.downtimes) == 1
