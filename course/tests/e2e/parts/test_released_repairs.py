@@ -1,0 +1,45 @@
+#!/usr/bin/python3
+"""A short program that a student repaired with version 1.7.0 keeps working."""
+
+import json
+import sys
+from pathlib import Path
+
+from released import saved, saved_short_runs
+from short_group import Group, compile_short
+from tap import main
+
+
+# No sanitizer: short programs are linked with the libraries of the plain build.
+def long_a_repair_of_1_7_keeps_its_verdicts_and_its_saved_runs():
+    with saved_short_runs() as (folder, try_short):
+        repair = ("parte3", "parte3_hello.c")
+        done = try_short(*repair, "--again", "restart")
+        assert done.returncode == 1 and "Delivery 1 is" in done.stdout, done
+        for option in ("--again", "--level"):
+            done = try_short(*repair, option, "catch-up")
+            assert done.returncode == 0, done
+
+        done = try_short(*repair, "--level", "restart", "--json")
+        old, new = json.loads(Path(folder, "restart.json").read_text(encoding="utf-8")), json.loads(
+            done.stdout
+        )
+        assert done.returncode == 1 and old.keys() <= new.keys(), done
+        assert old["guarantees"]["restart"].keys() <= new["guarantees"]["restart"].keys(), done
+
+
+# No sanitizer: it compiles its own program
+def long_a_repair_of_1_7_lets_a_late_node_catch_up_on_rabbitmq():
+    with saved("short", "d6af284f") as folder, Group("parte3") as group:
+        source = Path(folder, "parte3_hello.c").read_text(encoding="utf-8")
+        built = compile_short("parte3", group.folder, lambda _: source)
+        sequencer, ana = group.add("sequencer", [built, "sequencer"]), group.add("ana", [built])
+        ana.type("SET x 1")
+        ana.wait_for_events("deliver")
+        bia = group.add("bia", [built])
+        bia.wait_for_events("deliver")
+        assert bia.get("x") == "1" and "bia asks from #1" in sequencer.screen()
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
