@@ -58,6 +58,25 @@ static void add_sources(struct bundle *out, const struct task *task, const char 
 
 /* ---- the whole lab ---- */
 
+/* The teacher's copies of order.c in the part's folder are solutions, too. Each becomes the skeleton. */
+static void mask_copies(struct bundle *out, const struct task *task, struct text skeleton)
+{
+    struct bundle files = {0};
+
+    bundle_read(&files, skeleton_source_path(task, task->folder), task->folder, 0);
+    struct codes codes = codes_read(&files);
+    for (size_t i = 0; i < codes.count; i++) {
+        const char *path = PATH_OF(".ordem/%s", codes.items[i].file->path);
+        bool is_rule = path_matches(path, "*.c") && code_matches(&codes.items[i], "^void order_receive\\b");
+
+        if (is_rule && !has_file(out, path)) {
+            bundle_add(out, path, skeleton);
+        }
+    }
+    codes_free(&codes);
+    bundle_free(&files);
+}
+
 /* First adds a skeleton under the path of the solution. add_files then skips the real solution. */
 static void add_rule_task(struct bundle *out, const struct grading *grading)
 {
@@ -72,6 +91,7 @@ static void add_rule_task(struct bundle *out, const struct grading *grading)
         buffer_free(&rest);
     } else {
         bundle_add(out, solution, skeleton);
+        mask_copies(out, task, skeleton);
     }
     if (task->is_exercise) {
         bundle_add(out, PATH_OF(".ordem/exercises/%s/rule/%s", task->name, task->rule_file), skeleton);

@@ -15,6 +15,7 @@ import zipfile
 from files import read, write
 from grading import need_sandbox, table, zipped
 from ordem import ROOT, lab, program
+from repository_copy import copied_repository, type_in
 from tap import main
 
 SOLUTIONS = {
@@ -128,6 +129,14 @@ def check_classroom(classroom, solution):
     assert "8 of 8 points" in shell(classroom, step)
     write(classroom, "order.c", "wrong")
     assert "order.c:1" in shell(classroom, f"! {step}")
+
+
+def long_a_teachers_copy_of_the_rule_is_not_handed_out():
+    with copied_repository() as clone:
+        line = "cp parte3-sequencer/order.c parte3-sequencer/old.c && build/lab handout parte3 --out out"
+        status, output = type_in(clone, line, TRY_RUNS="20")
+        assert status == 0, output
+        assert type_in(clone, "grep -rl hold_back_put out/parte3/.ordem/parte3-sequencer") == (1, "")
 
 
 def long_a_solved_handout_gets_its_points_from_each_service():
