@@ -227,12 +227,14 @@ class Student:
 
     def follow_readme(self, page):
         readme = (ROOT / page).read_text()
-        assert "build/lab" not in readme or f"`{LAB}` for `build/lab`" in readme
         for kind, block, _ in BLOCK_OR_SPAN.findall(readme):
             if kind == "python":
                 self.change_folder(self.clone)  # "as `mutex.py` in the top folder, and try it there"
                 self.save(self.folder / "mutex.py", block)
             elif kind == "sh" and block != "make demo\nmake test\n":  # docker_lab.py runs the demo
+                assert "build/lab" not in block or f"`{LAB}` for `build/lab`" in readme
+                if "`make` is optional" in readme:
+                    block = block.replace("make parte1 && ", "")
                 for line in block.splitlines():
                     self.type(line.replace("build/lab", LAB))
                 if "cd parte1-multicast" in block:
@@ -256,8 +258,6 @@ class Student:
             elif kind == "console":
                 for line in block.splitlines():
                     self.type_in_shell(line.removeprefix("/ordem$ "))
-            elif span == "bool is_next = true;":
-                break_parte3(self.clone)
             elif span == "submissions":
                 solution = ROOT / "course/tests/exercises/mutual-exclusion/ricart_agrawala.py"
                 self.save(self.folder / "submissions/ana/mutex.py", solution.read_text())
@@ -306,6 +306,7 @@ def story():
         try:
             student.follow_readme("README.md")
             check("the README has a demo in Parte 1 and one in Parte 3", student.demos >= 2, student.demos)
+            break_parte3(clone)  # "it runs your edits"
             student.follow_section_on_docker("docs/install.md")
             if HAS_COURSE:
                 student.follow_readme("course/README.md")

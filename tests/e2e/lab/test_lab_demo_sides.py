@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 from logs import read_log
-from ordem import LIMIT, expect_usage_error, lab, program, scratch_folder, wait_until
+from ordem import LIMIT, ROOT, expect_usage_error, lab, program, scratch_folder, wait_until
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from tap import main
@@ -70,6 +70,13 @@ def test_the_sequencer_makes_the_replicas_agree():
     assert DIFFER in first and AGREE in second and "(total order)" in screen, screen
     assert "pays:  6 messages instead of 4; 2 hops instead of 1\n" in screen, screen
     assert "make lessons PART=parte3\n" in screen and screen.endswith("lab demo parte3 parte4\n"), screen
+
+
+def long_the_readme_shows_the_real_screen():
+    for page, language in (("README.md", "C.UTF-8"), ("README.pt-BR.md", "pt_BR.UTF-8")):
+        shown = re.search(r"```text\n(.*?)```", Path(ROOT, page).read_text(encoding="utf-8"), re.S)[1]
+        screen = show("parte2", "parte3", LANG=language, LC_ALL=language)
+        assert screen.startswith(shown), screen
 
 
 def test_the_leader_is_cheaper_and_a_follower_refuses_writes():
