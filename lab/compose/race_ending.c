@@ -2,6 +2,8 @@
 
 #include "common/base/words.h"
 
+#define COMPOSE "docker compose"
+
 static const struct ending {
     const char *part, *next_folder;
     const char *coordinator,
@@ -52,7 +54,7 @@ bool race_lacks_coordinator(const struct readiness *group)
 
 static void suggest(const char *sentence, const char *verb, const char *service)
 {
-    printf("  %s\n    docker compose %s %s\n", _(sentence), verb, service);
+    printf("  %s\n    " COMPOSE " %s %s\n", _(sentence), verb, service);
 }
 
 static void suggest_failover(const struct ending *ending, const struct readiness *group)

@@ -15,6 +15,8 @@
 #define LABEL_WIDTH   15 /* of the last lines */
 #define NAME_MAX_SIZE 40
 
+#define SHOW_CODE "make lessons PART="
+
 static const char *const margins[SIDES_MAX] = {"  ", " │  "};
 
 /* The words for an experiment. The logs decide which of them appear. */
@@ -337,7 +339,7 @@ static void print_next_steps(const struct page *page, const struct sides *sides,
     fputc('\n', page->out);
     if (access("tools/lessons", X_OK) == 0) { /* in a clone */
         print_label(page, STYLE_FAINT, _("The code:"));
-        fprintf(page->out, "make lessons PART=%s\n", stronger->name);
+        fprintf(page->out, SHOW_CODE "%s\n", stronger->name);
     }
     if (report != NULL) {
         print_label(page, STYLE_FAINT, _("The report:"));
