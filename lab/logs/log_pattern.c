@@ -156,8 +156,14 @@ static const char *const known[] = {
 
 bool log_patterns_may_know(struct text line)
 {
-    return text_contains(line, text_of("] de [")) || text_contains(line, text_of("ordem_local=")) ||
-           text_contains(line, text_of(" com ID="));
+    static const char *const marks[] = {"] de [", "ordem_local=", " com ID="};
+
+    for (size_t i = 0; i < COUNT_OF(marks); i++) {
+        if (memmem(line.bytes, line.length, marks[i], strlen(marks[i])) != NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const struct log_patterns *log_patterns_known(void)
