@@ -51,8 +51,9 @@ struct chat_broker {
     uint64_t timeout_ms;  /* REQUEST_TIMEOUT_MS: the time until a repetition */
     struct roll_call roll;
     struct ticket roll_ticket; /* of the last roll call */
-    bool is_primary_ours;      /* the primary stores a write under its ticket, as far as the broker knows */
-    bool awaits_first_answer;  /* no server has answered yet, and the log does not say so yet */
+    uint64_t called_roll_ms;
+    bool is_primary_ours;     /* the primary stores a write under its ticket, as far as the broker knows */
+    bool awaits_first_answer; /* no server has answered yet, and the log does not say so yet */
     struct log_limit refusals;
 };
 
@@ -158,15 +159,14 @@ static void watch_servers(struct chat_broker *broker)
     }
 }
 
-/* Sends each server a read that third-party servers know, too. Does so at most once in a view. */
+/* Sends each server a read that third-party servers know, too. */
 static void call_roll(struct chat_broker *broker)
 {
     struct chat_message request = {.service = SERVICE_CHANNELS, .encoding = CHAT_MESSAGEPACK};
 
-    if (broker->roll.is_called || roll_call_is_complete(&broker->roll)) {
-        return;
-    }
     broker->roll.is_called = true;
+    broker->roll.replies = 0;
+    broker->called_roll_ms = clock_monotonic_ms();
     broker->roll_ticket = draw_ticket(broker);
     broker->roll_ticket.mark = TICKET_ROLL_CALL;
     const struct text frames[] = {ticket_frame(&broker->roll_ticket), text_of(""),
@@ -193,7 +193,9 @@ static void read_mark(struct chat_broker *broker, const struct ticket *ticket,
     watch_servers(broker);
     if (request != NULL) {
         roll_call_count(roll, request->view, false);
-        call_roll(broker);
+        if (!roll->is_called && !roll_call_is_complete(roll)) {
+            call_roll(broker);
+        }
     } else if (roll->is_called &&
                memcmp(ticket->number, broker->roll_ticket.number, sizeof ticket->number) == 0) {
         roll_call_count(roll, roll->view, true);
@@ -262,7 +264,12 @@ static void repeat(struct chat_broker *broker, struct pending_request *request, 
         return;
     }
     if (!roll_call_is_complete(&broker->roll)) {
-        call_roll(broker);
+        /* A backup of version 1.7.0 may have forwarded the last call to a dead primary. */
+        bool may_be_lost =
+            broker->roll.confirmed > 0 && now_ms >= broker->called_roll_ms + broker->timeout_ms;
+        if (!broker->roll.is_called || may_be_lost) {
+            call_roll(broker);
+        }
         return; /* the next tick tries again */
     }
     request->repeat_at_ms = now_ms + broker->timeout_ms;

@@ -152,6 +152,43 @@ def test_the_broker_repeats_only_a_request_without_an_id_and_only_to_a_primary_t
         assert (refusal["description"], refusal["outcome"]) == (reason, "possibly done"), refusal
 
 
+def test_the_broker_calls_the_roll_again_if_a_reply_is_lost():
+    primary, roll_call = 2, 3
+    with (
+        Process("broker") as broker,
+        Socket(zmq.DEALER, broker.endpoint("CLIENTS_PORT")) as ana,
+        Socket(zmq.ROUTER, broker.endpoint("SERVERS_PORT")) as one,
+        Socket(zmq.ROUTER, broker.endpoint("SERVERS_PORT")) as two,
+    ):
+        received = []
+
+        def serve(ignored):
+            """Answers each waiting request, unless its kind is `ignored`."""
+            for server in (one, two):
+                while server.socket.poll(0):
+                    frames = server.socket.recv_multipart()
+                    kind = "roll call" if frames[1][7] == roll_call else frames[-1].decode()
+                    received.append((server, kind))
+                    if kind != ignored:
+                        answer_as(server, frames, primary)
+
+        def both_were_called():
+            ana.socket.send_multipart([b"", b"read"])
+            serve(ignored="roll call")
+            return all(
+                (server, "roll call") in received and received.count((server, "read")) > 2
+                for server in (one, two)
+            )
+
+        def is_repeated():
+            serve(ignored="write")
+            return [kind for _, kind in received].count("write") > 1
+
+        wait_until(both_were_called, "a roll call")
+        ana.socket.send_multipart([b"", b"write"])
+        wait_until(is_repeated, "a repetition")
+
+
 def posts_at(server):
     """Returns the texts of the posts that wait at a ROUTER socket."""
     requests = []
