@@ -123,7 +123,7 @@ def check_demo(programs):
 def long_make_install_gives_a_working_lab_and_make_uninstall_removes_it():
     with tempfile.TemporaryDirectory(prefix="ordem-image-") as image:
         os.chmod(image, 0o755)
-        obsolete = Path(image, "opt/ordem/lib/ordem/sources/lab/rules/short/short.mk")
+        obsolete = Path(image, "opt/ordem/lib/ordem/sources/lab", "rules", "short", "short.mk")
         obsolete.parent.mkdir(parents=True)
         obsolete.touch()
         make("install", f"DESTDIR={image}", "PREFIX=/opt/ordem")

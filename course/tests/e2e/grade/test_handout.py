@@ -133,7 +133,7 @@ def check_classroom(classroom, solution):
 
 def long_a_teachers_copy_of_the_rule_is_not_handed_out():
     with copied_repository() as clone:
-        line = "cp parte3-sequencer/order.c parte3-sequencer/old.c && build/lab handout parte3 --out out"
+        line = "(cd parte3-sequencer && cp order.c old.c) && build/lab handout parte3 --out out"
         status, output = type_in(clone, line, TRY_RUNS="20")
         assert status == 0, output
         assert type_in(clone, "grep -rl hold_back_put out/parte3/.ordem/parte3-sequencer") == (1, "")

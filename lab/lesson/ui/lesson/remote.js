@@ -7,7 +7,7 @@ const BACK_KEYS = ["PageUp", "ArrowLeft"];
  * @param {HTMLElement} root
  * @param {{forward: () => void, back: () => void}} handlers */
 export function listenToRemote(root, { forward, back }) {
-  /** @type {Element | null} Space presses a button that the keyboard has focused, but not one that was clicked. */
+  /** @type {Element | null} Space presses a button only if the keyboard has focused it. */
   let keyboardFocus = null;
 
   addEventListener("focusin", () => (keyboardFocus = document.querySelector(":focus-visible")));
