@@ -43,6 +43,7 @@ static const struct {
     {"path", N_("The path of {0}")},
     {"path_time", N_("The last delivery comes after {0}.")},
     {"path_votes", N_("The leader and each learner wait for the votes of a majority.")},
+    {"path_no_votes", N_("These logs do not say when the votes arrived, so some arrows are missing.")},
     {"path_clocks", N_("The numbers are Lamport clocks. Only sends count here, so a receipt shows the time "
                        "of the next send.")},
     {"path_forwarded", N_("{0} forwards the request to the primary.")},

@@ -142,7 +142,9 @@ function pathOfWrite(run, write) {
   const forwarder = receipts.find(startsArrow);
   const flush = stepsOf(write, "reply").find(startsArrow);
   if (last?.t > write.steps[0].t) sentences.push(word("path_time", formatTime(last.t - write.steps[0].t)));
-  if (stepsOf(write, "vote").length > 0) sentences.push(word("path_votes"));
+  if (run.transport === "paxos" && last !== undefined) {
+    sentences.push(word(stepsOf(write, "vote").length > 0 ? "path_votes" : "path_no_votes"));
+  }
   if (forwarder !== undefined) sentences.push(word("path_forwarded", nameOf(run, forwarder.process)));
   if (flush !== undefined) sentences.push(word("path_flushed"));
   if (receipts.length > 0) sentences.push(word("path_clocks"));

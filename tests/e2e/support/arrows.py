@@ -50,6 +50,7 @@ def check_arrows(page):
         if "sent before the restart" in arrow.label:
             assert any(diagram.is_down(arrow.sender, row) for row in range(arrow.start, arrow.end)), arrow
         cause = CAUSES.get(arrow.label.split()[0])
-        if cause and is_whole:
+        is_empty = re.fullmatch(r"accepted[ \d.]*(, again)?", arrow.label)  # an answer to a fetch, not a vote
+        if cause and is_whole and not is_empty:
             assert cause in diagram.kinds_received(arrow.sender, arrow.start), arrow
     return diagram
