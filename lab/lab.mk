@@ -1,4 +1,11 @@
 # The program `lab`, and the libraries from which `lab try` builds the simulation of a part.
+#
+#   libcore.a, libnet.a     common/, without and with an event loop
+#   liblab.a                the lab's commands
+#   libmodel.a              the simulated network of parts 1 to 4
+#   libtry-PART.a           one of those parts, without its rule
+#   librules-PART.a         Paxos or the chat, with its simulation (lab/sim/search/search.mk)
+#   libshort-*.a            the simulation of the short programs (lab/sim/short/short.mk)
 
 # The lab and the tests link all of common/, as two libraries. The first has no event loop, and includes lab/base.
 core_sources := $(wildcard common/*.c) $(call sources_in,common/base common/json common/log common/system lab/base)
@@ -79,7 +86,7 @@ $(try_libraries): lab/lab.mk | $(model_library) $(lab_library) $(core_library)
 
 define simulation_rules
 $(OUT)/libtry-$(1).a: $(call objects,$(call simulated_sources,$(1))) \
-	$(addprefix $(OUT)/obj/$(1)/sim/,harness/checks.o parts/inside.o)
+	$(addprefix $(OUT)/obj/$(1)/sim/,harness/checks.o parts/inside.o) $(OUT)/obj/lab/sim/harness/crash_report.o
 
 # A real node whose rule is another program.
 $(OUT)/$(1)-program: $(call objects,$(filter-out %/order.c,$(call sources_of,$(1)))) \

@@ -1,5 +1,5 @@
-/* A user in a race. It types at a prompt, as a person would: that of the part's own client, or in Parte 1
- * that of a node, through the node's PROMPT_FIFO. */
+/* Sends one client's writes in the Compose demo. It types them into the part's client program. Parte 1 has no
+ * such program, so there it types into a node's PROMPT_FIFO. */
 #ifndef ORDEM_WRITER_H
 #define ORDEM_WRITER_H
 

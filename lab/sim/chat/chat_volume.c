@@ -34,7 +34,7 @@ static void handle_note_at_volume(struct chat_world *world, const struct chat_ev
         note.epoch = MAX(note.epoch, volume->replication.epoch);
         volume->replication.primary = event->from;
     } else if (!lease_admits(&volume->fence, note.epoch)) {
-        note.epoch = -1; /* the replication refuses an outdated epoch */
+        note.epoch = -1; /* the writer is fenced off, so replication_hear must refuse its message */
     }
     replication_hear(&volume->replication, &note, world->now_ms, &actions);
     if (volume->chat.changes.count != before && event->note.epoch < volume->lock.fence) {

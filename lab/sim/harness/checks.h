@@ -1,11 +1,12 @@
-/* Checks around a student's rule. After a crash, they print the line that caused it.
+/* Checks around a student's order.c: its runs must be repeatable, and it must own the references that it
+ * drops.
  *
  * The script `compile` includes this file in front of the rule, with the file's name in CHECKED_RULE. */
 #ifndef ORDEM_CHECKS_H
 #define ORDEM_CHECKS_H
 
 #ifdef CHECKED_RULE
-const char checks_rule_file[] = CHECKED_RULE;
+const char crash_report_file[] = CHECKED_RULE;
 #define message_unref checks_message_unref
 
 /* A broken rule runs on after a failed INVARIANT, so that the story shows the harm. The tests of Ordem's own
@@ -14,13 +15,6 @@ const char checks_rule_file[] = CHECKED_RULE;
 #define invariant_fail checks_ignore_invariant
 #endif
 #else
-
-#include <stdbool.h>
-
-extern const char checks_rule_file[]; /* the program that links checks.c defines it */
-
-/* True at first. A program that expects many crashes clears it, because finding a line takes long. */
-extern bool checks_name_lines;
 
 /* The functions of order.h that a search may fail to reach. */
 enum rule_function {

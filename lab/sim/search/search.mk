@@ -3,6 +3,7 @@ cluster_objects = $(call objects,$(wildcard lab/sim/$(1)/*.c lab/diagram/*.c) \
 	lab/base/wrap.c lab/sim/search/recorder.c)
 cluster_libraries := $(OUT)/librules-paxos.a $(OUT)/librules-parte5.a
 
+# tests/tests.mk defines paxos_sims and chat_sims, so the Makefile includes it first.
 $(OUT)/librules-paxos.a $(paxos_sims): $(call cluster_objects,paxos)
 $(OUT)/librules-parte5.a $(chat_sims): $(call cluster_objects,chat)
 $(OUT)/librules-paxos.a: $(call objects,$(wildcard paxos/rules/*.c))

@@ -5,7 +5,7 @@
 #include "common/system/directory.h"
 #include "common/system/file.h"
 #include "lab/base/activity.h"
-#include "lab/sim/harness/checks.h"
+#include "lab/sim/harness/crash_report.h"
 #include "lab/sim/search/cluster.h"
 
 #include <errno.h>
@@ -115,7 +115,7 @@ void processes_begin(bool keeps_output)
     mkdir(run_folder, 0700);
     mailbox->now_us = 0;
     mailbox->has_story = keeps_output;
-    checks_name_lines = keeps_output;
+    crash_report_is_on = keeps_output;
 }
 
 const char *process_folder(const struct short_process *process, char path[PATH_MAX])
@@ -144,7 +144,7 @@ static bool is_asleep(const struct short_process *process)
 }
 
 /* Returns false if the process has ended. A process that stays asleep waits in a call. It gets a signal for
- * which checks.c names the line of that call, and SIGKILL if it ignores that one. */
+ * which crash_report.c names the line of that call, and SIGKILL if it ignores that one. */
 static bool await_answer(const struct short_process *process)
 {
     unsigned times_asleep = 0;

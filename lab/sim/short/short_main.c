@@ -5,7 +5,7 @@
  * MODEL is the part whose levels apply; it differs from PART for a part of one's own. RULE and LEVEL may be
  * empty. */
 #include "common/config.h"
-#include "lab/sim/harness/checks.h"
+#include "lab/sim/harness/crash_report.h"
 #include "lab/sim/search/search.h"
 #include "lab/sim/short/world.h"
 
@@ -159,7 +159,7 @@ static cJSON *begin_json(void)
     cJSON *document = cJSON_CreateObject();
 
     cJSON_AddStringToObject(document, "part", wanted.name);
-    cJSON_AddStringToObject(document, "file", checks_rule_file);
+    cJSON_AddStringToObject(document, "file", crash_report_file);
     return document;
 }
 
@@ -239,7 +239,7 @@ static int try_levels(void)
         return end_without_verdict(_("there is no such level"));
     }
     if (!wanted.is_json) {
-        printf(_("\n  %s, on a simulated network\n\n"), checks_rule_file);
+        printf(_("\n  %s, on a simulated network\n\n"), crash_report_file);
         fflush(stdout);
     }
     do {

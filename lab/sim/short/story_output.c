@@ -1,7 +1,7 @@
 /* Adds to a story what a process has printed: its warnings, its last words, and the line of its crash. */
 #include "lab/sim/short/world.h"
 
-#include "lab/sim/harness/checks.h"
+#include "lab/sim/harness/crash_report.h"
 
 #include <signal.h>
 #include <sys/wait.h>
@@ -49,10 +49,10 @@ size_t story_count_lines(struct text text)
     return count;
 }
 
-/* Reads a line of checks.c, such as "short.c:57: receive()". Returns false for another line. */
+/* Reads a line of crash_report.c, such as "short.c:57: receive()". Returns false for another line. */
 static bool read_frame(struct text line, struct text *number, struct text *function)
 {
-    if (!text_skip(&line, basename(checks_rule_file)) || !text_skip(&line, ":")) {
+    if (!text_skip(&line, basename(crash_report_file)) || !text_skip(&line, ":")) {
         return false;
     }
     *number = text_take(&line, ':');
@@ -104,7 +104,7 @@ static void tell_frames(const char *name, char place[SHORT_STRING_MAX])
             continue;
         }
         if (place[0] == '\0') {
-            string_format(place, _(" at %s:%.*s"), basename(checks_rule_file), (int)number.length,
+            string_format(place, _(" at %s:%.*s"), basename(crash_report_file), (int)number.length,
                           number.bytes);
             TELL(name, _("%s is in %.*s, at line %.*s"), name, (int)function.length, function.bytes,
                  (int)number.length, number.bytes);
