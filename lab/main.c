@@ -68,7 +68,7 @@ static const struct lab_command commands[] = {
         "use the RabbitMQ in AMQP_URL, or else a private one."),
      JUDGE_STATUSES},
     {"compare", "FILE…", N_("judge logs from anywhere"), NULL, compare_command,
-     N_("Judges logs: files, folders, patterns, or - for standard input. As the service of a composition, it "
+     N_("Judges logs: files, folders, patterns, or - for standard input. As a Compose service, it "
         "judges that group if no logs are given."),
      JUDGE_STATUSES},
     {"report", "DIR…", N_("draw runs on one HTML page"), NULL, report_command,

@@ -9,7 +9,7 @@
 
 static void print_usage(FILE *out)
 {
-    fputs(_("usage: parte5 broker           forwards requests to servers, and answers back\n"
+    fputs(_("usage: parte5 broker           forwards requests to servers, and their replies\n"
             "       parte5 proxy            forwards publications to subscribers\n"
             "       parte5 reference        ranks the servers and lists the live ones\n"
             "       parte5 server           stores the chat and answers clients\n"

@@ -65,7 +65,7 @@ sim: ## Paxos under N=100000 random schedules; PART=parte5: the chat
 	@for each in $^; do PAXOS_SCHEDULES=$(or $(N),100000) $$each || exit 1; done
 
 test-docker: setup_groups = build test
-test-docker: $(OUT)/lab ## the compositions, in real containers, one at a time (needs Docker and Compose)
+test-docker: $(OUT)/lab ## the Compose projects, in real containers, one at a time (needs Docker and Compose)
 	@JOBS=1 tests/run $(call in_test_folders,e2e/docker/docker_*.py)
 
 test-seeds: ## 100 seeds for each part and exercise, 100 kills for Paxos and the chat (two hours)

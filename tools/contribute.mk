@@ -21,7 +21,7 @@ words: ## brings po/pt_BR.po up to date with the sources; new texts get an empty
 	@tools/words
 
 pictures: setup_groups = build run test browser pictures
-pictures: $(programs) ## makes docs/pictures anew, from real runs (needs Chromium)
+pictures: $(programs) ## regenerates docs/pictures, from real runs (needs Chromium)
 	@BUILD=$(OUT) tools/pictures
 
 # For tools/lint: this source has passed the strictest warnings and clang-tidy. The redirection hides

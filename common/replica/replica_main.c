@@ -204,8 +204,8 @@ static void print_help(const struct replica *replica)
              "                    are tried in turn [amqp://guest:guest@127.0.0.1:5672]\n"
              "  AMQP_DURABLE      yes: queues and messages survive a broker restart [yes]\n"
              "  AMQP_QUEUE_TYPE   type of new queues: classic, or quorum in clusters [classic]\n"
-             "  AMQP_WINDOW       most unconfirmed publishes [1000]\n"
-             "  AMQP_PREFETCH     most unacknowledged deliveries [1000]\n"
+             "  AMQP_WINDOW       limit of unconfirmed publishes [1000]\n"
+             "  AMQP_PREFETCH     limit of unacknowledged deliveries [1000]\n"
              "  AMQP_HEARTBEAT    seconds; a broker is dead after two missed heartbeats [10]\n"
              "  AMQP_CA_FILE      PEM file of authorities that amqps:// trusts [the system's]\n"
              "  QUEUE_SUFFIX      added to all queues and exchanges, to share a broker [none]\n"),

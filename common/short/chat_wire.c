@@ -205,7 +205,7 @@ static const char *check(const cJSON *tree, struct message message, bool is_requ
     bool is_post = is_request && message_is(message, "publish");
 
     if (message_is(message, "")) {
-        return _("it is no map with a service, or a text in it has a zero byte");
+        return _("it is not a map with a service, or a text in it has a zero byte");
     }
     if (!json_is_utf8(tree)) {
         return _("it is not valid UTF-8");

@@ -89,12 +89,12 @@ static const char *decode(const cJSON *json, struct message *message)
                                 .command = cJSON_GetObjectItemCaseSensitive(json, "command")};
     while (strcmp(command_string(json, "kind"), kinds[message->kind]) != 0) {
         if (message->kind == VOTE) {
-            return _("it is no message of the short Paxos");
+            return _("it is not a message of the short Paxos");
         }
         message->kind++;
     }
     if (message->from < 1 || message->from > NODES || read_number(json, "process") < 1) {
-        return _("its sender is no node of this group");
+        return _("its sender is not a node of this group");
     }
     if (message->seq == 0 || message->ballot < 1 || message->promised < 0 || message->voted_ballot < 0) {
         return _("its number or a ballot is missing or too high");

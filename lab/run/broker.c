@@ -537,7 +537,7 @@ int broker_start(struct rabbitmq *broker, uv_loop_t *loop, const struct broker_o
             return ERROR_PROCESS;
         }
         return error_set(error, ERROR_PROCESS,
-                         "RabbitMQ is not installed: type tools/setup run in Ordem's top folder, or set "
+                         "RabbitMQ is not installed: type tools/setup run in the repository root, or set "
                          "AMQP_URL to a running broker");
     }
 

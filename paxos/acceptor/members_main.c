@@ -168,12 +168,12 @@ static void print_members(struct members_change *change)
 static void print_usage(FILE *out)
 {
     fputs(_("usage: paxos members --from FOLDER[,FOLDER…] --to FOLDER[,FOLDER…]\n"
-            "Makes other acceptors the members of a cluster, and keeps all that it decided.\n"
+            "Replaces the acceptors of a cluster, and keeps every decided command.\n"
             "Stop all its processes first. A folder is the DATA_DIR of an acceptor.\n"
-            "  --from   the old members: all that there are, or at least a majority\n"
+            "  --from   the old members: all of them, or at least a majority\n"
             "  --to     the new members: the first becomes acceptor 1, and so on; each is\n"
             "           the folder of the old acceptor of that number, or a new one\n"
-            "After an interruption, give the same command again.\n"),
+            "After an interruption, run the same command again.\n"),
           out);
 }
 

@@ -52,7 +52,7 @@ static int read_settings(const struct json_object *object, struct debug_settings
     if (settings->timeout_ms < 2 * settings->heartbeat_ms) {
         return error_set(error, ERROR_FIELD_VALUE,
                          "timeoutMs is %" PRIu64 " and heartbeatMs %" PRIu64
-                         ": the time-out must be at least two heartbeats",
+                         ": the timeout must be at least two heartbeats",
                          settings->timeout_ms, settings->heartbeat_ms);
     }
     if (faults == NULL) {

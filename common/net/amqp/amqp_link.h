@@ -51,8 +51,8 @@ struct amqp_options {
     const char *urls;
     bool durable;        /* AMQP_DURABLE: queues, exchanges and messages that survive the broker's restart */
     bool quorum;         /* AMQP_QUEUE_TYPE=quorum, else classic */
-    unsigned window;     /* AMQP_WINDOW: most unconfirmed publishes */
-    unsigned prefetch;   /* AMQP_PREFETCH: most unacknowledged deliveries */
+    unsigned window;     /* AMQP_WINDOW: limit of unconfirmed publishes */
+    unsigned prefetch;   /* AMQP_PREFETCH: limit of unacknowledged deliveries */
     unsigned heartbeat;  /* AMQP_HEARTBEAT: seconds */
     const char *ca_file; /* AMQP_CA_FILE, or NULL for the system's authorities; not owned */
 };

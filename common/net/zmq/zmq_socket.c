@@ -369,8 +369,8 @@ static const char *address_of(const char *endpoint)
 static int refuse_endpoint(const char *endpoint, int reason, struct error *error)
 {
     if (reason == EINVAL) {
-        return error_set(error, ERROR_CONFIG,
-                         "\"%.200s\" is no endpoint: one like tcp://127.0.0.1:5555 is allowed", endpoint);
+        return error_set(error, ERROR_CONFIG, "\"%.200s\" is not an endpoint such as tcp://127.0.0.1:5555",
+                         endpoint);
     }
     return error_set_errno(error, ERROR_NETWORK, reason, "%.200s cannot be used", endpoint);
 }
