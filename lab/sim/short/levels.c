@@ -56,7 +56,7 @@ static const struct short_part parts[] = {
      .levels = {{"crash", N_("one server is killed at a time"), .runs = 300, .killed = ANY},
                 {"restart", N_("all servers are killed at once"), .task = 5, .runs = 300, .killed = ANY,
                  .kills_all = true},
-                {"cut", N_("a server is cut off from the others"), .task = 11, .runs = 300, .cuts = true}}},
+                {"cut", N_("a server is cut off from the others"), .task = 11, .runs = 450, .cuts = true}}},
 };
 
 const struct short_part *short_part_find(const char *name)

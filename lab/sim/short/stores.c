@@ -412,6 +412,7 @@ static void fail_with_stall(void)
 {
     unsigned behind = find_node_behind();
 
+    story_tell_unread_queue();
     if (behind == NO_PROCESS) {
         recorder_cite(stores.sets[find_owed_set()].typing);
         recorder_violation(FAILURE_STALL, _("No node delivers SET x %c, although no fault follows it"),

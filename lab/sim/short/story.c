@@ -163,6 +163,21 @@ void story_tell_silence(const struct packet *packet, unsigned to)
     }
 }
 
+void story_tell_unread_queue(void)
+{
+    char words[CONTENT_WORDS_SIZE];
+
+    for (size_t i = 0; recorder.on && i < world.packet_count; i++) {
+        const struct packet *packet = &world.packets[i];
+
+        if (world_receiver(packet) == NO_PROCESS) {
+            TELL("", _("no process consumes the queue %s, so this message waits: %s"),
+                 packet->address + strlen(ADDRESS_QUEUE), content_words(packet->bytes, words));
+            return;
+        }
+    }
+}
+
 void story_tell_idle_delivery(unsigned process, struct text bytes)
 {
     const char *name = name_of(process);

@@ -150,6 +150,7 @@ void story_tell_message(const char *from, const char *to, const char *words);
 void story_tell_arrival(const struct packet *packet, unsigned to);
 void story_tell_loss(const struct packet *packet, bool is_shown);
 void story_tell_idle_delivery(unsigned process, struct text bytes); /* of a command that is not judged */
+void story_tell_unread_queue(void); /* if a message waits in a queue without a consumer */
 void story_tell_start(unsigned process);
 void story_tell_remark(unsigned process, const struct act *act); /* an act without an effect */
 

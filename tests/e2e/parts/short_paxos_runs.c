@@ -103,10 +103,11 @@ void paxos_send(struct message message)
     }
 }
 
-void node_report_send(const cJSON *command)
+bool node_report_send(const cJSON *command)
 {
     (void)command;
     nodes[current].own_undelivered++;
+    return false;
 }
 
 void node_deliver(cJSON *command)
