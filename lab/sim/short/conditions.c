@@ -36,10 +36,12 @@ static void append_steps(struct cluster_run *run)
 
 static void compose_text(void)
 {
+    static const char words[] = " bom dia"; /* input, so it is the same in every language */
+
     buffer_clear(&typed);
     buffer_add_char(&typed, 'A');
     if (holds[CONDITION_SPACES]) {
-        buffer_add_string(&typed, " bom dia");
+        buffer_add_string(&typed, words);
     }
     if (holds[CONDITION_PUNCTUATION]) {
         buffer_add_string(&typed, ",;|:=\"é'\\%s");
