@@ -189,6 +189,7 @@ def long_the_introduction_stays_on_the_screen_while_the_table_is_measured():
 def test_wrong_parts_are_refused():
     expect_usage_error(["demo", "parte2", "3"], 'takes no "3"')
     expect_usage_error(["demo", "parte1", "parte1"], "two different ones")
+    expect_usage_error(["demo", "parte1", "parte1-multicast/"], "two different ones")
     expect_usage_error(["demo", "parte1", "parte2", "parte3"], "two different ones")
     with scratch_folder() as folder:
         status, out, err = lab(
