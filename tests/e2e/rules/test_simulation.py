@@ -83,7 +83,14 @@ def simulation_of(folder, source):
         with open(f"{work}/changed.c", "w", encoding="utf-8") as file:
             file.write(source)
         done = subprocess.run(
-            ["sh", f"{ROOT}/lab/sim/harness/compile", "simulation", folder, f"{work}/changed.c", f"{work}/try"],
+            [
+                "sh",
+                f"{ROOT}/lab/sim/harness/compile",
+                "simulation",
+                folder,
+                f"{work}/changed.c",
+                f"{work}/try",
+            ],
             capture_output=True,
             text=True,
             check=False,
