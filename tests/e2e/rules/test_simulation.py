@@ -65,7 +65,7 @@ BUGS = {
             "bool lags = false;",
         ],
         "leads after it has stepped down": ["order->leading = false;", ""],
-        "takes updates of older epochs": ["&& message->epoch >= order->known_epoch", ""],
+        "takes updates of older epochs": ["|| message->epoch < order->known_epoch", ""],
         "ignores gaps": ["order->stuck_since_ms = now_ms; actions_add(out, ACTION_RECOVER, NULL);", ""],
     },
 }
