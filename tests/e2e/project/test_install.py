@@ -77,6 +77,9 @@ def check_use(programs):
         status, output = as_user(folder, f"{programs}/lab", "try", "parte3", "order.c", TRY_RUNS="20")
         assert status == 0 and "✓" in output, output
 
+        status, output = as_user(folder, f"{programs}/lab", "try", "paxos", TRY_RUNS="20")
+        assert status == 0 and "✓" in output, output
+
         short = ["try", "paxos", "--short", "--level", "order"]
         status, output = as_user(folder, f"{programs}/lab", *short, TRY_RUNS="20")
         assert status == 0 and "✓ order" in output, output
