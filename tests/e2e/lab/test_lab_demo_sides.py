@@ -50,7 +50,7 @@ def show(*parts, **settings):
         status, out, err = lab("demo", *parts, "--out", folder, **settings)
         assert status == 0, out + err
         assert Path(folder, "report.html").read_text().count('-0">') == len(parts), "a run for each part"
-    lines = out.replace(folder, "").splitlines()
+    lines = out.replace(folder, "").replace(program("lab"), "build/lab").splitlines()  # as a user types it
     assert len(lines) <= 23 and max(map(len, lines)) < 80 and "…" not in out, out
     return out
 
