@@ -151,7 +151,7 @@ bool side_read(struct side *side)
         }
     }
     if (side->price->messages < 0 || side->price->hops < 0) {
-        add_obstacle(side, _("the cost is unknown, because no write reached all replicas in time"));
+        add_obstacle(side, _("the cost is unknown, because the writes were too slow or were not delivered"));
     }
     return true;
 }
@@ -176,8 +176,8 @@ enum promise side_broken_promise(const struct side *side)
     if (side->findings[SIDE_RACE] == FINDING_UNKNOWN) {
         return PROMISE_COUNT;
     }
-    if (is_broken(side,
-                  PROMISE_TOTAL)) { /* the subject of the race; a rule that breaks it also breaks others */
+    /* Total order comes first: the race tests it, and a rule that violates it also violates others. */
+    if (is_broken(side, PROMISE_TOTAL)) {
         return PROMISE_TOTAL;
     }
     while (promise < PROMISE_COUNT && !is_broken(side, promise)) {

@@ -11,7 +11,7 @@
 
 enum side_stage { SIDE_RACE, SIDE_THIRD_WRITE, SIDE_STAGES };
 
-/* What happened to the writes of one stage. */
+/* Whether the replicas applied the writes of one stage, and whether they converged. */
 enum side_finding {
     FINDING_UNKNOWN,
     FINDING_AGREE,       /* all replicas have applied them, and end with the same value */
