@@ -151,7 +151,7 @@ bool side_read(struct side *side)
         }
     }
     if (side->price->messages < 0 || side->price->hops < 0) {
-        add_obstacle(side, _("the cost is unknown, because the writes were too slow or were not delivered"));
+        add_obstacle(side, _("the cost is unknown: the logs do not show how a write reached the replicas"));
     }
     return true;
 }

@@ -4,7 +4,6 @@
 #include "lab/plan/part_plan.h"
 
 #include <assert.h>
-#include <sys/param.h>
 
 static void add_member_row(struct price *price, const char *title, int64_t messages)
 {
@@ -194,42 +193,4 @@ struct price price_of(const struct history *history)
     }
     add_client_row(&price, N_("clients' requests and their answers"), count_requests_and_answers(history));
     return price;
-}
-
-/* ---- hops ---- */
-
-/* Returns INT64_MAX if the command was not sent, or if a replica has not delivered it. */
-static int64_t time_to_last_replica(const struct history *history, uint32_t command)
-{
-    uint32_t send = history->commands[command].send_event;
-    int64_t longest_us = 0;
-
-    for (uint32_t p = 0; p < history->process_count; p++) {
-        if (history->processes[p].role != ROLE_REPLICA) {
-            continue;
-        }
-        uint32_t delivery = history_delivery(history, p, command);
-        if (send == HISTORY_NONE || delivery == HISTORY_NONE) {
-            return INT64_MAX;
-        }
-        longest_us = MAX(longest_us, history_time(history, delivery) - history_time(history, send));
-    }
-    return longest_us;
-}
-
-/* Disks and busy processors only add time, so the fastest write is the most exact. */
-int price_count_hops(const struct history *history, uint32_t delay_ms)
-{
-    int64_t delay_us = (int64_t)delay_ms * 1000;
-    int64_t fastest_us = INT64_MAX;
-
-    for (uint32_t c = 0; c < history->command_count; c++) {
-        fastest_us = MIN(fastest_us, time_to_last_replica(history, c));
-    }
-    if (fastest_us == INT64_MAX || delay_us == 0) {
-        return -1;
-    }
-    fastest_us += delay_us / 10; /* a timer may fire a little early */
-    bool is_clear = fastest_us % delay_us < delay_us / 2;
-    return is_clear ? (int)(fastest_us / delay_us) : -1;
 }

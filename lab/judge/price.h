@@ -28,8 +28,4 @@ struct price {
 
 struct price price_of(const struct history *history);
 
-/* The hops of a write: the network delays between its send and its delivery at the last replica. Each message
- * of the run must have been delayed by `delay_ms`. Returns -1 if the times do not show a whole number. */
-int price_count_hops(const struct history *history, uint32_t delay_ms);
-
 #endif

@@ -4,6 +4,8 @@
 
 #include <stdlib.h>
 
+#define CAUSES_MAX 64 /* on the path of one write; only a cycle in a damaged log has more */
+
 /* ---- causes: the arrows between processes, and the waits on one process ---- */
 
 /* Returns the event if that process logged it, else HISTORY_NONE. */
@@ -75,6 +77,22 @@ static void trace_event(struct drawn_run *run, uint32_t number, uint32_t *arriva
     default:
         break;
     }
+}
+
+int drawn_run_count_hops(const struct drawn_run *run, uint32_t event)
+{
+    const struct event *events = run->history->events;
+    int hops = 0;
+
+    for (int i = 0; i < CAUSES_MAX; i++) {
+        uint32_t cause = run->drawn[event].cause;
+        if (cause == HISTORY_NONE || events[cause].kind == EVENT_INVOKE) {
+            return hops;
+        }
+        hops += events[cause].process != events[event].process;
+        event = cause;
+    }
+    return -1;
 }
 
 /* ---- the run ---- */

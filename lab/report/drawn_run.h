@@ -63,6 +63,10 @@ void drawn_run_open(struct drawn_run *run, const struct report *report);
 /* Returns the log line of an event. It is valid until the next call. */
 struct text drawn_run_line(struct drawn_run *run, uint32_t event);
 
+/* Follows the causes of an event back to the member that took the request. Returns the number of messages
+ * from one member to another on that path, or -1 if the causes form a cycle. */
+int drawn_run_count_hops(const struct drawn_run *run, uint32_t event);
+
 void drawn_run_free(struct drawn_run *run);
 
 /* ---- the steps of drawn_run_open for two parts: drawn_paxos.c and drawn_chat.c ---- */

@@ -213,49 +213,66 @@ static void large_figures_keep_their_columns_apart(void **state)
 
 /* ---- hops ---- */
 
-/* Two writes are sent at second 1, and node1 delivers them at once. Each message is delayed by 3 seconds. */
-static int count_hops(const char *node2)
+#define STEP(second, node, event)     LINE(second, node, event, WRITE("a", "x"))
+#define NUMBERED(second, node, event) LINE(second, node, event, WRITE("a", "x") ",\"seq\":1")
+
+/* A client writes at node1, which sends the write at second 1. */
+static int count_hops(const char *node1, const char *sequencer, const char *node2)
 {
     static struct matrix matrix;
-    struct run_options run = run_options_default("parte1");
+    struct run_options run = run_options_default("parte3");
     struct error error;
 
     snprintf(run.directory, sizeof run.directory, "/tmp/ordem-test-XXXXXX");
     assert_non_null(mkdtemp(run.directory));
     run.members[MEMBER_NODE] = 2;
-    run.counts_hops = true;
-    run.network.delay_min_ms = run.network.delay_max_ms = 3000;
     assert_int_equal(run_write_description(&run, &error), 0);
-    write_log(&run, "node1", START(0, "node1"));
-    write_log(&run, "node1", LINE(1, "node1", "send", WRITE("a", "x")) DELIVER(1, "node1", "a", "x"));
-    write_log(&run, "node1", LINE(1, "node1", "send", WRITE("b", "x")) DELIVER(1, "node1", "b", "x"));
+    write_log(&run, "clients", STEP(1, "client1", "invoke"));
+    write_log(&run, "clients",
+              LINE(2, "client1", "complete", "\"message_uuid\":\"a\",\"status\":\"ok\",\"latency_us\":9"));
+    write_log(&run, "node1", START(0, "node1") STEP(1, "node1", "send"));
+    write_log(&run, "node1", node1);
+    write_log(&run, "sequencer", LINE(0, "sequencer", "start", "\"role\":\"sequencer\""));
+    write_log(&run, "sequencer", sequencer);
     write_log(&run, "node2", START(0, "node2"));
     write_log(&run, "node2", node2);
 
     matrix_init(&matrix, true);
-    int code = matrix_add_run(&matrix, run.directory, true, &error);
-    int hops = matrix_find_row(&matrix, "parte1")->price.hops;
-    assert_int_equal(code, hops < 0 ? MATRIX_REPEAT : 0);
+    assert_int_equal(matrix_add_run(&matrix, run.directory, true, &error), 0);
+    int hops = matrix_find_row(&matrix, "parte3")->price.hops;
     matrix_free(&matrix);
     directory_remove(run.directory, &error);
     return hops;
 }
 
-static void hops_are_those_of_the_fastest_write_to_the_last_replica(void **state)
+static void a_slow_replica_adds_no_hop(void **state)
 {
+    const char *sender = STEP(1, "node1", "deliver");
+
     (void)state;
-    assert_int_equal(count_hops(DELIVER(4, "node2", "a", "x") DELIVER(9, "node2", "b", "x")), 1);
-    assert_int_equal(count_hops(DELIVER(8, "node2", "b", "x")), 2);
+    assert_int_equal(count_hops(sender, "", STEP(2, "node2", "receive") STEP(2, "node2", "deliver")), 1);
+    assert_int_equal(count_hops(sender, "", STEP(5, "node2", "receive") STEP(9, "node2", "deliver")), 1);
+}
+
+static void a_sequencer_adds_a_hop(void **state)
+{
+    const char *sequencer = STEP(2, "sequencer", "receive") NUMBERED(2, "sequencer", "send");
+    const char *replica = NUMBERED(2, "node2", "receive") NUMBERED(2, "node2", "deliver");
+
+    (void)state;
+    assert_int_equal(count_hops("", sequencer, replica), 2);
 }
 
 static void hops_are_not_guessed(void **state)
 {
+    const char *in_a_cycle = NUMBERED(2, "sequencer", "receive") NUMBERED(2, "sequencer", "send");
+
     (void)state;
-    assert_int_equal(count_hops(DELIVER(6, "node2", "a", "x")), -1);
-    assert_int_equal(count_hops(""), -1);
+    assert_int_equal(count_hops(STEP(1, "node1", "deliver"), "", STEP(2, "node2", "receive")), -1);
+    assert_int_equal(count_hops("", in_a_cycle, NUMBERED(3, "node2", "deliver")), -1);
 }
 
-UNIT_MAIN(cmocka_unit_test(hops_are_those_of_the_fastest_write_to_the_last_replica),
+UNIT_MAIN(cmocka_unit_test(a_slow_replica_adds_no_hop), cmocka_unit_test(a_sequencer_adds_a_hop),
           cmocka_unit_test(hops_are_not_guessed), cmocka_unit_test(large_figures_keep_their_columns_apart),
           cmocka_unit_test(a_silence_that_began_before_the_kill_proves_nothing),
           cmocka_unit_test(a_silence_on_a_slow_machine_proves_nothing),
