@@ -33,6 +33,7 @@ from host_shell import Shell
 from ordem import HAS_COURSE
 
 LAB = "docker compose run --rm lab"
+DEMO = "docker compose run --rm demo"
 REBUILD = f"{LAB} handout …"  # suggested if the container could not reach npm
 RULE = "parte3-sequencer/order.c"
 BLOCK_OR_SPAN = re.compile(r"^```(\w*)\n(.*?)^```$|`([^`\n]+)`", re.S | re.M)
@@ -163,6 +164,15 @@ class Student:
         )
         return status in (0, 1) or could_not_tell
 
+    def kill_and_start(self, line):
+        """The demo says: "Kill it, and run this demo again". That demo must say how to undo the kill."""
+        start = line.replace(" kill ", " start ")
+        with self.terminal(f"{line} && {DEMO}") as terminal:
+            screen = terminal.race_screen()
+        self.check(line, screen.status == 2 and start in screen.text, screen.text)
+        self.type(start)
+        self.type(DEMO)
+
     def type(self, line):
         """Types a line on the host, and then the commands that it suggests."""
         if line.startswith("cd "):
@@ -170,6 +180,9 @@ class Student:
             return
         if line.endswith("run --rm shell"):
             self.open_shell(line)
+            return
+        if line.startswith("docker compose kill "):
+            self.kill_and_start(line)
             return
         if re.search(r" up .*\brabbitmq\b", line):
             self.run_only_the_broker(line)
