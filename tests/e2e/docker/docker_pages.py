@@ -141,6 +141,15 @@ class Student:
         terminal.type("EXIT")
         return has_answer and terminal.ends() == 0
 
+    def chat_answers(self, terminal):
+        if not terminal.shows(r"^\S+>$"):
+            return False
+        for line in ("login ana", "create sala", "join sala", "pub sala bom dia", "history sala"):
+            terminal.type(line)
+        has_answer = eventually(lambda: "[sala] ana: bom dia" in terminal.output())
+        terminal.type("EXIT")
+        return has_answer and terminal.ends() == 0
+
     def live_opens(self, terminal):
         address = terminal.shows(PAGE_ADDRESS)
         opens = address and eventually(lambda: page_opens(address[1]))
@@ -150,6 +159,8 @@ class Student:
     def works(self, line, terminal):
         if line.endswith("run --rm demo"):
             return self.demo_shows_the_lesson(terminal)
+        if line.endswith(" play parte5"):
+            return self.chat_answers(terminal)
         if re.search(r" (prompt|client|play)\b", line):
             return self.prompt_answers(terminal)
         if line.endswith(" short"):
