@@ -49,7 +49,7 @@ $(OUT)/obj/with-course $(OUT)/obj/without-course:
 
 # It has only the commands that a running group uses.
 group_lab := $(OUT)/group/lab
-group_folders := compose diagram history judge logs options plan report
+group_folders := compose diagram history html judge logs options plan report
 group_sources := $(wildcard $(group_folders:%=lab/%/*.c)) lab/judge_commands.c lab/play/log_view.c
 group_sources += $(addprefix lab/run/,broker.c child.c held.c keeper.c ports.c run_folder.c run_host.c)
 group_sources += $(patsubst %,lab/base/%.c,arguments encoding pipe program_image progress subprocess wrap)
@@ -59,7 +59,7 @@ group_sources += $(call modules_of,group)
 $(group_lab): $(OUT)/obj/group/main.o $(OUT)/group/libgroup.a
 	$(link)
 
-$(OUT)/group/libgroup.a: $(call objects,$(group_sources)) $(OUT)/obj/lab/report/page/page.o lab/lab.mk common/modules.mk
+$(OUT)/group/libgroup.a: $(call objects,$(group_sources)) $(OUT)/obj/lab/html/page/page.o lab/lab.mk common/modules.mk
 	$(archive)
 
 $(OUT)/obj/group/main.o: CPPFLAGS += -DLAB_FOR_GROUP

@@ -34,6 +34,7 @@ TESTS = {
     "lab/demo": "lab/lab_demo*",
     "lab/diagram": "lab/report*",
     "lab/history": "sim/judge* lab/lab_compare*",
+    "lab/html": "lab/report*",
     "lab/judge": "sim/judge* sim/linearizability sim/mutations* lab/lab_compare*",
     "lab/lesson": "page/*lesson*",
     "lab/live": "lab/live*",

@@ -1,5 +1,5 @@
 /* A run as the report draws it: its events in the order of time, each with its cause and its place in the
- * table of orders. html_summary.c and html_blocks.c write it for the page. */
+ * table of orders. lab/html/ writes it for the page. */
 #ifndef ORDEM_DRAWN_RUN_H
 #define ORDEM_DRAWN_RUN_H
 
@@ -79,17 +79,5 @@ static inline struct batch batch_since(const struct drawn_run *run, size_t first
 {
     return (struct batch){(uint32_t)first, (uint32_t)(run->carried_count - first)};
 }
-
-/* ---- the page's data: html_summary.c, html_sequence.c and html_blocks.c ---- */
-
-/* The data that the page needs at once: processes, verdicts, final states and figures. The caller owns it. */
-cJSON *html_summarize(struct drawn_run *run, const char *name);
-
-/* Adds "sequence", a diagram in HTML, and "sequenceNote" to the summary. It adds nothing unless the run is
- * short, as those of `lab try` are, or holds messages, as a staged race and `lab live` do. */
-void html_add_sequence(const struct drawn_run *run, cJSON *summary);
-
-/* Appends the block of events with that number, from 0. */
-void html_write_block(struct drawn_run *run, size_t number, struct buffer *out);
 
 #endif

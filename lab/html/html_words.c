@@ -1,4 +1,4 @@
-#include "lab/report/html_words.h"
+#include "lab/html/html_words.h"
 
 #include "common/base/words.h"
 

@@ -1,7 +1,6 @@
-#include "lab/report/html_run.h"
+#include "lab/html/html_run.h"
 
 #include "common/memory.h"
-#include "lab/report/drawn_run.h"
 
 #include <openssl/evp.h>
 #include <stdlib.h>

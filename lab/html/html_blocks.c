@@ -12,7 +12,7 @@
  *
  * Numbers are LEB128. Optional ones are stored as n + 1, or 0. Signed ones are zigzag-coded (0, -1, 1, -2,
  * …). Line, seq, epoch, ordem_local and place are differences from the same process's previous event. */
-#include "lab/report/drawn_run.h"
+#include "lab/html/html_run.h"
 
 #include "common/base/uuid.h"
 #include "common/base/words.h"

@@ -1,5 +1,5 @@
 /* The summary of a run: the data that the page needs before it loads any block of events. */
-#include "lab/report/drawn_run.h"
+#include "lab/html/html_run.h"
 
 #include "common/base/words.h"
 #include "common/memory.h"

@@ -1,5 +1,5 @@
 /* The sequence diagram in the report of a run. */
-#include "lab/report/drawn_run.h"
+#include "lab/html/html_run.h"
 
 #include "common/base/words.h"
 #include "common/memory.h"

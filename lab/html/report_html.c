@@ -1,9 +1,9 @@
-#include "lab/report/report_html.h"
+#include "lab/html/report_html.h"
 
 #include "common/base/words.h"
 #include "lab/diagram/diagram.h"
-#include "lab/report/html_run.h"
-#include "lab/report/html_words.h"
+#include "lab/html/html_run.h"
+#include "lab/html/html_words.h"
 
 #include <errno.h>
 #include <openssl/evp.h>
