@@ -21,7 +21,7 @@ void history_add_problem(struct history *history, uint32_t process, bool missing
 
     history->incomplete |= missing_deliveries;
     if (missing_deliveries && process != HISTORY_NONE) {
-        history->processes[process].cut = true;
+        history->processes[process].truncated = true;
     }
     if (history->problem_count == HISTORY_PROBLEMS_MAX) {
         history->further_problems++;
@@ -39,7 +39,7 @@ void history_distrust_source(struct history *history, uint32_t source)
     for (size_t p = 0; p < history->process_count; p++) {
         struct process *process = &history->processes[p];
         if (process->source == source) {
-            process->cut = true;
+            process->truncated = true;
             history->operations_unclear |= process->role == ROLE_CLIENT;
         }
     }
@@ -280,7 +280,7 @@ void history_free(struct history *history)
     free(history->interventions);
     free(history->numbered);
     free(history->renumberings);
-    free(history->cuts);
+    free(history->lost_links);
     free(history->tears);
     free(history->transfers);
     free(history->clocks);

@@ -89,7 +89,7 @@ static bool has_lab_started_all(const struct machine_clocks *clocks)
 
     for (uint32_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
-        bool is_node = process->role == ROLE_REPLICA || process->role == ROLE_COORDINATOR;
+        bool is_node = process->role == ROLE_REPLICA || process->role == ROLE_AUXILIARY;
         if (is_node && process->event_count > 0 && process->machine == NAMES_NONE) {
             return false;
         }

@@ -81,7 +81,8 @@ static bool handles_command_after(const struct history *history, const struct pr
 }
 
 /* The group still runs if some node has started, and has neither stopped nor crashed. If other nodes have
- * stopped, this node must have handled a command after the last stop. Otherwise its log was only cut. */
+ * stopped, this node must have handled a command after the last stop. Otherwise its log was only truncated.
+ */
 static bool is_running(const struct history *history)
 {
     int64_t stopped_us = INT64_MIN;
@@ -224,8 +225,8 @@ void history_complete(struct history *history)
     find_subjects(history);
     history_order_sends(history);
     history_find_roles(history);
-    history_find_cuts(history);
-    history_apply_cuts(history);
+    history_find_lost_links(history);
+    history_apply_lost_links(history);
     history->running = history->running || is_running(history);
     history_find_gaps(history);
     history_find_left_out(history);

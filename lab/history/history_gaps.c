@@ -4,7 +4,7 @@
 
 #include <inttypes.h>
 
-/* ---- cut last lines ---- */
+/* ---- truncated last lines ---- */
 
 /* Returns true if every process of that file crashed. */
 static bool ends_in_crash(const struct history *history, uint32_t source)
@@ -150,7 +150,7 @@ static bool has_first_delivery(const struct history *history, const struct life 
     return first == 0 || first == 1 || first == LOG_RECORD_NO_NUMBER;
 }
 
-/* Returns true if the last line of its file is cut, which check_tears reports. */
+/* Returns true if the last line of its file is truncated, which check_tears reports. */
 static bool is_torn(const struct history *history, const struct process *process)
 {
     for (size_t i = 0; i < history->tear_count; i++) {
@@ -161,7 +161,7 @@ static bool is_torn(const struct history *history, const struct process *process
     return false;
 }
 
-/* Other programs may log no start or stop at all. A replica's log without one is cut only if the log of
+/* Other programs may log no start or stop at all. A replica's log without one is truncated only if the log of
  * another replica has one, and has the same format. */
 static void check_ends(struct history *history)
 {

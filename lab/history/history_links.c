@@ -1,5 +1,5 @@
-/* Finds the cuts: the links that were down when their process stopped. history_cuts.c decides which commands
- * a cut explains. */
+/* Finds the lost links: the links that were down when their process stopped. history_waits.c decides which
+ * commands a lost link explains. */
 #include "common/memory.h"
 #include "lab/history/history_steps.h"
 
@@ -99,8 +99,8 @@ static int64_t worked_until(const struct event *down)
     return down->wall_us - (int64_t)down->link.silent_ms * 1000 - HISTORY_TRANSIT_US;
 }
 
-/* Adds a cut if the link of the line `last` was down at the end of the service. It walks backwards through
- * the periods in which the link was up, to the last one in which it is known to have worked. */
+/* Adds a lost link if the link of the line `last` was down at the end of the service. It walks backwards
+ * through the periods in which the link was up, to the last one in which it is known to have worked. */
 static void follow_link(struct history *history, const struct service *service, size_t last)
 {
     const struct event *last_line = &history->events[service->life->events[last]];
@@ -127,15 +127,15 @@ static void follow_link(struct history *history, const struct service *service, 
     }
     if (down != NULL &&
         (down->link.kind != LINK_PEER || was_peer_up(history, last_loss != NULL ? last_loss : down))) {
-        *memory_add(history->cuts, history->cut_count, history->cut_capacity) =
-            (struct cut){.process = down->process,
-                         .kind = down->link.kind,
-                         .name = last_down->link.name,
-                         .since_us = worked_until(down)};
+        *memory_add(history->lost_links, history->lost_link_count, history->lost_link_capacity) =
+            (struct lost_link){.process = down->process,
+                               .kind = down->link.kind,
+                               .name = last_down->link.name,
+                               .since_us = worked_until(down)};
     }
 }
 
-static void find_cuts_of(struct history *history, const struct life *life)
+static void find_lost_links_of(struct history *history, const struct life *life)
 {
     struct service service = find_service(history, life);
     uint32_t *followed = NULL; /* the last line about each link */
@@ -156,14 +156,14 @@ static void find_cuts_of(struct history *history, const struct life *life)
     free(followed);
 }
 
-void history_find_cuts(struct history *history)
+void history_find_lost_links(struct history *history)
 {
     if (history_has_datagrams(history)) {
         return; /* no message waits for a node there */
     }
     for (size_t p = 0; p < history->process_count; p++) {
         if (has_stopped(&history->processes[p])) {
-            find_cuts_of(history, history->processes[p].last_life);
+            find_lost_links_of(history, history->processes[p].last_life);
         }
     }
 }

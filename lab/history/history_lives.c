@@ -141,8 +141,8 @@ static void drop_copies(struct history *history, struct process *log)
 /* ---- restarts ---- */
 
 /* Returns true if a delivery reuses an `ordem_local` of the current life: the process restarted without a
- * start line. If the process logs other starts, its log is cut. `counted` maps each `ordem_local` to its last
- * delivery. */
+ * start line. If the process logs other starts, its log is truncated. `counted` maps each `ordem_local` to
+ * its last delivery. */
 static bool restarts_unlogged(struct history *history, struct process *log, uint32_t *counted, size_t room,
                               uint32_t first, uint32_t number)
 {
@@ -155,7 +155,7 @@ static bool restarts_unlogged(struct history *history, struct process *log, uint
     bool again =
         *place != HISTORY_NONE && *place >= first && history->events[*place].ordem_local == ordem_local;
     if (again && (log->starts > 0 || ordem_local > process_first_count(log))) {
-        log->cut = history->incomplete = true;
+        log->truncated = history->incomplete = true;
     }
     *place = number;
     return again;
@@ -263,7 +263,7 @@ void history_find_lives(struct history *history)
         if (process->event_count == 0) {
             process->role = ROLE_LAB; /* no line shows that it is a node */
         }
-        if (process->role == ROLE_REPLICA || process->role == ROLE_COORDINATOR) {
+        if (process->role == ROLE_REPLICA || process->role == ROLE_AUXILIARY) {
             drop_copies(history, process);
             split_into_lives(history, p);
         }

@@ -162,7 +162,7 @@ void history_find_roles(struct history *history)
         }
         enum left_out_kind kind = kind_of_process(history, process);
         if (kind != LEFT_OUT_REPLICA) {
-            process->role = ROLE_COORDINATOR;
+            process->role = ROLE_AUXILIARY;
             leave_out(history, history_process_name(history, p), kind);
         }
     }
@@ -182,7 +182,7 @@ static void leave_out_stuck_replicas(struct history *history)
     for (uint32_t p = 0; p < history->process_count; p++) {
         struct process *process = &history->processes[p];
         if (process_is_up(process) && process->delivery_count == 0 && !process->stopped) {
-            process->cut = true;
+            process->truncated = true;
             leave_out(history, history_process_name(history, p), LEFT_OUT_REPLICA);
         }
     }

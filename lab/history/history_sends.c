@@ -38,8 +38,8 @@ void history_find_sends(struct history *history)
         }
         struct command_record *command = &history->commands[event->command];
         const struct process *process = &history->processes[event->process];
-        bool passes_on = process->role == ROLE_COORDINATOR &&
-                         !text_is(history_text(history, process->role_name), "client");
+        bool passes_on =
+            process->role == ROLE_AUXILIARY && !text_is(history_text(history, process->role_name), "client");
         if (!passes_on && is_better_send(history, number, command->send_event)) {
             command->send_event = number;
         }

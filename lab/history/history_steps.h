@@ -23,10 +23,10 @@ void history_order_sends(struct history *history);
 void history_find_roles(struct history *history);
 
 /* Finds the links that were down when their processes stopped. (history_links.c) */
-void history_find_cuts(struct history *history);
+void history_find_lost_links(struct history *history);
 
-/* Finds the cut, if any, at which each missing command may have waited. (history_cuts.c) */
-void history_apply_cuts(struct history *history);
+/* Finds the lost link, if any, at which each missing command may have waited. (history_waits.c) */
+void history_apply_lost_links(struct history *history);
 
 /* Records a problem for each log that may lack its beginning or its end. (history_gaps.c) */
 void history_find_gaps(struct history *history);

@@ -54,7 +54,7 @@ static void add_life(const struct drawn_run *run, const struct life *life, cJSON
 static void add_processes(const struct drawn_run *run, cJSON *out)
 {
     static const char *const roles[] = {[ROLE_REPLICA] = "replica",
-                                        [ROLE_COORDINATOR] = "coordinator",
+                                        [ROLE_AUXILIARY] = "coordinator",
                                         [ROLE_CLIENT] = "client",
                                         [ROLE_LAB] = "lab"};
     const struct history *history = run->history;

@@ -127,7 +127,7 @@ static void add_request(struct drill *drill, const struct operation *request)
 /* ---- the losses in the end ---- */
 
 /* Counts the acknowledged commands that a replica has neither delivered nor received in a snapshot, and that
- * no cut explains. */
+ * no lost link explains. */
 static void count_missing(struct drill *drill, uint32_t process)
 {
     const struct history *history = drill->history;
@@ -138,7 +138,7 @@ static void count_missing(struct drill *drill, uint32_t process)
         bool acknowledged = operation->status == OPERATION_OK && command_overwrites(command);
         if (!acknowledged || command_is_in_state(command, history->processes[process].installed) ||
             history_delivery(history, process, operation->command) != HISTORY_NONE ||
-            history_cut_of(history, process, operation->command) != NULL) {
+            history_lost_link_of(history, process, operation->command) != NULL) {
             continue;
         }
         if (drill->missing == 0) {
@@ -161,19 +161,19 @@ static void count_verdict(struct drill *drill, const struct verdict *verdict)
 static void find_losses(struct drill *drill, const struct verdict *verdicts)
 {
     const struct history *history = drill->history;
-    bool is_cut = false;
+    bool is_truncated = false;
 
     for (uint32_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
-        is_cut |= process->cut;
+        is_truncated |= process->truncated;
         if (process_is_up(process)) {
             count_missing(drill, p);
         }
     }
     drill->losses = drill->missing;
-    /* Delivery matters only if there are no acknowledgements, or if a cut log may hide a loss. */
+    /* Delivery matters only if there are no acknowledgements, or if a truncated log may hide a loss. */
     if (history->operation_count == 0 ||
-        (is_cut && verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN)) {
+        (is_truncated && verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN)) {
         count_verdict(drill, &verdicts[GUARANTEE_DELIVERY]);
     }
     if (drill->process != HISTORY_NONE && history->processes[drill->process].role == ROLE_REPLICA) {
@@ -321,7 +321,7 @@ static const char *suspect_luck(const struct drill *drill, const struct run_opti
 /* Returns true if the end of the run left open whether all commands arrive. */
 static bool ended_cut_off(const struct history *history, const struct judgement *judgement)
 {
-    return history->cut_count > 0 && judgement->verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN;
+    return history->lost_link_count > 0 && judgement->verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN;
 }
 
 /* Returns the reason why the drill shows nothing, or NULL. */

@@ -134,7 +134,7 @@ bool is_lost_before_order(const struct history *history, uint32_t event)
     }
     const struct process *receiver = &history->processes[line->process];
     const struct command_record *command = &history->commands[line->command];
-    return receiver->role == ROLE_COORDINATOR &&
+    return receiver->role == ROLE_AUXILIARY &&
            part_has(history_text(history, receiver->part), HAS_SEQUENCER) &&
            command->number_event == HISTORY_NONE && command->delivery == HISTORY_NONE;
 }
@@ -168,7 +168,7 @@ static uint32_t find_unfinished_delay(const struct history *history, uint32_t pr
 
     for (uint32_t number = 0; number < history->event_count; number++) {
         const struct event *event = &history->events[number];
-        bool is_at_coordinator = history->processes[event->process].role == ROLE_COORDINATOR;
+        bool is_at_coordinator = history->processes[event->process].role == ROLE_AUXILIARY;
         bool is_on_way =
             event->process == process || (is_at_coordinator && missing->delivery == HISTORY_NONE);
         if (!is_on_way || !history_is_fault(history, event, "delay loss") ||

@@ -23,7 +23,7 @@ static void end_with_life(const struct history *history, const struct life *life
     uint32_t last = life->events[life->event_count - 1];
 
     /* A program that never logs a leave may have left long before its last line. */
-    if (history->logs_leave && !history->processes[life->process].cut) {
+    if (history->logs_leave && !history->processes[life->process].truncated) {
         visit->inside = last;
     }
     if (history->events[last].kind == EVENT_STOP) {

@@ -124,7 +124,7 @@ void judge_no_creation(struct judging *judging, struct verdict *verdict)
         }
         /* No client requested this delivered command, and its sender's log never mentions it. */
         const struct process *sender = &history->processes[command->sender_process];
-        if (sender->send_count == 0 || sender->cut) {
+        if (sender->send_count == 0 || sender->truncated) {
             continue;
         }
         if (sender->has_crashed || !history->trusted || history->running) {

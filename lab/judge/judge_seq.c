@@ -141,14 +141,15 @@ static bool check_delivery(struct verdict *verdict, const struct life *life, uin
 {
     const struct history *history = verdict->history;
     const struct event *event = &history->events[number];
-    bool cut = history->processes[life->process].cut; /* In a cut log, a gap may only be a missing line. */
+    bool truncated = history->processes[life->process]
+                         .truncated; /* In a truncated log, a gap may only be a missing line. */
     bool from_start = history->events[life->events[0]].kind == EVENT_START ||
                       event->ordem_local == process_first_count(&history->processes[life->process]);
     int64_t lowest = history->numbered[0].seq;
     int64_t first = from_start ? lowest : event->seq;
     int64_t expected = last != HISTORY_NONE ? history->events[last].seq + 1 : first;
 
-    if ((event->seq < expected || (event->seq > expected && !cut)) && verdict_break(verdict)) {
+    if ((event->seq < expected || (event->seq > expected && !truncated)) && verdict_break(verdict)) {
         explain_jump(verdict, last, number, expected);
     }
     if (last != HISTORY_NONE) {

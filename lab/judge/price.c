@@ -56,9 +56,8 @@ static void count_with_broker(const struct history *history, const struct part_p
     add_member_row(price, has_leader ? N_("from the leader to RabbitMQ") : N_("from the nodes to RabbitMQ"),
                    count_lines(history, ROLE_REPLICA, EVENT_SEND));
     if ((plan->abilities & HAS_SEQUENCER) != 0) {
-        int64_t sent = count_lines(history, ROLE_COORDINATOR, EVENT_SEND);
-        add_member_row(price, N_("from RabbitMQ to the sequencer"),
-                       count_receipts(history, ROLE_COORDINATOR));
+        int64_t sent = count_lines(history, ROLE_AUXILIARY, EVENT_SEND);
+        add_member_row(price, N_("from RabbitMQ to the sequencer"), count_receipts(history, ROLE_AUXILIARY));
         add_member_row(price, N_("from the sequencer to RabbitMQ"), sent > 0 ? sent : PRICE_UNLOGGED);
     }
     add_member_row(price,
@@ -69,8 +68,8 @@ static void count_with_broker(const struct history *history, const struct part_p
 static void count_direct(const struct history *history, struct price *price)
 {
     add_member_row(price, N_("received by the nodes"), count_receipts(history, ROLE_REPLICA));
-    if (count_lines(history, ROLE_COORDINATOR, EVENT_RECEIVE) > 0) {
-        add_member_row(price, N_("received by other processes"), count_receipts(history, ROLE_COORDINATOR));
+    if (count_lines(history, ROLE_AUXILIARY, EVENT_RECEIVE) > 0) {
+        add_member_row(price, N_("received by other processes"), count_receipts(history, ROLE_AUXILIARY));
     }
 }
 

@@ -49,21 +49,21 @@ const char *verdict_sign(const struct verdict *verdict)
     return signs[verdict->outcome][verdict->so_far];
 }
 
-bool judging_blames_cut(struct judging *judging, uint32_t process, uint32_t command)
+bool judging_blames_lost_link(struct judging *judging, uint32_t process, uint32_t command)
 {
-    const struct cut *cut = history_cut_of(judging->history, process, command);
+    const struct lost_link *link = history_lost_link_of(judging->history, process, command);
 
-    if (cut != NULL && (judging->cut == NULL || cut < judging->cut)) {
-        judging->cut = cut;
+    if (link != NULL && (judging->lost_link == NULL || link < judging->lost_link)) {
+        judging->lost_link = link;
     }
-    return cut != NULL;
+    return link != NULL;
 }
 
-void verdict_doubt_cut(struct verdict *verdict, const struct cut *cut)
+void verdict_doubt_lost_link(struct verdict *verdict, const struct lost_link *link)
 {
     verdict_doubt_that(verdict,
-                       cut_is_from_broker(cut)
+                       lost_link_is_from_broker(link)
                            ? _("{1} stopped while it was cut off from its broker, so the logs prove no loss")
                            : _("{1} stopped while it was cut off from its peers, so the logs prove no loss"),
-                       the_process(cut->process));
+                       the_process(link->process));
 }

@@ -17,7 +17,7 @@
 struct lab_options {
     const char *command;
     char **argv; /* the whole command line, from the command's name on */
-    bool help, json, colour;
+    bool help, json, colour, prints_all;
     const char *shiviz, *lines, *again; /* NULL if not given */
     bool expected[GUARANTEE_COUNT];     /* --expect */
     struct run_options run;

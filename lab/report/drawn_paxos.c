@@ -154,7 +154,7 @@ static void link_answers(struct drawn_run *run)
     for (size_t rank = 0; rank < history->event_count; rank++) {
         uint32_t number = run->order[rank];
         const struct event *line = &history->events[number];
-        if (line->kind == EVENT_VOTE && history->processes[line->process].role == ROLE_COORDINATOR) {
+        if (line->kind == EVENT_VOTE && history->processes[line->process].role == ROLE_AUXILIARY) {
             note_vote(run, number, last_votes);
         } else if (line->kind == EVENT_SEND) { /* a new attempt needs new votes */
             last_votes[line->command] = HISTORY_NONE;

@@ -130,7 +130,7 @@ cJSON *report_document(const struct report *report)
     cJSON *document = cJSON_CreateObject();
 
     document_add_unsigned(document, "nodes", judgement->nodes);
-    document_add_unsigned(document, "coordinators", judgement->coordinators);
+    document_add_unsigned(document, "coordinators", judgement->auxiliaries);
     document_add_unsigned(document, "commands", judgement->commands);
     document_add_unsigned(document, "deliveries", judgement->deliveries);
     cJSON_AddStringToObject(document, "outcome", outcome_name(judgement_outcome(judgement)));

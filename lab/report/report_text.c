@@ -426,11 +426,11 @@ static void print_summary(struct page *page)
     buffer_add_string(line, "  ");
     buffer_add_format(line, ngettext("%" PRIu64 " node", "%" PRIu64 " nodes", judgement->nodes),
                       judgement->nodes);
-    if (judgement->coordinators > 0) {
+    if (judgement->auxiliaries > 0) {
         buffer_add_format(line,
                           ngettext(", %" PRIu64 " other process", ", %" PRIu64 " other processes",
-                                   judgement->coordinators),
-                          judgement->coordinators);
+                                   judgement->auxiliaries),
+                          judgement->auxiliaries);
     }
     if (page->report->history.about_commands || judgement->commands > 0) {
         buffer_add_format(line,

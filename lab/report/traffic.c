@@ -3,6 +3,7 @@
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
+#include "lab/logs/log_record.h"
 #include "lab/plan/part_plan.h"
 #include "lab/report/log_message.h"
 
@@ -130,8 +131,8 @@ static enum traffic_type type_of(const struct traffic *traffic, const cJSON *lin
         return TRAFFIC_IGNORED; /* of the chat, the diagram shows only the posts */
     }
     const char *state = logged_string(line, "state");
-    if (logged_is(line, "event", "elect") && state[0] != '\0' && !same(state, "takes over") &&
-        !same(state, "leads")) {
+    if (logged_is(line, "event", "elect") && !same(state, "takes over") &&
+        !log_election_is_won(text_of(state))) {
         return TRAFFIC_IGNORED; /* a server of the chat follows, or waits */
     }
     for (size_t i = 0; i < COUNT_OF(types); i++) {

@@ -172,7 +172,7 @@ static void a_sequencer_is_no_replica_and_no_sender(void **state)
     made_stop(&made, "a_sequencer");
     made_expect_all(&made, OUTCOME_HOLDS);
     assert_int_equal(made.judgement.nodes, MADE_NODES);
-    assert_int_equal(made.judgement.coordinators, 1);
+    assert_int_equal(made.judgement.auxiliaries, 1);
     assert_int_equal(made.judgement.replica_count, MADE_NODES);
     assert_int_equal(made.judgement.commands, 1);
     assert_text_equal(history_process_name(&made.history, made.history.commands[0].sender_process),

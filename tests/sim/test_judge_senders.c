@@ -57,7 +57,7 @@ static void senders_and_deliverers_may_be_different_processes(void **state)
     stop(&made);
     made_expect_all(&made, OUTCOME_HOLDS);
     assert_int_equal(made.judgement.nodes, 2);
-    assert_int_equal(made.judgement.coordinators, 2);
+    assert_int_equal(made.judgement.auxiliaries, 2);
     assert_int_equal(made.judgement.commands, 4);
     assert_int_equal(made.judgement.deliveries, 6);
     made_end(&made);

@@ -1,7 +1,8 @@
-/* Decides which missing commands a cut explains.
+/* Decides which missing commands a lost link explains.
  *
- * A cut explains a command that could still have been on the link when it went down, or was sent later. The
- * link must be on the command's way: the receiver lost it, or a process that the command had not left yet. */
+ * A lost link explains a command that could still have been on the link when it went down, or was sent later.
+ * The link must be on the command's way: the receiver lost it, or a process that the command had not left
+ * yet. */
 #include "common/memory.h"
 #include "lab/history/history_steps.h"
 
@@ -164,39 +165,39 @@ static bool was_overtaken(const struct receiver *receiver, const struct event *d
 
 /* Returns true if the link may have gone down before the command's turn. That is its departure, or the last
  * delivery of the commands that were queued in front of it. A node can ask for a command once it is ready. */
-static bool was_due_after(const struct receiver *receiver, const struct cut *cut,
+static bool was_due_after(const struct receiver *receiver, const struct lost_link *link,
                           const struct event *departure, int64_t queue_us)
 {
     const struct history *history = receiver->history;
     const struct life *life = history->processes[receiver->process].last_life;
     int64_t free_us = MAX(MAX(queue_us, receiver->resumed_us), life->ready_us);
-    int64_t since_us = cut->since_us - receiver->delay_us;
+    int64_t since_us = link->since_us - receiver->delay_us;
 
-    return departure->wall_us >= since_us - history_slack(history, departure->process, cut->process) ||
-           free_us >= since_us - history_slack(history, receiver->process, cut->process);
+    return departure->wall_us >= since_us - history_slack(history, departure->process, link->process) ||
+           free_us >= since_us - history_slack(history, receiver->process, link->process);
 }
 
 /* ---- whether the link is on the command's way ---- */
 
-/* Returns true if the cut lies between its own process and `other`. */
-static bool separates(const struct history *history, const struct cut *cut, uint32_t other)
+/* Returns true if the lost link lies between its own process and `other`. */
+static bool separates(const struct history *history, const struct lost_link *link, uint32_t other)
 {
-    if (other == HISTORY_NONE || other == cut->process) {
+    if (other == HISTORY_NONE || other == link->process) {
         return false;
     }
-    if (cut->kind == LINK_PEER) {
-        return history->processes[other].name == cut->name;
+    if (link->kind == LINK_PEER) {
+        return history->processes[other].name == link->name;
     }
-    struct text partition = history_text(history, cut->name);
+    struct text partition = history_text(history, link->name);
     struct side side = partition_find_side(partition, history_process_name(history, other));
     return side.number != 0 &&
-           side.number != partition_find_side(partition, history_process_name(history, cut->process)).number;
+           side.number != partition_find_side(partition, history_process_name(history, link->process)).number;
 }
 
-static bool separates_from_relay(const struct receiver *receiver, const struct cut *cut)
+static bool separates_from_relay(const struct receiver *receiver, const struct lost_link *link)
 {
     for (uint32_t p = 0; p < receiver->history->process_count; p++) {
-        if (receiver->relays[p] && separates(receiver->history, cut, p)) {
+        if (receiver->relays[p] && separates(receiver->history, link, p)) {
             return true;
         }
     }
@@ -205,23 +206,24 @@ static bool separates_from_relay(const struct receiver *receiver, const struct c
 
 /* Replicas copy numbered commands from each other. Returns true if a replica across the partition has the
  * command, unless the receiver is in a majority that has it too. */
-static bool is_only_across(const struct history *history, const struct cut *cut, uint32_t command)
+static bool is_only_across(const struct history *history, const struct lost_link *link, uint32_t command)
 {
-    struct text name = history_process_name(history, cut->process);
+    struct text name = history_process_name(history, link->process);
     bool is_across = false;
     bool is_here = false;
 
     for (uint32_t p = 0; p < history->process_count; p++) {
-        if (p != cut->process && history_delivery(history, p, command) != HISTORY_NONE) {
-            is_across |= separates(history, cut, p);
-            is_here |= !separates(history, cut, p);
+        if (p != link->process && history_delivery(history, p, command) != HISTORY_NONE) {
+            is_across |= separates(history, link, p);
+            is_here |= !separates(history, link, p);
         }
     }
-    return is_across && !(is_here && partition_find_side(history_text(history, cut->name), name).is_majority);
+    return is_across &&
+           !(is_here && partition_find_side(history_text(history, link->name), name).is_majority);
 }
 
-/* For a cut of the receiver: returns true if the command would have arrived through that link. */
-static bool would_bring(const struct receiver *receiver, const struct cut *cut, uint32_t number)
+/* For a lost link of the receiver: returns true if the command would have arrived through that link. */
+static bool would_bring(const struct receiver *receiver, const struct lost_link *link, uint32_t number)
 {
     const struct history *history = receiver->history;
     const struct command_record *command = &history->commands[number];
@@ -229,48 +231,49 @@ static bool would_bring(const struct receiver *receiver, const struct cut *cut, 
     uint32_t origin = command->number_event != HISTORY_NONE ? history->events[command->number_event].process
                                                             : command->sender_process;
 
-    switch (cut->kind) {
+    switch (link->kind) {
     case LINK_PUBLISHER: /* it carries only the request for a command that the receiver has to recover */
-        return is_numbered && (receiver->has_dropped || history->processes[cut->process].life_count > 1);
+        return is_numbered && (receiver->has_dropped || history->processes[link->process].life_count > 1);
     case LINK_PEER:
-        return separates(history, cut, origin) || separates_from_relay(receiver, cut);
+        return separates(history, link, origin) || separates_from_relay(receiver, link);
     case LINK_PARTITION:
-        return separates(history, cut, origin) || (is_numbered && is_only_across(history, cut, number));
+        return separates(history, link, origin) || (is_numbered && is_only_across(history, link, number));
     default:
         return true;
     }
 }
 
-/* For a cut of any process: returns true if the command had not left that process, and needed that link. */
-static bool would_carry_on(const struct receiver *receiver, const struct cut *cut, uint32_t number)
+/* For a lost link of any process: returns true if the command had not left that process, and needed that
+ * link. */
+static bool would_carry_on(const struct receiver *receiver, const struct lost_link *link, uint32_t number)
 {
     const struct history *history = receiver->history;
     const struct command_record *command = &history->commands[number];
     const struct operation *operation = history_operation_of(history, number);
-    bool is_sender = cut->process == command->sender_process;
+    bool is_sender = link->process == command->sender_process;
 
     if (is_sender) {
         bool is_forwarded = command->number_event != HISTORY_NONE &&
-                            history->events[command->number_event].process != cut->process;
+                            history->events[command->number_event].process != link->process;
         if (is_forwarded || find_first_arrival(history, number) != HISTORY_NONE) {
             return false;
         }
     } else {
         bool is_ordered =
             command->delivery != HISTORY_NONE || (operation != NULL && operation->status == OPERATION_OK);
-        if (is_ordered || history->processes[cut->process].role != ROLE_COORDINATOR) {
+        if (is_ordered || history->processes[link->process].role != ROLE_AUXILIARY) {
             return false;
         }
     }
-    if (!cut_is_from_broker(cut)) {
-        return separates(history, cut, receiver->process) || separates_from_relay(receiver, cut);
+    if (!lost_link_is_from_broker(link)) {
+        return separates(history, link, receiver->process) || separates_from_relay(receiver, link);
     }
-    return cut->kind != LINK_CONSUMER || !is_sender;
+    return link->kind != LINK_CONSUMER || !is_sender;
 }
 
-/* ---- the cut that explains a command ---- */
+/* ---- the lost link that explains a command ---- */
 
-static uint32_t find_cut(const struct receiver *receiver, uint32_t number)
+static uint32_t find_lost_link(const struct receiver *receiver, uint32_t number)
 {
     const struct history *history = receiver->history;
     const struct command_record *command = &history->commands[number];
@@ -288,20 +291,20 @@ static uint32_t find_cut(const struct receiver *receiver, uint32_t number)
     if (!is_numbered && command->sender_process != HISTORY_NONE) {
         queue_us = receiver->by_sender[command->sender_process].last_us;
     }
-    for (uint32_t i = 0; i < history->cut_count; i++) {
-        const struct cut *cut = &history->cuts[i];
-        if (would_carry_on(receiver, cut, number) && was_due_after(receiver, cut, departure, queue_us)) {
+    for (uint32_t i = 0; i < history->lost_link_count; i++) {
+        const struct lost_link *link = &history->lost_links[i];
+        if (would_carry_on(receiver, link, number) && was_due_after(receiver, link, departure, queue_us)) {
             return i;
         }
     }
-    for (uint32_t i = 0; i < history->cut_count; i++) {
-        const struct cut *cut = &history->cuts[i];
-        bool has_one_queue = cut_is_from_broker(cut) && !is_numbered;
-        if (cut->process != receiver->process || (has_one_queue && was_overtaken(receiver, departure))) {
+    for (uint32_t i = 0; i < history->lost_link_count; i++) {
+        const struct lost_link *link = &history->lost_links[i];
+        bool has_one_queue = lost_link_is_from_broker(link) && !is_numbered;
+        if (link->process != receiver->process || (has_one_queue && was_overtaken(receiver, departure))) {
             continue;
         }
-        if (would_bring(receiver, cut, number) &&
-            was_due_after(receiver, cut, departure, has_one_queue ? all_us : queue_us)) {
+        if (would_bring(receiver, link, number) &&
+            was_due_after(receiver, link, departure, has_one_queue ? all_us : queue_us)) {
             return i;
         }
     }
@@ -321,21 +324,21 @@ static void explain_at(struct history *history, uint32_t process, const bool *re
     log->waits_at = names_new_none(history->command_count);
     for (uint32_t c = 0; c < history->command_count; c++) {
         if (life_position(log->last_life, c) == NOT_DELIVERED) {
-            log->waits_at[c] = find_cut(&receiver, c);
+            log->waits_at[c] = find_lost_link(&receiver, c);
         }
     }
     free(receiver.by_sender);
 }
 
-void history_apply_cuts(struct history *history)
+void history_apply_lost_links(struct history *history)
 {
-    if (history->cut_count == 0) {
+    if (history->lost_link_count == 0) {
         return;
     }
     bool *relays = memory_new(history->process_count * sizeof *relays);
 
     for (uint32_t p = 0; p < history->process_count; p++) {
-        relays[p] = history->processes[p].role == ROLE_COORDINATOR;
+        relays[p] = history->processes[p].role == ROLE_AUXILIARY;
     }
     for (uint32_t c = 0; c < history->command_count; c++) {
         if (history->commands[c].number_event != HISTORY_NONE) {
