@@ -79,7 +79,7 @@ $(model_library): $(call objects,$(model_sources)) lab/lab.mk
 try_parts := $(patsubst ABILITIES_%,%,$(filter ABILITIES_parte%,$(file <lab/plan/abilities.h)))
 try_libraries := $(foreach part,$(try_parts),$(OUT)/libtry-$(part).a)
 simulated_sources = $(filter-out %/order.c %/update_log.c common/replica/kv_client%, \
-	$(call sources_of,$(1)) $(wildcard common/replica/*.c) $(core_sources))
+	$(call sources_of,$(1)) $(filter common/replica/%,$(call modules_of,$(1))) $(core_sources))
 $(try_libraries): lab/lab.mk | $(model_library) $(lab_library) $(core_library)
 	$(archive)
 	$(Q)strip --strip-debug $@

@@ -4,7 +4,7 @@
  * They deliver by number ("primary-backup": Budhiraja, Marzullo, Schneider and Toueg 1993). A leader that
  * starts begins a new epoch. A node that sees a higher epoch stops leading or following in the lower one.
  *
- * It guarantees: total order with one message per update. A crash loses no acknowledged update.
+ * It guarantees: total order with one crossing of the broker. A crash loses no acknowledged update.
  *
  * It does not guarantee: writes while the leader is down (Paxos elects a new one), or that a follower's read
  * returns the newest value.
@@ -111,16 +111,6 @@ bool order_install(struct order *order, int64_t epoch, int64_t seq, struct actio
     order->next_seq = seq + 1;
     deliver_what_is_due(order, out);
     return true;
-}
-
-void order_give_up(struct order *order, struct actions *out)
-{
-    int64_t missing_seq = order->next_seq;
-
-    order->next_seq = hold_back_first(&order->held, order->next_seq);
-    INVARIANT(order->next_seq >= missing_seq); /* a node never goes back, so it delivers no number twice */
-    order->known_seq = order->next_seq - 1;
-    deliver_what_is_due(order, out);
 }
 
 /* A node cannot tell a lost command from a late one. So it waits longer than the network's longest delay. */

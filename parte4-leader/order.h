@@ -52,14 +52,13 @@ void order_receive(struct order *order, struct message *message, struct actions 
  * it before it performs `out`. */
 bool order_install(struct order *order, int64_t epoch, int64_t seq, struct actions *out);
 
-/* Skips the gap and continues with the first held-back command, as in Parte 3. The nodes of this part never
- * call it, because the leader's state can fill every gap. */
-void order_give_up(struct order *order, struct actions *out);
-
 /* Called periodically. `now_ms` is a monotonic clock. */
 void order_tick(struct order *order, uint64_t now_ms, struct actions *out);
 
 /* Called after the last event. */
 void order_free(struct order *order);
+
+/* Never called, because the leader's state fills every gap. Rules for earlier versions define it. */
+void order_give_up(struct order *order, struct actions *out);
 
 #endif

@@ -259,7 +259,13 @@ static int read_note(const struct recovery *recovery, struct text type, struct r
     return 0;
 }
 
-/* Calls on_state after the last piece. */
+static void pass_note(struct recovery *recovery, enum note_type type, struct recovery_note *note)
+{
+    note->type = type;
+    recovery->on_note(recovery, note);
+}
+
+/* Passes the state on after its last piece. */
 static int take_piece(struct recovery *recovery, struct recovery_note *note, struct error *error)
 {
     struct piece piece = {.node = note->node, .epoch = note->epoch, .seq = note->seq};
@@ -277,7 +283,7 @@ static int take_piece(struct recovery *recovery, struct recovery_note *note, str
         json_object_free(&snapshot);
         if (code == 0) {
             note->snapshot = buffer_text(&recovery->assembly.text);
-            recovery->on_state(recovery, note);
+            pass_note(recovery, NOTE_STATE, note);
         }
         assembly_free(&recovery->assembly);
     }
@@ -305,19 +311,19 @@ int recovery_receive(struct recovery *recovery, const struct amqp_delivery *deli
     }
     bool is_ask = text_is(type->text, "ask");
     if (text_equal(note.node, recovery->node)) {
-        if (is_ask && recovery->on_echo != NULL) {
-            recovery->on_echo(recovery);
+        if (is_ask) {
+            pass_note(recovery, NOTE_ECHO, &note);
         }
     } else if (is_ask) {
-        recovery->on_ask(recovery, &note);
-    } else if (text_is(type->text, "state") && recovery->on_state != NULL) {
-        recovery->on_state(recovery, &note);
-    } else if (text_is(type->text, "piece") && recovery->on_state != NULL) {
+        pass_note(recovery, NOTE_ASK, &note);
+    } else if (text_is(type->text, "state")) {
+        pass_note(recovery, NOTE_STATE, &note);
+    } else if (text_is(type->text, "piece")) {
         return take_piece(recovery, &note, error);
-    } else if (text_is(type->text, "has") && recovery->on_report != NULL) {
-        recovery->on_report(recovery, &note);
-    } else if (text_is(type->text, "leader") && recovery->on_leader != NULL) {
-        recovery->on_leader(recovery, &note);
+    } else if (text_is(type->text, "has")) {
+        pass_note(recovery, NOTE_REPORT, &note);
+    } else if (text_is(type->text, "leader")) {
+        pass_note(recovery, NOTE_LEADER, &note);
     }
     return 0;
 }

@@ -56,7 +56,16 @@ struct text piece_cut(struct text snapshot, size_t at);
 
 /* ---- notes ---- */
 
+enum note_type {
+    NOTE_ASK,
+    NOTE_STATE,  /* a whole state, even if it came in pieces */
+    NOTE_REPORT, /* "has" */
+    NOTE_LEADER,
+    NOTE_ECHO, /* this node's own ask came back */
+};
+
 struct recovery_note {
+    enum note_type type;
     struct text node;
     int64_t epoch;
     int64_t seq;          /* in an ask, this is "from_seq" */
@@ -79,12 +88,7 @@ struct recovery {
     struct assembly assembly;
     size_t refused_bytes; /* the size of a state that the broker has refused, or 0 */
 
-    /* All but on_ask may be NULL. */
-    void (*on_ask)(struct recovery *, const struct recovery_note *);
-    void (*on_state)(struct recovery *, const struct recovery_note *);
-    void (*on_report)(struct recovery *, const struct recovery_note *);
-    void (*on_leader)(struct recovery *, const struct recovery_note *);
-    void (*on_echo)(struct recovery *); /* this node's own ask came back */
+    void (*on_note)(struct recovery *, const struct recovery_note *);
 };
 
 /* These send "ask", "has", "state" and "leader". A note may be lost; the node that needs it asks again. */
@@ -97,7 +101,7 @@ void recovery_announce(struct recovery *recovery, int64_t epoch, int64_t seq, co
 /* True while the pieces of a state are arriving. */
 bool recovery_is_under_way(const struct recovery *recovery);
 
-/* Parses a note and calls its callback. ERROR_NOT_JSON, ERROR_FIELD_…. */
+/* Parses a note and calls on_note. ERROR_NOT_JSON, ERROR_FIELD_…. */
 int recovery_receive(struct recovery *recovery, const struct amqp_delivery *delivery, struct error *error);
 
 void recovery_free(struct recovery *recovery);

@@ -59,6 +59,26 @@ struct request *replica_find_request(const struct replica *replica, const struct
     return request;
 }
 
+void request_keep_local(struct request *request)
+{
+    request->needs_confirm = false;
+}
+
+bool request_reopen(struct request *request)
+{
+    if (request->needs_confirm) {
+        return false;
+    }
+    request->needs_confirm = true;
+    request->published = false;
+    return true;
+}
+
+void request_defer_read(struct request *request)
+{
+    request->read_by_ms = clock_monotonic_ms() + REQUESTS_READ_MS;
+}
+
 /* A client retried a pending command: the new call replaces the old one. */
 static void request_take_over(struct request *request, struct grpc_call *call, bool wait)
 {

@@ -49,6 +49,15 @@ bool replica_handle_retry(struct replica *replica, struct grpc_call *call, const
 struct request *replica_add_request(struct replica *replica, struct grpc_call *call, struct message *message,
                                     bool wait);
 
+/* Marks a request whose command is not published, so that its reply ends it. */
+void request_keep_local(struct request *request);
+
+/* Prepares a request to be published, or published again. Returns false if its confirm is still pending. */
+bool request_reopen(struct request *request);
+
+/* Lets replica_answer_reads answer this read after REQUESTS_READ_MS. */
+void request_defer_read(struct request *request);
+
 /* Answers a call. An "ok" to a GET or PRINT gets the value or the snapshot from the store. */
 void replica_reply(struct replica *replica, struct grpc_call *call, const struct message *message,
                    struct kv_reply reply);
@@ -61,7 +70,7 @@ void request_reply(struct request *request, struct kv_reply reply);
  * `warning` may be NULL. */
 void request_confirm(struct request *request, int code, const char *message, const char *warning);
 
-/* Answers the reads whose `read_by_ms` has passed at `now_ms`. */
+/* Answers the deferred reads whose time has passed at `now_ms`. */
 void replica_answer_reads(struct replica *replica, uint64_t now_ms, struct kv_reply reply);
 
 /* Fails the calls whose deadline has passed at `now_ms`. Their commands stay pending until the broker

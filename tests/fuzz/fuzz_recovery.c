@@ -18,13 +18,7 @@ void amqp_link_hurry(struct amqp_link *link)
     (void)link;
 }
 
-static void check_note(struct recovery *recovery, const struct recovery_note *note)
-{
-    assert(config_is_node_id(note->node) && !text_equal(note->node, recovery->node));
-    assert(note->epoch >= 0 && note->seq >= 0);
-}
-
-static void on_state(struct recovery *recovery, const struct recovery_note *note)
+static void check_state(const struct recovery_note *note)
 {
     struct kv_store first = {0};
     struct kv_store second = {0};
@@ -32,7 +26,6 @@ static void on_state(struct recovery *recovery, const struct recovery_note *note
     struct buffer again = {0};
     struct error error = {0};
 
-    check_note(recovery, note);
     assert(recent_is_list(note->recent));
     if (kv_store_restore(&first, note->snapshot, &error) == 0) {
         kv_store_snapshot(&first, &out);
@@ -48,12 +41,19 @@ static void on_state(struct recovery *recovery, const struct recovery_note *note
     buffer_free(&again);
 }
 
+static void on_note(struct recovery *recovery, const struct recovery_note *note)
+{
+    assert(config_is_node_id(note->node));
+    assert(text_equal(note->node, recovery->node) == (note->type == NOTE_ECHO));
+    assert(note->epoch >= 0 && note->seq >= 0);
+    if (note->type == NOTE_STATE) {
+        check_state(note);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct recovery recovery = {.on_ask = check_note,
-                                       .on_state = on_state,
-                                       .on_report = check_note,
-                                       .on_leader = check_note};
+    static struct recovery recovery = {.on_note = on_note};
     struct amqp_delivery delivery = {.body = {(const char *)data, size},
                                      .reply_to = text_of("node2_control")};
     struct error error = {0};

@@ -107,7 +107,7 @@ void __wrap_order_receive(struct order *order, struct message *message, struct a
     loan = (struct loan){0};
 }
 
-#if PART_HAS(NUMBERS)
+#if PART_HAS(SEQUENCER)
 __typeof__(order_give_up) __real_order_give_up;
 
 void __wrap_order_give_up(struct order *order, struct actions *out)
@@ -115,9 +115,7 @@ void __wrap_order_give_up(struct order *order, struct actions *out)
     checks_called |= 1U << RULE_GIVE_UP;
     __real_order_give_up(order, out);
 }
-#endif
 
-#if PART_HAS(SEQUENCER)
 __typeof__(order_hear) __real_order_hear;
 __typeof__(order_install) __real_order_install;
 

@@ -102,11 +102,6 @@ static bool is_new_position(int64_t epoch, int64_t seq)
     last_seq = seq;
     return is_new;
 }
-
-void order_give_up(struct order *order, struct actions *out)
-{
-    ask(order, "give_up", out);
-}
 #endif
 
 #if PART_HAS(SEQUENCER)
@@ -122,6 +117,11 @@ bool order_install(struct order *order, int64_t seq, struct actions *out)
 {
     json_add_int(&fields, ",\"seq\":", seq);
     return ask(order, "install", out);
+}
+
+void order_give_up(struct order *order, struct actions *out)
+{
+    ask(order, "give_up", out);
 }
 #elif PART_HAS(LEADER)
 void order_lead(struct order *order, int64_t epoch)

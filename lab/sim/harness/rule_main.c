@@ -91,6 +91,8 @@ static bool pass_event(struct text name, const struct json_object *event, struct
         order_hear(&order, number_in(event, "seq"));
     } else if (text_is(name, "install")) {
         return order_install(&order, number_in(event, "seq"), out);
+    } else if (text_is(name, "give_up")) {
+        order_give_up(&order, out);
 #elif PART_HAS(LEADER)
     } else if (text_is(name, "lead")) {
         order_lead(&order, number_in(event, "epoch"));
@@ -98,10 +100,6 @@ static bool pass_event(struct text name, const struct json_object *event, struct
         order_hear(&order, number_in(event, "epoch"), number_in(event, "seq"), out);
     } else if (text_is(name, "install")) {
         return order_install(&order, number_in(event, "epoch"), number_in(event, "seq"), out);
-#endif
-#if PART_HAS(NUMBERS)
-    } else if (text_is(name, "give_up")) {
-        order_give_up(&order, out);
 #endif
     }
     return false;

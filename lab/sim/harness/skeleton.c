@@ -35,6 +35,10 @@ bool order_install(struct order *order, int64_t seq, struct actions *out)
 {
     return false;
 }
+
+void order_give_up(struct order *order, struct actions *out)
+{
+}
 #elif PART_HAS(LEADER)
 void order_lead(struct order *order, int64_t epoch)
 {
@@ -47,11 +51,5 @@ void order_hear(struct order *order, int64_t epoch, int64_t seq, struct actions 
 bool order_install(struct order *order, int64_t epoch, int64_t seq, struct actions *out)
 {
     return false;
-}
-#endif
-
-#if PART_HAS(NUMBERS)
-void order_give_up(struct order *order, struct actions *out)
-{
 }
 #endif

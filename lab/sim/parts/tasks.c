@@ -38,7 +38,10 @@ static struct try_task task_of_part(const struct part_plan *plan)
 
     if (sim_has(HAS_NUMBERS)) {
         task.faults |= TRY_BIT(TRY_CRASHES) | TRY_BIT(TRY_GAP);
-        task.functions |= TRY_BIT(RULE_HEAR) | TRY_BIT(RULE_INSTALL) | TRY_BIT(RULE_GIVE_UP);
+        task.functions |= TRY_BIT(RULE_HEAR) | TRY_BIT(RULE_INSTALL);
+    }
+    if (sim_has(HAS_SEQUENCER)) {
+        task.functions |= TRY_BIT(RULE_GIVE_UP);
     }
     if (sim_has(HAS_LEADER)) {
         task.faults |= TRY_BIT(TRY_TWO_LEADERS);

@@ -39,12 +39,12 @@ BUGS = {
         "numbers anew after a lost connection": ["if (another_sequencer_ran(process))", "if (1)"],
         "ignores another sequencer's numbers": ["if (another_sequencer_ran(process))", "if (0)"],
         "takes the history for confirmed": [
-            "sequence_add(&process->sequence, message, false);",
-            "sequence_add(&process->sequence, message, true);",
+            "history_add(&process->history, message, false);",
+            "history_add(&process->history, message, true);",
         ],
         "forgets commands that came before its queue": ["submit_early(node);", ""],
         "installs a state in the rule only": ["replica_install(&node->replica, note);", ""],
-        "gives up while the sequencer is down": ["connected && !sequencer_is_down(node)", "connected"],
+        "gives up while the sequencer is down": ["!sequencer_is_down(node) && !fault", "!fault"],
     },
     PARTE4: {
         "records nothing": ["actions_add(out, ACTION_RECORD, update);", ""],

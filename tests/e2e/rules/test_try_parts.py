@@ -227,7 +227,12 @@ def test_every_function_is_called_or_named():
     assert status == 2 and "order_give_up()" in out, out
     assert try_rule("parte3", (skip_gap, ""))[0] == 1
     assert json.loads(lab("try", "parte3", "--json")[1])["never_called"] == []
-    assert json.loads(lab("try", "parte4", "--json")[1])["never_called"] == ["order_give_up"]
+    assert json.loads(lab("try", "parte4", "--json")[1])["never_called"] == []
+
+
+def test_a_rule_of_parte4_may_still_define_order_give_up():
+    function = "void order_give_up(struct order *order, struct actions *out) { order_tick(order, 0, out); }"
+    assert try_rule("parte4", ("void order_free(", function + "void order_free("))[0] == 0
 
 
 DELIVER = "actions_add(out, ACTION_DELIVER, message);"

@@ -1,36 +1,36 @@
-/* The part of the total order that the broker is known to have; see sequence.c. */
-#ifndef ORDEM_SEQUENCE_H
-#define ORDEM_SEQUENCE_H
+/* The part of the total order that the broker is known to have; see history.c. */
+#ifndef ORDEM_SEQUENCER_HISTORY_H
+#define ORDEM_SEQUENCER_HISTORY_H
 
 #include "sequencer.h"
 
 #define SEQUENCER_HISTORY_MAX 4096 /* length of the broker's history queue */
 
 /* Initialise with zeros. */
-struct sequence {
+struct history {
     int64_t last_seq;                            /* the highest number that the broker has */
     struct message *last[SEQUENCER_HISTORY_MAX]; /* a ring indexed by seq; holds references */
     bool safe[SEQUENCER_HISTORY_MAX];            /* the broker confirmed the command, so all queues have it */
 };
 
 /* Records a numbered command and takes a reference. `safe`: the broker confirmed it. */
-void sequence_add(struct sequence *sequence, struct message *message, bool safe);
+void history_add(struct history *history, struct message *message, bool safe);
 
 /* Returns the command with that number, or NULL. The caller gets no reference. */
-struct message *sequence_find(const struct sequence *sequence, int64_t seq);
+struct message *history_find(const struct history *history, int64_t seq);
 
 /* Returns the numbered command with that UUID if it may have reached only the history queue, else NULL. */
-struct message *sequence_find_unsafe(const struct sequence *sequence, const struct sequencer *sequencer,
-                                     struct text message_uuid);
+struct message *history_find_unsafe(const struct history *history, const struct sequencer *sequencer,
+                                    struct text message_uuid);
 
 /* `own` is an unconfirmed command of this sequencer. True if the history has another command under its
  * number, or has the same command under another number. `sequencer` must have seen the whole history. */
-bool sequence_contradicts(const struct sequence *sequence, const struct sequencer *sequencer,
-                          const struct message *own);
+bool history_contradicts(const struct history *history, const struct sequencer *sequencer,
+                         const struct message *own);
 
 /* Resets `sequencer` to the commands that the broker has. */
-void sequence_restore(const struct sequence *sequence, struct sequencer *sequencer);
+void history_restore(const struct history *history, struct sequencer *sequencer);
 
-void sequence_free(struct sequence *sequence);
+void history_free(struct history *history);
 
 #endif

@@ -1,0 +1,68 @@
+/* The last numbered commands that the broker has confirmed or holds in its history queue. The sequencer uses
+ * them to restore its counter, to replay commands, and to detect that another sequencer has run. No I/O. */
+#include "history.h"
+
+void history_add(struct history *history, struct message *message, bool safe)
+{
+    size_t at = (size_t)(message->seq % SEQUENCER_HISTORY_MAX);
+    struct message **place = &history->last[at];
+
+    if (*place == NULL || (*place)->seq < message->seq) {
+        message_unref(*place);
+        *place = message_ref(message);
+        history->safe[at] = safe;
+    } else if ((*place)->seq == message->seq) {
+        history->safe[at] = history->safe[at] || safe;
+    }
+    if (message->seq > history->last_seq) {
+        history->last_seq = message->seq;
+    }
+}
+
+struct message *history_find(const struct history *history, int64_t seq)
+{
+    struct message *message = history->last[seq % SEQUENCER_HISTORY_MAX];
+
+    return message != NULL && message->seq == seq ? message : NULL;
+}
+
+struct message *history_find_unsafe(const struct history *history, const struct sequencer *sequencer,
+                                    struct text message_uuid)
+{
+    int64_t seq;
+
+    if (!recent_find(&sequencer->ordered, message_uuid, &seq) || history->safe[seq % SEQUENCER_HISTORY_MAX]) {
+        return NULL;
+    }
+    return history_find(history, seq);
+}
+
+bool history_contradicts(const struct history *history, const struct sequencer *sequencer,
+                         const struct message *own)
+{
+    const struct message *in_history = history_find(history, own->seq);
+    int64_t seq;
+
+    if (in_history != NULL && !text_equal(in_history->message_uuid, own->message_uuid)) {
+        return true;
+    }
+    return !recent_find(&sequencer->ordered, own->message_uuid, &seq) || seq != own->seq;
+}
+
+void history_restore(const struct history *history, struct sequencer *sequencer)
+{
+    sequencer_free(sequencer);
+    sequencer_init(sequencer);
+    for (size_t i = 0; i < SEQUENCER_HISTORY_MAX; i++) {
+        if (history->last[i] != NULL) {
+            sequencer_remember(sequencer, history->last[i]);
+        }
+    }
+}
+
+void history_free(struct history *history)
+{
+    for (size_t i = 0; i < SEQUENCER_HISTORY_MAX; i++) {
+        message_unref(history->last[i]);
+    }
+}
