@@ -54,6 +54,10 @@ struct request *replica_add_request(struct replica *replica, struct grpc_call *c
 struct request *replica_find_request(const struct replica *replica, const struct message *message)
 {
     struct request *request;
+
+    if (message->command_type == COMMAND_RULE) {
+        return NULL; /* it has no id */
+    }
     HASH_FIND(hh, replica->requests_by_uuid, message->message_uuid.bytes, message->message_uuid.length,
               request);
     return request;

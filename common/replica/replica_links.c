@@ -136,10 +136,16 @@ int replica_open_links(struct replica *replica, const struct amqp_step *publishe
 
 #define SEQ_MAX (INT64_MAX / 2) /* the rules add to a number without checking for overflow */
 
-static struct message *decode_command(struct text body, bool ordered, struct error *error)
+static struct message *decode_command(const struct replica *replica, struct text body, bool ordered,
+                                      struct error *error)
 {
     struct message *message = message_decode(body, MESSAGE_STREAM_MAX, error);
 
+    if (message != NULL && message->command_type == COMMAND_RULE && replica->group.control != NULL) {
+        error_set(error, ERROR_FIELD_VALUE, "only parts 1 and 2 accept the command_type RULE");
+        message_unref(message);
+        return NULL;
+    }
     if (message == NULL || !ordered) {
         return message;
     }
@@ -163,7 +169,7 @@ struct message *replica_decode(struct replica *replica, const struct amqp_delive
     bool is_note = text_is(delivery->queue, replica->control_queue);
     char queue[REPLICA_NAME_MAX];
     struct error error;
-    struct message *message = is_note ? NULL : decode_command(delivery->body, ordered, &error);
+    struct message *message = is_note ? NULL : decode_command(replica, delivery->body, ordered, &error);
 
     if (message != NULL) {
         return message;

@@ -64,7 +64,9 @@ static void add_message(const struct story_line *line, struct buffer *out)
 {
     if (line->value[0] != '\0') {
         buffer_add_format(out, " SET %s=\"%s\"", line->key, line->value);
-    } else if (line->sender[0] != '\0' && line->stamp[0] == '\0') {
+    } else if (line->between_rules) {
+        buffer_add_string(out, _(" the rule's message"));
+    } else if (line->sender[0] != '\0') {
         buffer_add_string(out, _(" a message"));
     }
     if (line->stamp[0] != '\0') {
@@ -227,7 +229,7 @@ static bool is_repeated(const struct story *story, const struct story_line *line
 /* If the story is too long, the lines of the lowest rank are left out first. */
 enum line_rank {
     RANK_NEVER_SHOWN,
-    RANK_BACKGROUND, /* messages between rules, pauses and answers */
+    RANK_BACKGROUND, /* pauses, answers, and messages between rules that cause no delivery */
     RANK_IDLE_RECEIPT,
     RANK_DECISION,
     RANK_ESSENTIAL,
@@ -239,12 +241,16 @@ static enum line_rank rank_line(const struct story *story, size_t at, const stru
     bool involved = is_involved(verdict, line->node);
     bool has_effect = at + 1 < story->count && strcmp(line[1].node, line->node) == 0 &&
                       is_event(&line[1], "send deliver hold discard");
+    bool causes_delivery = has_effect && is_event(line, "receive") && is_event(&line[1], "deliver");
 
     if (line->marked) {
         return RANK_ESSENTIAL;
     }
     if (is_event(line, "request") || asks_for_commands(line)) {
         return RANK_NEVER_SHOWN;
+    }
+    if (line->between_rules && involved && (causes_delivery || is_event(line, "loss duplicate"))) {
+        return RANK_DECISION;
     }
     if (line->between_rules || is_event(line, "pause resume ok")) {
         return involved || is_event(line, "ok") ? RANK_BACKGROUND : RANK_NEVER_SHOWN;

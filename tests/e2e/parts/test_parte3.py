@@ -279,6 +279,7 @@ def test_malformed_messages_are_discarded_and_not_delivered_again():
     with group() as store:
         sequencer, nodes = start_all(store, 1)
         bad = [b"{not json", b"", b"[]", json.dumps({"command_type": "SET"}).encode(), b"\xff" * 10]
+        bad.append(json.dumps({"command_type": "RULE", "sender_id": "node9", "stamp": [1]}))
         stranger = Stranger(store.broker)
         for body in bad:
             stranger.publish("", store.name("kv3_to_sequencer"), body)

@@ -195,20 +195,21 @@ class Rule(ordem.Rule):
 
 def long_rules_may_talk_to_each_other():
     """Stamps and a rule's own messages reach the other rules, but never a store."""
-    with tempfile.TemporaryDirectory() as folder:
-        program = write_program(folder, SENDS_ITS_OWN_MESSAGES)
-        status, guarantees = try_program("parte2", program)
-        assert status == 0 and guarantees["delivery"]["outcome"] == "holds", guarantees
+    for part in ("parte1", "parte2"):
+        with tempfile.TemporaryDirectory() as folder:
+            program = write_program(folder, SENDS_ITS_OWN_MESSAGES)
+            status, guarantees = try_program(part, program)
+            assert status == 0 and guarantees["delivery"]["held"] > 0, guarantees
 
-        status, text, err = lab(
-            "run",
-            "parte2",
-            *("--program", program),
-            *"--ops 60 --expect delivery,fifo".split(),
-            *("--out", os.path.join(folder, "run")),
-            AMQP_URL=shared_broker().url,
-        )
-        assert status == 0, text + err
+            status, text, err = lab(
+                "run",
+                part,
+                *("--program", program),
+                *"--ops 60 --expect delivery,fifo".split(),
+                *("--out", os.path.join(folder, "run")),
+                AMQP_URL=shared_broker().url,
+            )
+            assert status == 0, text + err
 
 
 # No sanitizer: most of the time goes into students' programs and simulations, which are built without one.

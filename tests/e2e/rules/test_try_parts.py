@@ -259,6 +259,34 @@ def test_a_rule_may_send_a_command_twice():
     assert status == 0, guarantees
 
 
+# A node holds a command until the next acknowledgement arrives. That gives no total order.
+WAITS_FOR_AN_ACKNOWLEDGEMENT = """
+    static struct actions held;
+    if (message->command_type == COMMAND_RULE) {
+        for (size_t i = 0; i < held.count; i++) {
+            actions_add(out, ACTION_DELIVER, held.items[i].message);
+        }
+        actions_clear(&held);
+        return;
+    }
+    struct message *acknowledgement = stamp_alone(order->options.node_id, &(int64_t){7}, 1);
+    actions_add(&held, ACTION_HOLD, message);
+    actions_add(out, ACTION_HOLD, message);
+    actions_add(out, ACTION_SEND, acknowledgement);
+    message_unref(acknowledgement);
+"""
+
+
+def test_a_story_shows_held_commands_and_the_acknowledgements_that_release_them():
+    stamps = ('#include "order.h"', '#include "order.h"\n#include "common/stamp.h"')
+    for part in ("parte1", "parte2"):
+        with changed_rule(
+            f"{FOLDERS[part]}/order.c", stamps, (DELIVER, WAITS_FOR_AN_ACKNOWLEDGEMENT)
+        ) as path:
+            status, out, _ = lab("try", part, "--rule", path)
+        assert status < 2 and "holds back SET" in out and "receives the rule's message [7]" in out, out
+
+
 def test_a_random_rule_gets_no_verdict():
     # The lab refuses the first condition at once, and the second when it repeats a run.
     for condition in ("rand() != 0", "mrand48() % 500 != 0"):

@@ -1,0 +1,37 @@
+#include "common/log/trigger.h"
+
+static void log_trigger(struct log *log, const char *reason)
+{
+    if (log_begin(log, LOG_DEBUG, "trigger")) {
+        log_string(log, "reason", reason);
+        log_end(log);
+    }
+}
+
+/* Returns the message of the first action of that type, or NULL. */
+static const struct message *find_first(const struct actions *actions, enum action_type type)
+{
+    for (size_t i = 0; i < actions->count; i++) {
+        if (actions->items[i].type == type) {
+            return actions->items[i].message;
+        }
+    }
+    return NULL;
+}
+
+void trigger_log_submit(struct log *log, const struct message *command, const struct actions *actions)
+{
+    const struct message *sent = find_first(actions, ACTION_SEND);
+    bool sends_command = sent != NULL && text_equal(sent->message_uuid, command->message_uuid);
+
+    if (!sends_command && find_first(actions, ACTION_REFUSE) == NULL) {
+        log_trigger(log, "submit");
+    }
+}
+
+void trigger_log_timer(struct log *log, const struct actions *actions)
+{
+    if (find_first(actions, ACTION_SEND) != NULL || find_first(actions, ACTION_DELIVER) != NULL) {
+        log_trigger(log, "timer");
+    }
+}
