@@ -134,6 +134,14 @@ static int forward(struct chat_broker *broker, const struct text *frames, size_t
     return 0;
 }
 
+/* Idle clients keep checking for missed posts. Without a server, their checks would fill the queue. */
+static bool is_check_that_must_wait(struct chat_broker *broker, struct text request)
+{
+    return broker->servers.waiting_count > 0 &&
+           process_decode(&broker->process, CHAT_REQUEST, request, NULL) == 0 &&
+           chat_message_is_check(&broker->process.received);
+}
+
 static void on_request(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct chat_broker *broker = container_of(socket, struct chat_broker, clients);
@@ -142,6 +150,8 @@ static void on_request(struct zmq_socket *socket, const struct text *frames, siz
     if (check(frames, count, &error) != 0) {
         process_discard(&broker->process, &error, "a client");
         refuse(broker, frames, count, error.text, false);
+    } else if (is_check_that_must_wait(broker, frames[count - 1])) {
+        refuse(broker, frames, count, CHAT_NO_SERVER, false);
     } else if (forward(broker, frames, count, &error) != 0) {
         if (log_limit_admit(&broker->refusals, uv_now(&broker->process.runtime.loop))) {
             log_say(&broker->process.log, LOG_WARNING, "discard", "a question is refused: %s", error.text);

@@ -7,7 +7,7 @@
  * the servers' memory. libzmq keeps them at the proxy, without a limit, while the client is connected.
  *
  * A slow subscriber loses publications once ZMQ_HIGH_WATER of them are queued for it. Other subscribers are
- * not affected. The slow one can fetch the missed messages with `history`.
+ * not affected. Our client fetches the missed messages from the history (rules/reader.c).
  *
  * The proxy also remembers the id of a shared volume, for servers that start (server/server_volume.c). */
 #include "common/base/container_of.h"

@@ -9,7 +9,7 @@
 #include "common/system/clock.h"
 #include "common/term/line_queue.h"
 #include "common/term/prompt.h"
-#include "parte5-chat/client/session.h"
+#include "parte5-chat/client/feed.h"
 #include "parte5-chat/wire/chat_message_change.h"
 #include "parte5-chat/wire/refusal.h"
 
@@ -49,6 +49,7 @@ static const struct verb verbs[] = {
 struct chat_console {
     struct chat_process process;
     struct chat_session session;
+    struct chat_feed feed;
     struct prompt prompt;
     struct line_queue lines; /* the lines that wait to be run */
     bool ended, failed;
@@ -542,16 +543,17 @@ static void set_clock(struct chat_console *client, int64_t server_ms)
 /* Switches the user, and unsubscribes from the previous user's private messages. "" logs out. */
 static void switch_user(struct chat_console *client, struct text user)
 {
-    session_unsubscribe(&client->session, text_of(client->user));
-    text_copy(client->user, sizeof client->user, user);
-    session_subscribe(&client->session, user);
+    if (!text_is(user, client->user)) {
+        feed_unsubscribe(&client->feed, text_of(client->user));
+        text_copy(client->user, sizeof client->user, user);
+    }
 }
 
 /* A person who posts expects to see the channel's posts. */
 static void explain_join(struct chat_console *client)
 {
     const char *quote = strchr(client->subject, ' ') != NULL ? "\"" : "";
-    bool has_joined = session_is_subscribed(&client->session, text_of(client->subject));
+    bool has_joined = feed_is_subscribed(&client->feed, text_of(client->subject));
 
     if (!has_joined && !client->has_explained_join && isatty(STDOUT_FILENO)) {
         client->has_explained_join = true;
@@ -565,10 +567,11 @@ static void confirm_write(struct chat_console *client, const struct chat_message
 {
     if (answer->service == SERVICE_LOGIN) {
         switch_user(client, text_of(client->subject));
+        feed_subscribe(&client->feed, text_of(client->subject), answer);
     } else if (answer->service == SERVICE_SUBSCRIBE) {
-        session_subscribe(&client->session, text_of(client->subject));
+        feed_subscribe(&client->feed, text_of(client->subject), answer);
     } else if (answer->service == SERVICE_LEAVE) {
-        session_unsubscribe(&client->session, text_of(client->subject));
+        feed_unsubscribe(&client->feed, text_of(client->subject));
     }
     prompt_answer(&client->prompt, "OK\n");
     if (answer->service == SERVICE_LOGIN && client->has_extra_words && answer->token.length == 0) {
@@ -636,14 +639,14 @@ static void on_answer(struct chat_session *session, const struct chat_message *a
     run_queued_lines(client);
 }
 
-static void on_publication(struct chat_session *session, const struct chat_message *publication)
+static void on_post(struct chat_feed *feed, const struct change *post)
 {
-    struct chat_console *client = container_of(session, struct chat_console, session);
+    struct chat_console *client = container_of(feed, struct chat_console, feed);
 
-    if (publication->receiver.length > 0) {
-        show_private_message(client, publication->receiver, publication->source, publication->message);
+    if (post->type == CHANGE_MESSAGE) {
+        show_private_message(client, post->target, post->user, post->body);
     } else {
-        show_message(client, publication->channel, publication->user, publication->message);
+        show_message(client, post->target, post->user, post->body);
     }
 }
 
@@ -667,9 +670,17 @@ static void on_notice(struct chat_session *session, const char *sentence)
     hint(container_of(session, struct chat_console, session), "%s", sentence);
 }
 
+static void on_feed_notice(struct chat_feed *feed, const char *sentence)
+{
+    hint(container_of(feed, struct chat_console, feed), "%s", sentence);
+}
+
 static void on_tick(struct chat_process *process, uint64_t now_ms)
 {
-    session_tick(&container_of(process, struct chat_console, process)->session, now_ms);
+    struct chat_console *client = container_of(process, struct chat_console, process);
+
+    feed_tick(&client->feed, now_ms);
+    session_tick(&client->session, now_ms);
 }
 
 static void on_leave(struct chat_process *process)
@@ -681,16 +692,15 @@ int client_main(void)
 {
     static struct chat_console client = {
         .process = {.role = "client", .quiet = true, .on_tick = on_tick, .on_leave = on_leave},
-        .session = {.on_answer = on_answer,
-                    .on_publication = on_publication,
-                    .on_wait = on_wait,
-                    .on_notice = on_notice},
+        .session = {.on_answer = on_answer, .on_wait = on_wait, .on_notice = on_notice},
+        .feed = {.on_post = on_post, .on_notice = on_feed_notice},
         .prompt = {.on_line = on_line, .on_secret = on_secret, .on_refused = on_refused, .on_end = on_end}};
     struct chat_process *process = &client.process;
     struct error error;
 
     process_open(process);
     session_open(&client.session, process);
+    feed_open(&client.feed, &client.session);
     int code = prompt_open(&client.prompt, &process->runtime.loop, &process->log, "chat", &error);
     if (code == 0 && client.prompt.source == PROMPT_NONE) {
         code = error_set(&error, ERROR_COMMAND,
@@ -702,6 +712,7 @@ int client_main(void)
         prompt_answer(&client.prompt, "%s\n", _("chat: type help for the commands"));
     }
     process_run(process);
+    feed_free(&client.feed);
     session_free(&client.session);
     line_queue_free(&client.lines);
     change_unref(client.write);

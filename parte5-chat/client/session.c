@@ -2,14 +2,10 @@
 
 #include "common/base/container_of.h"
 #include "common/base/words.h"
-#include "common/memory.h"
 #include "common/system/clock.h"
 #include "parte5-chat/wire/refusal.h"
 
-#include <stdlib.h>
-
 #define WAIT_FOR_PRIMARY_MS 200
-#define WAIT_FOR_PROXY_MS   3000 /* for the first connection, after the first subscription */
 #define REQUEST_ROOM        4096 /* bytes; avoids a realloc that would leave a copy of a password */
 
 /* ---- requests ---- */
@@ -62,7 +58,7 @@ int session_ask(struct chat_session *session, struct chat_message *request, stru
     return code;
 }
 
-static void tick_request(struct chat_session *session, uint64_t now_ms)
+void session_tick(struct chat_session *session, uint64_t now_ms)
 {
     if (!session->asking) {
         return;
@@ -158,128 +154,6 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
     session->on_answer(session, received);
 }
 
-/* ---- publications ---- */
-
-/* Returns the index of a subscription, or their count. */
-static size_t find_topic(const struct chat_session *session, struct text topic)
-{
-    size_t i = 0;
-
-    while (i < session->topic_count && !text_is(topic, session->topics[i])) {
-        i++;
-    }
-    return i;
-}
-
-bool session_is_subscribed(const struct chat_session *session, struct text topic)
-{
-    return find_topic(session, topic) < session->topic_count;
-}
-
-void session_subscribe(struct chat_session *session, struct text topic)
-{
-    if (name_check(topic, "topic", NULL) != 0 || session_is_subscribed(session, topic)) {
-        return;
-    }
-    if (zmq_socket_subscribe(&session->publications, topic, NULL) == 0) {
-        char *name = *memory_add(session->topics, session->topic_count, session->topic_capacity);
-        text_copy(name, sizeof *session->topics, topic);
-    }
-}
-
-void session_unsubscribe(struct chat_session *session, struct text topic)
-{
-    size_t index = find_topic(session, topic);
-
-    if (index < session->topic_count) {
-        (void)zmq_socket_unsubscribe(&session->publications, topic, NULL);
-        session->topic_count--;
-        memmove(session->topics[index], session->topics[session->topic_count], sizeof *session->topics);
-    }
-}
-
-/* Decodes a publication into the process's `received`. */
-static int read_publication(struct chat_session *session, const struct text *frames, size_t count,
-                            struct error *error)
-{
-    if (count == 1) {
-        return error_set(error, ERROR_FIELD_VALUE, "it is one frame, but the topic needs a frame of its own");
-    }
-    int code = process_decode(session->process, CHAT_REQUEST, frames[count - 1], error);
-    if (code != 0) {
-        return code;
-    }
-    process_follow(session->process, frames[count - 1]);
-    /* Third-party servers may publish a message under the service of its request. */
-    enum chat_service service = session->process->received.service;
-    bool is_post = service == SERVICE_PUBLICATION || service == SERVICE_PUBLISH;
-    bool is_private = service == SERVICE_PRIVATE_MESSAGE || service == SERVICE_MESSAGE;
-    if (!is_post && !is_private) {
-        return error_set(error, ERROR_FIELD_VALUE, "its service is \"%s\"", chat_service_name(service));
-    }
-    return 0;
-}
-
-/* Tells the user once about each run of publications with the same fault. */
-static void report_unshown(struct chat_session *session, const struct error *why)
-{
-    process_discard(session->process, why, "a server");
-    if (strcmp(why->text, session->unshown.text) != 0) {
-        session->unshown = *why;
-        session->on_notice(session, STRING_OF(_("a publication cannot be shown: %s"), why->words));
-        session->on_notice(session, _("this client reads two frames: the topic, and a map such as"));
-        session->on_notice(session,
-                           "{\"service\":\"publication\",\"data\":{\"user\":…,\"channel\":…,\"message\":…}}");
-    }
-}
-
-static void on_publication(struct zmq_socket *socket, const struct text *frames, size_t count)
-{
-    struct chat_session *session = container_of(socket, struct chat_session, publications);
-    struct error error;
-
-    /* libzmq also delivers topics that only begin with a subscription. */
-    if (count > 1 && !session_is_subscribed(session, frames[0])) {
-        return;
-    }
-    if (read_publication(session, frames, count, &error) == 0) {
-        session->on_publication(session, &session->process->received);
-    } else {
-        report_unshown(session, &error);
-    }
-}
-
-/* The proxy keeps no publications for a client that is away. So a subscriber is told when it has no
- * connection, and when it has one again. */
-static void tick_proxy(struct chat_session *session, uint64_t now_ms)
-{
-    struct zmq_connections connection = zmq_socket_connections(&session->publications);
-    bool was_lost = connection.losses > session->proxy_losses;
-
-    session->proxy_losses = connection.losses;
-    if (session->topic_count == 0) {
-        session->proxy_due_ms = now_ms + WAIT_FOR_PROXY_MS;
-        return;
-    }
-    bool is_missing = was_lost || (!connection.is_up && now_ms >= session->proxy_due_ms);
-    if (is_missing && !session->reported_proxy) {
-        session->reported_proxy = true;
-        session->on_notice(session, STRING_OF(_("no proxy at %s (PROXY): messages do not arrive"),
-                                              config_text("PROXY", SESSION_PROXY)));
-    }
-    if (connection.is_up && session->reported_proxy) {
-        session->reported_proxy = false;
-        session->on_notice(session,
-                           _("connected to the proxy: history shows the messages that you have missed"));
-    }
-}
-
-void session_tick(struct chat_session *session, uint64_t now_ms)
-{
-    tick_proxy(session, now_ms);
-    tick_request(session, now_ms);
-}
-
 /* ---- opening and closing ---- */
 
 void session_open(struct chat_session *session, struct chat_process *process)
@@ -289,24 +163,16 @@ void session_open(struct chat_session *session, struct chat_process *process)
     const struct zmq_options requests = {.type = ZMQ_DEALER,
                                          .immediate = true,
                                          .outage_ms = PROCESS_OUTAGE_MS};
-    /* Without a limit, a socket that only receives never notices that its connection is dead. */
-    const struct zmq_options publications = {.type = ZMQ_SUB,
-                                             .outage_ms = PROCESS_PUBLICATIONS_OUTAGE_MS,
-                                             .is_watched = true};
 
     session->process = process;
     session->encoding = (enum chat_encoding)process_read_choice(process, "ENCODING", encodings);
     session->timeout_ms = (uint64_t)process_read_int(process, "REQUEST_TIMEOUT_MS", 10, 3600000, 1000);
-    session->proxy_due_ms = clock_monotonic_ms() + WAIT_FOR_PROXY_MS;
     session->requests.on_message = on_answer;
-    session->publications.on_message = on_publication;
     process_connect(process, &session->requests, requests, "BROKER", SESSION_BROKER);
-    process_connect(process, &session->publications, publications, "PROXY", SESSION_PROXY);
 }
 
 void session_free(struct chat_session *session)
 {
-    free(session->topics);
     explicit_bzero(&session->token, sizeof session->token);
     buffer_free(&session->request);
 }

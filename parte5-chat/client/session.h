@@ -1,4 +1,4 @@
-/* A client's connection to the chat: one request at a time with retries, and its subscriptions. */
+/* A client's requests: one at a time, with retries. */
 #ifndef ORDEM_CHAT_SESSION_H
 #define ORDEM_CHAT_SESSION_H
 
@@ -7,21 +7,13 @@
 #include "parte5-chat/secrets/tokens.h"
 
 #define SESSION_BROKER "127.0.0.1:5555" /* the default of BROKER */
-#define SESSION_PROXY  "127.0.0.1:5558" /* the default of PROXY */
-#define SESSION_TRIES  10               /* time-outs before a request is given up */
+#define SESSION_TRIES  10               /* timeouts before a request is given up */
 
 struct chat_session {
     struct chat_process *process; /* not owned */
     struct zmq_socket requests;   /* ZMQ_DEALER at the broker: [][request], [][answer] */
-    struct zmq_socket publications;
     enum chat_encoding encoding;
-    uint64_t timeout_ms;                 /* the time until a retry */
-    char (*topics)[NAME_MAX_LENGTH + 1]; /* the subscriptions; owned */
-    size_t topic_count, topic_capacity;
-    uint64_t proxy_due_ms; /* a proxy that is still missing at this time is reported */
-    uint64_t proxy_losses; /* the lost connections to it that were seen so far */
-    bool reported_proxy;   /* the user was told that it is missing */
-    struct error unshown;  /* why the last unreadable publication was not shown */
+    uint64_t timeout_ms; /* the time until a retry */
 
     bool asking;
     struct uuid request_id; /* the same in every retry */
@@ -33,27 +25,21 @@ struct chat_session {
     uint64_t asked_us;       /* the time of the first attempt, by the monotonic clock */
     struct token token;      /* from the last login; "" without passwords */
 
-    /* `answer` is NULL after the last time-out. The callback may send the next request. */
+    /* `answer` is NULL after the last timeout. The callback may send the next request. */
     void (*on_answer)(struct chat_session *, const struct chat_message *answer);
-    void (*on_publication)(struct chat_session *, const struct chat_message *publication); /* may be NULL */
     /* Called once for a request that has timed out for the first time. May be NULL. */
     void (*on_wait)(struct chat_session *, bool reached_broker);
     /* Gets a sentence for the user about a subscription. Needed only with subscriptions. */
     void (*on_notice)(struct chat_session *, const char *sentence);
 };
 
-/* Reads BROKER, PROXY, ENCODING and REQUEST_TIMEOUT_MS, and connects, or exits. The caller has set the
+/* Reads BROKER, ENCODING and REQUEST_TIMEOUT_MS, and connects, or exits. The caller has set the
  * callbacks. */
 void session_open(struct chat_session *session, struct chat_process *process);
 
 /* Sends a request; no other may be pending. Sets its timestamp, clock and token, and its id unless it has
  * one. ERROR_TOO_LONG. */
 int session_ask(struct chat_session *session, struct chat_message *request, struct error *error);
-
-/* Ignores a topic that is not a valid name. */
-void session_subscribe(struct chat_session *session, struct text topic);
-void session_unsubscribe(struct chat_session *session, struct text topic);
-bool session_is_subscribed(const struct chat_session *session, struct text topic);
 
 void session_tick(struct chat_session *session, uint64_t now_ms);
 

@@ -14,10 +14,9 @@
 #define PROCESS_ENDPOINT_MAX (TARGET_HOST_MAX + 20)
 #define PROCESS_LINGER_MS    1000 /* how long the last messages may take to leave at exit */
 
-/* How long a connection outlasts a network outage. Requests are repeated on the next connection. Publications
- * are lost with theirs, so it waits longer. */
-#define PROCESS_OUTAGE_MS              6000
-#define PROCESS_PUBLICATIONS_OUTAGE_MS 60000
+/* How long a connection outlasts a network outage. After that, TCP retransmits too rarely, and a new
+ * connection is faster. Clients repeat their requests, and fetch the posts that they have missed. */
+#define PROCESS_OUTAGE_MS 6000
 
 /* The reference server's name in NET_PARTITION, whatever its NODE_ID. */
 #define NAME_OF_REFERENCE "reference"
@@ -115,8 +114,8 @@ bool process_receive(struct chat_process *process, enum chat_direction direction
                      const char *from);
 
 /* Logs an outgoing message as the debug event `send`. Its receiver logs `receive` with the same `message_id`,
- * a digest of the bytes. Heartbeats, pings and their acknowledgements are left out, so an idle chat logs
- * nothing. */
+ * a digest of the bytes. Heartbeats, pings, clients' checks and their answers are left out, so an idle chat
+ * logs nothing. */
 void process_trace_sent(struct chat_process *process, const struct chat_message *message, struct text bytes);
 
 /* ---- roles ---- */

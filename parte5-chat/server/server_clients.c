@@ -15,6 +15,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <utlist.h>
 
 #define HISTORY_DEFAULT 50
@@ -61,17 +62,57 @@ static void refuse(struct server *server, const struct client_request *request, 
     reply(server, request, &refusal);
 }
 
-static void add_history(const struct chat *chat, const struct chat_message *request,
+/* Returns the channel or the user whose history is requested, or NULL. */
+static const struct chat_topic *topic_of(const struct chat *chat, const struct chat_message *request)
+{
+    if (request->channel.length > 0) {
+        return chat_find(chat->channels, request->channel);
+    }
+    return chat_find(chat->users, request->user);
+}
+
+/* Counts the changes that follow the one with this id; all of them if none has it. */
+static size_t count_after(struct change *const *changes, size_t count, struct text id)
+{
+    size_t later = 0;
+
+    while (later < count && !text_equal(changes[count - 1 - later]->request_id, id)) {
+        later++;
+    }
+    return later;
+}
+
+/* The previous primary may have acknowledged more than its successor knows. So until its first change, a
+ * primary counts all that it has inherited. */
+static int64_t last_committed(const struct server *server)
+{
+    const struct replication *replication = &server->replication;
+
+    if (replication_leads(replication) && chat_last_epoch(&server->chat) < replication->epoch) {
+        return chat_last_seq(&server->chat);
+    }
+    return MIN(replication->committed, chat_last_seq(&server->chat));
+}
+
+static void add_history(const struct server *server, const struct chat_message *request,
                         struct chat_message *answer)
 {
+    const struct chat_topic *topic = topic_of(&server->chat, request);
     size_t limit = request->limit > 0 ? (size_t)request->limit : HISTORY_DEFAULT;
+    int64_t before = request->before;
     size_t count;
-    const struct chat_topic *topic = request->channel.length > 0 ? chat_find(chat->channels, request->channel)
-                                                                 : chat_find(chat->users, request->user);
-    struct change *const *changes = chat_history(topic, limit, request->before, &count);
-    size_t fits = history_that_fits(changes, count, request->encoding, CHAT_MESSAGE_MAX);
 
-    for (size_t i = count - fits; i < count; i++) {
+    if (chat_message_is_check(request)) { /* it replaces publications, so it gets only committed messages */
+        answer->committed = last_committed(server);
+        if (before == 0 || before > answer->committed) {
+            before = answer->committed + 1;
+        }
+    }
+    struct change *const *changes = chat_history(topic, limit, before, &count);
+    size_t fitting = history_that_fits(changes, count, request->encoding, CHAT_MESSAGE_MAX);
+    size_t wanted = count_after(changes, count, request->after_id);
+
+    for (size_t i = count - MIN(fitting, wanted); i < count; i++) {
         change_list_add(&answer->messages, changes[i]);
     }
     if (request->channel.length > 0 && topic == NULL) {
@@ -86,7 +127,7 @@ static void answer_read(struct server *server, const struct client_request *requ
     struct error error;
 
     if (message->service == SERVICE_HISTORY) {
-        add_history(&server->chat, message, &answer);
+        add_history(server, message, &answer);
     } else if (message->service == SERVICE_TIME) {
         answer.time = server_now_ms(server);
     } else if (message->service != SERVICE_USERS && message->service != SERVICE_CHANNELS) {
@@ -249,6 +290,10 @@ void server_answer_write(struct server *server, struct change *change)
     if (pending->login_user[0] != '\0') {
         answer.token = new_token(server, text_of(pending->login_user), &token);
     }
+    if (pending->has_client_id && (change->type == CHANGE_LOGIN || change->type == CHANGE_SUBSCRIBE)) {
+        answer.seq = change->seq; /* the client's reader starts here */
+        answer.after_id = id_before_change(&server->chat, change);
+    }
     server_send(server, &server->clients, pending->frames, pending->count, &answer, CHAT_ANSWER);
     server_depends_on(server, change->seq);
     forget_pending(server, pending);
@@ -309,13 +354,26 @@ static void forward_or_read(struct server *server, const struct client_request *
     }
 }
 
+/* A backup learns a little later than the primary that a message is committed. */
+static bool backup_can_answer(const struct server *server, const struct chat_message *read)
+{
+    if (chat_message_is_check(read)) {
+        size_t count;
+        struct change *const *last = chat_history(topic_of(&server->chat, read), 1, read->before, &count);
+        if (count > 0 && last[0]->seq > server->replication.committed) {
+            return false;
+        }
+    }
+    return replication_is_current(&server->replication, server_rules_ms(server));
+}
+
 static void answer_request(struct server *server, const struct client_request *request)
 {
     struct change change;
     bool writes = change_from_request(request->message, &change);
     bool leads = server_leads(server);
 
-    if (leads) {
+    if (leads && !chat_message_is_check(request->message)) { /* an idle chat needs no clock rounds */
         server_count_message(server);
     }
     if (request->message->service == SERVICE_REGISTER) {
@@ -326,7 +384,7 @@ static void answer_request(struct server *server, const struct client_request *r
         forward_or_refuse(server, request);
     } else if (request->forwarded && !leads) { /* a newer primary may have later changes */
         refuse(server, request, CHAT_NO_PRIMARY);
-    } else if (leads || replication_is_current(&server->replication, server_rules_ms(server))) {
+    } else if (leads || backup_can_answer(server, request->message)) {
         answer_read(server, request);
     } else {
         forward_or_read(server, request);

@@ -145,19 +145,14 @@ static struct change change_from_item(const struct chat_message *item)
 static int add_change(enum field_kind kind, const struct chat_message *item, struct change_list *changes,
                       struct error *error)
 {
-    struct change fields = change_from_item(item);
+    struct change fields = kind == FIELD_HISTORY ? change_from_publication(item) : change_from_item(item);
 
-    if (kind == FIELD_HISTORY) { /* the items of a history have the fields of publications */
-        bool is_private = item->source.bytes != NULL;
-        fields.type = is_private ? CHANGE_MESSAGE : CHANGE_PUBLISH;
-        fields.user = is_private ? item->source : item->user;
-        fields.target = is_private ? item->receiver : item->channel;
-        fields.body = item->message;
+    if (kind == FIELD_HISTORY) {
         if (fields.user.bytes == NULL) {
             return missing("user", error);
         }
         if (fields.target.bytes == NULL) {
-            return missing(is_private ? "dst" : "channel", error);
+            return missing(fields.type == CHANGE_MESSAGE ? "dst" : "channel", error);
         }
     }
     struct change *change = change_new(&fields);
@@ -651,6 +646,11 @@ void change_to_json(const struct change *change, struct buffer *out)
 }
 
 /* ---- answers ---- */
+
+bool chat_message_is_check(const struct chat_message *message)
+{
+    return message->service == SERVICE_HISTORY && (message->after_id.length > 0 || message->committed > 0);
+}
 
 struct chat_message chat_message_answer(const struct chat_message *request, enum chat_status status)
 {

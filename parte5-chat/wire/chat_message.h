@@ -142,6 +142,7 @@ struct chat_message {
     struct text message;   /* the text; in an answer, the reason of a refusal */
     int64_t limit, before; /* history: at most `limit` messages with a seq below `before` */
     struct text after;     /* users, channels: start after this name */
+    struct text after_id;  /* the request id of the previous message in a topic: see rules/reader.c */
 
     enum chat_status status;
     struct text description;
@@ -184,6 +185,9 @@ int chat_message_encode(const struct chat_message *message, enum chat_direction 
                         enum chat_encoding encoding, size_t limit, struct buffer *out, struct error *error);
 
 void chat_message_free(struct chat_message *message);
+
+/* Returns true for a request with which a client looks for missed messages, and for the answer to it. */
+bool chat_message_is_check(const struct chat_message *message);
 
 /* Return an answer with the service, the encoding and the id of the request. The texts are not copied. */
 struct chat_message chat_message_answer(const struct chat_message *request, enum chat_status status);

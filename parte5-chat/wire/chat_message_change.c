@@ -1,5 +1,7 @@
 #include "parte5-chat/wire/chat_message_change.h"
 
+#include "parte5-chat/rules/reader.h"
+
 #define OVERHEAD_MAX 512 /* bytes of an answer without its list, or of an item without its texts */
 
 /* ---- changes ---- */
@@ -38,6 +40,32 @@ struct chat_message message_from_change(const struct change *change)
         message.channel = change->target;
     }
     return message;
+}
+
+struct change change_from_publication(const struct chat_message *publication)
+{
+    bool is_private = publication->source.bytes != NULL;
+
+    return (struct change){.type = is_private ? CHANGE_MESSAGE : CHANGE_PUBLISH,
+                           .request_id = publication->request_id,
+                           .user = is_private ? publication->source : publication->user,
+                           .target = is_private ? publication->receiver : publication->channel,
+                           .body = publication->message,
+                           .timestamp_ms = publication->timestamp_ms,
+                           .clock = publication->clock,
+                           .seq = publication->seq,
+                           .epoch = publication->epoch};
+}
+
+struct text id_before_change(const struct chat *chat, const struct change *change)
+{
+    bool is_private = change->type == CHANGE_LOGIN || change->type == CHANGE_MESSAGE;
+    struct text name = change->type == CHANGE_LOGIN ? change->user : change->target;
+    const struct chat_topic *topic = chat_find(is_private ? chat->users : chat->channels, name);
+    size_t count;
+    struct change *const *previous = chat_history(topic, 1, change->seq, &count);
+
+    return count > 0 ? previous[0]->request_id : text_of(READER_NO_POST);
 }
 
 size_t history_that_fits(struct change *const *changes, size_t count, enum chat_encoding encoding,

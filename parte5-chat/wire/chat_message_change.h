@@ -13,6 +13,13 @@ bool change_from_request(const struct chat_message *request, struct change *fiel
 /* Returns the publication of a change for which change_is_message is true. Its topic is `target`. */
 struct chat_message message_from_change(const struct change *change);
 
+/* The inverse, also for an item of a history. */
+struct change change_from_publication(const struct chat_message *publication);
+
+/* Returns the `after_id` of a change: the id of the last earlier message in the topic that the change writes
+ * to, joins or logs in to. */
+struct text id_before_change(const struct chat *chat, const struct change *change);
+
 /* Returns how many of the newest changes fit into an answer of `limit` bytes. */
 size_t history_that_fits(struct change *const *changes, size_t count, enum chat_encoding encoding,
                          size_t limit);

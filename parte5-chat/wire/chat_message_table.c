@@ -18,6 +18,7 @@ const struct field chat_fields[FIELD_COUNT] = {
 #define BIT(code)    (UINT64_C(1) << FIELD_CODE_##code)
 #define ALWAYS       (BIT(TIMESTAMP) | BIT(CLOCK) | BIT(REQUEST_ID))
 #define ALL_ANSWERS  (BIT(STATUS) | BIT(DESCRIPTION) | BIT(OUTCOME))
+#define JOIN_PLACE   (BIT(SEQ) | BIT(AFTER_ID))
 #define NOTE         (BIT(FROM) | BIT(EPOCH) | BIT(SEQ) | BIT(LAST_EPOCH))
 #define NOTE_CHANGES (NOTE | BIT(AFTER_SEQ) | BIT(AFTER_EPOCH) | BIT(CHANGES))
 
@@ -41,7 +42,7 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
                                 .request = BIT(USER),
                                 .request_optional = BIT(PASSWORD),
                                 .answer = BIT(STATUS),
-                                .answer_optional = BIT(TOKEN),
+                                .answer_optional = BIT(TOKEN) | JOIN_PLACE,
                                 .says_sucesso = true};
     case SERVICE_REGISTER:
         return (struct service){"register", .request = BIT(USER) | BIT(PASSWORD), .answer = BIT(STATUS),
@@ -61,7 +62,7 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
                                 .request = BIT(CHANNEL),
                                 .request_optional = BIT(USER) | BIT(TOKEN),
                                 .answer = BIT(STATUS),
-                                .answer_optional = BIT(MESSAGE),
+                                .answer_optional = BIT(MESSAGE) | JOIN_PLACE,
                                 .says_sucesso = true};
     case SERVICE_LEAVE:
         return (struct service){"leave",
@@ -80,18 +81,18 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
                                 .answer_optional = BIT(MESSAGE)};
     case SERVICE_HISTORY:
         return (struct service){"history",
-                                .request_optional =
-                                    BIT(CHANNEL) | BIT(USER) | BIT(LIMIT) | BIT(BEFORE) | BIT(TOKEN),
-                                .answer = BIT(MESSAGES)};
+                                .request_optional = BIT(CHANNEL) | BIT(USER) | BIT(LIMIT) | BIT(BEFORE) |
+                                                    BIT(AFTER_ID) | BIT(TOKEN),
+                                .answer = BIT(MESSAGES), .answer_optional = BIT(COMMITTED)};
     case SERVICE_TIME:
         return (struct service){"time", .request_optional = BIT(TOKEN), .answer = BIT(TIME)};
 
     case SERVICE_PUBLICATION:
         return (struct service){"publication", .request = BIT(USER) | BIT(CHANNEL) | BIT(MESSAGE),
-                                .request_optional = BIT(SEQ) | BIT(EPOCH)};
+                                .request_optional = BIT(SEQ) | BIT(EPOCH) | BIT(AFTER_ID)};
     case SERVICE_PRIVATE_MESSAGE:
         return (struct service){"private_message", .request = BIT(SRC) | BIT(DST) | BIT(MESSAGE),
-                                .request_optional = BIT(SEQ) | BIT(EPOCH)};
+                                .request_optional = BIT(SEQ) | BIT(EPOCH) | BIT(AFTER_ID)};
     case SERVICE_SERVERS:
         return (struct service){"servers", .request = BIT(COORDINATOR),
                                 .request_optional = BIT(FROM) | BIT(EPOCH)};

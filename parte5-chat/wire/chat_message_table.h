@@ -34,6 +34,7 @@ enum field_kind {
     X(LIMIT, "limit", FIELD_NUMBER, limit, 1, CHAT_HISTORY_MAX)                                              \
     X(BEFORE, "before", FIELD_NUMBER, before, 0, INT64_MAX)                                                  \
     X(AFTER, "after", FIELD_NAME, after, 0, 0)                                                               \
+    X(AFTER_ID, "after_id", FIELD_UUID, after_id, 0, 0)                                                      \
     X(STATUS, "status", FIELD_STATUS, status, 0, 0)                                                          \
     X(DESCRIPTION, "description", FIELD_TEXT, description, 0, CHAT_REASON_MAX)                               \
     X(OUTCOME, "outcome", FIELD_TEXT, outcome, 0, CHAT_REASON_MAX)                                           \

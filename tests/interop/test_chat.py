@@ -402,6 +402,26 @@ def test_our_client_shows_a_students_refusal_of_join():
         prompt.expect("join geral", "OK")
 
 
+def test_our_client_sends_a_students_server_no_checks_and_shows_all_its_publications():
+    services = []
+    post = {"service": "publication", "data": {"user": "rui", "channel": "geral", "message": "oi"}}
+
+    def answer(service, data):
+        services.append(service)
+        return {"status": "sucesso", "request_id": data["request_id"]}
+
+    with prompt_at_a_students_server(answer) as (prompt, publisher):
+
+        def is_shown_twice():
+            publisher.send_multipart([b"geral", msgpack.packb(post)])
+            return prompt.shown.count("[geral] rui: oi") >= 2
+
+        prompt.expect("join geral", "OK")
+        wait_until(is_shown_twice, lambda: prompt.shown)
+        time.sleep(4)  # our own servers would get a check by now
+        assert services == ["login", "subscribe"], services
+
+
 def test_our_client_says_once_why_it_cannot_show_a_publication():
     post = {"user": "rui", "channel": "geral", "message": "oi"}
     forms = {

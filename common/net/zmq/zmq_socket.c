@@ -10,7 +10,7 @@
 
 #define RECONNECT_MAX_MS 2000 /* without `outage_ms`, the delay before a reconnect doubles up to this */
 #define KEEPALIVE_S      60   /* idle time before TCP keepalive probes */
-#define PROBE_S          2    /* the same with `outage_ms`, and the interval between probes */
+#define PROBE_S          1    /* the same with `outage_ms`, and the interval between probes */
 #define CONNECT_MS       6000 /* with `outage_ms`, the limit for one attempt to connect */
 #define BACKLOG          1024
 
