@@ -1,5 +1,5 @@
 /* The demonstration measures the guarantee matrix (matrix.h). Each part gets the same commands on the same
- * bad networks, then drills (runs in which a member is killed), then runs for the price.
+ * bad networks, then drills (runs in which a member is killed), then runs for the cost and the speed.
  * With parts as its arguments, it runs one experiment in them, and shows them side by side (sides.h).
  *
  * Each run is a separate `lab run --again DIR`, so runs can overlap, and a user can repeat any of them.
@@ -43,12 +43,10 @@ struct demo {
     struct error error;  /* no run starts after an error */
     bool has_failed_run; /* a cell is unknown for another reason than the machine's speed */
     struct matrix matrix;
-    struct sides sides;             /* none while the table is measured */
-    unsigned left[MATRIX_ROWS_MAX]; /* the number of runs that each row waits for */
-    bool is_on_terminal;            /* the table is printed at the end, and not row by row */
-    bool has_screen;                /* the alternate screen is open, and shows the table so far */
+    struct sides sides; /* none while the table is measured */
+    bool is_on_terminal;
+    bool has_screen; /* the alternate screen is open, and shows the table so far */
     uv_signal_t resized;
-    size_t rows_printed; /* the rows that were printed into a file or a pipe */
 };
 
 /* ---- demo_plan.c ---- */
@@ -70,8 +68,7 @@ bool demo_misses_violation(const struct matrix_row *row, enum promise promise);
 
 /* ---- demo_output.c ---- */
 
-/* Opens the alternate screen on a terminal, unless that would hide the introduction. Redirected output gets
- * the head of the table. */
+/* Opens the alternate screen on a terminal, unless that would hide the introduction. */
 void demo_begin_output(struct demo *demo);
 
 /* Shows the matrix as far as it is measured, and a progress bar. */

@@ -121,16 +121,42 @@ static void add_obstacle(struct side *side, const char *words)
     }
 }
 
-bool side_read(struct side *side)
+/* Returns false after adding an obstacle. */
+static bool read_run(struct side *side, const char *directory, struct run_options *finished,
+                     struct report *report)
 {
-    struct report *report = &side->report;
-    struct run_options finished;
     struct error error;
 
     report->history.trusted = true;
-    if (run_read_description(side->run.directory, &finished, &error) != 0 ||
-        run_add_logs(&finished, &report->sources, &error) != 0 || report_judge(report, &error) != 0) {
+    if (run_read_description(directory, finished, &error) != 0 ||
+        run_add_logs(finished, &report->sources, &error) != 0 || report_judge(report, &error) != 0) {
         add_obstacle(side, error.words);
+        return false;
+    }
+    return true;
+}
+
+static bool read_cost(struct side *side, struct side_size *size)
+{
+    struct run_options finished;
+    struct report report = {0};
+
+    if (read_run(side, size->directory, &finished, &report)) {
+        size->cost = write_cost_of(&finished, &report);
+    }
+    report_free(&report);
+    if (size->cost.state != COST_KNOWN) {
+        add_obstacle(side, write_cost_obstacle(&size->cost));
+    }
+    return size->cost.state == COST_KNOWN || size->cost.state == COST_INCOMPLETE;
+}
+
+static bool read_race(struct side *side)
+{
+    struct report *report = &side->report;
+    struct run_options finished;
+
+    if (!read_run(side, side->run.directory, &finished, report)) {
         return false;
     }
     if (finished.was_cut_short) {
@@ -138,7 +164,7 @@ bool side_read(struct side *side)
         return true;
     }
     if (!finished.was_staged) {
-        add_obstacle(side, _("the lab waited in vain for a write to be sent to each replica"));
+        add_obstacle(side, _("the lab timed out waiting for a write to be sent to each replica"));
         return false;
     }
     choose_replicas(side);
@@ -150,10 +176,17 @@ bool side_read(struct side *side)
             return false;
         }
     }
-    if (side->price->messages < 0 || side->price->hops < 0) {
-        add_obstacle(side, _("the cost is unknown: the logs do not show how a write reached the replicas"));
-    }
     return true;
+}
+
+bool side_read(struct side *side)
+{
+    bool went_well = read_race(side);
+
+    for (size_t i = 0; i < side->size_count; i++) {
+        went_well &= read_cost(side, &side->sizes[i]);
+    }
+    return went_well;
 }
 
 static bool is_broken(const struct side *side, enum promise promise)
@@ -263,7 +296,12 @@ static cJSON *describe_side(const struct side *side)
     for (size_t r = 0; side->shown_count > 0 && r < judgement->replica_count; r++) {
         document_add(replicas, NULL, describe_replica(side, judgement->replicas[r]));
     }
-    document_add(object, "price", matrix_describe_cost(side->price));
+    document_add(object, "price", matrix_describe_cost(&side->sizes[0].cost));
+    cJSON *prices = cJSON_AddArrayToObject(object, "prices");
+    for (size_t i = 0; i < side->size_count; i++) {
+        cJSON *price = document_add(prices, NULL, matrix_describe_cost(&side->sizes[i].cost));
+        document_add_int(price, "nodes", side->sizes[i].nodes);
+    }
     return object;
 }
 

@@ -3,7 +3,10 @@
 #ifndef ORDEM_SIDES_H
 #define ORDEM_SIDES_H
 
+#include "lab/options/options.h"
 #include "lab/report/matrix.h"
+
+#include <limits.h>
 
 #define SIDES_MAX      2
 #define SIDE_REPLICAS  2 /* that the screen has room for */
@@ -20,12 +23,20 @@ enum side_finding {
     FINDING_REFUSED      /* a node has answered one with an error */
 };
 
+/* A run that measures the cost of a write. */
+struct side_size {
+    unsigned nodes;
+    char directory[PATH_MAX];
+    struct write_cost cost; /* side_read sets it */
+};
+
 /* One part's half of the screen. */
 struct side {
     const struct part_plan *plan;
-    struct run_options run;           /* of the experiment */
-    const struct matrix_price *price; /* other runs measure it */
-    char obstacle[SIDE_WORDS_MAX];    /* why a finding or the price is unknown, or "" */
+    struct run_options run; /* of the experiment */
+    struct side_size sizes[DEMO_SIZES_MAX];
+    size_t size_count;
+    char obstacle[SIDE_WORDS_MAX]; /* why a finding or a cost is unknown, or "" */
 
     /* side_read sets the other fields. */
     struct report report;
@@ -38,11 +49,13 @@ struct sides {
     struct side items[SIDES_MAX];
     size_t count;
     enum run_experiment experiment;
+    bool lists_sizes;     /* the user has given --nodes */
+    bool is_introduction; /* the table follows, and suggests the next step */
 };
 
 /* ---- sides.c ---- */
 
-/* Judges the logs of the experiment. The caller frees the side's report. Returns false if a finding is
+/* Judges the logs of the side's runs. The caller frees its report. Returns false if a result is
  * unknown for another reason than the machine's speed. */
 bool side_read(struct side *side);
 

@@ -21,13 +21,12 @@ static const char *const margins[SIDES_MAX] = {"  ", " │  "};
 
 /* The words for an experiment. The logs decide which of them appear. */
 static const struct story {
-    const char *heading;
+    const char *heading;           /* of the third write */
     const char *success, *failure; /* below a part's events */
     const char *gain, *loss;       /* of the second part, if only one of the parts succeeds */
     enum side_finding failing;     /* the finding that `failure` describes */
 } stories[EXPERIMENT_COUNT] = {
-    [EXPERIMENT_RACE] = {N_("Two clients write x = 1 and x = 2 at once. Replica 3 receives x = 2 first."),
-                         N_("the replicas agree"), N_("the replicas differ"),
+    [EXPERIMENT_RACE] = {NULL, N_("the replicas agree"), N_("the replicas differ"),
                          N_("all replicas apply the writes in one order (total order)"),
                          N_("the replicas may differ"), FINDING_DIFFER},
     [EXPERIMENT_LOSS] = {N_("Then a client writes y = 3, and the network loses the packet for node3."),
@@ -39,13 +38,23 @@ static const struct story {
                              N_("only the leader takes writes"), FINDING_REFUSED},
     [EXPERIMENT_CRASH] = {N_("Then the leader is killed, and stays dead. A client writes y = 3."),
                           N_("a new leader takes the write"), N_("no process takes over: writes stop"),
-                          N_("writes go on after the leader dies (failover)"),
+                          N_("writes continue after the leader dies (failover)"),
                           N_("one crash stops all writes"), FINDING_UNDELIVERED},
 };
 
 static const struct story *story_of(const struct sides *sides, enum side_stage stage)
 {
     return &stories[stage == SIDE_RACE ? EXPERIMENT_RACE : sides->experiment];
+}
+
+static const char *heading_of_race(const struct sides *sides)
+{
+    for (size_t i = 0; i < sides->count; i++) {
+        if (sides->items[i].plan->applies != MEMBER_NODE) {
+            return _("The writes x = 1 and x = 2 are in flight together. Replica 3 gets x = 2 first.");
+        }
+    }
+    return _("The writes x = 1 and x = 2 are in flight together. node3 receives x = 2 first.");
 }
 
 static const char *heading_of_third_write(const struct sides *sides)
@@ -189,44 +198,86 @@ static void add_finding_of_third_write(struct column *column, const struct side 
 
 /* ---- the cost ---- */
 
-static int round_messages(const struct matrix_price *price)
+static void describe_messages(struct buffer *out, const struct write_cost *cost)
 {
-    return (int)(price->messages + 0.5);
+    char number[WORDS_NUMBER_MAX];
+
+    buffer_add_format(out, cost->messages == 1 ? _("%s message") : _("%s messages"),
+                      write_cost_number(number, cost->messages));
 }
 
-/* The count of Paxos varies, because it batches commands, and sends heartbeats. */
-static void describe_messages(struct buffer *out, const struct matrix_price *price)
+static void describe_hops(struct buffer *out, const struct write_cost *cost)
 {
-    int count = round_messages(price);
-
-    if (price->messages < 0) {
-        buffer_add_string(out, _("? messages"));
-    } else if (price->messages != count) {
-        buffer_add_format(out, _("about %d messages"), count);
-    } else {
-        buffer_add_format(out, ngettext("%d message", "%d messages", count), count);
-    }
+    buffer_add_format(out, ngettext("%d hop", "%d hops", cost->hops), cost->hops);
 }
 
-static void describe_hops(struct buffer *out, const struct matrix_price *price)
+/* In parts 1 and 2, a student's rule may need further hops. Each of them goes to all nodes. */
+static void add_route(struct column *column, const struct side *side)
 {
-    if (price->hops < 0) {
-        buffer_add_string(out, _("? hops"));
-    } else {
-        buffer_add_format(out, ngettext("%d hop", "%d hops", price->hops), price->hops);
+    const struct write_cost *cost = &side->sizes[0].cost;
+    struct buffer route = {0};
+
+    buffer_add_string(&route, cost->state == COST_KNOWN ? _(side->plan->route) : "?");
+    for (int hop = 1; !side->plan->agrees && hop < cost->hops; hop++) {
+        buffer_add_string(&route, _(" → all"));
     }
+    column_add(column, STYLE_PLAIN, buffer_text(&route));
+    buffer_free(&route);
+}
+
+/* Shows how the messages add up. */
+static void add_sum(struct column *column, const struct side *side)
+{
+    const struct side_size *size = &side->sizes[0];
+    char sent[WORDS_NUMBER_MAX];
+    char received[WORDS_NUMBER_MAX];
+    struct buffer sum = {0};
+
+    write_cost_number(sent, size->cost.sent);
+    write_cost_number(received, size->cost.received);
+    if (size->cost.state != COST_KNOWN) {
+        buffer_add_char(&sum, '?');
+    } else if (side->plan->has_broker) {
+        buffer_add_format(&sum, _("%s to the broker + %s from it"), sent, received);
+    } else if (side->plan->applies == MEMBER_LEARNER) {
+        buffer_add_format(&sum, _("%s accepts + %s votes"), sent, received);
+    } else {
+        buffer_add_format(&sum, _("%s to each of %u nodes"), sent, size->nodes);
+    }
+    column_add(column, STYLE_PLAIN, buffer_text(&sum));
+    buffer_free(&sum);
+}
+
+static void add_total(struct column *column, const char *label, const struct write_cost *cost)
+{
+    struct buffer total = {0};
+
+    buffer_add_string(&total, label);
+    if (cost->state == COST_KNOWN) {
+        describe_messages(&total, cost);
+        buffer_add_string(&total, ", ");
+        describe_hops(&total, cost);
+    } else {
+        buffer_add_string(&total, _("? messages, ? hops"));
+    }
+    column_add(column, STYLE_STRONG, buffer_text(&total));
+    buffer_free(&total);
 }
 
 static void add_cost(struct column *column, const struct side *side)
 {
-    struct buffer cost = {0};
+    add_route(column, side);
+    add_sum(column, side);
+    add_total(column, "", &side->sizes[0].cost);
+}
 
-    describe_messages(&cost, side->price);
-    buffer_add_string(&cost, ", ");
-    describe_hops(&cost, side->price);
-    column_add(column, STYLE_PLAIN, text_of(_(side->plan->route)));
-    column_add(column, STYLE_STRONG, buffer_text(&cost));
-    buffer_free(&cost);
+static void add_cost_by_size(struct column *column, const struct side *side)
+{
+    add_route(column, side);
+    for (const struct side_size *size = side->sizes; size < side->sizes + side->size_count; size++) {
+        add_total(column, STRING_OF(ngettext("%u node: ", "%u nodes: ", size->nodes), size->nodes),
+                  &size->cost);
+    }
 }
 
 /* ---- what the second part gains and pays ---- */
@@ -259,18 +310,38 @@ static void weigh_findings(struct balance *balance, const struct sides *sides)
     }
 }
 
-static void weigh_prices(struct balance *balance, const struct matrix_price *first,
-                         const struct matrix_price *second)
+static void weigh_costs(struct balance *balance, const struct write_cost *first,
+                        const struct write_cost *second)
 {
-    if (round_messages(second) != round_messages(first)) {
+    char number[WORDS_NUMBER_MAX];
+
+    if (second->messages != first->messages) {
         struct buffer *list = begin_item(balance, second->messages < first->messages);
         describe_messages(list, second);
-        buffer_add_format(list, _(" instead of %d"), round_messages(first));
+        buffer_add_format(list, _(" instead of %s"), write_cost_number(number, first->messages));
     }
     if (second->hops != first->hops) {
         struct buffer *list = begin_item(balance, second->hops < first->hops);
         describe_hops(list, second);
-        buffer_add_format(list, _(" instead of %d"), first->hops);
+        buffer_add_format(list, _(" instead of %s"), write_cost_number(number, first->hops));
+    }
+}
+
+/* True if one process orders all writes, and no other can replace it. */
+static bool has_fixed_coordinator(const struct part_plan *plan)
+{
+    return part_plan_keeps(plan, PROMISE_TOTAL) && !part_plan_keeps(plan, PROMISE_COORDINATOR);
+}
+
+static void weigh_coordinators(struct balance *balance, const struct part_plan *first,
+                               const struct part_plan *second)
+{
+    if (has_fixed_coordinator(first) && !has_fixed_coordinator(second)) {
+        buffer_add_string(begin_item(balance, true), _("it needs no sequencer or leader"));
+    } else if (!has_fixed_coordinator(first) && has_fixed_coordinator(second)) {
+        buffer_add_string(begin_item(balance, false), second->first_takes_sets
+                                                          ? _("the leader is a single point of failure")
+                                                          : _("the sequencer is a single point of failure"));
     }
 }
 
@@ -296,35 +367,38 @@ static void print_balance(const struct page *page, const struct sides *sides)
 
     name_of(name, &sides->items[1]);
     weigh_findings(&balance, sides);
-    weigh_prices(&balance, sides->items[0].price, sides->items[1].price);
-    fputc('\n', page->out);
+    weigh_costs(&balance, &sides->items[0].sizes[0].cost, &sides->items[1].sizes[0].cost);
+    if (sides->experiment != EXPERIMENT_CRASH) { /* that experiment has shown it */
+        weigh_coordinators(&balance, sides->items[0].plan, sides->items[1].plan);
+    }
     print_list(page, STRING_OF(_("%s gains:"), name), &balance.gains);
     print_list(page, STRING_OF(_("%s pays:"), name), &balance.pays);
     buffer_free(&balance.gains);
     buffer_free(&balance.pays);
 }
 
-/* Returns false if the part has behaved as it is designed to, and all its results are known. */
-static bool print_surprise(const struct page *page, const struct side *side)
+/* Prints nothing if the part has behaved as it is designed to, and all its results are known. */
+static void print_surprise(const struct page *page, const struct side *side)
 {
     const char *name = side->plan->name;
     enum promise broken = side_broken_promise(side);
 
-    if (!side_is_unexpected(side) && side->obstacle[0] == '\0') {
-        return false;
-    }
-    fputc('\n', page->out);
     if (broken != PROMISE_COUNT) {
         print_sentence(page, STYLE_BAD,
                        STRING_OF(_("%s promises \"%s\", and it broke that promise."), name,
                                  _(promise_title(broken))));
     } else if (side_is_unexpected(side)) {
         print_sentence(page, STYLE_DOUBT,
-                       STRING_OF(_("Not as expected: the original rule of %s gives another result."), name));
-    } else {
+                       STRING_OF(_("The original rule of %s gives a different result."), name));
+    }
+    if (side->obstacle[0] != '\0') {
         print_sentence(page, STYLE_DOUBT, STRING_OF("? %s: %s", name, side->obstacle));
     }
-    return true;
+}
+
+static bool can_be_weighed(const struct side *side)
+{
+    return side->obstacle[0] == '\0' && side_broken_promise(side) == PROMISE_COUNT;
 }
 
 /* ---- where to go from here ---- */
@@ -336,7 +410,6 @@ static void print_next_steps(const struct page *page, const struct sides *sides,
     const struct part_plan *stronger = last > first ? last : first;
     const struct part_plan *next = stronger + 1;
 
-    fputc('\n', page->out);
     if (access("tools/lessons", X_OK) == 0) { /* in a clone */
         print_label(page, STYLE_FAINT, _("The code:"));
         fprintf(page->out, SHOW_CODE "%s\n", stronger->name);
@@ -345,7 +418,7 @@ static void print_next_steps(const struct page *page, const struct sides *sides,
         print_label(page, STYLE_FAINT, _("The report:"));
         fprintf(page->out, "%s\n", report);
     }
-    if (next->name == NULL) {
+    if (next->name == NULL || sides->is_introduction) {
         return;
     }
     print_label(page, STYLE_FAINT, _("Next:"));
@@ -359,9 +432,9 @@ static void print_next_steps(const struct page *page, const struct sides *sides,
 void sides_print(const struct sides *sides, const char *report, bool colour)
 {
     const struct page page = {.out = stdout, .colour = colour, .width = COLUMNS};
-    bool has_surprise = false;
+    bool has_balance = sides->count == SIDES_MAX && !sides->lists_sizes;
 
-    print_sentence(&page, STYLE_PLAIN, _(story_of(sides, SIDE_RACE)->heading));
+    print_sentence(&page, STYLE_PLAIN, heading_of_race(sides));
     print_for_parts(&page, sides, add_title);
     print_for_replicas(&page, sides, add_race);
     print_for_replicas(&page, sides, add_final_value);
@@ -375,14 +448,15 @@ void sides_print(const struct sides *sides, const char *report, bool colour)
     }
 
     fputc('\n', page.out);
-    print_sentence(&page, STYLE_PLAIN,
-                   _("The cost of a write. A hop (→) is one network delay; a broker adds a message."));
-    print_for_parts(&page, sides, add_cost);
+    print_sentence(&page, STYLE_PLAIN, _("The cost of one write. A hop (→) is one network delay."));
+    print_for_parts(&page, sides, sides->lists_sizes ? add_cost_by_size : add_cost);
 
+    fputc('\n', page.out);
     for (size_t i = 0; i < sides->count; i++) {
-        has_surprise |= print_surprise(&page, &sides->items[i]);
+        print_surprise(&page, &sides->items[i]);
+        has_balance &= can_be_weighed(&sides->items[i]);
     }
-    if (sides->count == SIDES_MAX && !has_surprise) {
+    if (has_balance) {
         print_balance(&page, sides);
     }
     print_next_steps(&page, sides, report);

@@ -96,7 +96,7 @@ static bool may_repeat(const struct event *event)
     bool is_of_paxos = event->kind >= EVENT_ACCEPT && event->kind <= EVENT_VOTE;
     bool is_of_chat = event->kind == EVENT_CHAT_SEND || event->kind == EVENT_CHAT_RECEIVE;
 
-    return uncounted || is_of_exercise || is_of_paxos || is_of_chat;
+    return uncounted || is_of_exercise || is_of_paxos || is_of_chat || event_is_of_rule(event);
 }
 
 static void drop_delivery(struct history *history, struct process *log)

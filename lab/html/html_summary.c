@@ -426,10 +426,11 @@ static void add_traffic(const struct drawn_run *run, cJSON *out)
 static void add_names(const struct drawn_run *run, cJSON *out)
 {
     /* These kinds share their name in the logs with another kind. */
-    static const char *const renamed[EVENT_KIND_COUNT] = {[EVENT_NETWORK] = "network",
-                                                          [EVENT_CHAT_SEND] = "say",
-                                                          [EVENT_CHAT_RECEIVE] = "hear",
-                                                          [EVENT_CAMPAIGN] = "campaign"};
+    static const char *const renamed[EVENT_KIND_COUNT] = {
+        [EVENT_NETWORK] = "network",     [EVENT_CHAT_SEND] = "say",
+        [EVENT_CHAT_RECEIVE] = "hear",   [EVENT_CAMPAIGN] = "campaign",
+        [EVENT_RULE_SEND] = "rule_send", [EVENT_RULE_RECEIVE] = "rule_receive",
+        [EVENT_RULE_LOSS] = "rule_loss"};
     cJSON *kinds = cJSON_AddArrayToObject(out, "kinds");
     cJSON *files = cJSON_AddArrayToObject(out, "files");
 

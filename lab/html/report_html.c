@@ -34,7 +34,7 @@ static unsigned char *digest_of(unsigned char room[DIGEST_LENGTH + 1], const cha
     return room;
 }
 
-/* Writes the head of the page. Its two translated texts are HTML, so they must not contain "<" or "&". */
+/* Writes the head of the page. Its translated texts are HTML, so they must not contain "<" or "&". */
 static int open_file(struct report_html *html, const char *path, struct error *error)
 {
     bool is_portuguese = strstr(gettext(""), "Language: pt_BR") != NULL; /* the head of gettext's catalogue */
@@ -54,10 +54,11 @@ static int open_file(struct report_html *html, const char *path, struct error *e
             "content=\"default-src 'none'; style-src 'sha256-%s'; " DIAGRAM_POLICY
             "; script-src 'sha256-%s'\">\n"
             "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
-            "<title>%s</title>\n<style>%s</style>\n<noscript>%s</noscript>\n<main id=\"page\"></main>\n",
+            "<title>%s</title>\n<style>%s</style>\n<noscript>%s</noscript>\n"
+            "<main id=\"page\"><p id=\"loading\">%s</p></main>\n",
             is_portuguese ? "pt-BR" : "en", digest_of(digests[0], buffer_string(&style)),
             digest_of(digests[1], page_script), _("Ordem: report"), buffer_string(&style),
-            _("This page draws with JavaScript."));
+            _("This page needs JavaScript."), _("Loading the report…"));
     buffer_free(&style);
     html_put_document(html->out, "words", html_translate_words());
     return 0;
@@ -145,7 +146,7 @@ const char *report_html_name(const char *path)
 /* Runs appear by name only, because their folders may be private. */
 static cJSON *describe_matrix(const struct matrix *matrix)
 {
-    const char *const prices[] = {_("messages per command"), _("hops"), _("p50"), _("p99"),
+    const char *const prices[] = {_("messages per write"), _("hops"), _("p50"), _("p99"),
                                   _("commands per second")};
     struct matrix shown = *matrix;
     cJSON *object = cJSON_CreateObject();
@@ -167,7 +168,9 @@ static cJSON *describe_matrix(const struct matrix *matrix)
     document_add(object, "priceTitles", cJSON_CreateStringArray(prices, COUNT_OF(prices)));
     cJSON_AddStringToObject(object, "priceNote",
                             _("A hop is one network delay on a write's way to the last replica; crossing the "
-                              "broker counts as one."));
+                              "broker counts as one. p50 and p99 are the times within which 50 and 99 of 100 "
+                              "writes were answered. On one machine, they and the rate measure RabbitMQ and "
+                              "the disk rather than the algorithm."));
     document_add(object, "rows", matrix_document(&shown));
     return object;
 }

@@ -4,7 +4,6 @@
 #include "common/memory.h"
 #include "lab/history/sentence.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 /* ---- requests ---- */
@@ -183,39 +182,34 @@ static void find_losses(struct drill *drill, const struct verdict *verdicts)
 
 /* ---- the verdict ---- */
 
-static void describe_service(const struct drill *drill, const struct part_plan *plan, struct buffer *story)
+/* The story has three parts: the kill, the service meanwhile, and the data in the end. */
+static void describe_kill(const struct drill *drill, const struct part_plan *plan, struct buffer *story)
 {
     bool is_first = plan->first_alias != NULL && text_is(drill->target, "node1");
     bool is_elected = plan->leader_alias != NULL && drill->coordinator;
-    const char *role = is_first || is_elected ? _(" (the leader)") : "";
-    int target = (int)drill->target.length;
-    int others = (int)drill->others.length;
-    const char *others_text = others > 0 ? drill->others.bytes : "";
+    char seconds[WORDS_NUMBER_MAX];
 
-    if (drill->restart != HISTORY_NONE) {
-        char seconds[WORDS_NUMBER_MAX];
-        buffer_add_format(story,
-                          drill->coordinator
-                              ? _("%.*s%.*s%s was killed, and started again after %s s: of %" PRIu64
-                                  " commands sent in between %" PRIu64 " were answered until then")
-                              : _("%.*s%.*s%s was killed, and started again after %s s: of %" PRIu64
-                                  " commands that others were sent in between %" PRIu64 " were answered"),
-                          target, drill->target.bytes, others, others_text, role,
-                          words_number(seconds, (double)(drill->to_us - drill->from_us) / 1e6, 1),
-                          drill->sent, drill->answered);
-    } else {
-        buffer_add_format(story,
-                          _("%.*s%.*s%s was killed for good: of %" PRIu64 " commands sent since %" PRIu64
-                            " were answered"),
-                          target, drill->target.bytes, others, others_text, role, drill->sent,
-                          drill->answered);
+    buffer_add_text(story, drill->target);
+    buffer_add_text(story, buffer_text(&drill->others));
+    buffer_add_string(story, is_first || is_elected ? _(" (the leader)") : "");
+    if (drill->restart == HISTORY_NONE) {
+        buffer_add_string(story, _(" was killed, and not restarted. "));
+        return;
     }
-    if (drill->coordinator && drill->served) {
-        buffer_add_format(story, _(", all of them from %.0f ms after the kill on"),
-                          (double)drill->back_us / 1000);
+    buffer_add_format(story, _(" was killed, and restarted after %s s. "),
+                      words_number(seconds, (double)(drill->to_us - drill->from_us) / 1e6, 1));
+}
+
+static void describe_service(const struct drill *drill, struct buffer *story)
+{
+    buffer_add_format(story,
+                      drill->coordinator ? _("Meanwhile the group answered %u of %u commands. ")
+                                         : _("Meanwhile the other nodes answered %u of %u commands. "),
+                      (unsigned)drill->answered, (unsigned)drill->sent);
+    if (drill->coordinator && drill->served && drill->restart != HISTORY_NONE) {
         int64_t silence_us = history_find_silence(drill->history, drill->from_us, drill->to_us).longest_us;
-        if (drill->restart != HISTORY_NONE && silence_us >= 0) {
-            buffer_add_format(story, _(", and the longest time without an answer was %.0f ms"),
+        if (silence_us >= 0) {
+            buffer_add_format(story, _("The longest time without an answer was %.0f ms. "),
                               (double)silence_us / 1000);
         }
     }
@@ -226,19 +220,15 @@ static void describe_losses(const struct drill *drill, struct buffer *story)
     const struct verdict *verdict = drill->broken != NULL ? drill->broken : drill->doubt;
 
     if (drill->missing > 0) {
-        buffer_add_format(story,
-                          _("; acknowledged, but missing at some node in the end: %" PRIu64 ", among them "),
-                          drill->missing);
+        buffer_add_string(story, _("In the end, a replica lacks an acknowledged write: "));
         describe_command(story, drill->history, drill->first_missing->command);
     } else if (verdict != NULL) {
-        buffer_add_string(story, "; ");
-        buffer_add_text(story, buffer_text(&verdict->finding));
-        buffer_add_string(story, verdict->story.length > 0 ? ": " : "");
-        buffer_add_text(story, buffer_text(&verdict->story));
+        buffer_add_string(story, _("The result: "));
+        buffer_add_text(story, buffer_text(verdict->story.length > 0 ? &verdict->story : &verdict->finding));
     } else if (drill->history->operation_count > 0) {
-        buffer_add_string(story, _("; in the end nothing acknowledged was missing anywhere"));
+        buffer_add_string(story, _("No acknowledged write was lost"));
     } else {
-        buffer_add_string(story, _("; in the end nothing was missing anywhere"));
+        buffer_add_string(story, _("No write was lost"));
     }
 }
 
@@ -376,7 +366,8 @@ const char *drill_judge(const struct run_options *run, const struct history *his
         } else if (drill.doubt == NULL) {
             verdict->outcome = OUTCOME_HOLDS;
         }
-        describe_service(&drill, part_plan_find(run->part), &verdict->story);
+        describe_kill(&drill, part_plan_find(run->part), &verdict->story);
+        describe_service(&drill, &verdict->story);
         describe_losses(&drill, &verdict->story);
         cite_drill(&drill, verdict);
     }

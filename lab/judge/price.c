@@ -25,7 +25,7 @@ static void add_client_row(struct price *price, const char *title, int64_t messa
     }
 }
 
-/* ---- parts 1 to 4 log each command that they send and receive ---- */
+/* ---- parts 1 to 4 log each message that they send and receive ---- */
 
 static int64_t count_lines(const struct history *history, enum process_role role, enum event_kind kind)
 {
@@ -71,6 +71,22 @@ static void count_direct(const struct history *history, struct price *price)
     if (count_lines(history, ROLE_AUXILIARY, EVENT_RECEIVE) > 0) {
         add_member_row(price, N_("received by other processes"), count_receipts(history, ROLE_AUXILIARY));
     }
+}
+
+/* A student's rule may send messages of its own, such as acknowledgements. */
+static void count_rule_messages(const struct history *history, struct price *price)
+{
+    int64_t sent = count_lines(history, ROLE_REPLICA, EVENT_RULE_SEND);
+    int64_t received = count_lines(history, ROLE_REPLICA, EVENT_RULE_RECEIVE);
+
+    if (sent + received == 0) {
+        return;
+    }
+    if (price->transport == TRANSPORT_BROKER) {
+        add_member_row(price, N_("the rule's own messages, to RabbitMQ"), sent);
+    }
+    add_member_row(price, N_("the rule's own messages, received by the nodes"),
+                   received > 0 ? received : PRICE_UNLOGGED);
 }
 
 /* ---- a process of Paxos logs one count, when it stops ---- */
@@ -190,6 +206,7 @@ struct price price_of(const struct history *history)
     } else {
         count_direct(history, &price);
     }
+    count_rule_messages(history, &price);
     add_client_row(&price, N_("clients' requests and their answers"), count_requests_and_answers(history));
     return price;
 }

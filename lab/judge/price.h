@@ -5,7 +5,7 @@
 
 #include "lab/history/history.h"
 
-#define PRICE_ROWS_MAX 4
+#define PRICE_ROWS_MAX 6
 #define PRICE_UNLOGGED (-1)
 
 /* How the members of a part exchange messages. That decides what their logs contain. */

@@ -3,16 +3,16 @@
 #include "common/base/words.h"
 
 const struct promise_column promise_columns[PROMISE_COUNT] = {
-    [PROMISE_DELIVERY] = {RUN_NETWORK, GUARANTEE_DELIVERY, N_("deliv-\nery")},
-    [PROMISE_NO_DUPLICATES] = {RUN_NETWORK, GUARANTEE_NO_DUPLICATES, N_("no du-\nplicate")},
-    [PROMISE_FIFO] = {RUN_NETWORK, GUARANTEE_FIFO, N_("FIFO\n")},
-    [PROMISE_CAUSAL] = {RUN_NETWORK, GUARANTEE_CAUSAL, N_("causal\norder")},
-    [PROMISE_TOTAL] = {RUN_NETWORK, GUARANTEE_TOTAL, N_("total\norder")},
-    [PROMISE_CONVERGENCE] = {RUN_NETWORK, GUARANTEE_CONVERGENCE, N_("conver-\ngence")},
-    [PROMISE_LINEARIZABLE] = {RUN_NETWORK, GUARANTEE_LINEARIZABLE, N_("linear.\nreads")},
-    [PROMISE_NODE] = {RUN_NODE, GUARANTEE_COUNT, N_("surv.\na node"), N_("survives a node"), "survives_node"},
-    [PROMISE_COORDINATOR] = {RUN_COORDINATOR, GUARANTEE_COUNT, N_("surv.\ncoord."),
-                             N_("survives the coordinator"), "survives_coordinator"},
+    [PROMISE_DELIVERY] = {RUN_NETWORK, GUARANTEE_DELIVERY},
+    [PROMISE_NO_DUPLICATES] = {RUN_NETWORK, GUARANTEE_NO_DUPLICATES},
+    [PROMISE_FIFO] = {RUN_NETWORK, GUARANTEE_FIFO},
+    [PROMISE_CAUSAL] = {RUN_NETWORK, GUARANTEE_CAUSAL},
+    [PROMISE_TOTAL] = {RUN_NETWORK, GUARANTEE_TOTAL},
+    [PROMISE_CONVERGENCE] = {RUN_NETWORK, GUARANTEE_CONVERGENCE},
+    [PROMISE_LINEARIZABLE] = {RUN_NETWORK, GUARANTEE_LINEARIZABLE},
+    [PROMISE_NODE] = {RUN_NODE, GUARANTEE_COUNT, N_("survives a node"), "survives_node"},
+    [PROMISE_COORDINATOR] = {RUN_COORDINATOR, GUARANTEE_COUNT, N_("survives the coordinator"),
+                             "survives_coordinator"},
     [PROMISE_NO_CREATION] = {RUN_NETWORK, GUARANTEE_NO_CREATION},
     [PROMISE_GAP_FREE] = {RUN_NETWORK, GUARANTEE_GAP_FREE}};
 
@@ -41,9 +41,4 @@ enum promise promise_of(enum guarantee guarantee)
 bool part_promises(const struct part_plan *plan, enum guarantee guarantee)
 {
     return part_plan_keeps(plan, promise_of(guarantee));
-}
-
-const char *promise_head(enum promise promise)
-{
-    return promise_columns[promise].head;
 }

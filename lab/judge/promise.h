@@ -9,7 +9,6 @@
 struct promise_column {
     enum run_kind kind;       /* of the runs that measure it */
     enum guarantee guarantee; /* only for RUN_NETWORK */
-    const char *head;         /* NULL for a promise that is printed below the table */
     const char *title, *name; /* NULL if they are the guarantee's title and name */
 };
 
@@ -18,9 +17,6 @@ extern const struct promise_column promise_columns[PROMISE_COUNT];
 /* "no duplicates", for people and to be translated by _(); "no_duplicates", for programs. */
 const char *promise_title(enum promise promise);
 const char *promise_name(enum promise promise);
-
-/* The two lines at the head of the promise's column, to be translated by _(). */
-const char *promise_head(enum promise promise);
 
 /* The column of a guarantee, or PROMISE_COUNT, which no part keeps or breaks. */
 enum promise promise_of(enum guarantee guarantee);

@@ -12,7 +12,15 @@
 #define EXIT_CANNOT_TELL 2
 #define EXIT_INTERRUPTED 130
 
+#define DEMO_SIZES_MAX 5 /* that the screen has room for */
+
 #define HELP_COLUMN 22 /* where the descriptions of --help begin */
+
+/* The numbers of nodes in `lab demo --nodes 3,5,7`. */
+struct demo_sizes {
+    unsigned nodes[DEMO_SIZES_MAX];
+    size_t count;
+};
 
 struct lab_options {
     const char *command;
@@ -21,6 +29,7 @@ struct lab_options {
     const char *shiviz, *lines, *again; /* NULL if not given */
     bool expected[GUARANTEE_COUNT];     /* --expect */
     struct run_options run;
+    struct demo_sizes sizes;
     unsigned seeds; /* 0: the default */
     bool quick, allows_slow, has_intro;
     uint32_t restart_after_ms, for_ms;

@@ -16,7 +16,7 @@ enum promise {
     PROMISE_LINEARIZABLE,
     PROMISE_NODE,        /* survives a node's crash */
     PROMISE_COORDINATOR, /* survives the coordinator's crash */
-    PROMISE_TABLE_COUNT, /* the following promises appear below the table */
+    PROMISE_TABLE_COUNT, /* the table omits the following promises */
     PROMISE_NO_CREATION = PROMISE_TABLE_COUNT,
     PROMISE_GAP_FREE,
     PROMISE_COUNT
@@ -54,7 +54,8 @@ struct part_queue {
 struct part_plan {
     const char *name;
     const char *folder;       /* of its order.c; NULL if it has none */
-    const char *title;        /* of its row in the demo's table; NULL if it has none */
+    const char *title;        /* in the demo; NULL if the demo leaves the part out */
+    const char *heading;      /* the title in one word */
     const char *route;        /* of a write, with an arrow for each hop; a part with a title has one */
     unsigned abilities;       /* of a part with an order.c: its line in abilities.h */
     unsigned keeps;           /* its promises, as bits: 1 << PROMISE_… */

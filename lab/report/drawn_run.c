@@ -1,10 +1,9 @@
 #include "lab/report/drawn_run.h"
 
 #include "common/memory.h"
+#include "lab/report/rule_causes.h"
 
 #include <stdlib.h>
-
-#define CAUSES_MAX 64 /* on the path of one write; only a cycle in a damaged log has more */
 
 /* ---- causes: the arrows between processes, and the waits on one process ---- */
 
@@ -79,20 +78,58 @@ static void trace_event(struct drawn_run *run, uint32_t number, uint32_t *arriva
     }
 }
 
-int drawn_run_count_hops(const struct drawn_run *run, uint32_t event)
-{
-    const struct event *events = run->history->events;
-    int hops = 0;
+/* ---- the messages that a student's rule adds ---- */
 
-    for (int i = 0; i < CAUSES_MAX; i++) {
-        uint32_t cause = run->drawn[event].cause;
-        if (cause == HISTORY_NONE || events[cause].kind == EVENT_INVOKE) {
-            return hops;
+static bool is_relay(const struct history *history, const struct event *line)
+{
+    return line->kind == EVENT_SEND && history->processes[line->process].role == ROLE_REPLICA &&
+           history->commands[line->command].sender_process != line->process;
+}
+
+static bool has_added_messages(const struct history *history)
+{
+    for (size_t i = 0; i < history->event_count; i++) {
+        if (event_is_of_rule(&history->events[i]) || is_relay(history, &history->events[i])) {
+            return true;
         }
-        hops += events[cause].process != events[event].process;
-        event = cause;
     }
-    return -1;
+    return false;
+}
+
+/* A message without a command belongs to the command that has caused it. */
+static struct batch inherit_batch(struct drawn_run *run, uint32_t cause)
+{
+    uint32_t command = run->history->events[cause].command;
+
+    if (command == HISTORY_NONE) {
+        return run->drawn[cause].batch;
+    }
+    *memory_add(run->carried, run->carried_count, run->carried_capacity) = command;
+    return batch_since(run, run->carried_count - 1);
+}
+
+static void trace_added_messages(struct drawn_run *run)
+{
+    const struct history *history = run->history;
+    uint32_t *causes = rule_find_causes(history, run->order);
+
+    for (size_t rank = 0; rank < history->event_count; rank++) {
+        uint32_t number = run->order[rank];
+        const struct event *line = &history->events[number];
+        struct drawn_event *drawn = &run->drawn[number];
+        if (causes[number] == HISTORY_NONE) {
+            continue;
+        }
+        if (event_is_of_rule(line)) {
+            drawn->cause = causes[number];
+            drawn->batch = inherit_batch(run, drawn->cause);
+            drawn->lost = line->kind == EVENT_RULE_LOSS;
+        } else if (line->kind == EVENT_RECEIVE && is_relay(history, &history->events[causes[number]])) {
+            drawn->cause = causes[number];
+            drawn->repeated = false;
+        }
+    }
+    free(causes);
 }
 
 /* ---- the run ---- */
@@ -148,6 +185,8 @@ void drawn_run_open(struct drawn_run *run, const struct report *report)
         drawn_run_trace_paxos(run);
     } else if (run->price.transport == TRANSPORT_CHAT && history->transfer_count > 0) {
         drawn_run_trace_chat(run);
+    } else if (run->price.transport != TRANSPORT_CHAT && has_added_messages(history)) {
+        trace_added_messages(run);
     }
     for (uint32_t i = 0; i < history->life_count; i++) {
         line_up(run, i);

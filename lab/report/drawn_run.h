@@ -22,7 +22,7 @@ struct drawn_event {
     bool repeated;  /* the message had arrived before */
     bool lost;      /* the message never arrived */
 
-    /* The lines about messages of Paxos and of the chat name no command. */
+    /* The lines about messages of Paxos, of the chat and between rules name no command. */
     struct batch batch; /* the commands that the message is about */
     const char *step;   /* the chat: see log_message_chat_step */
     int64_t counter;    /* the chat: the Lamport time. A vote: its number at its receiver, from 1 */
@@ -62,10 +62,6 @@ void drawn_run_open(struct drawn_run *run, const struct report *report);
 
 /* Returns the log line of an event. It is valid until the next call. */
 struct text drawn_run_line(struct drawn_run *run, uint32_t event);
-
-/* Follows the causes of an event back to the member that took the request. Returns the number of messages
- * from one member to another on that path, or -1 if the causes form a cycle. */
-int drawn_run_count_hops(const struct drawn_run *run, uint32_t event);
 
 void drawn_run_free(struct drawn_run *run);
 

@@ -1,5 +1,6 @@
 #include "lab/report/traffic.h"
 
+#include "common/base/random.h"
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
@@ -7,6 +8,7 @@
 #include "lab/plan/part_plan.h"
 #include "lab/report/log_message.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #define NONE SIZE_MAX
@@ -43,8 +45,9 @@ struct traffic_event {
     int64_t wall_us, order; /* `order` separates equal times */
     enum traffic_type type;
     char node[MESSAGE_NAME_MAX], peer[MESSAGE_NAME_MAX];
-    bool is_going;              /* `node` sends the message to `peer`; otherwise it receives it */
-    bool is_answer;             /* to a call of Paxos */
+    bool is_going;  /* `node` sends the message to `peer`; otherwise it receives it */
+    bool is_answer; /* to a call of Paxos */
+    bool is_between_rules;
     int held_as;                /* its number in NET_NEXT, or 0 */
     struct log_message message; /* for a cut or a margin, only the text */
 };
@@ -189,10 +192,29 @@ static void add_event(struct traffic *traffic, struct traffic_event *event)
     *memory_add(traffic->events, traffic->count, traffic->capacity) = *event;
 }
 
-static void read_line(struct traffic *traffic, const cJSON *line)
+/* A message between rules is drawn like a command. Its sender and its stamp serve as the id, and the stamp
+ * also as the key. */
+static void disguise_as_command(cJSON *line)
 {
-    struct traffic_event event = {.type = type_of(traffic, line)};
+    char *stamp = cJSON_PrintUnformatted(logged_member(line, "stamp"));
+    uint64_t id = random_hash(text_of(logged_string(line, "sender_id")));
 
+    if (stamp != NULL) {
+        id ^= random_hash(text_of(stamp));
+        cJSON_AddStringToObject(line, "key", stamp);
+    }
+    cJSON_AddStringToObject(line, "message_uuid", STRING_OF("%" PRIx64, id));
+    cJSON_free(stamp);
+}
+
+static void read_line(struct traffic *traffic, cJSON *line)
+{
+    struct traffic_event event = {.is_between_rules = logged_is(line, "command_type", "RULE")};
+
+    if (event.is_between_rules) {
+        disguise_as_command(line);
+    }
+    event.type = type_of(traffic, line);
     traffic->has_datagrams |=
         logged_is(line, "event", "start") && part_has(text_of(logged_string(line, "part")), HAS_DATAGRAMS);
     if (event.type == TRAFFIC_IGNORED || !clock_parse(text_of(logged_string(line, "ts")), &event.wall_us)) {
@@ -258,6 +280,12 @@ static bool is_down(const struct traffic *traffic, size_t at, const char *node)
     return killed != NONE && (restarted == NONE || restarted < killed);
 }
 
+static bool is_send_of(const struct traffic_event *send, const struct traffic_event *event)
+{
+    return is_command(event) && send->type == TRAFFIC_SEND && same(send->message.uuid, event->message.uuid) &&
+           send->message.number == event->message.number;
+}
+
 /* The event at which the message of event `at` left. That is `at` itself if the logs do not show it. */
 static size_t find_start(const struct traffic *traffic, size_t at)
 {
@@ -265,16 +293,43 @@ static size_t find_start(const struct traffic *traffic, size_t at)
 
     for (size_t i = at; i-- > 0;) {
         const struct traffic_event *earlier = &traffic->events[i];
-        bool sends_it = is_command(event) && earlier->type == TRAFFIC_SEND &&
-                        same(earlier->message.uuid, event->message.uuid) &&
-                        earlier->message.number == event->message.number;
         bool asks_for_it = event->is_answer && earlier->is_going && earlier->type != TRAFFIC_HOLD &&
                            same(earlier->node, event->node) && same(earlier->peer, event->peer);
-        if (sends_it || asks_for_it) {
+        if (is_send_of(earlier, event) || asks_for_it) {
             return i;
         }
     }
     return at;
+}
+
+static bool has_flight(const struct flights *flights, size_t start, const char *receiver)
+{
+    for (size_t i = flights->count; i-- > 0;) {
+        if (flights->items[i].start == start && same(flights->items[i].to, receiver)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A rule may relay a command, or send equal acknowledgements. Such copies look alike, so an arrival belongs
+ * to the oldest send that has no arrow to this receiver yet. */
+static size_t find_oldest_copy(const struct flights *flights, size_t latest, const char *receiver)
+{
+    const struct traffic_event *events = flights->traffic->events;
+    size_t oldest = latest;
+
+    for (size_t i = latest; i-- > 0;) {
+        if (!is_send_of(&events[i], &events[latest])) {
+            continue;
+        }
+        bool is_retry = !events[i].is_between_rules && same(events[i].node, events[oldest].node);
+        if (is_retry || has_flight(flights, i, receiver)) {
+            break;
+        }
+        oldest = i;
+    }
+    return oldest;
 }
 
 /* True if `cause` makes its process send the protocol message of `event`. */
@@ -327,6 +382,7 @@ static struct flight *add_flight(struct flights *flights, size_t at)
         flight.from = event->node;
         flight.to = event->peer;
     } else if (is_command(event) && flight.start != at) {
+        flight.start = find_oldest_copy(flights, flight.start, flight.to);
         flight.from = flights->traffic->events[flight.start].node;
     } else if (event->peer[0] == '\0') {
         flight.from = event->message.from;

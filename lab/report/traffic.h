@@ -1,7 +1,7 @@
 /* The messages of a run according to its logs, as a sequence diagram. `lab live`, `lab try` and `lab report`
  * use it for real and simulated runs of all parts.
  *
- * Parts 1 to 4 log every command that they send and receive. Paxos and the chat log a message only if
+ * Parts 1 to 4 log every message that they send and receive. Paxos and the chat log a message only if
  * NET_HOLD holds it, or with NET_TRACE. The lines may be added in any order: their times order them, so all
  * processes must have run on one machine. */
 #ifndef ORDEM_TRAFFIC_H

@@ -15,6 +15,8 @@ const LABEL_LENGTH_MAX = 18; /* characters */
 const LABEL_HEIGHT = 13;
 const BELOW = 16; /* from a process's line to the middle of a label */
 const ABOVE = -13;
+const CLEARANCE = 11; /* pixels between an arrow and the centre of a mark that it only passes */
+const BENDS = [0, -0.15, 0.15, -0.3, 0.3, -0.5, 0.5]; /* see chooseBend; the straightest first */
 const FULL_CIRCLE = 2 * Math.PI;
 
 /* The mark for each kind of event. Other kinds get a tick. */
@@ -23,10 +25,12 @@ const SHAPES = {
   send: "send",
   accept: "send",
   say: "send",
+  rule_send: "send",
   receive: "receive",
   accepted: "receive",
   vote: "receive",
   hear: "receive",
+  rule_receive: "receive",
   complete: "receive",
   deliver: "deliver",
   elect: "elect",
@@ -37,6 +41,20 @@ function dashOf({ lost, repeated, light }) {
   if (lost) return [5, 3];
   if (repeated) return [3, 2];
   return light ? [1, 2] : [];
+}
+
+/* An arrow through another process's mark would seem to start or to end there, so it bends around it. The
+ * bend moves the curve's control point sideways, by that share of the arrow's width. */
+function chooseBend(x1, y1, x2, y2, marks) {
+  const passed = marks.filter(({ y }) => y > Math.min(y1, y2) && y < Math.max(y1, y2));
+  const distanceTo = (mark, bend) => {
+    const t = (mark.y - y1) / (y2 - y1);
+    const x = x1 + (x2 - x1) * (t + 2 * bend * t * (1 - t));
+    const slope = ((x2 - x1) * (1 + 2 * bend * (1 - 2 * t))) / (y2 - y1);
+    return Math.abs(mark.x - x) / Math.hypot(1, slope);
+  };
+  const clearances = BENDS.map((bend) => Math.min(CLEARANCE, ...passed.map((mark) => distanceTo(mark, bend))));
+  return BENDS[clearances.indexOf(Math.max(...clearances))];
 }
 
 function labelOf(command) {
@@ -175,7 +193,7 @@ class Drawing extends Sheet {
     const kind = this.run.kindOf(block, i);
     const lost = (block.flags[i] & FLAG_LOST) !== 0;
     if (y1 === null || y2 === null) return;
-    if (y1 === y2 && !lost && kind !== "receive") return; /* a step within one process */
+    if (y1 === y2 && !lost && !kind.endsWith("receive")) return; /* a step within one process */
     if (kind === "fault" && !lost) return; /* the message itself follows */
     const x1 = this.xOf(cause.block.t[cause.i]);
     const x2 = this.xOf(block.t[i]);
@@ -189,15 +207,19 @@ class Drawing extends Sheet {
     if (lost) style = { colour: this.palette.lost, width: 1.6, opacity: 1 };
     if (this.focus.dims) style.opacity = lost ? 0.35 : 0.1;
     if (colour !== null) style = { colour, width: 2.2, opacity: 1 };
+    const isBetweenRules = kind === "rule_receive";
+    if (isBetweenRules) style.width /= 2;
+    const bend = onTop ? chooseBend(x1, y1, x2, y2, this.followedMarks) : 0;
     this.paper.globalAlpha = style.opacity;
-    this.arrow(x1, y1, x2, y2, style.colour, style.width, { lost, repeated, light });
+    this.arrow(x1, y1, x2, y2, style.colour, style.width, { lost, repeated, light, bend });
     this.paper.globalAlpha = 1;
     this.useSign(lost ? "lost" : "message", colour);
+    if (isBetweenRules) this.useSign("rule", colour);
     if (repeated) this.useSign("repeated", colour);
   }
 
   /* Draws one message, also in the legend. */
-  arrow(x1, y1, x2, y2, colour, width, { lost, repeated, light }) {
+  arrow(x1, y1, x2, y2, colour, width, { lost, repeated, light, bend = 0 }) {
     if (lost) {
       this.lostArrow(x1, y1, x2, y2, colour, width);
       return;
@@ -205,19 +227,24 @@ class Drawing extends Sheet {
     if (y1 === y2) {
       this.bow(x1, x2, y1, colour, width, dashOf({ repeated }));
     } else {
-      this.straightArrow(x1, y1, x2, y2, colour, width, dashOf({ repeated, light }));
+      this.crossingArrow(x1, y1, x2, y2, colour, width, { dash: dashOf({ repeated, light }), bend });
     }
     if (repeated) this.drawn.repeated++;
   }
 
-  straightArrow(x1, y1, x2, y2, colour, width, dash) {
-    const length = Math.hypot(x2 - x1, y2 - y1);
-    const dx = (x2 - x1) / length;
-    const dy = (y2 - y1) / length;
+  crossingArrow(x1, y1, x2, y2, colour, width, { dash, bend }) {
+    const controlX = x1 + (x2 - x1) * (0.5 + bend);
+    const controlY = (y1 + y2) / 2;
+    const length = Math.hypot(x2 - controlX, y2 - controlY);
+    const dx = (x2 - controlX) / length;
+    const dy = (y2 - controlY) / length;
     const endX = x1 + dx * (length - 4); /* it stops before the event's mark */
     const endY = y1 + dy * (length - 4);
     this.setPen(colour, width, dash);
-    this.segment(x1, y1, endX, endY);
+    this.paper.beginPath();
+    this.paper.moveTo(x1, y1);
+    this.paper.quadraticCurveTo(controlX, controlY, endX, endY);
+    this.paper.stroke();
     this.paper.setLineDash([]);
 
     const head = 4 + width;
@@ -406,6 +433,9 @@ class Drawing extends Sheet {
     this.run.forEachEvent(from, to, (block, i) => {
       if (this.isFollowed(block, i)) followed.push({ block, i });
     });
+    this.followedMarks = followed
+      .filter(({ block, i }) => this.run.kindOf(block, i) in SHAPES)
+      .map(({ block, i }) => ({ x: this.xOf(block.t[i]), y: this.yOf(block.process[i]) }));
     for (const { block, i } of followed) this.drawArrow(block, i, true);
     for (const { block, i } of followed) this.drawMark(block, i, true);
     this.drawn.followed += followed.length;

@@ -7,6 +7,7 @@ const LEGEND = {
   receive: "l_receive",
   deliver: "l_deliver",
   message: "l_message",
+  rule: "l_rule",
   lost: "l_lost",
   repeated: "l_repeated",
   wait: "l_wait",
@@ -34,6 +35,7 @@ function fillArea(paper, colour, opacity, x, y, width, height, radius = 0) {
 /* The kinds that are not here are marks, which Drawing.shape draws. */
 const SAMPLES = {
   message: (drawing, palette) => drawing.arrow(4, 3, 34, 15, palette.message, 1.2, {}),
+  rule: (drawing, palette) => drawing.arrow(4, 3, 34, 15, palette.message, 0.6, {}),
   lost: (drawing, palette) => drawing.arrow(4, 3, 38, 17, palette.lost, 1.6, { lost: true }),
   repeated: (drawing, palette) => drawing.arrow(4, 3, 34, 15, palette.repeated, 1.6, { repeated: true }),
   wait: ({ paper }, palette) => fillArea(paper, palette.wait, 0.5, 4, 5.5, 30, 7, 3.5),

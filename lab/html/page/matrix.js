@@ -1,8 +1,8 @@
 /* The guarantee matrix: a row for each part, a column for each guarantee, and the price. */
 
-/* The number below a cell's mark, or "". */
+/* In how many of the runs a cell's mark applies, or "". */
 function figureOf(cell) {
-  if (cell.outcome === "violated") return String(cell.count);
+  if (cell.outcome === "violated") return `${cell.violated_runs}/${cell.runs + cell.unknown_runs}`;
   if (cell.outcome === "holds") return `${cell.runs - cell.violated_runs}/${cell.runs}`;
   return "";
 }
@@ -61,6 +61,18 @@ function matrixRow(page, matrix, row) {
   );
 }
 
+/* The story of each ✗ of a part, and the reason for each ?. */
+function storiesOf(matrix, row) {
+  const items = Object.entries(matrix.columns).flatMap(([name, title]) => {
+    const { outcome, counterexample, why } = row.cells[name];
+    const story = outcome === "unknown" ? why : counterexample?.story;
+    return story ? [make("li", {}, make("strong", {}, `${MARKS[outcome]} ${title}: `), logText(story), ".")] : [];
+  });
+  if (items.length === 0) return "";
+  const summary = make("summary", {}, word("matrix_stories", row.part));
+  return make("details", { className: "stories" }, summary, make("ul", {}, ...items));
+}
+
 function matrixSection(page, matrix) {
   const head = tableRow(
     make("th"),
@@ -69,7 +81,8 @@ function matrixSection(page, matrix) {
   );
   const rows = matrix.rows.map((row) => matrixRow(page, matrix, row));
   const priceNote = make("p", { className: "lead" }, matrix.priceNote);
-  return section("matrix", lead("matrix_note"), scrollingTable("matrix", head, rows), priceNote);
+  const stories = matrix.rows.map((row) => storiesOf(matrix, row));
+  return section("matrix", lead("matrix_note"), scrollingTable("matrix", head, rows), priceNote, ...stories);
 }
 
 /* The run to show first: preferably one that violates total order. */

@@ -281,6 +281,7 @@ async function start() {
     prefersDark.addEventListener("change", () => page.view.redraw());
     window.ordem = inspect(page);
   } catch (error) {
+    document.getElementById("loading")?.remove();
     main.append(findingLine(word("broken", String(error)), true));
     throw error;
   }

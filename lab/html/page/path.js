@@ -85,7 +85,7 @@ const durationOf = (write) => write.steps.at(-1).t - write.steps[0].t;
 function isOneAct(step, next) {
   if (step.process !== next.process || step.write !== next.write) return false;
   if (step.kind === "invoke") return next.kind === "say";
-  return step.kind !== "say" && !["say", "hear", "vote", "receive"].includes(next.kind);
+  return step.kind !== "say" && !["say", "hear", "vote", "receive", "rule_receive"].includes(next.kind);
 }
 
 /* The steps of some writes through a run, with the words that introduce them. Times count from its origin. */
@@ -99,6 +99,7 @@ class Path {
   constructor(run, writes, title, sentences) {
     const steps = writes.flatMap((write) => write.steps).sort((a, b) => a.rank - b.rank);
     Object.assign(this, { run, title, sentences });
+    if (steps.some(({ kind }) => kind === "rule_receive")) sentences.push(word("path_rule"));
     this.verdict = undefined; /* of a guarantee that a race has broken */
     this.flush = undefined; /* the step at which the chat's queued answer left */
     this.followed = writes.map(({ command }) => followedOf(run, command));

@@ -16,10 +16,18 @@ const LATENCY_KINDS = [
 /* The microseconds at which a bin begins. */
 const binTime = (bin) => 10 ** (bin / BINS_PER_DECADE);
 
+const STAGED_COMMANDS_MAX = 3; /* two racing writes, and a third */
+
+/* The times of such a run show only how long the lab has held the messages. */
+function isOnlyStaged(run) {
+  return run.commands <= STAGED_COMMANDS_MAX && networkWindows(run).some(({ isHeld }) => isHeld);
+}
+
 /* One curve for each kind of latency that a run has. `style` has the attributes of its line. */
 function latencyCurves(runs) {
   const curves = [];
   runs.forEach((run, index) => {
+    if (isOnlyStaged(run)) return;
     for (const { member, title, dash } of LATENCY_KINDS) {
       const style = { class: `curve ${RUN_COLOURS[index]}`, "stroke-dasharray": dash };
       const text = partWord(title, run) ?? word(title);
@@ -94,7 +102,10 @@ function latencyRow({ run, latencies, title, style }) {
 function latencyFigure(runs) {
   const heading = make("h3", {}, word("latency"));
   const curves = latencyCurves(runs);
-  if (curves.length === 0) return make("figure", {}, heading, make("p", {}, word("none_measured")));
+  if (curves.length === 0) {
+    const reason = runs.some(isOnlyStaged) ? "latency_staged" : "none_measured";
+    return make("figure", {}, heading, make("p", {}, word(reason)));
+  }
   const note = make("p", { className: "note" }, word("share_axis"));
   const head = tableRow(...["", "p50", "p90", "p99", "n"].map((text) => make("th", {}, text)));
   const table = scrollingTable("figures", head, curves.map(latencyRow));

@@ -278,7 +278,7 @@ class Run {
     return block.command[i] < 0 ? null : block.commands[block.command[i]];
   }
 
-  /* A message of Paxos or of the chat names no command, but may be about several. */
+  /* A message of Paxos, of the chat or between rules names no command, but may be about several. */
   commandsOf(block, i) {
     return block.command[i] < 0 ? block.batch[i] : [this.commandOf(block, i)];
   }

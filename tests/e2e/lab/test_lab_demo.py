@@ -104,9 +104,9 @@ def long_every_run_and_every_counterexample_is_where_the_matrix_says():
 
     # Messages per command with three nodes. Parte 1: three datagrams. Parte 2: one to the broker, three from
     # it. Parte 3: two more, to reach the sequencer. Parte 4: one to the broker, two to the followers.
-    # Paxos counts calls, answers and heartbeats.
+    # Paxos: three accepts, and the vote of each acceptor to the leader and to three learners.
     messages = [rows[part]["price"]["messages_per_command"] for part in sorted(PROMISED)]
-    assert messages[:4] == [3, 4, 6, 3] and messages[4] > 3, messages
+    assert messages == [3, 4, 6, 3, 15], messages
     assert [rows[part]["price"]["hops"] for part in sorted(PROMISED)] == [1, 1, 2, 1, 2], rows
 
 
@@ -143,6 +143,9 @@ def long_the_matrix_leads_to_its_counterexamples():
         )
         assert shown == marks, (row["part"], shown, marks)
     assert browser.run("return document.querySelector('.matrix').scrollWidth <= innerWidth")
+
+    stories = browser.run("return document.querySelector('#matrix').textContent")
+    assert rows["parte3"]["cells"]["survives_coordinator"]["why"] in stories
 
     browser.picture("matrix-narrow")
     count = browser.run("return document.querySelectorAll('.matrix button.cell').length")
@@ -198,17 +201,14 @@ def long_the_table_on_a_terminal_is_redrawn_in_place():
             ) as piped,
         ):
             wait_until(
-                lambda: any(re.match("  parte1 .*[✓✗]", line) for line in terminal.screen()),
+                lambda: any(re.match("entrega +[✓✗]", line) for line in terminal.screen()),
                 "the first cells",
             )
 
             for size in ((100, 30), (80, 12), (200, 60), (80, 24)):
                 terminal.resize(*size)
-                rows = 2 if size[0] < 132 else 1  # a narrow terminal has a second table for the prices
-                wait_until(
-                    lambda: sum("parte1" in line for line in terminal.screen()) >= rows, terminal.screen
-                )
-                assert sum("parte1 " in line and "✗" in line for line in terminal.all()) <= 1, terminal.all()
+                wait_until(lambda: any("parte1" in line for line in terminal.screen()), terminal.screen)
+                assert sum(line.startswith("entrega ") for line in terminal.all()) <= 1, terminal.all()
 
             Path(path, "go").touch()
             terminal.wait()
@@ -222,27 +222,31 @@ def long_the_table_on_a_terminal_is_redrawn_in_place():
 def check_shown(terminal, path):
     screen, everything = terminal.screen(), terminal.all()
     assert max(map(len, everything)) <= 80 + len(path), "a line was too long for the terminal"
-    held = [line for line in everything if re.match(r"  parte1 +[✓✗]", line)]
-    price = [line for line in everything if re.match(r"  parte1  multicast UDP +\d", line)]
-    assert len(held) == len(price) == 1 and held[0] in screen and price[0] in screen, everything
-    rows = [line.split()[0] for line in screen if re.match(r"  (parte\d|paxos) ", line)]
-    assert rows == 2 * list(PROMISED), screen
-    assert any("✓ valeu" in line and "✗ violada" in line for line in screen), "the legend is beside the table"
+    rows = [line for line in everything if re.match("mensagens por escrita +3 ", line)]
+    assert len(rows) == 1 and rows[0] in screen, everything
+    assert any("valeu" in line and "violada" in line for line in screen), "the legend is beside the table"
     assert any(f"{path}/shown/report.html" in line for line in everything)
 
 
 def check_piped(out, err, path):
-    """The format that scripts rely on: a row for each part, and the reasons below it."""
+    """Only the unexpected result has a story."""
+    words = " ".join(out.split())
     assert err == "" and "\x1b" not in out, (err, out)
-    assert re.search(r"^  parte1  UDP multicast     (✗ [12]/2 +){6}– +✗ 1/1 +– +3\.0 ", out, re.M), out
-    assert "  parte2  a broker          not built\n" in out, out
-    assert re.search(r"^  parte3  a sequencer       (\? +){9}·", out, re.M), out
-    assert re.search(r"\? total order: [^✗?]*ended before it was asked to", out), out
-    assert "Not measured: parte3 (10 cells). A run failed" in out, out
-    assert re.search(r"^    parte1-seed4\d: node\d\.jsonl:\d+", out, re.M), out
-    assert "open the lesson in a browser: docs/lesson.html\n  The logs" in out, out
-    assert out.endswith(f"  The logs: {path}/piped\n  The report: {path}/piped/report.html\n\n"), out
+    assert re.search(r"^total order +✗ [12]/2 +[?·]$", out, re.M) and "parte2: not built" in out, out
+    assert re.search(r"\? parte3, [^✗?]*ended before it was asked to", words) and "✗ parte1" not in out, out
+    assert "Not measured: parte3 (10 cells). A run failed" in words, out
+    assert f"{path}/piped/report.html\n" in out and "docs/lesson.html" in out, out
     assert os.path.getsize(f"{path}/piped/report.html") > 10000
+
+
+def long_the_table_and_the_next_step_fit_one_screen():
+    for language in "C.UTF-8", "pt_BR.UTF-8":
+        with scratch_folder() as path:
+            options = "--quick", "--out", path
+            status, out, _ = lab("demo", *options, AMQP_URL=shared_broker().url, LC_ALL=language)
+        lines = out.replace(path, "").replace(program("lab"), "build/lab").splitlines()
+        assert max(map(len, lines)) <= 80 and lines[-1].endswith("build/lab demo parte2 parte3"), out
+        assert (status == 0 and len(lines) <= 23) or "\n  ? " in out, out  # a slow machine adds reasons
 
 
 def long_without_rabbitmq_the_other_parts_run():
@@ -256,8 +260,8 @@ def long_without_rabbitmq_the_other_parts_run():
             cwd=path,
             env=os.environ | {"AMQP_URL": "", "LAB_RABBITMQ": "/none"},
         )
-        assert done.returncode == 0 and re.search("parte1  UDP multicast +✗", done.stdout), done
-        assert re.search("parte3  a sequencer +needs RabbitMQ", done.stdout)
+        assert done.returncode == 0 and re.search("total order +✗", done.stdout), done
+        assert "parte3" not in done.stdout
         assert "install rabbitmq-server" in done.stdout
         assert "lesson.html" not in done.stdout, "only a clone has that file"
 
@@ -314,7 +318,7 @@ def long_a_part_that_stops_without_a_node_does_not_survive_it():
     ):
         words = " ".join(demo.communicate(timeout=LIMIT)[0].split())
     assert demo.returncode == 1 and "Not as expected: paxos (survives a node)." in words, words
-    assert re.search(r"✗ survives a node: .* 0 were answered", words), words
+    assert re.search(r"✗ paxos, survives a node: .* answered 0 of", words), words
 
 
 # In a drill, its nodes read only their first commands, as if the machine had kept the others from them.
@@ -402,7 +406,7 @@ def test_bad_options_of_the_demo_are_refused():
     for arguments, words in [
         (["--seeds", "0"], '--seeds is "0"'),
         (["--seeds", "99"], "--seeds"),
-        (["parte5"], 'takes no "parte5"'),
+        (["parte5"], 'cannot show "parte5"'),
         (["--out", "/proc/nowhere"], "--out"),
     ]:
         expect_usage_error(["demo", *arguments], words)

@@ -68,7 +68,9 @@ def test_the_sequencer_makes_the_replicas_agree():
     screen = show("parte2", "parte3", NET_PARTITION="node1|node2,node3")  # left in the user's shell
     first, second = halves(screen)
     assert DIFFER in first and AGREE in second and "(total order)" in screen, screen
-    assert "pays:  6 messages instead of 4; 2 hops instead of 1\n" in screen, screen
+    assert "1 to the broker + 3 from it" in first and "2 to the broker + 4 from it" in second, screen
+    pays = "pays: 6 messages instead of 4; 2 hops instead of 1; the sequencer is a single point of failure"
+    assert pays in " ".join(screen.split()), screen
     assert "make lessons PART=parte3\n" in screen and screen.endswith("lab demo parte3 parte4\n"), screen
 
 
@@ -91,7 +93,7 @@ def test_only_paxos_takes_a_write_after_the_leader_is_killed():
     screen = show("parte4", "paxos")
     first, second = halves(screen)
     assert AGREE + LACKS_THIRD + "no process takes over" in first and AGREE + TAKES_THIRD in second, screen
-    assert "(failover)" in screen and "instead of 3; 2 hops instead of 1\n" in screen, screen
+    assert "(failover)" in screen and "15 messages instead of 3; 2 hops instead of 1\n" in screen, screen
 
 
 def long_the_stronger_part_may_come_first():
@@ -182,20 +184,20 @@ def long_the_introduction_stays_on_the_screen_while_the_table_is_measured():
             first, second = halves("\n".join(terminal.screen()))
             assert DIFFER in first and AGREE in second, terminal.screen()
             terminal.wait()
-            assert any(re.match("  parte1 +✗", line) for line in terminal.all()), terminal.all()
+            assert any(re.match("total order +✗", line) for line in terminal.all()), terminal.all()
         assert os.path.exists(f"{folder}/race.html") and os.path.exists(f"{folder}/report.html")
 
 
 def test_wrong_parts_are_refused():
-    expect_usage_error(["demo", "parte2", "3"], 'takes no "3"')
+    expect_usage_error(["demo", "parte2", "3"], 'cannot show "3"')
     expect_usage_error(["demo", "parte1", "parte1"], "two different ones")
     expect_usage_error(["demo", "parte1", "parte1-multicast/"], "two different ones")
     expect_usage_error(["demo", "parte1", "parte2", "parte3"], "two different ones")
     with scratch_folder() as folder:
         status, out, err = lab(
-            "demo", "parte1", "parte2", "--nodes", "5", "--out", folder, **WITHOUT_RABBITMQ
+            "demo", "parte1", "parte2", "--keys", "5", "--out", folder, **WITHOUT_RABBITMQ
         )
-    assert (status, out) == (2, "") and "parte2 needs RabbitMQ" in err and "--nodes has no effect" in err, err
+    assert (status, out) == (2, "") and "parte2 needs RabbitMQ" in err and "--keys has no effect" in err, err
 
 
 if __name__ == "__main__":

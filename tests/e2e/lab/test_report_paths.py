@@ -217,6 +217,22 @@ def test_the_sequence_diagram_of_a_staged_race_shows_the_race():
     assert {diagram.labels[arrow.start] for arrow in diagram.arrows} == {""}, "no arrival causes a write"
 
 
+def test_both_diagrams_have_each_acknowledgement_of_a_rule():
+    """The acknowledgements of the two writes look alike."""
+    ack = {"sender_id": "node2", "command_type": "RULE", "stamp": [7]}
+    story = [(node, "start", {"part": "parte2"}) for node in ("node1", "node2")]
+    for command in COMMAND, COMMAND | {"message_uuid": "b"}:
+        story += [("node1", "send", command), ("node2", "receive", command), ("node2", "send", ack)]
+    report = report_of_story(story + 2 * [("node1", "receive", ack)])
+    receipts = checked_events(report)[-2:]
+    assert [event.cause.cause.fields["message_uuid"] for event in receipts] == ["a", "b"]
+    assert [event.commands for event in receipts] == [{1}, {2}]
+    summary = json.loads(unpack(report, "run0"))
+    assert summary["traffic"]["total"][0][1] == 8
+    arrows = check_arrows(summary["sequence"]).arrows
+    assert len({arrow.start for arrow in arrows if arrow.label == "RULE [7]"}) == 2, arrows
+
+
 # ---- the first screen ----
 
 
@@ -254,6 +270,12 @@ def long_a_report_without_a_violation_opens_on_one_write():
     browser.click("#next")
     wait_until(lambda: "=n2-7" in texts_of(browser, ".story")[0], "its path is shown")
     assert {"accept", "accepted", "2 votes", "OK"} <= set(labels_of(browser))
+
+
+def long_an_arrow_bends_around_the_mark_of_a_third_process():
+    browser = open_on_projector(report_of(PAXOS))
+    bends = [browser.run(f"return chooseBend(0, 120, 540, 0, [{{x: {x}, y: 80}}])") for x in (180, 500)]
+    assert bends[0] != 0 and bends[1] == 0, bends
 
 
 def long_the_path_of_a_post_has_its_lamport_clocks():

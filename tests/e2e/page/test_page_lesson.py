@@ -87,7 +87,7 @@ def long_the_same_choices_lead_through_all_steps():
     lesson.settle()
     assert (lesson.values(), lesson.verdict(), lesson.count()) == ("BBA", "The replicas disagree.", 8)
 
-    for count, after_crash in ((8, "BBB"), (4, "BBB"), (16, "BCC")):
+    for count, after_crash in ((12, "BBB"), (6, "BBB"), (16, "BCC")):
         lesson.press("main")
         cards = [page.text("#lesson [data-card=node3]") for _ in lesson.own_moves()]
         assert any(re.search("#2 x = B .*needs #1", card) for card in cards), cards
@@ -106,11 +106,11 @@ def long_the_same_choices_lead_through_all_steps():
     lesson.deliver_all()
     assert lesson.verdict() == "Everything stops."
     results = [
-        "disagree · 6 msgs",
-        "disagree · 8 msgs",
-        "agree, but stop · 8 msgs",
-        "agree, but stop · 4 msgs",
-        "agree, and go on · 16 msgs",
+        "disagree · 2×3 msgs",
+        "disagree · 2×4 msgs",
+        "agree, but stop · 2×6 msgs",
+        "agree, but stop · 2×3 msgs",
+        "agree, and go on · 2×8 msgs",
     ]
     assert page.texts("#lesson-steps small") == results
     lesson.press("undo")

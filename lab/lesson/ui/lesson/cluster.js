@@ -16,6 +16,7 @@ const NODES = ["node1", "node2", "node3"];
 /** @typedef {object} Design
  * @property {string} name of the module
  * @property {"broker" | "sequencer"} [hub]
+ * @property {boolean} [hidesBroker] the real part sends through a broker, whose messages count
  * @property {boolean} [hasLeader]
  * @property {boolean} [hasElection] */
 
@@ -57,6 +58,8 @@ const NODES = ["node1", "node2", "node3"];
 /** In Paxos, a message from a node to itself only goes from one of its roles to another.
  * @param {Message} message */
 const isUpkeep = ({ kind, from, to, ballot }) => kind === "upkeep" || (from === to && ballot > 0);
+
+export const HIDDEN_BROKER = "rabbitmq";
 
 export class Cluster {
   /** The keys of the store. */
@@ -329,8 +332,18 @@ export class Cluster {
     if (this.findObstacle(message) === "acrossCut") {
       this.messages.pop();
     } else if (!isUpkeep(message)) {
-      this.counted.push(message);
+      this.#count(message);
     }
+  }
+
+  /** A process sends one message to a broker, however many receivers it has.
+   * @param {Message} message */
+  #count(message) {
+    const isFirstCopy = !this.counted.some(({ from, value }) => from === message.from && value === message.value);
+    if (this.design.hidesBroker && isFirstCopy) {
+      this.counted.push({ ...message, to: HIDDEN_BROKER });
+    }
+    this.counted.push(message);
   }
 
   /** @param {number[]} numbers */

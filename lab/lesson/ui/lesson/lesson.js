@@ -7,11 +7,12 @@ import { classes, patch, sketch } from "../stage/patch.js";
 import { drawAction, toneClass } from "../stage/scenery.js";
 import { Stage } from "../stage/stage.js";
 import { say } from "../words.js";
+import { HIDDEN_BROKER } from "./cluster.js";
 import { drawCode } from "./code.js";
 import { findingOf, forgetFindings, noteFinding } from "./findings.js";
 import { judge } from "./outcome.js";
 import { describeCluster } from "./picture.js";
-import { drawRecap } from "./recap.js";
+import { drawRecap, messagesPerWrite } from "./recap.js";
 import { listenToRemote } from "./remote.js";
 import { Run, carryOver } from "./run.js";
 import { STEPS, makeCluster } from "./steps.js";
@@ -72,6 +73,10 @@ function pauseAfter(move, cluster, { isMoment }) {
   const isQueueEmptied = cluster.arrivals.some(({ kind }) => kind === "queued");
   return hasSent || (move === "event" && !isQueueEmptied) ? PAUSE_MS.travel : PAUSE_MS.nextChoice;
 }
+
+/** The meter draws these messages as hollow dots, and its caption counts them.
+ * @param {import("./cluster.js").Message} message */
+const isHollow = ({ kind, to }) => kind === "vote" || to === HIDDEN_BROKER;
 
 /** The message that "Go on" lets arrive: the oldest. Up to step 5, node3 gets its newest instead, so that the
  * two writes race.
@@ -291,8 +296,7 @@ export class Lesson {
     patch(part("lesson-verdict"), sketch("b", { class: result && MOODS[result] }, head), ` ${text}`);
     this.#drawSteps();
     if (name !== "takeover") {
-      const votes = cluster.counted.filter(({ kind }) => kind === "vote");
-      this.#drawMeter(cluster, say(`${name}Count`, votes.length));
+      this.#drawMeter(cluster, say(`${name}Count`, cluster.counted.filter(isHollow).length));
     }
     this.#drawButtons(outcome);
     if (!part("lesson-code").hidden) {
@@ -306,7 +310,7 @@ export class Lesson {
       const { result, count } = findingOf(step);
       const words = [
         result && result !== "lost" && say(`${result}Result`),
-        count && say("fewMessages", count),
+        count && say("fewMessages", messagesPerWrite(name)),
       ];
       const summary = result && sketch("small", {}, words.filter(Boolean).join(" · "));
       return sketch(
@@ -322,10 +326,10 @@ export class Lesson {
   /** @param {Cluster} cluster
    * @param {string} caption says which messages count */
   #drawMeter({ counted }, caption) {
-    const dots = counted.map(({ kind, value }, i) =>
+    const dots = counted.map((message, i) =>
       sketch("i", {
         key: `${this.#runs}/${i}`,
-        class: classes(toneClass(kind === "promise" ? 0 : value), kind === "vote" && "hollow"),
+        class: classes(toneClass(message.kind === "promise" ? 0 : message.value), isHollow(message) && "hollow"),
       }),
     );
     patch(

@@ -6,16 +6,19 @@ import { say } from "../words.js";
  * @property {Exclude<import("./steps.js").Step["name"], "takeover">} name
  * @property {boolean} agrees
  * @property {"needsBroker" | "needsSequencer" | "needsLeader"} [weakness] the crash that stops it
- * @property {number} messages for two writes */
+ * @property {number} messages for one write */
 
 /** @type {Rule[]} */
 const RULES = [
-  { name: "parte1", agrees: false, messages: 6 },
-  { name: "parte2", agrees: false, weakness: "needsBroker", messages: 8 },
-  { name: "parte3", agrees: true, weakness: "needsSequencer", messages: 8 },
-  { name: "parte4", agrees: true, weakness: "needsLeader", messages: 4 },
-  { name: "paxos", agrees: true, messages: 16 },
+  { name: "parte1", agrees: false, messages: 3 },
+  { name: "parte2", agrees: false, weakness: "needsBroker", messages: 4 },
+  { name: "parte3", agrees: true, weakness: "needsSequencer", messages: 6 },
+  { name: "parte4", agrees: true, weakness: "needsLeader", messages: 3 },
+  { name: "paxos", agrees: true, messages: 8 },
 ];
+
+/** @param {string} name of a step */
+export const messagesPerWrite = (name) => RULES.find((rule) => rule.name === name)?.messages ?? 0;
 
 /** @param {boolean} holds
  * @param {string} words */
@@ -26,7 +29,7 @@ function drawAnswer(holds, words) {
 
 /** @param {Rule} rule */
 function drawRule({ name, agrees, weakness, messages }) {
-  const bar = sketch("span", { class: "bar", style: `--messages: ${messages}` });
+  const bar = sketch("span", { class: "bar", style: `--messages: ${2 * messages}` });
   return sketch(
     "tr",
     {},

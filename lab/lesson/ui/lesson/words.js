@@ -19,7 +19,7 @@ export const LESSON_WORDS = {
   takeover: ["Why it is safe", "Por que é seguro"],
   parte1Title: [
     "Two clients write x at once. Do the replicas agree?",
-    "Dois clientes escrevem x juntos. As réplicas concordam?",
+    "Duas escritas simultâneas em x. As réplicas concordam?",
   ],
   parte2Title: [
     "All writes pass through one broker. Is that enough?",
@@ -68,11 +68,11 @@ export const LESSON_WORDS = {
 
   // The count of messages
   messages: ["messages", "mensagens"],
-  fewMessages: ["{0} msgs", "{0} msgs"],
+  fewMessages: ["2×{0} msgs", "2×{0} msgs"],
   parte1Count: ["from nodes to replicas", "dos nós às réplicas"],
   parte2Count: ["to and from the broker", "de e para o broker"],
-  parte3Count: ["to and from the sequencer", "de e para o sequenciador"],
-  parte4Count: ["not counting the clients’ way to the leader", "sem o caminho dos clientes até o líder"],
+  parte3Count: ["{0} go to the broker, which is not drawn", "{0} vão ao broker, que não aparece"],
+  parte4Count: ["{0} go to the broker, which is not drawn", "{0} vão ao broker, que não aparece"],
   paxosCount: ["between the nodes; {0} are votes", "entre os nós; {0} são votos"],
   disagreeResult: ["disagree", "divergem"],
   luckyResult: ["lucky", "sorte"],
@@ -115,7 +115,7 @@ export const LESSON_WORDS = {
   haveVoted: ["voted for x\u00a0=\u00a0A", "votos em x\u00a0=\u00a0A"],
   keyIsLost: ["{0} is lost", "{0} sumiu"],
   inBoth: ["in both majorities", "nas duas maiorias"],
-  promisedBallot: ["promised ballot\u00a0{0}", "prometeu à proposta\u00a0{0}"],
+  promisedBallot: ["promised ballot\u00a0{0}", "promessa: proposta\u00a0{0}"],
   inBallot: ["ballot {0}", "proposta {0}"],
   withBallot: ["{0}, ballot\u00a0{1}", "{0}, prop.\u00a0{1}"],
   iVoted: ["I voted for #{0}\u00a0{1}", "Votei na #{0}\u00a0{1}"],
@@ -271,10 +271,10 @@ export const LESSON_WORDS = {
   clickLateAccept: ["Click its old “accept” for node3.", "Clique no antigo “accept” dele para o node3."],
   whyRefusal: [
     "It has promised ballot\u00a023, and 11 is lower. Click the refusal.",
-    "Ele prometeu à proposta\u00a023, e a 11 é menor. Clique na recusa.",
+    "Ele fez promessa para a proposta\u00a023, e a 11 é menor. Clique na recusa.",
   ],
   stepsDown: [
-    "node1 has heard of ballot\u00a023, and leads no more.",
+    "node1 has heard of ballot\u00a023, and steps down.",
     "O node1 soube da proposta\u00a023 e deixou de liderar.",
   ],
   whyCatchUp: [
@@ -384,7 +384,7 @@ export const LESSON_WORDS = {
   recapRule: ["Rule", "Regra"],
   recapAgree: ["The replicas agree", "As réplicas concordam"],
   recapCrash: ["After one crash", "Depois de uma queda"],
-  recapCost: ["Messages for two writes", "Mensagens para duas escritas"],
+  recapCost: ["Messages per write", "Mensagens por escrita"],
   always: ["always", "sempre"],
   byLuck: ["by luck", "por sorte"],
   goesOn: ["goes on", "continua"],

@@ -195,85 +195,93 @@ static void a_replica_that_stops_without_its_broker_has_lost_nothing(void **stat
                      CELL_VIOLATED);
 }
 
-static void large_figures_keep_their_columns_apart(void **state)
-{
-    (void)state;
-    const struct matrix_row row = {
-        .part = "paxos",
-        .title = "Paxos",
-        .is_measured = true,
-        .price = {.messages = 6, .hops = 2, .p50_us = 228460, .p99_us = 12345600, .rate = 1e7}};
-    char shown[1024] = "";
-    const struct page page = {.out = fmemopen(shown, sizeof shown, "w")};
-
-    matrix_print_row(&page, &row);
-    fclose(page.out);
-    assert_non_null(strstr(shown, " 6.0      2 228.5  12346 10000000\n"));
-}
-
-/* ---- hops ---- */
+/* ---- the cost of a write ---- */
 
 #define STEP(second, node, event)     LINE(second, node, event, WRITE("a", "x"))
 #define NUMBERED(second, node, event) LINE(second, node, event, WRITE("a", "x") ",\"seq\":1")
+#define ACK(second, node, event)                                                                             \
+    LINE(second, node, event, "\"command_type\":\"RULE\",\"sender_id\":\"node2\"")
 
-/* A client writes at node1, which sends the write at second 1. */
-static int count_hops(const char *node1, const char *sequencer, const char *node2)
+/* node1 sends one write at second 1. A sequencer's log makes the part Parte 3 instead of Parte 2. */
+static struct write_cost cost_of(const char *node1, const char *node2, const char *sequencer)
 {
     static struct matrix matrix;
-    struct run_options run = run_options_default("parte3");
+    struct run_options run = run_options_default(sequencer != NULL ? "parte3" : "parte2");
     struct error error;
 
     snprintf(run.directory, sizeof run.directory, "/tmp/ordem-test-XXXXXX");
     assert_non_null(mkdtemp(run.directory));
     run.members[MEMBER_NODE] = 2;
+    run.writers = 1;
+    run.experiment = EXPERIMENT_COST;
+    run.was_staged = true;
     assert_int_equal(run_write_description(&run, &error), 0);
-    write_log(&run, "clients", STEP(1, "client1", "invoke"));
-    write_log(&run, "clients",
-              LINE(2, "client1", "complete", "\"message_uuid\":\"a\",\"status\":\"ok\",\"latency_us\":9"));
+    write_log(&run, "clients", SET(1, "a", "x"));
     write_log(&run, "node1", START(0, "node1") STEP(1, "node1", "send"));
     write_log(&run, "node1", node1);
-    write_log(&run, "sequencer", LINE(0, "sequencer", "start", "\"role\":\"sequencer\""));
-    write_log(&run, "sequencer", sequencer);
     write_log(&run, "node2", START(0, "node2"));
     write_log(&run, "node2", node2);
+    if (sequencer != NULL) {
+        write_log(&run, "sequencer", LINE(0, "sequencer", "start", "\"role\":\"sequencer\""));
+        write_log(&run, "sequencer", sequencer);
+    }
 
     matrix_init(&matrix, true);
-    assert_int_equal(matrix_add_run(&matrix, run.directory, true, &error), 0);
-    int hops = matrix_find_row(&matrix, "parte3")->price.hops;
+    assert_int_equal(matrix_add_run(&matrix, run.directory, false, &error), 0);
+    struct write_cost cost = matrix_find_row(&matrix, run.part)->cost;
     matrix_free(&matrix);
     directory_remove(run.directory, &error);
-    return hops;
+    return cost;
 }
+
+static void assert_cost(struct write_cost cost, int messages, int hops)
+{
+    assert_int_equal(cost.state, COST_KNOWN);
+    assert_int_equal((int)cost.messages, messages);
+    assert_int_equal(cost.hops, hops);
+}
+
+#define AT_ONCE(node)  STEP(2, node, "receive") STEP(2, node, "deliver")
+#define IN_ORDER(node) NUMBERED(3, node, "receive") NUMBERED(3, node, "deliver")
+#define ACKNOWLEDGES   AT_ONCE("node2") ACK(2, "node2", "send") ACK(3, "node2", "receive")
 
 static void a_slow_replica_adds_no_hop(void **state)
 {
-    const char *sender = STEP(1, "node1", "deliver");
-
     (void)state;
-    assert_int_equal(count_hops(sender, "", STEP(2, "node2", "receive") STEP(2, "node2", "deliver")), 1);
-    assert_int_equal(count_hops(sender, "", STEP(5, "node2", "receive") STEP(9, "node2", "deliver")), 1);
+    assert_cost(cost_of(AT_ONCE("node1"), STEP(5, "node2", "receive") STEP(9, "node2", "deliver"), NULL), 3,
+                1);
 }
 
 static void a_sequencer_adds_a_hop(void **state)
 {
     const char *sequencer = STEP(2, "sequencer", "receive") NUMBERED(2, "sequencer", "send");
-    const char *replica = NUMBERED(2, "node2", "receive") NUMBERED(2, "node2", "deliver");
 
     (void)state;
-    assert_int_equal(count_hops("", sequencer, replica), 2);
+    assert_cost(cost_of(IN_ORDER("node1"), IN_ORDER("node2"), sequencer), 5, 2);
 }
 
-static void hops_are_not_guessed(void **state)
+static void an_acknowledgement_adds_a_hop_only_if_a_delivery_waits_for_it(void **state)
+{
+    const char *waits = STEP(2, "node1", "receive") ACK(3, "node1", "receive") STEP(3, "node1", "deliver");
+
+    (void)state;
+    assert_cost(cost_of(waits, ACKNOWLEDGES, NULL), 6, 2);
+    assert_cost(cost_of(AT_ONCE("node1") ACK(3, "node1", "receive"), ACKNOWLEDGES, NULL), 6, 1);
+    assert_cost(cost_of(ACK(2, "node1", "receive") AT_ONCE("node1"), ACKNOWLEDGES, NULL), 6, 1);
+}
+
+static void the_cost_is_not_guessed(void **state)
 {
     const char *in_a_cycle = NUMBERED(2, "sequencer", "receive") NUMBERED(2, "sequencer", "send");
 
     (void)state;
-    assert_int_equal(count_hops(STEP(1, "node1", "deliver"), "", STEP(2, "node2", "receive")), -1);
-    assert_int_equal(count_hops("", in_a_cycle, NUMBERED(3, "node2", "deliver")), -1);
+    assert_int_equal(cost_of(AT_ONCE("node1"), ACKNOWLEDGES, NULL).state, COST_INCOMPLETE);
+    assert_int_equal(cost_of(IN_ORDER("node1"), IN_ORDER("node2"), in_a_cycle).state, COST_INCOMPLETE);
 }
 
 UNIT_MAIN(cmocka_unit_test(a_slow_replica_adds_no_hop), cmocka_unit_test(a_sequencer_adds_a_hop),
-          cmocka_unit_test(hops_are_not_guessed), cmocka_unit_test(large_figures_keep_their_columns_apart),
+          cmocka_unit_test(an_acknowledgement_adds_a_hop_only_if_a_delivery_waits_for_it),
+          cmocka_unit_test(the_cost_is_not_guessed),
           cmocka_unit_test(a_silence_that_began_before_the_kill_proves_nothing),
           cmocka_unit_test(a_silence_on_a_slow_machine_proves_nothing),
           cmocka_unit_test(one_missing_answer_counts_unless_the_machine_was_slow),
