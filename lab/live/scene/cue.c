@@ -1,6 +1,7 @@
 /* Parses one action: a line of a scene, or a command of the teacher. */
 #include "lab/live/scene/cue.h"
 
+#include "common/base/typed.h"
 #include "common/config.h"
 #include "common/net/faults/faults.h"
 #include "lab/judge/judge.h"
@@ -12,17 +13,6 @@
 #define QUOTED(text) (int)text_cut(text, 40).length, (text).bytes
 
 /* ---- words ---- */
-
-struct text cue_take_word(struct text *rest)
-{
-    struct text word = {rest->bytes, 0};
-
-    while (word.length < rest->length && strchr(" \t", word.bytes[word.length]) == NULL) {
-        word.length++;
-    }
-    *rest = text_trim((struct text){rest->bytes + word.length, rest->length - word.length});
-    return word;
-}
 
 int cue_copy(char *out, size_t size, struct text text, struct error *error)
 {
@@ -41,8 +31,8 @@ int cue_show_example(struct error *error, const char *example)
 
 int cue_read_phrase(struct text text, struct phrase *phrase, struct error *error)
 {
-    struct text english = text_trim(text_take(&text, '|'));
-    struct text portuguese = text.length > 0 ? text_trim(text) : english;
+    struct text english = typed_trim(text_take(&text, '|'));
+    struct text portuguese = text.length > 0 ? typed_trim(text) : english;
 
     if (english.length == 0) {
         return error_set(error, ERROR_CONFIG, "the text is missing");
@@ -128,13 +118,14 @@ static int read_process(const struct scene *scene, struct text rest, struct cue 
 /* Parses "PROCESS", or for an exercise "NODE after COUNT". */
 static int read_kill(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
 {
-    if (cue_read_card(scene, cue_take_word(&rest), &cue->card, error) != 0) {
+    if (cue_read_card(scene, typed_take_word(&rest), &cue->card, error) != 0) {
         return error->code;
     }
     if (!scene_is_exercise(scene) || rest.length == 0) {
         return cue_check_end(rest, error);
     }
-    if (!text_is_caseless(cue_take_word(&rest), "after") || !text_to_int(rest, 1, UINT16_MAX, &cue->after)) {
+    if (!text_is_caseless(typed_take_word(&rest), "after") ||
+        !text_to_int(rest, 1, UINT16_MAX, &cue->after)) {
         return cue_show_example(error, "kill node1 after 2");
     }
     return 0;
@@ -143,7 +134,7 @@ static int read_kill(const struct scene *scene, struct text rest, struct cue *cu
 /* Parses "PROCESS", or for an exercise "NODE [TIMER]". */
 static int read_time(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
 {
-    if (cue_read_card(scene, cue_take_word(&rest), &cue->card, error) != 0) {
+    if (cue_read_card(scene, typed_take_word(&rest), &cue->card, error) != 0) {
         return error->code;
     }
     if (scene_is_exercise(scene)) {
@@ -159,7 +150,7 @@ static int read_hold(const struct scene *scene, struct text rest, struct cue *cu
         rest = text_of("all");
     }
     while (rest.length > 0) {
-        struct text kind = cue_take_word(&rest);
+        struct text kind = typed_take_word(&rest);
         if (!text_is_one_of(kind, "all") && !text_is_one_of(kind, kinds_of(scene))) {
             return refuse_kind(scene, kind, error);
         }
@@ -174,14 +165,14 @@ static int read_cut(const struct scene *scene, struct text rest, struct cue *cue
     int count = 0;
 
     do {
-        if (cue_read_card(scene, cue_take_word(&rest), &cue->card, error) != 0) {
+        if (cue_read_card(scene, typed_take_word(&rest), &cue->card, error) != 0) {
             return error->code;
         }
         add_to_list(cue->text, ",", text_of(scene->cards[cue->card].name));
         count++;
     } while (rest.length > 0);
     if (count >= scene->card_count) {
-        return error_set(error, ERROR_CONFIG, "a cut needs a process on each side");
+        return error_set(error, ERROR_CONFIG, "a partition needs a process on each side");
     }
     return 0;
 }
@@ -191,7 +182,7 @@ static int read_calm(const struct scene *scene, struct text rest, struct cue *cu
 {
     struct text nodes = rest;
 
-    if (text_is_caseless(cue_take_word(&nodes), "without")) {
+    if (text_is_caseless(typed_take_word(&nodes), "without")) {
         return read_cut(scene, nodes, cue, error);
     }
     return read_nothing(scene, rest, cue, error);
@@ -200,11 +191,11 @@ static int read_calm(const struct scene *scene, struct text rest, struct cue *cu
 /* lull EVENTS [holding] [without NODE…] */
 static int read_lull(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
 {
-    if (!text_to_int(cue_take_word(&rest), 0, INT64_MAX, &cue->events)) {
+    if (!text_to_int(typed_take_word(&rest), 0, INT64_MAX, &cue->events)) {
         return cue_show_example(error, "lull 200 holding without node1");
     }
     struct text after = rest;
-    cue->is_holding = text_is_caseless(cue_take_word(&after), "holding");
+    cue->is_holding = text_is_caseless(typed_take_word(&after), "holding");
     return read_calm(scene, cue->is_holding ? after : rest, cue, error);
 }
 
@@ -217,8 +208,8 @@ static bool has_equals_sign(struct text text)
 
 static int set_assignment(struct cue *cue, struct text key, struct text value, struct error *error)
 {
-    if (cue_copy(cue->key, sizeof cue->key, text_trim(key), error) != 0 ||
-        cue_copy(cue->value, sizeof cue->value, text_trim(value), error) != 0) {
+    if (cue_copy(cue->key, sizeof cue->key, typed_trim(key), error) != 0 ||
+        cue_copy(cue->value, sizeof cue->value, typed_trim(value), error) != 0) {
         return error->code;
     }
     snprintf(cue->text, sizeof cue->text, "%s = %s", cue->key, cue->value);
@@ -241,8 +232,8 @@ static int read_part_filter(const struct scene *scene, struct text word, struct 
                             struct error *error)
 {
     if (text_skip(rest, "=")) {
-        *rest = text_trim(*rest);
-        return set_assignment(cue, word, cue_take_word(rest), error);
+        *rest = typed_trim(*rest);
+        return set_assignment(cue, word, typed_take_word(rest), error);
     }
     if (has_equals_sign(word)) {
         return read_content(word, cue, error);
@@ -286,7 +277,7 @@ static int read_sender(const struct scene *scene, struct text name, struct cue *
 /* Parses the next item of [all] [KIND] [KEY=VALUE] [#LABEL] [@NUMBER] [from PROCESS] [[to] PROCESS]. */
 static int read_filter(const struct scene *scene, struct text *rest, struct cue *cue, struct error *error)
 {
-    struct text word = cue_take_word(rest);
+    struct text word = typed_take_word(rest);
     struct text number = word;
 
     if (text_is_caseless(word, "all") && (cue->verb == CUE_LET || cue->verb == CUE_LOSE)) {
@@ -294,10 +285,10 @@ static int read_filter(const struct scene *scene, struct text *rest, struct cue 
         return 0;
     }
     if (text_is_caseless(word, "from")) {
-        return read_sender(scene, cue_take_word(rest), cue, error);
+        return read_sender(scene, typed_take_word(rest), cue, error);
     }
     if (text_is_caseless(word, "to")) {
-        return cue_read_card(scene, cue_take_word(rest), &cue->card, error);
+        return cue_read_card(scene, typed_take_word(rest), &cue->card, error);
     }
     if (scene_find_card(scene, word) != SCENE_NO_CARD) {
         return cue_read_card(scene, word, &cue->card, error);
@@ -333,8 +324,8 @@ static int read_selector(const struct scene *scene, struct text rest, struct cue
 static int read_ask(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
 {
     struct text name = rest;
-    struct text key = cue_take_word(&name);
-    struct text second_word = cue_take_word(&name);
+    struct text key = typed_take_word(&name);
+    struct text second_word = typed_take_word(&name);
     bool asks_for_value = text_is_caseless(second_word, "at") && config_is_node_id(name);
 
     if (scene_is_exercise(scene) || !asks_for_value) {
@@ -386,7 +377,7 @@ static int read_expected_state(const struct scene *scene, struct text content, s
 static int read_expect(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
 {
     struct text after = rest;
-    struct text first = cue_take_word(&after);
+    struct text first = typed_take_word(&after);
     bool names_message = false;
 
     if (text_is_caseless(rest, "kept")) {
@@ -402,11 +393,11 @@ static int read_expect(const struct scene *scene, struct text rest, struct cue *
         return read_guarantee(scene, after, cue, error);
     }
     while (after.length > 0) {
-        struct text word = cue_take_word(&after);
+        struct text word = typed_take_word(&after);
         names_message |= text_is_caseless(word, "to") || text_is_caseless(word, "from");
         if (text_is_caseless(word, "at") && config_is_node_id(after)) {
             struct text before = {rest.bytes, (size_t)(word.bytes - rest.bytes)};
-            return read_expected_state(scene, text_trim(before), after, cue, error);
+            return read_expected_state(scene, typed_trim(before), after, cue, error);
         }
     }
     if (names_message) {
@@ -436,7 +427,7 @@ static const struct request_form {
 static int read_request(const struct scene *scene, const struct request_form *form, struct text subject,
                         struct text rest, struct cue *cue, struct error *error)
 {
-    struct text key = cue_take_word(&rest);
+    struct text key = typed_take_word(&rest);
 
     cue->verb = CUE_REQUEST;
     snprintf(cue->kind, sizeof cue->kind, "%s", form->kind);
@@ -470,7 +461,7 @@ static int read_exercise_request(const struct scene *scene, struct text line, st
 {
     struct text request = line;
 
-    cue->card = scene_find_card(scene, cue_take_word(&request));
+    cue->card = scene_find_card(scene, typed_take_word(&request));
     if (cue->card == SCENE_NO_CARD) {
         return error_set(
             error, ERROR_CONFIG,
@@ -480,10 +471,10 @@ static int read_exercise_request(const struct scene *scene, struct text line, st
     }
 
     struct text fields = request;
-    struct text type = cue_take_word(&fields);
+    struct text type = typed_take_word(&fields);
     bool is_valid = type.length > 0 && !has_equals_sign(type);
     while (is_valid && fields.length > 0) {
-        struct text value = cue_take_word(&fields);
+        struct text value = typed_take_word(&fields);
         struct text name = text_take(&value, '=');
         is_valid = name.length > 0 && value.length > 0;
     }
@@ -499,19 +490,19 @@ static int read_part_request(const struct scene *scene, struct text line, struct
                              struct error *error)
 {
     struct text rest = line;
-    struct text subject = cue_take_word(&rest);
+    struct text subject = typed_take_word(&rest);
     bool is_chat = scene_has_users(scene, USERS_ZMQ);
 
     /* "at" is a user's name, unless a server follows it. */
     if (is_chat && text_is_caseless(subject, "at")) {
         struct text after_server = rest;
-        cue->card = scene_find_card(scene, cue_take_word(&after_server));
+        cue->card = scene_find_card(scene, typed_take_word(&after_server));
         if (cue->card != SCENE_NO_CARD) {
             rest = after_server;
-            subject = cue_take_word(&rest);
+            subject = typed_take_word(&rest);
         }
     }
-    struct text command = cue_take_word(&rest);
+    struct text command = typed_take_word(&rest);
     for (size_t i = 0; i < COUNT_OF(request_forms); i++) {
         if (request_forms[i].of_chat == is_chat && text_is_caseless(command, request_forms[i].word)) {
             return read_request(scene, &request_forms[i], subject, rest, cue, error);
@@ -573,8 +564,8 @@ static const struct cue_form {
 
 int scene_parse_action(const struct scene *scene, struct text line, struct cue *cue, struct error *error)
 {
-    struct text rest = text_trim(line);
-    struct text first = cue_take_word(&rest);
+    struct text rest = typed_trim(line);
+    struct text first = typed_take_word(&rest);
 
     *cue = (struct cue){.card = SCENE_NO_CARD};
     if (cue_check_characters(line, error) != 0) {
@@ -590,7 +581,7 @@ int scene_parse_action(const struct scene *scene, struct text line, struct cue *
         }
     }
     if (scene_is_exercise(scene)) {
-        return read_exercise_request(scene, text_trim(line), cue, error);
+        return read_exercise_request(scene, typed_trim(line), cue, error);
     }
-    return read_part_request(scene, text_trim(line), cue, error);
+    return read_part_request(scene, typed_trim(line), cue, error);
 }

@@ -4,9 +4,6 @@
 
 #include "lab/live/scene/scene.h"
 
-/* Removes the first word and the spaces after it from `rest`, and returns the word. */
-struct text cue_take_word(struct text *rest);
-
 /* The following functions return 0, or ERROR_CONFIG with an explanation. */
 
 /* Copies the text as a C string, if it fits. */

@@ -1,6 +1,7 @@
 /* Parses a scene file: its head, and the order of its steps. cue.c parses each action. */
 #include "lab/live/scene/cue.h"
 
+#include "common/base/typed.h"
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/file.h"
@@ -28,7 +29,7 @@ static int read_counts(struct scene *scene, bool is_paxos, struct text rest, str
     }
     for (enum member_kind kind = first; kind <= last; kind++) {
         int64_t count;
-        if (!text_to_int(cue_take_word(&rest), 1, 1000, &count)) {
+        if (!text_to_int(typed_take_word(&rest), 1, 1000, &count)) {
             return cue_show_example(error, is_paxos ? "part paxos 2 3 1" : "part parte1 3");
         }
         scene->members[kind] = (unsigned)count;
@@ -60,10 +61,10 @@ static int read_part(struct scene *scene, struct text rest, struct error *error)
 {
     char name[SCENE_NAME_MAX];
 
-    text_copy(name, sizeof name, cue_take_word(&rest));
+    text_copy(name, sizeof name, typed_take_word(&rest));
     const struct part_plan *plan = part_plan_find(name);
     if (plan == NULL || plan->shares) {
-        return error_set(error, ERROR_CONFIG, "a scene's part is one of parte1 to parte5, or paxos");
+        return error_set(error, ERROR_CONFIG, "a scene's part must be one of parte1 to parte5, or paxos");
     }
     if (read_counts(scene, plan->users == USERS_HTTP, rest, error) != 0) {
         return error->code;
@@ -77,14 +78,14 @@ static int read_part(struct scene *scene, struct text rest, struct error *error)
 /* Parses "NAME [NODES]". The name may be a path with spaces. */
 static int read_exercise(struct scene *scene, struct text rest, struct error *error)
 {
-    const char *space = memrchr(rest.bytes, ' ', rest.length);
+    struct text last_word = rest;
     int64_t count = 3;
 
-    if (space != NULL) {
-        size_t length = (size_t)(space - rest.bytes);
-        if (text_to_int((struct text){space + 1, rest.length - length - 1}, 0, INT64_MAX, &count)) {
-            rest = text_trim((struct text){rest.bytes, length});
-        }
+    for (struct text words = rest; words.length > 0;) {
+        last_word = typed_take_word(&words);
+    }
+    if (last_word.length < rest.length && text_to_int(last_word, 0, INT64_MAX, &count)) {
+        rest = typed_trim((struct text){rest.bytes, rest.length - last_word.length});
     }
     if (rest.length == 0 || count < 2) {
         return cue_show_example(error, "exercise raft 3");
@@ -140,7 +141,7 @@ static int read_given(struct scene *scene, struct text rest, struct error *error
 {
     int card;
 
-    if (cue_read_card(scene, cue_take_word(&rest), &card, error) != 0) {
+    if (cue_read_card(scene, typed_take_word(&rest), &card, error) != 0) {
         return error->code;
     }
     return cue_copy(scene->givens[card], sizeof scene->givens[card], rest, error);
@@ -153,10 +154,10 @@ static int read_clock(struct scene *scene, struct text rest, struct error *error
     int64_t lead_ms;
     int64_t drift_ppm = 0;
 
-    if (cue_read_card(scene, cue_take_word(&rest), &card, error) != 0) {
+    if (cue_read_card(scene, typed_take_word(&rest), &card, error) != 0) {
         return error->code;
     }
-    bool has_lead = text_to_int(cue_take_word(&rest), -SCENE_LEAD_MS_MAX, SCENE_LEAD_MS_MAX, &lead_ms);
+    bool has_lead = text_to_int(typed_take_word(&rest), -SCENE_LEAD_MS_MAX, SCENE_LEAD_MS_MAX, &lead_ms);
     bool ends_well =
         rest.length == 0 || (text_skip(&rest, "drift=") &&
                              text_to_int(rest, -SCENE_DRIFT_PPM_MAX, SCENE_DRIFT_PPM_MAX, &drift_ppm));
@@ -254,7 +255,7 @@ static head_reader *find_head_reader(const struct scene *scene, struct text word
 static int read_line(struct scene *scene, struct text line, unsigned number, struct error *error)
 {
     struct text rest = line;
-    struct text first = cue_take_word(&rest);
+    struct text first = typed_take_word(&rest);
     head_reader *read_head = find_head_reader(scene, first);
     bool is_step = text_is_caseless(first, "step");
     struct cue cue = {.verb = CUE_STEP};
@@ -336,11 +337,11 @@ bool scene_parse(struct scene *scene, const char *path, struct text text, struct
     struct error error = {0};
 
     *scene = (struct scene){.path = memory_copy_text(path, strlen(path))};
-    text_skip(&text, "\xEF\xBB\xBF"); /* a byte order mark */
+    text = typed_without_mark(text);
     for (unsigned number = 1; text.length > 0; number++) {
         struct text line = text_take(&text, '\n');
         int code = text_skip(&line, "|") ? read_source_line(scene, line, &error)
-                                         : read_line(scene, text_trim(line), number, &error);
+                                         : read_line(scene, typed_trim(line), number, &error);
         if (code == 0) {
             continue;
         }

@@ -53,6 +53,21 @@ def long_the_list_of_scenes_has_each_once():
     assert sorted(order_in(SCENES)) == [path.name for path in bundled_scenes() if path.parent == Path(SCENES)]
 
 
+def test_no_break_spaces_separate_the_words_of_a_scene():
+    with tempfile.TemporaryDirectory() as folder:
+        for path in Path(SCENES).glob("*.scene"):
+            pasted = path.read_text(encoding="utf-8").replace("\n ", "\n\u202f")
+            pasted = re.sub(r"(?m)^\s*\w+ ", lambda line: line[0].replace(" ", "\u00a0"), pasted)
+            Path(folder, path.name).write_text(pasted, encoding="utf-8")
+            assert lab("live", "--check", path.name, cwd=folder)[0] == 0, path
+
+        scene = Path(folder, "one.scene")
+        lines = "title One\npart parte1\nstep Go\n"
+        lines += " hold\n node1 SET x 1\n let x=1 to node2\n expect x=1 at node2\n"
+        scene.write_text(lines.replace(" ", "\u00a0"), encoding="utf-8")
+        play(scene)
+
+
 def long_every_scene_ends_the_same_after_a_long_pause():
     plain = play_all(3)
     paused = play_all(len(PATHS), "--pause", str(LONG_PAUSE_S))
