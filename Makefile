@@ -1,4 +1,4 @@
-# Builds Ordem. Everything that make creates is under build/. `make help` lists the targets.
+# Builds Ordem. Apart from the links of tools/old-paths, make writes only into build/. `make help` lists the targets.
 #
 #   make V=1                            shows the commands
 #   make DEBUG=1                        without optimisation, into build/debug
@@ -8,10 +8,15 @@ include common/build.mk # the compiler, the system's libraries, and the recipes 
 include common/modules.mk # the files of common/ that each program uses
 
 # A student's copy of short.c or of a rule may lie beside the original, for `lab try --rule`. It is not a module of the
-# part. A copy includes common/short/, defines the main function of a rule, or was saved as UTF-16.
-copy_pattern := ^\s*\x23\s*include.*common/short/|^\w+ (order|sequencer)_receive\b[^;]*$$|\x00
+# part. A copy includes common/short/, was saved as UTF-16, or defines the same main function as the part's order.c or
+# sequencer.c.
+sources_matching = $(shell LC_ALL=C grep -alP '$(1)' p*/*.c p*/*/*.c 2>/dev/null)
+definition_of = ^\w+ $(1)\b[^;]*$$
+# $(call beside,NAME,FILES): the files of each part whose file NAME is among them.
+beside = $(filter $(addsuffix %,$(dir $(filter $(wildcard p*/$(1)),$(2)))),$(2))
 copies := $(filter-out %/short.c %/order.c %/sequencer.c, \
-	$(shell LC_ALL=C grep -alP '$(copy_pattern)' p*/*.c p*/*/*.c 2>/dev/null))
+	$(call sources_matching,^\s*\x23\s*include.*common/short/|\x00) \
+	$(foreach rule,order sequencer,$(call beside,$(rule).c,$(call sources_matching,$(call definition_of,$(rule)_receive)))))
 
 # A part is a folder such as parte1-multicast. Its program is build/parte1: the C files of that folder, linked
 # with its modules of common/. Its short.c is a program of its own (common/short/short.mk).
@@ -75,7 +80,7 @@ $(parts) paxos: setup_groups = $(groups_of_goals)
 all: $(programs) $(catalogue) ## all programs, with the course
 parts: $(programs) $(catalogue) ## the six programs and the lab, without the course
 $(parts) paxos: %: $(OUT)/%
-lab: $(OUT)/lab ## the lab with the course: runs a part, judges logs, tries rules and exercises
+lab: $(OUT)/lab ## the lab, with the course
 
 # A part's folder, as a shell completes it, also names that part: make parte3-sequencer/
 .PHONY: $(folder_goals)
@@ -88,7 +93,7 @@ old-paths:
 	@sh tools/old-paths 2>/dev/null || :
 
 .PHONY: setup clean
-setup: ## installs the packages that are missing (with sudo when not root)
+setup: ## installs missing packages (with sudo when not root)
 	@tools/setup build run test languages browser bench lint fuzz
 
 clean: ## removes build/
@@ -102,7 +107,7 @@ demo: | ready ## two parts side by side, then what each part guarantees
 	@tools/progress $(MAKE) --no-print-directory parts
 	@$(OUT)/lab demo --intro --allow-slow
 
-lessons: ## the rule's changes from part to part; PART=parte3: one of them
+lessons: ## how the rule changes between parts; PART=parte3: one step
 	@PART=$(PART) tools/lessons
 
 # The rules of the other folders. A handout or a Docker image has only some of these files.

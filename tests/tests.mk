@@ -45,7 +45,7 @@ test-programs: setup_groups = $(edit_groups)
 test-quick test-plain test-sample test-long test-seeds: setup_groups = $(all_groups)
 
 test: setup_groups = $(if $(and $(ONLY),$(call selected,$(script_tests))),$(all_groups),$(edit_groups))
-test: ## after an edit: unit tests, simulations, each program once; ONLY=text selects among all quick tests
+test: ## the tests for an edit; ONLY=text selects any quick test
 	@$(call run_suite,$(if $(ONLY),quick,edit))
 
 test-quick: ## all quick tests, also those with a browser or a JDK
@@ -56,24 +56,24 @@ test-plain test-sample: test-%:
 	@$(call run_suite,$*)
 
 test-long: $(OUT)/tests/sim/test_judge_differential
-test-long: ## the slower tests: whole searches, classes, clusters of brokers, the page
+test-long: ## the slower tests: searches, classrooms, clusters, the page
 	@$(call run_suite,long)
 
 sim: setup_groups = build test
 sim: $(if $(filter parte5,$(PART)),$(chat_sims),$(paxos_sims))
-sim: ## Paxos under N=100000 random schedules; PART=parte5: the chat
+sim: ## Paxos under N=100000 schedules; PART=parte5: the chat
 	@for each in $^; do PAXOS_SCHEDULES=$(or $(N),100000) $$each || exit 1; done
 
 test-docker: setup_groups = build test
-test-docker: $(OUT)/lab ## the Compose projects, in real containers, one at a time (needs Docker and Compose)
+test-docker: $(OUT)/lab ## the Compose projects, in real containers (needs Docker)
 	@JOBS=1 tests/run $(call in_test_folders,e2e/docker/docker_*.py)
 
-test-seeds: ## 100 seeds for each part and exercise, 100 kills for Paxos and the chat (two hours)
+test-seeds: ## 100 seeds or kills for each part and exercise (two hours)
 	@BUILD=$(OUT) tests/run tests/e2e/parts/seeds.py tests/e2e/paxos/paxos_kills.py tests/e2e/chat/chat_kills.py
 	@BUILD=$(OUT) SEEDS=100 tests/run --suite long $(shell grep -lw SEEDS $(script_tests))
 
 fuzz: setup_groups = build fuzz
-fuzz: $(fuzzers) ## libFuzzer on everything that parses bytes from outside, FUZZ_SECONDS=60 each
+fuzz: $(fuzzers) ## libFuzzer on each parser, for FUZZ_SECONDS=60
 	@tests/fuzz/run $(fuzzers)
 
 bench: setup_groups = build run bench

@@ -7,17 +7,17 @@ format: ## formats the C and Python files
 	@tools/lint --format
 
 lint lint-changed: setup_groups = build run test lint windows
-lint: | ready ## formatters, linters, type checkers, and the order of the folders
+lint: | ready ## formatters, linters, type checkers and the folders' order
 	@MAKE="$(MAKE)" tools/lint
 
-lint-changed: | ready ## the same, but the slow linters read only what differs from the last release
+lint-changed: | ready ## the same; slow linters read only changes since the release
 	@MAKE="$(MAKE)" tools/lint --changed
 
 compile_commands.json: ## the flags of each C file, for editors
 	@tools/setup build
 	@tools/compile_commands >$@
 
-words: ## brings po/pt_BR.po up to date with the sources; new texts get an empty translation
+words: ## updates po/pt_BR.po from the sources
 	@tools/words
 
 pictures: setup_groups = build run test browser pictures

@@ -7,10 +7,10 @@ windows_sources := $(if $(wildcard course/engine/sources),$(shell sh course/engi
 windows_objects := $(windows_sources:%.c=build/windows/obj/%.o)
 windows_flags := -I. -include $(windows_port)/prelude.h
 
-##@ Building
+##@ Building the course
 .PHONY: windows
 windows: setup_groups = build windows
-windows: $(windows_lab) $(catalogue) ## lab.exe, which lab handout adds for students on Windows
+windows: $(windows_lab) $(catalogue) ## lab.exe, for handouts to students on Windows
 
 # Once it is built, it follows the sources: a handout's lab.exe must match the handout's libraries.
 ifneq ($(and $(wildcard $(windows_lab)),$(shell command -v $(MINGW)-gcc)),)

@@ -6,7 +6,7 @@ page_tools := $(page_out)/node_modules/.package-lock.json
 
 .PHONY: page page-template page-tools
 page page-template page-tools: setup_groups = build page
-page: $(page_out)/ordem.html ## the exercises in one HTML file, and in build/page/site for a static host
+page: $(page_out)/ordem.html ## the exercises as one HTML file, and as a static site
 page-template: $(page_out)/template.html # all that `lab handout` needs
 page-tools: $(page_tools)
 

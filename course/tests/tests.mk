@@ -16,7 +16,7 @@ run_script = BUILD=$(OUT) PYTHONPATH=tests/e2e/support:course/tests/e2e/support
 .PHONY: test-ports
 test-ports: setup_groups = build test languages windows wine
 test-ports: build/lab build/windows/lab.exe build/ports/windows/python.exe build/ports/zig/bin/zig
-test-ports: ## lab.exe under Wine, and a handout's lab compiled for macOS (needs micromamba)
+test-ports: ## the lab for Windows and macOS (needs micromamba)
 	@JOBS=1 tests/run course/tests/e2e/ports/wine_lab.py course/tests/e2e/ports/macos_lab.py
 
 # Debian has neither these programs for Windows, nor a compiler for macOS.
@@ -27,7 +27,7 @@ build/ports/zig/bin/zig:
 
 .PHONY: test-mutants
 test-mutants: setup_groups = build test languages
-test-mutants: $(OUT)/lab ## small changes of a right solution that still pass; ONLY=exercise selects (minutes)
+test-mutants: $(OUT)/lab ## mutated solutions that still pass; ONLY=exercise (minutes)
 	@status=0; for each in $(or $(ONLY),$(patsubst exercises/%/exercise.txt,%,$(wildcard exercises/*/exercise.txt))); do \
 		echo "$$each"; $(OUT)/lab try $$each --solutions course/tests/exercises/$$each/solutions.txt --mutants || status=1; \
 	done; exit $$status
@@ -35,13 +35,13 @@ test-mutants: $(OUT)/lab ## small changes of a right solution that still pass; O
 .PHONY: test-search test-tactics
 test-search test-tactics: setup_groups = build run test languages
 test-search test-tactics: $(OUT)/course/tests/tools/search_row $(OUT)/course/tests/tools/search_level
-test-search: ## which wrong programs the search finds, and how soon; ONLY=text selects (half an hour)
+test-search: ## how soon the search finds each mistake (half an hour)
 	@$(run_script) course/tests/e2e/engine/search_table.py
-test-tactics: ## the mistake that needs each tactic of the search, with it and without (half an hour)
+test-tactics: ## the search with and without each tactic (half an hour)
 	@$(run_script) course/tests/e2e/engine/test_tactics.py --prove
 
 .PHONY: test-real
 test-real: setup_groups = $(all_groups)
 test-real: tested-programs
-test-real: ## RUNS=20 real runs of each right solution, beside a busy loop on each core (half an hour)
+test-real: ## RUNS=20 real runs of each solution (half an hour)
 	@$(run_script) course/tests/e2e/real/sweep.py

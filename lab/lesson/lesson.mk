@@ -7,7 +7,7 @@ lesson_tools := $(lesson_out)/node_modules/.package-lock.json
 .PHONY: lesson-page lesson-tools
 lesson-page lesson-tools $(lesson_out)/lesson.html: setup_groups = demo page
 lesson-tools: $(lesson_tools)
-lesson-page: $(lesson_out)/lesson.html ## makes docs/lesson.html anew: the lesson alone, in one file
+lesson-page: $(lesson_out)/lesson.html ## regenerates docs/lesson.html
 	$(Q)cp $< docs/lesson.html
 
 # npm works in the build folder, so that the other folders hold only sources.

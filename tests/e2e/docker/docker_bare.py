@@ -55,7 +55,7 @@ def builds_alone(folder):
     check(
         f"make {name} builds a program that runs", status == 0 and f"{name} (Ordem)" in output, output[-3000:]
     )
-    missing = re.search(r"^Missing: (.*)", output, re.M)
+    missing = re.search(r"^Installing: (.*)", output, re.M)
     installed = set(missing[1].split()) if missing else set()
     check(
         f"make {name} installs only its own packages", installed == EVERY_PART | PACKAGES[folder], installed
