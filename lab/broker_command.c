@@ -16,7 +16,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#define LINE_SIZE       200 /* a longer line is cut */
+#define DEFAULT_PORT    5672 /* where a node without AMQP_URL looks for the broker */
+#define LINE_SIZE       200  /* a longer line is truncated */
 #define NODE_NUMBER_MAX 999
 #define SPACES          " \t\r\v\f"
 
@@ -57,8 +58,8 @@ static int act_on_node(struct rabbitmq *broker, const char *verb, unsigned node,
     if (strcmp(verb, "resume") == 0) {
         return signal_and_answer(broker, node, SIGCONT, "resumed", error);
     }
-    return error_set(error, ERROR_COMMAND, "\"%.20s\" is not known: use kill, start, pause, resume or folder",
-                     verb);
+    return error_set(error, ERROR_COMMAND,
+                     "unknown command \"%.20s\": use kill, start, pause, resume or folder", verb);
 }
 
 /* Answers "kill" and "start", which take time. */
@@ -139,6 +140,26 @@ static void read_commands(struct broker_session *session)
 
 /* ---- the command ---- */
 
+/* Returns DEFAULT_PORT if it is free, or else 0. RabbitMQ binds its port only seconds later, so a second `lab
+ * broker` could choose it, too. To prevent that, this process holds the UDP port of the same number until it
+ * exits. */
+static unsigned claim_default_port(void)
+{
+    const struct sockaddr_in address = {.sin_family = AF_INET,
+                                        .sin_port = htons(DEFAULT_PORT),
+                                        .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+
+    if (ports_try(SOCK_STREAM, (struct in_addr){INADDR_ANY}, DEFAULT_PORT) != 0) {
+        return 0;
+    }
+    int claim = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (bind(claim, (const struct sockaddr *)&address, sizeof address) != 0) {
+        close(claim);
+        return 0;
+    }
+    return DEFAULT_PORT;
+}
+
 /* `address` is the value of --host, or NULL. */
 static void announce(const struct run_host *host, const char *address)
 {
@@ -149,6 +170,11 @@ static void announce(const struct run_host *host, const char *address)
         fprintf(stderr, _("lab: %s is a loopback address, which other machines cannot reach\n"), address);
     }
     if (isatty(STDERR_FILENO)) {
+        bool is_default =
+            address == NULL && host->broker.count == 1 && host->broker.nodes[0].port == DEFAULT_PORT;
+        fputs(is_default ? _("Nodes on this machine use this URL by default.\n")
+                         : _("This URL is not the nodes' default: export it in each terminal.\n"),
+              stderr);
         fputs(_("RabbitMQ runs until Ctrl-C.\n"
                 "Commands: kill [N], start [N], pause [N], resume [N], folder\n"),
               stderr);
@@ -175,21 +201,25 @@ static void serve(struct broker_session *session, const char *address)
 
 int broker_command(const struct lab_options *options, struct error *error)
 {
-    const struct broker_options broker = {.nodes = options->run.members[MEMBER_NODE],
-                                          .directory = options->run.directory,
-                                          .host = options->host,
-                                          .port = options->port};
+    struct broker_options broker = {.nodes = options->run.members[MEMBER_NODE],
+                                    .directory = options->run.directory,
+                                    .host = options->host,
+                                    .port = options->port};
     struct broker_session session = {.has_input = is_input_usable()};
     struct run_host *host = &session.host;
 
     if (options->stop) {
         bool was_running = keeper_stop();
-        puts(was_running ? _("The kept RabbitMQ has stopped.") : _("No kept RabbitMQ is running."));
+        puts(was_running ? _("The background RabbitMQ has stopped.")
+                         : _("No RabbitMQ is running in the background."));
         return 0;
     }
     if (broker.nodes > BROKER_NODES_MAX) {
-        return error_set(error, ERROR_CONFIG, "--nodes is %u: RabbitMQ runs with at most %d here",
+        return error_set(error, ERROR_CONFIG, "--nodes is %u: the cluster can have at most %d nodes",
                          broker.nodes, BROKER_NODES_MAX);
+    }
+    if (broker.nodes == 1 && !lab_options_has(options, "port")) {
+        broker.port = claim_default_port();
     }
     setlinebuf(stdout);
     run_host_open(host, broker.directory);

@@ -100,7 +100,7 @@ def marked_lab(*arguments, lab=program("lab"), stdin=subprocess.PIPE, **more):
     marker = f"ORDEM_TEST={uuid.uuid4()}"
     name, value = marker.split("=")
     process = subprocess.Popen(
-        [lab, "broker", *arguments],
+        [lab, "broker", "--port", "0", *arguments],
         stdin=stdin,
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
@@ -200,9 +200,9 @@ def test_an_invalid_command_is_refused_in_one_line():
         ("start", "no node 1 that is down"),
         ("start 1 2", "one number at most"),
         ("kill -1", "one number at most"),
-        ("dance", '"dance" is not known'),
+        ("dance", 'unknown command "dance"'),
         ("kill " + "x" * 10000, "one number at most"),
-        ("\x1b[31m\x00", "is not known"),
+        ("\x1b[31m\x00", "unknown command"),
     ):
         broker.process.stdin.write(line + "\n")
         broker.process.stdin.flush()

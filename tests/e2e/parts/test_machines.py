@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """The page "Several machines", typed on two network namespaces that share a bridge."""
 
-import json
 import pty
 import re
 import subprocess
@@ -9,41 +8,11 @@ import sys
 import threading
 import time
 from pathlib import Path
-from typing import NamedTuple
 
 from logs import read_log
-from machines import Machine, classroom
-from ordem import LIMIT, ROOT, Skip, paused, wait_until
+from machines import Machine, classroom, page_commands
+from ordem import LIMIT, Skip, paused, wait_until
 from tap import main
-
-
-class Group(NamedTuple):
-    """The command lines of one part."""
-
-    first_machine: list[str]
-    second_machine: list[str]
-    client: str
-
-
-def several_machines(heading):
-    """The lines of one section of the page."""
-    text = Path(ROOT, "docs/machines.md").read_text(encoding="utf-8")
-    return text.split(f"## {heading}\n")[1].split("\n## ")[0].splitlines()
-
-
-def shell_lines(section):
-    """The command of each block of code."""
-    return [line for above, line in zip(section, section[1:]) if above == "```sh"]
-
-
-def groups_in(section):
-    """Reads the table, whose rows are: | PART | `COMMAND`, `COMMAND` | `COMMAND` | `CLIENT` |"""
-    groups = []
-    for row in section:
-        if row.startswith("| ") and row[2].isdigit():
-            first, second, (client,) = (cell.split("`")[1::2] for cell in row.split("|")[2:-1])
-            groups.append(Group(first, second, client))
-    return groups
 
 
 def wait_for(process, kind):
@@ -56,7 +25,7 @@ def wait_for(process, kind):
 
 def test_multicast_reaches_the_other_machine():
     with classroom() as machines:
-        lines = shell_lines(several_machines("Parte 1"))
+        lines = [line for line, in page_commands("Parte 1")]
         nodes = [machine.start(line) for machine, line in zip(machines, lines)]
         for node in nodes:
             wait_for(node, "ready")
@@ -64,47 +33,18 @@ def test_multicast_reaches_the_other_machine():
         assert wait_for(nodes[0], "deliver")["value"] == "far"
 
 
-def start_members(machine, lines, url):
-    members = []
-    for line in lines:
-        members.append(machine.start(line, AMQP_URL=url))
-        wait_for(members[-1], "ready")
-    return members
-
-
 def ask(machine, client, request):
     reply, _ = machine.start(client).communicate(request, LIMIT)
     return reply
 
 
-def check_group(group, first, second, url):
-    """Writes from the second machine, and reads the value from the node on each."""
-    members = start_members(first, group.first_machine, url)
-    members += start_members(second, group.second_machine, url)
-
-    reply = ask(second, f"{group.client} --timeout {LIMIT}", "SET x far")
-    assert json.loads(reply)["status"] == "ok", reply
-    local_client = group.client.replace("192.168.0.10", "localhost")
-    wait_until(lambda: "far" in ask(first, local_client, "GET x"), f"the value at the first of {group}")
-    wait_until(lambda: "far" in ask(second, local_client, "GET x"), f"the value at the second of {group}")
-
-    for member in members:
-        member.terminate()
-    assert [member.wait(LIMIT) for member in members] == [0] * len(members)
-
-
-def test_nodes_on_two_machines_share_a_broker():
-    section = several_machines("Parts 2 to 4")
-    broker_line, export = shell_lines(section)
-    groups = groups_in(section)
-    assert len(groups) == 3, groups
-
-    with classroom() as (first, second):
-        url = first.start(broker_line).stdout.readline().strip().removeprefix("AMQP_URL=")
-        with_placeholders = re.sub(r":[^:]+@(.*):\d+$", r":PASSWORD@\1:PORT", url)
-        assert export == f"export AMQP_URL={with_placeholders}"
-        for group in groups:
-            check_group(group, first, second, url)
+def test_the_first_broker_takes_the_port_that_nodes_use_by_default():
+    with Machine() as machine:
+        brokers = [machine.start("build/lab broker") for _ in range(2)]
+        urls = [broker.stdout.readline() for broker in brokers]
+        assert all(url.startswith("AMQP_URL=") for url in urls), urls
+        assert sum(url.endswith(":5672\n") for url in urls) == 1, urls
+        wait_for(machine.start("build/parte2 node"), "ready")
 
 
 def collect_output(client):
@@ -114,12 +54,12 @@ def collect_output(client):
 
 def start_as_the_page_says(heading, machines):
     """Types the exports and the lines for both machines. Returns the members and the client."""
-    exports, *blocks = re.findall(r"```sh\n(.*?)```", "\n".join(several_machines(heading)), re.S)
-    settings = dict(re.findall(r"export (\w+)=(\S+)", exports))
+    exports, *blocks = page_commands(heading)
+    settings = dict(line.removeprefix("export ").split("=", 1) for line in exports)
     processes = [
         machine.start(line, **settings)
         for machine, block in zip(machines, blocks, strict=True)
-        for line in block.splitlines()
+        for line in block
     ]
     *members, client = processes
     for member in members:
@@ -140,10 +80,6 @@ def type_until(client, line, words):
     wait_until(is_answered, lambda: client.shown)
 
 
-def change_address(machine, old, new):
-    machine.ip(f"address delete 192.168.0.{old}/24 dev eth0", f"address add 192.168.0.{new}/24 dev eth0")
-
-
 def test_paxos_runs_on_two_machines_and_outlasts_a_new_address_of_its_leader():
     with classroom() as machines:
         members, client = start_as_the_page_says("Paxos", machines)
@@ -151,11 +87,11 @@ def test_paxos_runs_on_two_machines_and_outlasts_a_new_address_of_its_leader():
         with paused(first):
             type_until(client, "SET x far", '"proposerId":2')
 
-        change_address(machines[1], 11, 12)
+        machines[1].change_address(12)
         wait_for_message(second, "has lost the address 192.168.0.11")
         type_until(client, "GET x", "far")
 
-        change_address(machines[1], 12, 11)
+        machines[1].change_address(11)
         with paused(first):
             type_until(client, "SET y back", '"proposerId":2')
 
@@ -171,14 +107,14 @@ def test_the_chat_runs_on_two_machines_and_outlasts_a_new_address():
             return f"[sala] bia: {text}\n" in laptop.shown
 
         wait_until(lambda: reaches_the_laptop("before"), lambda: laptop.shown)
-        change_address(machines[1], 11, 12)
+        machines[1].change_address(12)
         wait_for_message(backup, "has lost the address 192.168.0.11")
         type_until(laptop, "pub sala mine", "OK")
         wait_until(lambda: reaches_the_laptop("after"), lambda: laptop.shown)
         histories = ask(machines[0], "build/parte5 client", "history sala\n" * 4)
         assert histories.count("ana: mine") == 4, histories  # the stale backup answers none
 
-        change_address(machines[1], 12, 11)
+        machines[1].change_address(11)
         copy = machines[1].folder / "data/server2/publications.json"
         wait_until(lambda: "mine" in copy.read_text(), "the backup catches up")
 

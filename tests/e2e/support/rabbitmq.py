@@ -16,8 +16,9 @@ class Broker:
     """A private RabbitMQ (`lab broker`), which a test may kill or pause. Several nodes form a cluster."""
 
     def __init__(self, nodes=1, command=(program("lab"), "broker"), **popen_options):
+        port = [] if "--port" in command else ["--port", "0"]  # some tests expect no broker at port 5672
         self.process = subprocess.Popen(
-            [*command, "--nodes", str(nodes)],
+            [*command, *port, "--nodes", str(nodes)],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
