@@ -62,7 +62,7 @@ static void write_step(const struct json_object *event, struct buffer *json)
             buffer_add_char(json, ',');
         }
     }
-    json_add_string(json, "\"message\":", text_of(_(step)));
+    json_add_string(json, "\"message\":", text_of(step));
     buffer_add_char(json, '}');
 }
 

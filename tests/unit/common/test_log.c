@@ -227,12 +227,13 @@ static void options_are_read_from_the_environment(void **state)
 
     setenv("LOG_LEVEL", "loud", 1);
     assert_int_equal(log_options_read(&options, "node1", &error), ERROR_CONFIG);
-    assert_non_null(strstr(error.text, "LOG_LEVEL is \"loud\": one of debug info warning error is allowed"));
+    assert_non_null(
+        strstr(error.text, "LOG_LEVEL is \"loud\": it must be one of debug, info, warning, error"));
 
     setenv("LOG_LEVEL", "info", 1);
     setenv("LOG_FORMAT", "xml", 1);
     assert_int_equal(log_options_read(&options, "node1", &error), ERROR_CONFIG);
-    assert_non_null(strstr(error.text, "LOG_FORMAT is \"xml\": one of text json short is allowed"));
+    assert_non_null(strstr(error.text, "LOG_FORMAT is \"xml\": it must be one of text, json, short"));
 }
 
 /* Returns the short form of an event with these fields, without its time and node. */
@@ -284,6 +285,8 @@ static void a_terminal_shortens_the_value_and_keeps_the_place_in_the_order(void 
 {
     (void)state;
 
+    assert_string_equal(short_form("deliver", COMMAND("SET", "nome", "olá mundo", "\"ordem_local\":7")),
+                        "deliver SET nome = \"olá mundo\" from=node1 ordem_local=7");
     assert_string_equal(short_form("deliver", COMMAND("SET", "nome", "Maria da Silva", "\"ordem_local\":7")),
                         "deliver SET nome = \"Maria… from=node1 ordem_local=7 id=5f1d");
     assert_string_equal(short_form("deliver", COMMAND("SET", "endereço_de_entrega", "Avenida São João, 1500",
