@@ -1,0 +1,196 @@
+"""One system on several machines, with a client on each that keeps writing."""
+
+import concurrent.futures
+import contextlib
+import itertools
+import os
+import shutil
+import threading
+import time
+from pathlib import Path
+
+from logs import read_log
+from machines import classroom
+from ordem import LIMIT, wait_until
+
+DATA_FOLDERS = ("data", "build/data")
+BURST_CLIENTS = 40
+
+
+def has_started(member):
+    """True if the member is ready, or says why it is not."""
+    events = read_log(member.log)
+    return any(event["event"] == "ready" or event["level"] != "info" for event in events)
+
+
+class Writer(threading.Thread):
+    """Types a few writes each second into one client, and records those that are acknowledged."""
+
+    def __init__(self, room, machine):
+        super().__init__(daemon=True)
+        self.room = room
+        self.client = room.launch(machine, room.system.clients[machine.index])
+        self.acknowledged = []
+        self.last_answer = ""
+        self.is_paused = False
+        self.start()
+
+    def type(self, line):
+        print(line, file=self.client.stdin, flush=True)
+        self.last_answer = self.client.stdout.readline()
+        return self.room.system.is_acknowledged(self.last_answer)
+
+    def run(self):
+        system = self.room.system
+        has_written = False
+        with contextlib.suppress(OSError, ValueError):  # the room has closed the pipes
+            while self.client.poll() is None:
+                time.sleep(0.25)
+                if self.is_paused:
+                    continue
+                if not has_written:
+                    for line in system.greeting:
+                        self.type(line)
+                word = self.room.new_word()
+                has_written = self.type(system.write_line(word))
+                if has_written:
+                    self.acknowledged.append(word)
+                    self.room.acknowledged.append(word)
+
+    def stop(self):
+        self.client.kill()
+        self.join()
+        with contextlib.suppress(BrokenPipeError):
+            self.client.stdin.close()
+
+
+class Room(contextlib.ExitStack):
+    """Each machine also gets its `index`, its running `members`, and its `writer`."""
+
+    def __init__(self, system, group="ours"):
+        super().__init__()
+        self.system, self.group = system, group
+        self.exports = dict(system.exports)
+        self.new_addresses = {}  # they replace the page's addresses in commands and settings
+        self.numbers = itertools.count(1)
+        self.acknowledged = []
+        self.logs = {}  # the command line of each member that ever ran, by the path of its log
+        self.broker = None
+        self.last_stop = 0  # the number of the next word when a machine was last stopped
+        self.stage = "the start"  # for the message of a failure
+        self.checked = {}  # the sizes of the logs at the last check
+
+    def open(self):
+        self.machines = self.enter_context(classroom(range(10, 10 + len(self.system.members))))
+        for index, machine in enumerate(self.machines):
+            machine.index, machine.members, machine.writer = index, [], None
+            machine.excused = set()  # the writes that its replica may lack
+            self.callback(self.stop, machine)
+            self.mount_volume(machine)
+        self.start_broker()
+        self.start(*self.machines)
+
+    def new_word(self):
+        return f"{self.group}-{next(self.numbers)}"
+
+    def words_before_last_stop(self):
+        return {f"{self.group}-{number}" for number in range(self.last_stop)}
+
+    def others(self, machine):
+        return [each for each in self.machines if each is not machine]
+
+    # ---- processes ----
+
+    def launch(self, machine, line):
+        line = " ".join([*(f"{name}={value}" for name, value in self.exports.items()), line])
+        for old, new in self.new_addresses.items():
+            line = line.replace(old, new)
+        return machine.start(line)
+
+    def ask(self, machine, lines):
+        """Types these lines into a new client, and returns its output."""
+        client = self.launch(machine, self.system.clients[machine.index])
+        return client.communicate("\n".join(lines) + "\n", 5 * LIMIT)[0]
+
+    def start_broker(self):
+        """Starts a RabbitMQ without data, in place of the running one."""
+        if self.broker:
+            self.broker.communicate("", LIMIT)
+        if self.system.broker:
+            self.broker = self.launch(self.machines[0], self.system.broker)
+            self.exports["AMQP_URL"] = self.broker.stdout.readline().strip().removeprefix("AMQP_URL=")
+            assert self.exports["AMQP_URL"].startswith("amqp://ordem:"), self.exports
+
+    def start(self, *machines, order=iter):
+        """Starts the members one after the other, as people do, and then the clients."""
+        for machine in machines:
+            for line in order(self.system.members[machine.index]):
+                member = self.launch(machine, line)
+                machine.members.append(member)
+                self.logs[member.log] = line
+                wait_until(lambda: has_started(member), f"the start of {line}")
+        for machine in machines:
+            machine.writer = Writer(self, machine)
+
+    def stop(self, machine):
+        """Kills the machine's members and its client. RabbitMQ keeps running."""
+        if machine.writer:
+            machine.writer.stop()
+        for member in machine.members:
+            member.kill()
+            member.wait()
+        machine.members, machine.writer = [], None
+        self.last_stop = next(self.numbers)
+
+    def write_burst(self, machine, count):
+        """Many clients write at full speed, until that many writes are acknowledged."""
+        system = self.system
+
+        def write_share(missing):
+            while missing > 0:
+                words = [self.new_word() for _ in range(missing)]
+                output = self.ask(machine, [*system.greeting, *map(system.write_line, words)])
+                answers = zip(words, output.splitlines()[len(system.greeting) :], strict=True)
+                written = [word for word, answer in answers if system.is_acknowledged(answer)]
+                assert written, output[:500]
+                self.acknowledged.extend(written)
+                missing -= len(written)
+
+        with concurrent.futures.ThreadPoolExecutor(BURST_CLIENTS) as pool:
+            list(pool.map(write_share, [count // BURST_CLIENTS] * BURST_CLIENTS))
+
+    # ---- files ----
+
+    def mount_volume(self, machine):
+        if self.system.shared_folder:
+            volume = machine.switch.folder / "volume"
+            volume.mkdir(exist_ok=True)
+            mount_point = machine.folder / self.system.shared_folder
+            mount_point.parent.mkdir(exist_ok=True)
+            mount_point.symlink_to(volume)
+
+    def erase_data(self, machine):
+        for name in DATA_FOLDERS:
+            shutil.rmtree(machine.folder / name, ignore_errors=True)
+
+    def replace_data(self, machine, source):
+        """Gives the machine a copy of the data of `source`, a machine of another room."""
+        self.erase_data(machine)
+        for name in [self.system.shared_folder] if self.system.shared_folder else DATA_FOLDERS:
+            if (source.folder / name).exists():
+                shutil.copytree(source.folder / name, machine.folder / name, symlinks=True)
+
+    def log_sizes(self):
+        return {path: os.path.getsize(path) for path in self.logs}
+
+    def logged_since(self, sizes):
+        """The text that all members have logged since log_sizes returned these sizes."""
+        parts = (Path(path).read_bytes()[sizes.get(path, 0) :] for path in self.logs)
+        return b"".join(parts).decode(errors="replace")
+
+    def last_warnings(self):
+        lines = []
+        for path, command in self.logs.items():
+            log = Path(path).read_text(errors="replace").splitlines()
+            lines += [command, *[line for line in log if '"level":"info"' not in line][-4:]]
+        return "\n".join(lines)

@@ -1,0 +1,194 @@
+#!/usr/bin/python3
+"""One table: each situation of a classroom, for each machine of each system.
+
+A situation is a function that causes a fault, and calls `check` while it lasts and after it. systems.py has
+the systems, and excuses.py the promises that they cannot keep. To run only some cells:
+
+    CELLS='paxos 2' make test-long ONLY=a_firewall
+"""
+
+import concurrent.futures
+import functools
+import os
+import re
+import sys
+import time
+from pathlib import Path
+
+from excuses import EXCUSES
+from promises import check, wait_for_writes
+from room import Room
+from systems import SYSTEMS
+
+from ordem import ROOT, Skip, succeeds
+from tap import is_bad_luck, main
+
+BRIEFLY = 6  # seconds: long enough for an election, but too short for a connection to time out
+LONG = 35  # seconds: longer than every heartbeat timeout
+
+
+def run_cell(situation, system, index):
+    name = f"{situation.__name__}: {system.name} {index + 1}"
+    with Room(system) as room:
+        try:
+            room.open()
+            check(room)
+            situation(room, room.machines[index])
+        except Exception as error:
+            print(f"# {name}, {room.stage}: {error!r}\n{room.last_warnings()}".replace("\n", "\n#   "))
+            raise
+    print(f"# {name} holds", flush=True)
+
+
+def run_cells(cells, at_a_time):
+    if not succeeds("unshare", "--net", "nft", "add table inet probe"):
+        raise Skip("the machines and their firewalls need root and nftables")
+    with concurrent.futures.ThreadPoolExecutor(at_a_time) as pool:
+        runs = [pool.submit(run_cell, *cell) for cell in cells]
+    errors = [run.exception() for run in runs if run.exception()]
+    if errors:
+        raise min(errors, key=is_bad_luck)  # a failed assertion must not get a second try
+
+
+def cells_of(situation, pattern):
+    return [
+        (situation, system, index)
+        for system in SYSTEMS
+        for index in range(len(system.members))
+        if re.search(pattern, f"{system.name} {index + 1}") and situation.applies(system, index)
+    ]
+
+
+def for_each_machine(applies=lambda system, index: True, at_a_time=5):
+    """Turns a situation into a test."""
+
+    def decorate(situation):
+        situation.applies = applies
+        cells = cells_of(situation, os.environ.get("CELLS", ""))
+        return functools.wraps(situation)(lambda: run_cells(cells, at_a_time))
+
+    return decorate
+
+
+# ---- the situations ----
+
+
+@for_each_machine()
+def long_a_machine_loses_the_network_or_sleeps(room, machine):
+    for outage in machine.offline, machine.asleep:
+        for seconds in BRIEFLY, LONG:
+            with outage():
+                time.sleep(seconds)
+            check(room, f"{outage.__name__} for {seconds} s", machine)
+
+
+def return_with_a_new_address(room, machine, outage):
+    with outage():
+        time.sleep(BRIEFLY)
+        machine.change_address(machine.number + 40)
+    check(room, "new address", machine)
+
+
+@for_each_machine()
+def long_a_machine_has_a_new_address_for_a_while(room, machine):
+    old = machine.number
+    return_with_a_new_address(room, machine, machine.offline)
+    machine.change_address(old)
+    check(room)
+
+
+@for_each_machine()
+def long_a_machine_wakes_with_a_new_address_and_the_class_restarts_with_it(room, machine):
+    old = machine.address
+    return_with_a_new_address(room, machine, machine.asleep)
+    for each in room.machines:
+        room.stop(each)
+    room.new_addresses[old] = machine.address
+    room.start_broker()
+    room.start(*room.machines)
+    check(room, "restart of all, with a new broker", machine)
+
+
+@for_each_machine()
+def long_a_firewall_drops_incoming_connections(room, machine):
+    with machine.behind_firewall():
+        time.sleep(2 * BRIEFLY)
+        check(room, "firewall", machine)
+    check(room)
+
+
+def can_fall_behind(system, index):
+    return index > 0 or not system.needs_first_machine
+
+
+@for_each_machine(can_fall_behind, at_a_time=2)
+def long_a_machine_returns_far_behind_over_a_slow_link(room, machine):
+    with machine.asleep():
+        wait_for_writes(room.others(machine))
+        room.write_burst(room.others(machine)[0], room.system.many_writes)
+        machine.limit_rate("100mbit")
+    check(room, "far behind", machine)
+
+
+def restart_without_data(room, machine):
+    room.stop(machine)
+    room.erase_data(machine)
+    time.sleep(BRIEFLY)
+    room.mount_volume(machine)
+    room.start(machine)
+    check(room, "empty folder", machine)
+
+
+@for_each_machine()
+def long_a_machine_joins_with_an_empty_folder(room, machine):
+    restart_without_data(room, machine)
+
+
+@for_each_machine(lambda system, index: system.has_data)
+def long_a_machine_joins_with_the_data_of_another_group(room, machine):
+    with Room(room.system, "theirs") as other:
+        other.open()
+        check(other)
+        other.write_burst(other.machines[0], 2000)  # the other group has the longer log
+        check(other)
+        for each in other.machines:
+            other.stop(each)
+        room.stop(machine)
+        room.replace_data(machine, other.machines[machine.index])
+    room.start(machine)
+    check(room, "foreign data", machine)
+    restart_without_data(room, machine)
+
+
+@for_each_machine(lambda system, index: index == 0, at_a_time=2)
+def long_all_restart_in_another_order_after_many_writes(room, machine):
+    room.write_burst(machine, room.system.many_writes)
+    check(room)
+    for first in reversed(room.machines):
+        for each in room.machines:
+            room.stop(each)
+        room.start(first, *room.others(first), order=reversed)
+        check(room, "restart of all", first)
+
+
+# ---- the sample, and the pages ----
+
+
+# Tier: submission
+def long_a_sample_of_the_table():
+    sample = {
+        long_a_firewall_drops_incoming_connections: "paxos 2|paxos-three 1|chat 2",
+        long_a_machine_has_a_new_address_for_a_while: "parte[23] 2|paxos 2|chat 2|chat-lease 2",
+        long_a_machine_joins_with_an_empty_folder: "parte4 1",
+        long_a_machine_joins_with_the_data_of_another_group: "paxos 2|chat-majority 3",
+    }
+    run_cells([cell for test, pattern in sample.items() for cell in cells_of(test.__wrapped__, pattern)], 6)
+
+
+def test_each_excuse_quotes_its_page():
+    for excuse in EXCUSES.values():
+        assert excuse.row in Path(ROOT, excuse.page).read_text(encoding="utf-8"), excuse
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__], shares=4)
