@@ -31,7 +31,7 @@ int config_int(const char *name, int64_t low, int64_t high, int64_t fallback, in
         *value = fallback;
     } else if (!text_to_int(text_of(text), low, high, value)) {
         return error_set(error, ERROR_CONFIG,
-                         "%s is \"%.60s\": a whole number from %" PRId64 " to %" PRId64 " is allowed", name,
+                         "%s is \"%.60s\": it must be a whole number from %" PRId64 " to %" PRId64, name,
                          text, low, high);
     }
     return 0;
@@ -43,7 +43,7 @@ int config_multicast_group(const char *name, const char *fallback, const char **
 
     *value = config_text(name, fallback);
     if (inet_pton(AF_INET, *value, &address) != 1 || !IN_MULTICAST(ntohl(address.s_addr))) {
-        return refuse(error, name, *value, N_("an address from 224.0.0.0 to 239.255.255.255 is allowed"));
+        return refuse(error, name, *value, N_("it must be an address from 224.0.0.0 to 239.255.255.255"));
     }
     return 0;
 }
@@ -60,9 +60,9 @@ int config_choice(const char *name, const char *const *choices, int fallback, in
     }
     struct buffer allowed = {0};
     for (int i = 0; choices[i] != NULL; i++) {
-        buffer_add_format(&allowed, "%s%s", i > 0 ? " " : "", choices[i]);
+        buffer_add_format(&allowed, "%s%s", i > 0 ? ", " : "", choices[i]);
     }
-    int code = error_set(error, ERROR_CONFIG, "%s is \"%.60s\": one of %s is allowed", name, text,
+    int code = error_set(error, ERROR_CONFIG, "%s is \"%.60s\": it must be one of %s", name, text,
                          buffer_string(&allowed));
     buffer_free(&allowed);
     return code;
@@ -83,7 +83,7 @@ int config_node_id(const char *name, char out[CONFIG_NODE_ID_MAX + 1], struct er
         snprintf(out, CONFIG_NODE_ID_MAX + 1, "%s", text);
     } else {
         return refuse(error, name, text,
-                      N_("1 to 64 letters, digits, dots, hyphens or underscores are allowed"));
+                      N_("it must have 1 to 64 letters, digits, dots, hyphens or underscores"));
     }
     return 0;
 }
@@ -98,14 +98,13 @@ int config_members(const char *name, struct text self, struct text *members, siz
     for (struct text rest = text_of(all); rest.length > 0;) {
         struct text member = text_take(&rest, ',');
         if (!config_is_node_id(member) || *count == CONFIG_MEMBERS_MAX) {
-            return refuse(error, name, all,
-                          N_("at most 64 names of nodes, separated by commas, are allowed"));
+            return refuse(error, name, all, N_("it must list at most 64 node names, separated by commas"));
         }
         members[(*count)++] = member;
         has_self = has_self || text_equal(member, self);
     }
     if (*count > 0 && !has_self) {
-        return refuse(error, name, all, N_("this node's NODE_ID must be among them"));
+        return refuse(error, name, all, N_("the list must include this node's NODE_ID"));
     }
     return 0;
 }

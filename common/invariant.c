@@ -13,6 +13,6 @@ void invariant_fail(const char *file, int line, const char *condition)
         invariant_handler(file, line, condition);
         return;
     }
-    fprintf(stderr, _("%s:%d: an invariant fails: %s\n"), file, line, condition);
+    fprintf(stderr, _("%s:%d: invariant violated: %s\n"), file, line, condition);
     abort();
 }

@@ -15,17 +15,17 @@ static const struct {
     [-ERROR_NOT_UTF8] = {"not_utf8", "not valid UTF-8"},
     [-ERROR_NOT_JSON] = {"not_json", "not a JSON object"},
     [-ERROR_NOT_MESSAGEPACK] = {"not_messagepack", "not a map in MessagePack"},
-    [-ERROR_TOO_LONG] = {"too_long", "longer than allowed"},
+    [-ERROR_TOO_LONG] = {"too_long", "too long"},
     [-ERROR_FIELD_MISSING] = {"field_missing", "a required field is missing"},
     [-ERROR_FIELD_TYPE] = {"field_type", "a field has the wrong type"},
-    [-ERROR_FIELD_VALUE] = {"field_value", "a field holds what is not allowed"},
+    [-ERROR_FIELD_VALUE] = {"field_value", "a field has an invalid value"},
     [-ERROR_COMMAND] = {"command", "not a command"},
     [-ERROR_CONFIG] = {"config", "a setting is invalid"},
-    [-ERROR_NETWORK] = {"network", "the network refused"},
-    [-ERROR_BROKER] = {"broker", "the broker refused"},
+    [-ERROR_NETWORK] = {"network", "a network operation failed"},
+    [-ERROR_BROKER] = {"broker", "the broker refused an operation"},
     [-ERROR_FULL] = {"full", "a limit was reached"},
     [-ERROR_FILE] = {"file", "a file could not be read or written"},
-    [-ERROR_PROCESS] = {"process", "a process could not be started or ended badly"},
+    [-ERROR_PROCESS] = {"process", "a process could not be started, or failed"},
 };
 
 static void set_sentence(struct error *error, enum error_code code, const char *format, va_list arguments)

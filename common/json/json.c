@@ -263,7 +263,7 @@ const struct json_member *json_object_find(const struct json_object *object, str
 int json_expect(const struct json_member *member, const char *name, enum json_kind kind, struct error *error)
 {
     if (member->kind != kind) {
-        return error_set(error, ERROR_FIELD_TYPE, "%s is of type %s, it must be a %s", name,
+        return error_set(error, ERROR_FIELD_TYPE, "%s is of type %s, but must be a %s", name,
                          json_kind_name(member->kind), json_kind_name(kind));
     }
     return 0;

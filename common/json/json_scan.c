@@ -63,7 +63,7 @@ static bool is_low_surrogate(unsigned unit)
 /* Skips the digits after \u. Surrogates must come in pairs. */
 static bool skip_unit(struct json_scan *scan)
 {
-    const char *unpaired = N_("half of a surrogate pair in a \\u escape");
+    const char *unpaired = N_("an unpaired surrogate in a \\u escape");
     unsigned unit;
 
     if (!read_hex(scan, &unit) || is_low_surrogate(unit)) {
@@ -90,7 +90,7 @@ static bool skip_escape(struct json_scan *scan)
         return skip_unit(scan);
     }
     if (c == '\0' || strchr("\"\\/bfnrt", c) == NULL) {
-        return fail(scan, N_("no such escape in a string"));
+        return fail(scan, N_("an invalid escape in a string"));
     }
     return true;
 }
@@ -102,7 +102,7 @@ static bool skip_string(struct json_scan *scan)
     while (scan->wrong == NULL) {
         scan->at += text_plain_length((struct text){scan->at, (size_t)(scan->end - scan->at)});
         if (scan->at == scan->end) {
-            return fail(scan, N_("a string does not end"));
+            return fail(scan, N_("an unterminated string"));
         }
         char c = *scan->at++;
         if (c == '"') {
@@ -164,7 +164,7 @@ static bool skip_word(struct json_scan *scan, const char *word)
     size_t length = strlen(word);
 
     if ((size_t)(scan->end - scan->at) < length || memcmp(scan->at, word, length) != 0) {
-        return fail(scan, N_("a word that JSON does not know"));
+        return fail(scan, N_("an invalid literal"));
     }
     scan->at += length;
     return true;
@@ -197,7 +197,7 @@ bool json_scan_enter(struct json_scan *scan, char bracket)
         return fail(scan, bracket == '{' ? N_("an object is expected") : N_("an array is expected"));
     }
     if (scan->depth == JSON_SCAN_DEPTH_MAX) {
-        return fail(scan, N_("nested too deep"));
+        return fail(scan, N_("nested too deeply"));
     }
     scan->at++;
     scan->depth++;
@@ -218,7 +218,7 @@ static bool has_next(struct json_scan *scan, char closing)
         return false;
     }
     if (first && c == '\0') {
-        return fail(scan, N_("it ends too early"));
+        return fail(scan, N_("unexpected end of input"));
     }
     if (first) {
         return true;
@@ -236,7 +236,7 @@ bool json_scan_member(struct json_scan *scan, struct text *name)
         return false;
     }
     if (json_scan_peek(scan) != '"') {
-        return fail(scan, N_("a member's name is expected"));
+        return fail(scan, N_("a field name is expected"));
     }
     const char *start = scan->at + 1;
     if (!skip_string(scan)) {
@@ -364,7 +364,7 @@ void json_scan_pass(struct json_scan *scan, size_t length)
 bool json_scan_end(struct json_scan *scan)
 {
     if (scan->wrong == NULL && (scan->depth > 0 || scan->at == scan->start)) {
-        fail(scan, N_("it ends too early"));
+        fail(scan, N_("unexpected end of input"));
     }
     skip_blanks(scan);
     if (scan->at < scan->end) {

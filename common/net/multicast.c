@@ -55,8 +55,8 @@ static int find_interface(const char *interface, struct ip_mreqn *request, struc
     if (request->imr_ifindex == 0) {
         return error_set(
             error, ERROR_CONFIG,
-            "MULTICAST_INTERFACE is \"%.60s\": the name or the IPv4 address of one of this machine's "
-            "interfaces is allowed (ip address shows them; lo stays on this machine)",
+            "MULTICAST_INTERFACE is \"%.60s\": it must be the name or the IPv4 address of one of this "
+            "machine's interfaces (ip address lists them; lo keeps the traffic on this machine)",
             interface);
     }
     return 0;
@@ -240,7 +240,7 @@ static int open_socket(int *socket_fd, struct error *error)
 {
     *socket_fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (*socket_fd < 0) {
-        return error_set_errno(error, ERROR_NETWORK, errno, "a UDP socket cannot be created");
+        return error_set_errno(error, ERROR_NETWORK, errno, "cannot create a UDP socket");
     }
     return 0;
 }
@@ -275,7 +275,7 @@ static int set_up_receiver(struct multicast *multicast, const struct multicast_o
     }
     /* Bind to the group's address, to exclude unicast datagrams to the same port. */
     if (bind(receiver, (const struct sockaddr *)&multicast->group, sizeof multicast->group) != 0) {
-        return error_set_errno(error, ERROR_NETWORK, errno, "port %u of %s cannot be bound",
+        return error_set_errno(error, ERROR_NETWORK, errno, "cannot bind to port %u of %s",
                                (unsigned)options->port, options->group);
     }
     (void)set_option(receiver, IPPROTO_IP, IP_MULTICAST_ALL, 0); /* exclude other groups */
@@ -319,7 +319,7 @@ static int start_reading(struct multicast *multicast, uv_loop_t *loop, struct er
 
     if (status != 0) {
         return error_set_because(error, ERROR_NETWORK, uv_strerror(status),
-                                 "the event loop refuses the socket");
+                                 "cannot add the socket to the event loop");
     }
     uv_poll_start(&multicast->readable, UV_READABLE, on_readable);
     for (int i = 0; i < BATCH_SIZE; i++) {

@@ -25,7 +25,7 @@ int target_read(struct target *target, const char *text, struct error *error)
                    !text_has_control(host) && (has_brackets || memchr(host.bytes, ':', host.length) == NULL);
     if (!is_host || !text_to_int(text_of(colon + 1), 1, UINT16_MAX, &port)) {
         return error_set(error, ERROR_CONFIG,
-                         "the target is \"%.100s\": host:port is allowed, and an IPv6 address in brackets",
+                         "the target is \"%.100s\": it must be host:port, with an IPv6 address in brackets",
                          text);
     }
     text_copy(target->host, sizeof target->host, host);

@@ -265,7 +265,7 @@ static void on_connection(uv_stream_t *listener, int status)
     }
     if (status != 0 && log_limit_admit(&hub->refused, uv_now(hub->loop))) {
         log_say(hub->log, LOG_WARNING, "discard",
-                "a connection was refused: %s (%zu are open, at most %zu are taken)", uv_strerror(status),
+                "a connection was refused: %s (%zu are open; the limit is %zu)", uv_strerror(status),
                 hub->peer_count, hub->protocol->connections_max);
     }
 }
@@ -460,7 +460,7 @@ int tcp_hub_listen(struct tcp_hub *hub, uv_loop_t *loop, const struct tcp_protoc
     if (host != NULL && uv_ip4_addr(host, port, &address.ip4) != 0 &&
         uv_ip6_addr(host, port, &address.ip6) != 0) {
         return error_set(error, ERROR_CONFIG,
-                         "the host is \"%.60s\": an IPv4 or IPv6 address of this machine is allowed", host);
+                         "the host is \"%.60s\": it must be an IPv4 or IPv6 address of this machine", host);
     }
     program_raise_file_limit();
     uv_tcp_init(loop, listener);
@@ -478,11 +478,11 @@ int tcp_hub_listen(struct tcp_hub *hub, uv_loop_t *loop, const struct tcp_protoc
     uv_close((uv_handle_t *)listener, NULL);
     if (status == UV_EADDRINUSE) {
         return error_set(error, ERROR_NETWORK,
-                         "port %u cannot be listened on: address already in use (stop what listens "
-                         "there, which ss -ltnp shows, or choose another port)",
+                         "cannot listen on port %u: address already in use (find the other process with ss "
+                         "-ltnp and stop it, or choose another port)",
                          (unsigned)port);
     }
-    return error_set_because(error, ERROR_NETWORK, uv_strerror(status), "port %u cannot be listened on",
+    return error_set_because(error, ERROR_NETWORK, uv_strerror(status), "cannot listen on port %u",
                              (unsigned)port);
 }
 

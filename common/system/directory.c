@@ -29,8 +29,7 @@ int directory_make(const char *path, const char *setting, struct error *error)
         part[end] = '\0';
         if (mkdir(part, 0777) != 0 && errno != EEXIST) {
             return error_set_errno(error, ERROR_FILE, errno,
-                                   "the folder %.200s cannot be made (choose another with %s)", part,
-                                   setting);
+                                   "cannot create the folder %.200s (choose another with %s)", part, setting);
         }
         if (path[end] == '\0') {
             return 0;

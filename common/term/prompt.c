@@ -286,7 +286,7 @@ static void finish_secret(void)
     bool differs = terminal.round == SECRET_SECOND && strcmp(terminal.first_secret, terminal.secret) != 0;
     explicit_bzero(terminal.first_secret, sizeof terminal.first_secret);
     if (differs) {
-        ask_again(SECRET_FIRST, _("the two differ; password: "));
+        ask_again(SECRET_FIRST, _("the passwords differ; password: "));
         return;
     }
     terminal.reads_secret = false;

@@ -208,7 +208,7 @@ static int read_action(struct text item, struct actions *out, void (*set_state)(
         }
     }
     if (!json_scan_end(&scan) || action.bytes == NULL) {
-        return error_set(error, ERROR_FIELD_MISSING, "an action is an object with the member \"action\"");
+        return error_set(error, ERROR_FIELD_MISSING, "an action must be an object with the field \"action\"");
     }
     if (text_is(action, "state")) {
         read_state(item, set_state);

@@ -161,11 +161,10 @@ void transit_show_help(const struct transit *transit, struct prompt *prompt)
         return;
     }
     prompt_answer(prompt, "%s",
-                  _("hold, flow          make messages wait in transit; end that\n"
-                    "transit             list the messages that wait\n"
-                    "let x=2 to M        deliver the oldest message that fits these words of the list\n"
-                    "let all, lose …     deliver all messages that fit; lose one\n"
-                    "time M              during a hold, let the timer of M fire once\n"));
+                  _("hold, flow          hold messages in transit; stop holding them\ntransit             "
+                    "list the held messages\nlet x=2 to M        deliver the oldest listed message that "
+                    "matches these words\nlet all, lose …     deliver all matching messages; lose one\ntime "
+                    "M              during a hold, let the timer of M fire once\n"));
 }
 
 /* ---- actions ---- */
@@ -281,7 +280,7 @@ int transit_act(struct transit *transit, struct prompt *prompt, struct text line
         return error->code;
     }
     if (cue.verb != CUE_HOLD && !is_holding(transit)) {
-        return error_set(error, ERROR_COMMAND, "messages arrive at once now: type hold first");
+        return error_set(error, ERROR_COMMAND, "messages are not being held: type hold first");
     }
     if (only_lists) {
         buffer_clear(&transit->listed);
@@ -290,10 +289,10 @@ int transit_act(struct transit *transit, struct prompt *prompt, struct text line
     *error = (struct error){0};
     transit->steering.notice = error;
     if (!perform(transit, &cue, error) && error->code == ERROR_NONE) {
-        error_set(error, ERROR_PROCESS, "the members did not follow this order in time");
+        error_set(error, ERROR_PROCESS, "the members did not carry out this command in time");
     }
     if (error->code == ERROR_NONE && !is_holding(transit)) {
-        prompt_answer(prompt, "lab: %s\n", _("messages travel again"));
+        prompt_answer(prompt, "lab: %s\n", _("messages are flowing again"));
     }
     return error->code;
 }

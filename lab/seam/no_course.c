@@ -72,7 +72,7 @@ static bool build_whole_lab(const char *top)
                                     .output = STREAM_TO_ERRORS};
     int lock = open(PATH_OF("%s/build/course.lock", top), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
 
-    fputs(_("lab: this command needs the course. Building it, only this time.\n"), stderr);
+    fputs(_("lab: this command needs the course. Building it now; this happens only once.\n"), stderr);
     (void)!lockf(lock, F_LOCK, 0);
     bool is_built = subprocess_run(&make) == 0;
     close(lock);

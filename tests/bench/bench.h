@@ -49,7 +49,7 @@ static inline unsigned long number_of(const char *text, unsigned long limit)
     errno = 0;
     unsigned long number = strtoul(text, &end, 10);
     if (*text < '0' || *text > '9' || *end != '\0' || errno != 0 || number > limit) {
-        fprintf(stderr, "%s: a whole number from 0 to %lu is allowed\n", text, limit);
+        fprintf(stderr, "%s must be a whole number from 0 to %lu\n", text, limit);
         exit(2);
     }
     return number;

@@ -104,10 +104,10 @@ def test_grpcio_gets_the_right_status():
 
         many = channel.stream_unary("/kv.KvService/Get", request_serializer=same, response_deserializer=same)
         code, details = refusal(many, iter([GET, GET]))
-        assert code == "UNIMPLEMENTED" and "more than one message" in details, details
+        assert code == "UNIMPLEMENTED" and "got more than one" in details, details
 
         code, details = refusal(many, iter([]))
-        assert code == "UNIMPLEMENTED" and "no message" in details, details
+        assert code == "UNIMPLEMENTED" and "got none" in details, details
         assert json.loads(method(channel, "Get")(GET, timeout=LIMIT))["status"] == "ok"
 
         channel.close()

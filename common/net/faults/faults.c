@@ -181,13 +181,13 @@ static const struct known_setting {
     bool (*set)(struct fault_settings *, const char *value);
     const char *allowed;
 } known_settings[] = {
-    {"NET_DELAY_MS", set_delay, N_("milliseconds as 10 or 0-30, each at most 60000, are allowed")},
-    {"NET_LOSS", set_loss, N_("a probability from 0 to 1 is allowed")},
-    {"NET_DUPLICATE", set_duplicate, N_("a probability from 0 to 1 is allowed")},
-    {"NET_REORDER", set_reorder, N_("a probability from 0 to 1 is allowed")},
+    {"NET_DELAY_MS", set_delay, N_("it must be in milliseconds, such as 10 or 0-30, and at most 60000")},
+    {"NET_LOSS", set_loss, N_("it must be a probability from 0 to 1")},
+    {"NET_DUPLICATE", set_duplicate, N_("it must be a probability from 0 to 1")},
+    {"NET_REORDER", set_reorder, N_("it must be a probability from 0 to 1")},
     {"NET_PARTITION", set_partition,
-     N_("groups of node names as node1,node2|node3 are allowed, each node in one")},
-    {"NET_SEED", set_seed, N_("a whole number from 0 to 18446744073709551615 is allowed")},
+     N_("it must list groups of node names, such as node1,node2|node3, with no node in two groups")},
+    {"NET_SEED", set_seed, N_("it must be a whole number from 0 to 18446744073709551615")},
     {"NET_HOLD", set_hold, N_("write all, or kinds of messages such as prepare,accept")},
     {"NET_NEXT", set_next, N_("write a list such as node2/1,node1/2:drop,node3/1:timeout")},
 };
@@ -217,8 +217,8 @@ int fault_settings_set(struct fault_settings *settings, const char *name, struct
 
     if (setting == NULL) {
         return error_set(error, ERROR_CONFIG,
-                         "%.60s is not a setting of the network: NET_DELAY_MS, NET_LOSS, "
-                         "NET_DUPLICATE, NET_REORDER, NET_PARTITION, NET_SEED, NET_HOLD and NET_NEXT are",
+                         "%.60s is not a network setting: use NET_DELAY_MS, NET_LOSS, NET_DUPLICATE, "
+                         "NET_REORDER, NET_PARTITION, NET_SEED, NET_HOLD or NET_NEXT",
                          name);
     }
     if (!copy_text(string, sizeof string, value) || !setting->set(&changed, string)) {
@@ -255,9 +255,9 @@ int fault_settings_read_json(struct fault_settings *settings, struct text json, 
         const struct json_member *member = &object.members[i];
         char name[64];
         if (!copy_text(name, sizeof name, member->name)) {
-            code = error_set(error, ERROR_CONFIG, "%s… is not a setting of the network", name);
+            code = error_set(error, ERROR_CONFIG, "%s… is not a network setting", name);
         } else if (member->kind != JSON_STRING && member->kind != JSON_NUMBER) {
-            code = error_set(error, ERROR_CONFIG, "%s is of type %s: a string or a number is allowed", name,
+            code = error_set(error, ERROR_CONFIG, "%s must be a string or a number, not %s", name,
                              json_kind_name(member->kind));
         } else {
             code = fault_settings_set(&changed, name, member->text, error);

@@ -213,10 +213,10 @@ static void on_reply(struct grpc_request *request)
         }
         finish(request, request->grpc_status, sentence, true);
     } else if (request->http_status != 200) {
-        error_set(&error, ERROR_NETWORK, "the server answered with status %d of HTTP", request->http_status);
+        error_set(&error, ERROR_NETWORK, "the server answered with HTTP status %d", request->http_status);
         fail(request, status_of_http(request->http_status), &error, true);
     } else if (!request->is_grpc || request->grpc_status != GRPC_OK) {
-        error_set(&error, ERROR_NETWORK, "the server's answer is not one of gRPC");
+        error_set(&error, ERROR_NETWORK, "the server's answer is not gRPC");
         fail(request, GRPC_UNKNOWN, &error, true);
     } else {
         int status = (int)grpc_reader_end(&request->reader, &error);

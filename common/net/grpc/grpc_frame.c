@@ -22,16 +22,17 @@ static enum grpc_status check_prefix(struct grpc_reader *reader, struct error *e
     reader->message_length =
         (size_t)prefix[1] << 24 | (size_t)prefix[2] << 16 | (size_t)prefix[3] << 8 | (size_t)prefix[4];
     if (prefix[0] == 1) {
-        error_set(error, ERROR_FIELD_VALUE, "the message is compressed: only identity is understood here");
+        error_set(error, ERROR_FIELD_VALUE,
+                  "the message is compressed: only the identity encoding is supported");
         return GRPC_UNIMPLEMENTED;
     }
     if (prefix[0] != 0) {
-        error_set(error, ERROR_FIELD_VALUE, "the message starts with the flag %u: 0 and 1 are known",
+        error_set(error, ERROR_FIELD_VALUE, "the message starts with the flag %u, which must be 0 or 1",
                   (unsigned)prefix[0]);
         return GRPC_INTERNAL;
     }
     if (reader->message_length > reader->limit) {
-        error_set(error, ERROR_TOO_LONG, "the message is %zu bytes long, at most %zu are allowed",
+        error_set(error, ERROR_TOO_LONG, "the message is %zu bytes long; the limit is %zu",
                   reader->message_length, reader->limit);
         return GRPC_RESOURCE_EXHAUSTED;
     }
@@ -52,7 +53,7 @@ enum grpc_status grpc_reader_feed(struct grpc_reader *reader, const uint8_t *byt
         }
     }
     if (length > reader->message_length - reader->message.length) {
-        error_set(error, ERROR_TOO_LONG, "more than one message in a call that takes one");
+        error_set(error, ERROR_TOO_LONG, "this call takes one message, but got more than one");
         return GRPC_UNIMPLEMENTED;
     }
     buffer_add(&reader->message, (const char *)bytes, length);
@@ -62,11 +63,11 @@ enum grpc_status grpc_reader_feed(struct grpc_reader *reader, const uint8_t *byt
 enum grpc_status grpc_reader_end(const struct grpc_reader *reader, struct error *error)
 {
     if (reader->prefix_length == 0) {
-        error_set(error, ERROR_FIELD_MISSING, "no message in a call that takes one");
+        error_set(error, ERROR_FIELD_MISSING, "this call takes one message, but got none");
         return GRPC_UNIMPLEMENTED;
     }
     if (reader->prefix_length < GRPC_PREFIX_LENGTH || reader->message.length < reader->message_length) {
-        error_set(error, ERROR_TOO_LONG, "the message is cut short: %zu of %zu bytes came",
+        error_set(error, ERROR_TOO_LONG, "the message is truncated: %zu of %zu bytes arrived",
                   reader->prefix_length + reader->message.length,
                   GRPC_PREFIX_LENGTH + reader->message_length);
         return GRPC_INTERNAL;

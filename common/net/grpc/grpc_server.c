@@ -268,7 +268,7 @@ static void check_headers(struct grpc_call *call)
     struct error error;
 
     if (call->header_bytes > HEADERS_MAX) {
-        refuse(call, GRPC_RESOURCE_EXHAUSTED, "the headers are too long: at most 16 KiB are allowed");
+        refuse(call, GRPC_RESOURCE_EXHAUSTED, "the headers are too long: the limit is 16 KiB");
     } else if (!call->is_post) {
         respond(call, not_post, COUNT_OF(not_post), NULL);
     } else if (!call->is_grpc) {
@@ -276,8 +276,7 @@ static void check_headers(struct grpc_call *call)
     } else if (!call->has_te) {
         refuse(call, GRPC_INTERNAL, "the header \"te: trailers\" is missing: a proxy may have removed it");
     } else if (call->bad_timeout) {
-        refuse(call, GRPC_INTERNAL,
-               "grpc-timeout does not parse: 1 to 8 digits and one of H M S m u n are allowed");
+        refuse(call, GRPC_INTERNAL, "grpc-timeout must be 1 to 8 digits and one of H M S m u n");
     } else if (call->method_length > METHOD_MAX) {
         refuse(call, GRPC_UNIMPLEMENTED, "there is no such method");
     } else if (server->check_method != NULL && server->check_method(method, &error) != 0) {

@@ -440,7 +440,7 @@ def test_the_prompt_hides_a_password_and_keeps_it_out_of_its_history():
         terminal.type("sxgred\x7f\x7f\x7f\x7f\x7fegr\u00e3\x7fedo\n".encode())  # with errors, erased
         shown += terminal.read(b"again: ")
         terminal.type(b"segrado\n")
-        shown += terminal.read(b"the two differ")
+        shown += terminal.read(b"the passwords differ")
         terminal.type(b"segredo\nsegredo\n")
         shown += terminal.read(b"OK")
         terminal.type(b"login ana\nsegredo\nusers\n")  # typed before the client asks for the password

@@ -301,7 +301,7 @@ def long_messages_are_lost_and_duplicated_and_wrong_orders_are_explained():
             ("SET y 1", r"y = 1 from node1 to node1 node2 node3\n"),
             ("SET y 2", r"y = 2 from node1 to node1 node2 node3\n"),  # the last order was for the old node3
             ("transit", "In transit"),
-            ("flow", "messages travel again"),
+            ("flow", "messages are flowing again"),
             ("compare", "✗ no duplicates"),
         ):
             expect(play, line, answer)
@@ -314,7 +314,7 @@ def test_a_read_in_transit_is_named_once_and_can_be_chosen_by_its_words():
             ("GET x", r"\n  get x from node1 to sequencer\n"),
             ("let get " + "x" * 200, "is too long"),
             ("let get x from node1 to sequencer", r"\n  get x #\d+ from sequencer to node1"),
-            ("flow", "messages travel again"),
+            ("flow", "messages are flowing again"),
         ):
             expect(play, line, answer)
 
@@ -325,7 +325,7 @@ def long_a_command_that_is_lost_on_its_way_to_the_sequencer_is_missing():
             ("hold", "Nothing is in transit"),
             ("SET x 1", "from node1 to sequencer"),
             ("lose", "Nothing is in transit"),
-            ("flow", "messages travel again"),
+            ("flow", "messages are flowing again"),
             ("compare", r"✗ delivery +3 of 3 deliveries are missing"),
         ):
             expect(play, line, answer)
@@ -422,7 +422,7 @@ def test_runs_share_a_kept_broker_but_not_a_virtual_host():
             assert "has stopped" in lab("broker", "--stop", **settings)[1] and not os.path.exists(kept)
             assert second.wait(LIMIT) == 2
         wait_until(lambda: not alive(cache), "the end of the keeper and of RabbitMQ")
-        assert lab("broker", "--stop", **settings) == (0, "No kept RabbitMQ is running.\n", "")
+        assert lab("broker", "--stop", **settings) == (0, "No RabbitMQ is running in the background.\n", "")
 
 
 def test_a_kept_broker_that_does_not_start_is_explained():

@@ -129,9 +129,9 @@ def test_a_malformed_call_gets_the_status_that_grpc_prescribes():
             ([], one + one, "12", "more than one"),
             ([], message(GET, 1), "12", "compressed"),
             ([], message(GET, 7), "13", "flag 7"),
-            ([], b"", "12", "no message"),
-            ([], one[:3], "13", "cut short"),
-            ([], one[:-1], "13", "cut short"),
+            ([], b"", "12", "got none"),
+            ([], one[:3], "13", "truncated"),
+            ([], one[:-1], "13", "truncated"),
             ([], one + b"\0", "12", "more than one"),
             ([], b"\0\xff\xff\xff\xff" + b"x" * 100, "8", "4294967295 bytes"),
         ]:

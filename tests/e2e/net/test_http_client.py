@@ -239,7 +239,7 @@ def test_an_invalid_target_is_refused():
         run = subprocess.run(
             [program("tests/tools/http_ask"), target], input="", capture_output=True, text=True, timeout=LIMIT
         )
-        assert run.returncode == 1 and "host:port is allowed" in run.stderr, (target, run.stderr)
+        assert run.returncode == 1 and "must be host:port" in run.stderr, (target, run.stderr)
 
 
 if __name__ == "__main__":

@@ -244,7 +244,7 @@ def test_errors_are_translated():
             ("lab", "run", "parte1", "--loss", "7"),
             {},
             "deve ser uma probabilidade de 0 a 1",
-            "a probability from 0 to 1 is allowed",
+            "must be a probability from 0 to 1",
         ),
         (("lab", "compare", missing), {}, "não existe esse arquivo", "no such file"),
         (("parte1",), {"MULTICAST_TTL": "x"}, "deve ser um número inteiro", "a whole number from"),

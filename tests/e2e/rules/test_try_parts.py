@@ -216,7 +216,7 @@ def long_invariants_hold_in_the_right_rules_and_do_not_stop_a_broken_one():
     never_next = ("is_next = message->seq == order->next_seq;", "is_next = message->seq == 1;")
     with changed_rule("parte3-sequencer/order.c", never_next) as path:
         status, out, err = lab("try", "parte3", "--rule", path, **checked)
-        assert status == 2 and "an invariant fails" in out, out + err
+        assert status == 2 and "invariant violated" in out, out + err
         status, out, err = lab("try", "parte3", "--rule", path, TRY_RUNS="300")
         assert status == 1 and "The smallest run that was found:" in out, out + err
 

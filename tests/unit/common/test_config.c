@@ -127,7 +127,7 @@ static void a_choice_may_be_in_any_letter_case(void **state)
     assert_int_equal(choice, 2);
     set_variable("warn");
     assert_refused(config_choice(NAME, choices, 0, &choice, &error), &error, "warn",
-                   "one of debug info warning");
+                   "one of debug, info, warning");
     set_variable("debug ");
     assert_refused(config_choice(NAME, choices, 0, &choice, &error), &error, "debug ", "one of");
 }

@@ -88,7 +88,7 @@ int directory_make(const char *path, const char *setting, struct error *error)
     int reason = CreateDirectoryA(path, NULL) ? 0 : last_error_as_errno();
     if (reason != 0 && reason != EEXIST) {
         return error_set_errno(error, ERROR_FILE, reason,
-                               "the folder %.200s cannot be made (choose another with %s)", path, setting);
+                               "cannot create the folder %.200s (choose another with %s)", path, setting);
     }
     return 0;
 }

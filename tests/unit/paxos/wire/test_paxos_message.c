@@ -281,7 +281,7 @@ static void an_error_names_the_wrong_field_or_syntax(void **state)
     assert_refused(PAXOS_PREPARE, "{\"proposerId\":1,}", ERROR_NOT_JSON, "name");
     assert_refused(PAXOS_PREPARE, "{\"a\":\"\\ud83d\"}", ERROR_NOT_JSON, "surrogate");
     assert_refused(PAXOS_PREPARE, "{\"a\":01}", ERROR_NOT_JSON, "number");
-    assert_refused(PAXOS_PREPARE, "{\"a\":nul}", ERROR_NOT_JSON, "word");
+    assert_refused(PAXOS_PREPARE, "{\"a\":nul}", ERROR_NOT_JSON, "invalid literal");
     assert_refused(PAXOS_PREPARE, "{\"a\":\"\n\"}", ERROR_NOT_JSON, "control");
     assert_refused(PAXOS_PREPARE, "{\"a\":[1}", ERROR_NOT_JSON, "comma or ]");
     assert_refused(PAXOS_PREPARE, "{\"a\":\"\xFF\"}", ERROR_NOT_UTF8, "UTF-8");
