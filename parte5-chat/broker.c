@@ -52,6 +52,7 @@ struct chat_broker {
     struct roll_call roll;
     struct ticket roll_ticket; /* of the last roll call */
     uint64_t called_roll_ms;
+    bool expects_marks;       /* the last ticket returned with a mark */
     bool is_primary_ours;     /* the primary stores a write under its ticket, as far as the broker knows */
     bool awaits_first_answer; /* no server has answered yet, and the log does not say so yet */
     struct log_limit refusals;
@@ -194,6 +195,7 @@ static void read_mark(struct chat_broker *broker, const struct ticket *ticket,
     struct roll_call *roll = &broker->roll;
     bool is_marked = ticket->mark == TICKET_PRIMARY || ticket->mark == TICKET_BACKUP;
 
+    broker->expects_marks = is_marked;
     if (ticket->mark != TICKET_BACKUP) {
         broker->is_primary_ours = ticket->mark == TICKET_PRIMARY;
     }
@@ -209,6 +211,16 @@ static void read_mark(struct chat_broker *broker, const struct ticket *ticket,
     } else if (roll->is_called &&
                memcmp(ticket->number, broker->roll_ticket.number, sizeof ticket->number) == 0) {
         roll_call_count(roll, roll->view, true);
+        broker->is_primary_ours |= roll_call_is_complete(roll); /* whichever of them will lead */
+    }
+}
+
+/* Servers may restart while no client sends a request. The broker must know them before the next failover. */
+static void keep_roll(struct chat_broker *broker)
+{
+    watch_servers(broker);
+    if (broker->expects_marks && !broker->roll.is_called && !roll_call_is_complete(&broker->roll)) {
+        call_roll(broker);
     }
 }
 
@@ -325,7 +337,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     uint64_t suppressed = log_limit_take_suppressed(&broker->refusals, now_ms, false);
 
     refuse_overdue(broker, now_ms);
-    watch_servers(broker);
+    keep_roll(broker);
     repeat_unanswered(broker, now_ms);
     if (suppressed > 0) {
         log_say(&process->log, LOG_WARNING, "discard", "%llu more questions were refused",

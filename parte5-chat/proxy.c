@@ -17,19 +17,25 @@
 
 #include <stdlib.h>
 
-#define SUBSCRIPTION_MAX (NAME_MAX_LENGTH + 64) /* bytes: a topic or a ZeroMQ command */
+#define SUBSCRIPTION_MAX  (NAME_MAX_LENGTH + 64) /* bytes: a topic or a ZeroMQ command */
+#define VOLUME_HOLD_TICKS 40 /* two seconds: after this silence, another volume may replace the known one */
 
 struct proxy {
     struct chat_process process;
     struct zmq_socket servers, clients;
-    char volume_id[UUID_LENGTH + 1]; /* from the last note that had one */
+    char volume_id[UUID_LENGTH + 1]; /* that of the chat's volume, or empty */
+    uint64_t volume_quiet_ticks;     /* since a server last repeated it */
 };
 
-/* Remembers an id, or answers the question for it. An XSUB socket sends the answer to all servers. */
+/* Remembers an id. Answers the question for it, and contradicts a server of another volume. An XSUB socket
+ * sends the answer to all servers. */
 static void handle_volume_note(struct proxy *proxy, struct text id)
 {
-    if (id.length > 0) {
+    bool is_held = proxy->volume_id[0] != '\0' && proxy->volume_quiet_ticks < VOLUME_HOLD_TICKS;
+
+    if (id.length > 0 && (!is_held || text_is(id, proxy->volume_id))) {
         text_copy(proxy->volume_id, sizeof proxy->volume_id, id);
+        proxy->volume_quiet_ticks = 0;
         return;
     }
     struct volume_note answer = volume_note_of(proxy->volume_id);
@@ -51,9 +57,11 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
 
 static void on_tick(struct chat_process *process, uint64_t now_ms)
 {
-    struct zmq_socket *clients = &container_of(process, struct proxy, process)->clients;
+    struct proxy *proxy = container_of(process, struct proxy, process);
+    struct zmq_socket *clients = &proxy->clients;
 
     (void)now_ms;
+    proxy->volume_quiet_ticks++;
     if (clients->overflows > 0 && log_begin(&process->log, LOG_WARNING, "discard")) {
         log_string(&process->log, "reason", "a subscriber does not read as fast as others publish");
         log_int(&process->log, "times", (int64_t)clients->overflows);

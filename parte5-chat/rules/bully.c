@@ -9,8 +9,8 @@
  * epoch.
  *
  * It does not guarantee a single leader. A leader that is cut off from the reference server and from the next
- * in rank continues, while the next in rank takes over. When they meet again, the lower epoch steps down and
- * loses the writes that it acknowledged meanwhile. Without the reference server, any partition has this
+ * in rank continues, while the next in rank takes over. When they meet again, the lower epoch steps down. If
+ * clients wrote on both sides, it loses its writes. Without the reference server, any partition has this
  * effect. No time-out prevents it: that needs a majority (replication_sets.c, Paxos) or a shared lock
  * (lease.c).
  *

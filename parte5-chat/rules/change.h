@@ -26,7 +26,7 @@ struct change {
     enum change_type type;
     struct text request_id; /* a UUID, the same in every retry; CHANGE_REIGN has none */
     struct text user;       /* the sender; optional for CHANGE_CHANNEL */
-    struct text target;     /* the channel, or the receiver of a CHANGE_MESSAGE */
+    struct text target;     /* the channel or the receiver; in the first change, the chat's id */
     struct text body;       /* the text; CHANGE_REGISTER: the password hash; CHANGE_REIGN: server names */
     int64_t timestamp_ms;   /* since 1970, by the primary's clock; no rule reads it */
     int64_t clock;          /* the primary's Lamport time */

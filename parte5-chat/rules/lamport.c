@@ -1,11 +1,7 @@
 /* The question: without a common clock, which message may have caused which?
  *
- * The rule: a process increments its clock before it sends, and puts the time on the message. A receiver
- * advances its clock to that time, and never sets it back (Lamport 1978, IR1 and IR2).
- *
- * Which variant: Lamport counts every event, including receipts. Here only sends count, and a receiver takes
- * the maximum. Times still grow along every chain of messages. A receipt is logged with the time of the next
- * send, so the logs show send < receive.
+ * The rule: a process increments its clock at each event. A message carries the time at which it was sent.
+ * Its receipt is an event, too, and gets a time above that one (Lamport 1978, IR1 and IR2).
  *
  * It guarantees: if message a may have caused message b, then the time of a is below that of b.
  *
@@ -29,9 +25,9 @@ int64_t lamport_send(struct lamport *clock)
 
 static void put_forward(struct lamport *clock, int64_t received, int64_t *when)
 {
-    clock->time = MAX(clock->time, received);
+    clock->time = MAX(clock->time, received) + 1;
     if (when != NULL) {
-        *when = clock->time + 1;
+        *when = clock->time;
     }
 }
 

@@ -10,7 +10,7 @@
 
 /* Initialise with zeros. */
 struct lamport {
-    int64_t time; /* the highest time sent or received */
+    int64_t time; /* that of the last event */
 };
 
 /* Returns the time for an outgoing message. */

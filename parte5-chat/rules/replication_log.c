@@ -11,6 +11,8 @@ bool replication_answer_fetch(struct replication *replication, const struct repl
                               struct replication_actions *out)
 {
     const struct change_list *all = &replication->chat->changes;
+    size_t most =
+        replication->options.fetch_max > 0 ? replication->options.fetch_max : REPLICATION_CHANGES_MAX;
     bool has_change = chat_has(replication->chat, fetch->seq, fetch->last_epoch);
     struct replication_note *note = replication_send(replication, fetch->from, NOTE_CHANGES, out);
 
@@ -19,8 +21,8 @@ bool replication_answer_fetch(struct replication *replication, const struct repl
         note->after_seq = fetch->seq;
         note->after_epoch = fetch->last_epoch;
     }
-    for (size_t i = change_list_below(all, note->after_seq + 1);
-         i < all->count && note->changes.count < REPLICATION_CHANGES_MAX; i++) {
+    for (size_t i = change_list_below(all, note->after_seq + 1); i < all->count && note->changes.count < most;
+         i++) {
         change_list_add(&note->changes, all->items[i]);
     }
     return has_change;

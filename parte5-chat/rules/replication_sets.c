@@ -9,8 +9,8 @@
  * It guarantees: no acknowledged write is lost, in whatever order servers die and return, and however late
  * they answer.
  *
- * The price: while the last in-sync server is down, the others answer only reads, until an operator gives it
- * up (replication_give_up). The sets do not help against a partition: see bully.c.
+ * The cost: while the last in-sync server is down, the others answer only reads, until an operator gives it
+ * up (replication_give_up). The sets do not help against a partition: see replication_partition.c.
  *
  * With `majority` the sets are not needed. More than half of all servers must store each write and answer
  * each takeover. Any two majorities share a server (Gifford 1979), so two primaries cannot both acknowledge
@@ -99,17 +99,20 @@ bool replication_is_enough(const struct replication *replication, uint64_t serve
 {
     int all = __builtin_popcountll(all_servers(replication));
 
-    return !replication->options.majority || 2 * __builtin_popcountll(servers) > all;
+    if (replication->options.majority) {
+        return 2 * __builtin_popcountll(servers) > all;
+    }
+    return (replication->awaited & ~servers) == 0;
 }
 
 bool replication_has_all(const struct replication *replication)
 {
     uint64_t self = replication_vouches(replication) ? SERVER_BIT(replication->options.self) : 0;
 
-    if (replication->options.majority) {
-        return replication_is_enough(replication, present_servers(replication));
+    if (!replication_is_enough(replication, present_servers(replication))) {
+        return false;
     }
-    if (replication->options.names == NULL || replication->gives_up) {
+    if (replication->options.majority || replication->options.names == NULL || replication->gives_up) {
         return true;
     }
     return (replication_last_set(replication, NULL) & (replication->vouching | self)) != 0 ||
@@ -119,7 +122,8 @@ bool replication_has_all(const struct replication *replication)
 bool replication_missing(const struct replication *replication, struct buffer *names)
 {
     struct buffer missing = {0};
-    uint64_t absent = replication_last_set(replication, &missing) & ~present_servers(replication);
+    uint64_t needed = replication_last_set(replication, &missing) | replication->awaited;
+    uint64_t absent = needed & ~present_servers(replication);
 
     replication_add_names(replication, absent, ", ", &missing);
     bool any = missing.length > 0;

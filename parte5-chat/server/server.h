@@ -3,8 +3,11 @@
  *     server.c             carries out the rules' actions; commits; start and stop
  *     server_clients.c     reads, writes, passwords and tokens
  *     server_peers.c       sockets and messages of other servers and of the reference server
+ *     server_links.c       the connections to other servers, also through a firewall
+ *     server_broker.c      the connection to the broker
  *     server_clocks.c      the server's clock and the Berkeley rounds
  *     server_replicated.c  COORDINATION=bully: every server has its own data
+ *     server_presence.c    COORDINATION=bully: when a server stands back
  *     server_shared.c      COORDINATION=lease: the servers share a volume
  *     server_volume.c      COORDINATION=lease: finds that volume at the start */
 #ifndef ORDEM_CHAT_SERVER_H
@@ -16,10 +19,21 @@
 #include "parte5-chat/rules/accounts.h"
 #include "parte5-chat/rules/berkeley.h"
 #include "parte5-chat/rules/bully.h"
+#include "parte5-chat/rules/fitness.h"
+#include "parte5-chat/rules/identity.h"
 #include "parte5-chat/rules/lease.h"
 #include "parte5-chat/secrets/passwords.h"
 #include "parte5-chat/secrets/tokens.h"
 #include "parte5-chat/wire/chat_message_change.h"
+
+/* A server's connections end after the network has been down for this long. With the default timeouts, an
+ * isolated server thus notices the loss of the broker before it has won an election. */
+#define SERVER_OUTAGE_MS    2500
+#define SERVER_RECONNECT_MS 4000 /* once the network is back, they return within this time */
+
+#define SERVER_HEARTBEATS_PER_TIMEOUT 6
+#define SERVER_ANSWER_FRAME           "answer" /* see server_peers.c */
+#define SERVER_RETURN_FRAME           "return" /* precedes each message on a return path; see server_links.c */
 
 struct server;
 
@@ -32,6 +46,8 @@ struct server_mode {
     /* Starts the rules, and opens the sockets except the publisher. */
     void (*start)(struct server *);
 
+    /* Called before each tick. Returns false if the server must skip it, as if it were paused. */
+    bool (*check_presence)(struct server *, uint64_t passed_ms);
     void (*tick)(struct server *, uint64_t now_ms, struct coordinations *out);
     void (*hear)(struct server *, const struct notice *, struct coordinations *out);
     /* Returns true if the election or the lease allows a write now. */
@@ -71,6 +87,39 @@ struct volume_search {
     bool proxy_answered;      /* the proxy has sent the id, or that it knows none */
     char id[UUID_LENGTH + 1]; /* empty until it is known */
     uint64_t next_round_ms;
+    unsigned rounds;         /* since the start */
+    unsigned disputed_until; /* until this round, the proxy's objection to the id holds */
+};
+
+/* The connections between this server and one peer. */
+struct server_link {
+    bool is_up;                /* this server's own connection */
+    uint64_t quiet_ms;         /* the time since the peer's last message */
+    uint64_t return_path_ms;   /* how long this server has been using the return path */
+    uint64_t next_greeting_ms; /* the time until this server greets again */
+
+    /* From the peer's greetings. */
+    char address[ENVELOPE_ADDRESS_MAX]; /* that of the peer's connection at the listener */
+    size_t address_length;
+    uint64_t greetings; /* how many came from that address */
+    uint64_t greeting_age_ms;
+    bool has_broker;
+    bool peer_is_blocked; /* the peer cannot connect to this server */
+};
+
+/* The socket and the first frames of a message to a peer. */
+struct server_route {
+    struct zmq_socket *socket;
+    size_t count;
+    struct text frames[ZMQ_FRAMES_MAX];
+};
+
+struct broker_link {
+    char endpoint[PROCESS_ENDPOINT_MAX];
+    bool is_wanted, is_up;
+    bool was_lost;    /* the connection has ended: since the last tick, or without returning */
+    uint64_t losses;  /* how often it has ended */
+    uint64_t down_ms; /* how long the server has been trying to connect */
 };
 
 /* The machine's clock, plus a deliberate error (CLOCK_DRIFT_MS, CLOCK_DRIFT_PPM), plus Berkeley's
@@ -123,9 +172,16 @@ struct server {
     struct zmq_socket peers[SERVERS_MAX + 1]; /* ZMQ_DEALER, by number: to other servers */
 
     struct own_address address; /* this server's entry in SERVERS; watched only if peers connect to it */
+    struct broker_link broker_link;
+    struct server_link links[SERVERS_MAX + 1];   /* by number */
+    struct identity identities[SERVERS_MAX + 1]; /* by number, including this server's */
+    uint64_t foreign_ms;                         /* how long this server has yielded to another chat */
+    uint64_t last_tick_ms;
+    uint64_t awake_ms; /* the time since the start, without pauses */
 
     struct chat chat;
     struct bully bully;
+    struct fitness fitness;
     struct replication replication;
     struct chat_store store;
     enum server_disk disk;
@@ -162,8 +218,7 @@ struct server {
     struct takeover takeover;
     struct coordination lock_retry; /* the operation to try after a failure */
     bool lock_failed;               /* the last operation on leader.lock failed */
-
-    char broker[PROCESS_ENDPOINT_MAX]; /* on a shared volume, only the leader connects to it */
+    int64_t yielded_fence;          /* the last lease that it gave up for lack of the broker; else 0 */
 };
 
 /* Returns the time for time-outs. It stops while NET_HOLD holds messages. */
@@ -172,12 +227,21 @@ static inline uint64_t server_rules_ms(const struct server *server)
     return fault_watch_now(&server->network.watch);
 }
 
+static inline bool server_is_peer(const struct server *server, unsigned number)
+{
+    return number != NO_SERVER && number <= server->members.count && number != server->self;
+}
+
 #define SERVER_BROKER "127.0.0.1:5556" /* the default of BROKER */
 #define SERVER_PROXY  "127.0.0.1:5557" /* the default of PROXY */
 
 /* ---- server.c ---- */
 
-extern const struct zmq_options server_clients_options;
+/* Logs the error, and exits with status 1. */
+void server_exit(struct server *server, const struct error *error);
+
+/* Carries out the actions of the election or the lease, and frees their list. */
+void server_do_coordination(struct server *server, struct coordinations *list);
 
 /* Advances the Lamport clock to that of the stored changes. */
 void server_restore_clock(struct server *server);
@@ -239,7 +303,7 @@ void server_send_to_peer(struct server *server, unsigned to, struct chat_message
 
 void server_send_notice(struct server *server, unsigned to, const struct notice *notice);
 
-/* Sends a heartbeat to the reference server, and asks for its list. */
+/* Asks the reference server for its list. A server that is fit to lead first sends a heartbeat. */
 void server_ask_reference(struct server *server);
 
 /* Forwards a client's request to the elected leader. Returns false if none is known. */
@@ -253,6 +317,42 @@ void server_drop_batches(struct server *server);
 /* Sends the batches that need not wait for an acknowledgement. */
 void server_send_batches(struct server *server);
 
+/* ---- server_links.c ---- */
+
+struct server_route server_route_to(struct server *server, unsigned peer);
+struct fitness_links server_describe_links(const struct server *server);
+
+/* Handles the frames that arrive at the listener. Returns false if they are not a greeting. */
+bool server_hear_greeting(struct server *server, const struct text *frames, size_t count);
+
+void server_tick_links(struct server *server, uint64_t passed_ms);
+
+/* Logs that server `from` cannot connect to the port of server `to`. */
+void server_log_unreachable(struct server *server, unsigned from, unsigned to);
+
+/* ---- server_broker.c ---- */
+
+/* Reads BROKER and opens the socket, or exits. It does not connect. */
+void server_open_broker(struct server *server);
+
+/* Connects or disconnects, unless that is done already. */
+void server_use_broker(struct server *server, bool is_wanted);
+
+/* Updates `broker_link`. */
+void server_watch_broker(struct server *server, uint64_t passed_ms);
+
+void server_log_no_broker(struct server *server);
+
+/* ---- server_replicated.c ---- */
+
+/* Starts the election and the replication from the state of the disk. */
+void server_restart_rules(struct server *server);
+
+/* ---- server_presence.c ---- */
+
+/* See `check_presence` in struct server_mode. */
+bool server_check_presence(struct server *server, uint64_t passed_ms);
+
 /* ---- server_shared.c ---- */
 
 /* Reads or swaps leader.lock and passes the result to the lease. */
@@ -264,8 +364,9 @@ void server_ask_lock(struct server *server, const struct coordination *action);
  * must stop first. Exits after an error. */
 const char *server_open_volume(struct server *server);
 
-/* Sends the id, or the question for it, to the proxy if a round is due. Returns true if one was due. */
-bool server_repeat_volume_id(struct server *server);
+/* Repeats the volume's id to the proxy. Returns false while the proxy may know another volume, and exits if
+ * that lasts. */
+bool server_confirm_volume(struct server *server, uint64_t passed_ms);
 
 /* ---- server_log.c ---- */
 

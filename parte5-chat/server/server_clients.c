@@ -82,16 +82,9 @@ static size_t count_after(struct change *const *changes, size_t count, struct te
     return later;
 }
 
-/* The previous primary may have acknowledged more than its successor knows. So until its first change, a
- * primary counts all that it has inherited. */
 static int64_t last_committed(const struct server *server)
 {
-    const struct replication *replication = &server->replication;
-
-    if (replication_leads(replication) && chat_last_epoch(&server->chat) < replication->epoch) {
-        return chat_last_seq(&server->chat);
-    }
-    return MIN(replication->committed, chat_last_seq(&server->chat));
+    return MIN(server->replication.committed, chat_last_seq(&server->chat));
 }
 
 static void add_history(const struct server *server, const struct chat_message *request,
@@ -349,7 +342,12 @@ static void forward_or_refuse(struct server *server, const struct client_request
 /* Without a known leader, the answer may be stale. */
 static void forward_or_read(struct server *server, const struct client_request *request)
 {
-    if (!forward(server, request)) {
+    if (forward(server, request)) {
+        return;
+    }
+    if (server->replication.awaited != 0) { /* the leader may be about to reconnect */
+        refuse(server, request, CHAT_NO_PRIMARY);
+    } else {
         answer_read(server, request);
     }
 }

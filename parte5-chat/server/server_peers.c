@@ -1,4 +1,4 @@
-/* Messages between servers. Each direction has its own connection, and the first frame gives the kind:
+/* Messages between servers. server_links.c chooses the connection. The first frame gives the kind:
  *
  *     [][request] or [][note]           a replication note needs no answer
  *     [answer][answer]
@@ -10,7 +10,6 @@
 
 #include "common/base/container_of.h"
 
-static const char answer_frame[] = "answer";
 static const char pass_frame[] = "pass";
 
 /* ---- batches ---- */
@@ -118,20 +117,25 @@ void server_send_note(struct server *server, unsigned to, const struct replicati
 
 /* ---- sending ---- */
 
-static bool is_peer(const struct server *server, unsigned number)
+/* Changes and their acknowledgements flow only between servers that have compared their chats already. */
+static bool needs_chat_id(const struct chat_message *message)
 {
-    return number != NO_SERVER && number <= server->members.count && number != server->self;
+    return message->changes.count == 0 && message->service != SERVICE_REPLICATE_ACK;
 }
 
 void server_send_to_peer(struct server *server, unsigned to, struct chat_message *message,
                          enum chat_direction direction)
 {
-    struct text frame = text_of(direction == CHAT_ANSWER ? answer_frame : "");
-
-    if (is_peer(server, to)) {
-        message->to_rank = to;
-        server_send(server, &server->peers[to], &frame, 1, message, direction);
+    if (!server_is_peer(server, to)) {
+        return;
     }
+    struct server_route route = server_route_to(server, to);
+    route.frames[route.count++] = text_of(direction == CHAT_ANSWER ? SERVER_ANSWER_FRAME : "");
+    message->to_rank = to;
+    if (needs_chat_id(message)) {
+        message->chat_id = identity_of(&server->chat);
+    }
+    server_send(server, route.socket, route.frames, route.count, message, direction);
 }
 
 void server_send_notice(struct server *server, unsigned to, const struct notice *notice)
@@ -150,21 +154,25 @@ void server_ask_reference(struct server *server)
                                      .user = text_of(server->process.id),
                                      .message = text_of(server->members.names)};
 
-    server_send(server, &server->reference, &empty, 1, &heartbeat, CHAT_REQUEST);
+    if (fitness_may_lead(&server->fitness)) {
+        server_send(server, &server->reference, &empty, 1, &heartbeat, CHAT_REQUEST);
+    }
     server_send(server, &server->reference, &empty, 1, &(struct chat_message){SERVICE_LIST}, CHAT_REQUEST);
 }
 
 bool server_forward(struct server *server, const struct text *frames, size_t count)
 {
-    struct text all[ZMQ_FRAMES_MAX] = {text_of(pass_frame), text_of(server->process.id)};
     unsigned to = server->bully.coordinator;
 
-    if (!is_peer(server, to) || server->bully.coordinator_quiet_ms >= server->timeout_ms ||
-        count + 2 > ZMQ_FRAMES_MAX) {
+    if (!server_is_peer(server, to) || server->bully.coordinator_quiet_ms >= server->timeout_ms ||
+        count + 4 > ZMQ_FRAMES_MAX) {
         return false;
     }
-    memcpy(all + 2, frames, count * sizeof *frames);
-    server_send_frames(server, &server->peers[to], all, count + 2);
+    struct server_route route = server_route_to(server, to);
+    route.frames[route.count++] = text_of(pass_frame);
+    route.frames[route.count++] = text_of(server->process.id);
+    memcpy(route.frames + route.count, frames, count * sizeof *frames);
+    server_send_frames(server, route.socket, route.frames, route.count + count);
     server_depends_on(server, CHANGE_NO_SEQ);
     return true;
 }
@@ -259,7 +267,7 @@ static bool is_forwarded(const struct text *frames, size_t count)
 
 static enum chat_direction direction_of(const struct text *frames, size_t count)
 {
-    return count > 2 && text_is(frames[1], answer_frame) ? CHAT_ANSWER : CHAT_REQUEST;
+    return count > 2 && text_is(frames[1], SERVER_ANSWER_FRAME) ? CHAT_ANSWER : CHAT_REQUEST;
 }
 
 /* Decodes and checks the frames that arrive at the listener. */
@@ -282,7 +290,14 @@ static void hear_peer(struct server *server, const struct text *frames, size_t c
         code = error_set(&error, ERROR_FIELD_VALUE, "the message is for rank %d, but this server has rank %u",
                          (int)message->to_rank, server->self);
     }
+    if (code == 0 && message->chat_id.length > 0 &&
+        identity_differs(message->chat_id, identity_of(&server->chat))) {
+        error_set(&error, ERROR_FIELD_VALUE, "the sender holds another chat's data");
+        process_discard(&server->process, &error, server->members.items[message->from].name);
+        return;
+    }
     if (code == 0) {
+        server->links[message->from].quiet_ms = 0;
         process_follow(&server->process, frames[count - 1]);
         hear_message(server, frames, count, direction);
         return;
@@ -392,6 +407,9 @@ static void on_message(struct zmq_socket *socket, const struct text *frames, siz
     struct server *server = container_of(socket->hub, struct server, process.hub);
     struct text sender = {0}; /* only the simulated faults need it */
 
+    if (socket == &server->listener && server_hear_greeting(server, frames, count)) {
+        return;
+    }
     if (bad_network_is_bad(&server->network)) {
         sender = sender_of(server, socket, frames, count);
     }
@@ -404,20 +422,25 @@ static void on_message(struct zmq_socket *socket, const struct text *frames, siz
     }
 }
 
-/* A peer answers on this socket only while it loads its files. */
+/* A peer sends on this socket while it loads its files, or if it cannot connect. On that return path, the
+ * first frame takes the place of the listener's address. */
 static void on_peer_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct server *server = container_of(socket->hub, struct server, process.hub);
 
-    if (decode(server, CHAT_ANSWER, frames[count - 1], NULL) == 0 &&
-        text_is(server->process.received.description, CHAT_READS_FILES)) {
+    if (count > 2 && text_is(frames[0], SERVER_RETURN_FRAME)) {
+        on_message(&server->listener, frames, count);
+    } else if (decode(server, CHAT_ANSWER, frames[count - 1], NULL) == 0 &&
+               text_is(server->process.received.description, CHAT_READS_FILES)) {
         server->loading_peers |= SERVER_BIT(socket - server->peers);
     }
 }
 
 void server_listen(struct server *server)
 {
-    const struct zmq_options options = {.type = ZMQ_ROUTER, .frame_max = CHAT_NOTE_MAX};
+    const struct zmq_options options = {.type = ZMQ_ROUTER,
+                                        .frame_max = CHAT_NOTE_MAX,
+                                        .outage_ms = SERVER_OUTAGE_MS};
 
     server->listener.on_message = server->listener.on_malformed = on_message;
     process_listen(&server->process, &server->listener, options, "SERVER_PORT",
@@ -426,10 +449,11 @@ void server_listen(struct server *server)
 
 void server_connect_peers(struct server *server)
 {
-    const struct zmq_options reference = {.type = ZMQ_DEALER, .outage_ms = PROCESS_OUTAGE_MS};
+    const struct zmq_options reference = {.type = ZMQ_DEALER, .outage_ms = SERVER_OUTAGE_MS};
     const struct zmq_options peer = {.type = ZMQ_DEALER,
                                      .frame_max = CHAT_NOTE_MAX,
-                                     .outage_ms = PROCESS_OUTAGE_MS};
+                                     .outage_ms = SERVER_OUTAGE_MS,
+                                     .is_watched = true};
 
     server->network.on_frames = on_frames;
     bad_network_open(&server->network, &server->process, server->process.id);

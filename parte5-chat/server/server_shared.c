@@ -9,6 +9,10 @@
 
 #define DRIFT_PPM 1000 /* tolerates a drift of 86 seconds a day */
 
+/* If the broker itself is down, each new leader copies the files in vain. So after a server has given up the
+ * lease once, it keeps the next one for this many leases. */
+#define LEASES_WITHOUT_BROKER 10
+
 /* ---- starting ---- */
 
 static void read_settings(struct server *server)
@@ -27,13 +31,6 @@ static void start_replication(struct server *server)
     replication_init(&server->replication,
                      &(struct replication_options){.self = server->self, .promised = server->store.promised},
                      &server->chat, clock_monotonic_ms());
-}
-
-static void start(struct server *server)
-{
-    start_replication(server);
-    process_read_endpoint(&server->process, "BROKER", SERVER_BROKER, server->broker);
-    process_open_socket(&server->process, &server->clients, server_clients_options);
 }
 
 /* ---- the lease ---- */
@@ -118,6 +115,46 @@ static void log_new_leader(struct server *server)
     }
 }
 
+/* A server with the volume of another chat must not lead. */
+static bool check_presence(struct server *server, uint64_t passed_ms)
+{
+    struct coordinations list = {0};
+
+    if (server_confirm_volume(server, passed_ms)) {
+        return true;
+    }
+    lease_leave(&server->lease, clock_boottime_ms(), &list);
+    server_do_coordination(server, &list);
+    return false;
+}
+
+/* No client reaches a leader that has lost the broker, so it releases the lock. Returns true if it has. */
+static bool yield_without_broker(struct server *server, struct coordinations *out)
+{
+    uint64_t leases = server->yielded_fence == 0 ? 1 : LEASES_WITHOUT_BROKER;
+
+    if (server->broker_link.is_up) {
+        server->yielded_fence = 0;
+    }
+    if (!server->lease.leading || server->broker_link.down_ms < leases * server->lease.options.lease_ms) {
+        return false;
+    }
+    server_log_no_broker(server);
+    server->yielded_fence = server->lease.lock.fence;
+    lease_leave(&server->lease, clock_boottime_ms(), out);
+    return true;
+}
+
+/* A server that has yielded lets the others take a free lock first. The last one to yield waits longest. */
+static bool lets_others_go_first(const struct server *server)
+{
+    const struct lease *lease = &server->lease;
+    uint64_t wait_ms = lease->options.lease_ms / (server->yielded_fence == lease->lock.fence ? 3 : 6);
+
+    return server->yielded_fence != 0 && lease->lock.owner == NO_SERVER &&
+           clock_boottime_ms() - lease->seen_ms < wait_ms;
+}
+
 static void tick(struct server *server, uint64_t now_ms, struct coordinations *out)
 {
     uint64_t unlogged = log_limit_take_suppressed(&server->lock_failures, clock_monotonic_ms(), false);
@@ -135,8 +172,9 @@ static void tick(struct server *server, uint64_t now_ms, struct coordinations *o
         update_links(server);
     }
     log_new_leader(server);
-    (void)server_repeat_volume_id(server);
-    lease_tick(&server->lease, clock_boottime_ms(), out);
+    if (!yield_without_broker(server, out) && !lets_others_go_first(server)) {
+        lease_tick(&server->lease, clock_boottime_ms(), out);
+    }
 }
 
 static void hear(struct server *server, const struct notice *notice, struct coordinations *out)
@@ -170,7 +208,6 @@ static void begin_to_lead(struct server *server)
 {
     struct takeover *takeover = &server->takeover;
     struct replication_actions actions = {0};
-    struct error error;
 
     server->store = takeover->store;
     server->chat = takeover->chat;
@@ -185,10 +222,7 @@ static void begin_to_lead(struct server *server)
     start_replication(server);
     replication_lead(&server->replication, takeover->fence, &actions);
     server_do_replication(server, &actions);
-    if (replication_leads(&server->replication) &&
-        zmq_socket_connect(&server->clients, server->broker, &error) != 0) {
-        fail_to_lead(server, &error);
-    }
+    server_use_broker(server, replication_leads(&server->replication));
 }
 
 static void on_taken_over(uv_work_t *work, int status)
@@ -230,7 +264,7 @@ static void step_down(struct server *server)
     server_log_epoch(server, "step_down", "follows", server->lock.fence);
     server_forget_pending_writes(server, true);
     server_drop_outgoing(server);
-    zmq_socket_disconnect(&server->clients, server->broker);
+    server_use_broker(server, false);
     store_close(&server->store);
     chat_free(&server->chat);
     memory_give_back(); /* the next takeover may use another thread's malloc arena */
@@ -261,7 +295,8 @@ static void leave(struct server *server, struct coordinations *out)
 const struct server_mode server_shared = {
     .read_settings = read_settings,
     .open_data = server_open_volume,
-    .start = start,
+    .start = start_replication,
+    .check_presence = check_presence,
     .tick = tick,
     .hear = hear,
     .may_serve = may_serve,

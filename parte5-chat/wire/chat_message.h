@@ -163,6 +163,10 @@ struct chat_message {
     bool counted, whole;
     struct change_list changes;
 
+    struct text chat_id;      /* between servers; see identity.h */
+    int64_t standing;         /* a greeting: an enum chat_standing */
+    bool has_broker, blocked; /* a greeting; see server_links.c */
+
     enum change_type type; /* only in an item of `changes`, as are `target` and `body` */
     struct text target, body;
 

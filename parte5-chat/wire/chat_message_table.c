@@ -4,6 +4,7 @@
  * and `outcome`. The names follow the assignment's published format. */
 #include "parte5-chat/wire/chat_message_table.h"
 
+#include "parte5-chat/rules/identity.h"
 #include "parte5-chat/rules/replication.h"
 
 #pragma GCC diagnostic error "-Wswitch" /* a new service must get its case */
@@ -103,7 +104,9 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
     case SERVICE_LIST:
         return (struct service){"list", .answer = BIT(LIST)};
     case SERVICE_HEARTBEAT:
-        return (struct service){"heartbeat", .request = BIT(USER), .request_optional = BIT(MESSAGE)};
+        return (struct service){"heartbeat", .request = BIT(USER), .request_optional = BIT(MESSAGE),
+                                .answer_optional =
+                                    BIT(FROM) | BIT(STANDING) | BIT(HAS_BROKER) | BIT(BLOCKED)};
 
     case SERVICE_CLOCK:
         return (struct service){"clock", .request_optional = BIT(FROM) | BIT(EPOCH) | BIT(ROUND),
@@ -158,8 +161,8 @@ const char *chat_service_name(enum chat_service service)
 struct field_sets chat_field_sets(enum chat_service service, enum chat_direction direction, bool refused)
 {
     struct service fields = define_service(service);
-    bool between_servers = (fields.request | fields.request_optional) & BIT(FROM);
-    uint64_t common = ALWAYS | (between_servers ? BIT(TO_RANK) : 0);
+    bool between_servers = (fields.request | fields.request_optional | fields.answer_optional) & BIT(FROM);
+    uint64_t common = ALWAYS | (between_servers ? BIT(TO_RANK) | BIT(CHAT_ID) : 0);
 
     if (direction == CHAT_REQUEST) {
         return (struct field_sets){fields.request, fields.request | fields.request_optional | common,

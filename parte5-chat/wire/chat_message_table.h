@@ -62,6 +62,10 @@ enum field_kind {
     X(COUNTED, "counted", FIELD_FLAG, counted, 0, 0)                                                         \
     X(WHOLE, "whole", FIELD_FLAG, whole, 0, 0)                                                               \
     X(CHANGES, "changes", FIELD_CHANGES, changes, 0, REPLICATION_CHANGES_MAX)                                \
+    X(CHAT_ID, "chat_id", FIELD_UUID, chat_id, 0, 0)                                                         \
+    X(STANDING, "standing", FIELD_NUMBER, standing, 0, STANDING_SERVED)                                      \
+    X(HAS_BROKER, "has_broker", FIELD_FLAG, has_broker, 0, 0)                                                \
+    X(BLOCKED, "blocked", FIELD_FLAG, blocked, 0, 0)                                                         \
     X(TYPE, "type", FIELD_TYPE, type, 0, 0)                                                                  \
     X(TARGET, "target", FIELD_NAME, target, 0, 0)                                                            \
     X(BODY, "body", FIELD_TEXT, body, 0, CHAT_BODY_MAX)

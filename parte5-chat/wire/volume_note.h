@@ -1,6 +1,6 @@
 /* The notes with which servers and the proxy share the id of the chat's volume. Each is one frame:
  *
- *     "/volume UUID"   from a server: this is the chat's volume. From the proxy: the answer to a question.
+ *     "/volume UUID"   from a server: this is the chat's volume. From the proxy: the same, as an answer.
  *     "/volume "       from a server: the question. From the proxy: it knows no volume.
  *
  * No publication has this topic, because names contain no slash. A server sends notes only to a proxy that

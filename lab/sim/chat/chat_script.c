@@ -110,6 +110,25 @@ static void run_script(struct cluster_run *run)
     chat_world_finish(&world, 0);
 }
 
+/* The seed chooses the mode. Some runs also get tiny batches, a lasting fault, or a partition. */
+static void run_random(const struct cluster_run *run)
+{
+    struct chat_options options = {.seed = run->seed,
+                                   .variant = run->variant,
+                                   .servers = run->seed % 4 == 0 ? 5 : 3,
+                                   .leased = run->seed % 3 == 0,
+                                   .majority = run->seed % 3 == 1};
+
+    if (run->seed % 7 == 4) {
+        options.fetch_max = 2;
+    } else if (run->seed % 7 == 5) {
+        options.lasting = options.leased ? LASTING_CRASH : (enum chat_lasting)(run->seed % LASTING_KINDS);
+    } else if (run->seed % 7 == 6 && !options.leased) {
+        options.partition = PARTITION_ISOLATES;
+    }
+    chat_world_run(&options);
+}
+
 static unsigned run_chat(struct cluster_run *run)
 {
     if (run->stage == STAGE_CLOCKS) {
@@ -117,11 +136,7 @@ static unsigned run_chat(struct cluster_run *run)
         return 1U << CHAT_CLOCKS;
     }
     if (run->stage == STAGE_RANDOM) {
-        chat_world_run(&(struct chat_options){.seed = run->seed,
-                                              .variant = run->variant,
-                                              .servers = run->seed % 4 == 0 ? 5 : 3,
-                                              .leased = run->seed % 3 == 0,
-                                              .majority = run->seed % 3 == 1});
+        run_random(run);
     } else {
         run_script(run);
     }

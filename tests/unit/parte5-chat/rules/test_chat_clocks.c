@@ -15,9 +15,9 @@ static void an_answer_has_a_later_time_than_its_question(void **state)
     int64_t question = lamport_send(&client);
     assert_true(lamport_receive(&server, question, &when));
     assert_int_equal(question, 42);
-    assert_int_equal(server.time, 42);
+    assert_int_equal(server.time, 43);
     assert_int_equal(when, 43);
-    assert_int_equal(lamport_send(&server), 43);
+    assert_int_equal(lamport_send(&server), 44);
 }
 
 static void an_old_time_does_not_put_a_clock_back(void **state)
@@ -26,7 +26,7 @@ static void an_old_time_does_not_put_a_clock_back(void **state)
     struct lamport clock = {.time = 100};
 
     assert_true(lamport_receive(&clock, 5, NULL));
-    assert_int_equal(clock.time, 100);
+    assert_int_equal(clock.time, 101);
 }
 
 static void a_negative_or_implausible_time_is_refused(void **state)
@@ -51,18 +51,18 @@ static void a_new_process_follows_the_other_clocks(void **state)
     int64_t when;
 
     lamport_follow(&clock, INT64_C(1) << 50, &when);
-    assert_int_equal(clock.time, INT64_C(1) << 50);
+    assert_int_equal(clock.time, (INT64_C(1) << 50) + 1);
     assert_int_equal(when, (INT64_C(1) << 50) + 1);
 
     lamport_follow(&clock, 7, NULL);
     lamport_follow(&clock, INT64_MIN, NULL);
-    assert_int_equal(clock.time, INT64_C(1) << 50);
+    assert_int_equal(clock.time, (INT64_C(1) << 50) + 3);
 
     lamport_follow(&clock, INT64_MAX, NULL); /* no real clock gets this far, so it is capped */
-    assert_int_equal(clock.time, LAMPORT_FAR);
+    assert_int_equal(clock.time, LAMPORT_FAR + 1);
     lamport_follow(&clock, LAMPORT_FAR + 5, NULL); /* a clock that is there already keeps counting */
-    assert_int_equal(clock.time, LAMPORT_FAR + 5);
-    assert_int_equal(lamport_send(&clock), LAMPORT_FAR + 6);
+    assert_int_equal(clock.time, LAMPORT_FAR + 6);
+    assert_int_equal(lamport_send(&clock), LAMPORT_FAR + 7);
 }
 
 static const struct berkeley_options options = {.self = 1, .rtt_max_ms = 20, .spread_max_ms = 100};

@@ -1,0 +1,47 @@
+/* The question: a server has lost its network, and takes the others for dead. Why does it erase none of their
+ * writes when it returns?
+ *
+ * The rule has two parts. If a server has not answered the takeover, the new primary is *idle*: its epoch
+ * enters the log only with the first write of a client. Until then, its log cannot displace another. And a
+ * server that has lost the broker may be the isolated one. A client may reach it before its peers do, so it
+ * accepts no write without them until they have had time to reconnect.
+ *
+ * It guarantees: an acknowledged write is lost only if clients wrote on both sides of a partition.
+ *
+ * The cost: writes resume `reconnect_ms` later if the broker and a server die together. And an idle primary
+ * that restarts waits for the missing server, which may have acknowledged writes meanwhile. */
+#include "parte5-chat/rules/replication_parts.h"
+
+/* The next takeover needs a new epoch: within one, the backups rely on a log that only grows. */
+void replication_resign(struct replication *replication, struct replication_actions *out)
+{
+    replication_step_down(replication);
+    replication_add(out, REPLICATION_DEPOSED, NULL)->note.epoch = replication->epoch;
+}
+
+/* A peer that fell silent long before the broker did is missing for another reason. */
+void replication_miss_broker(struct replication *replication)
+{
+    const struct replication_options *options = &replication->options;
+
+    if (options->names == NULL || options->majority) {
+        return; /* a volume or a majority already excludes a second primary */
+    }
+    for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
+        if (replication->quiet_ms[peer] < options->reconnect_ms + options->patience_ms) {
+            replication->awaited |= SERVER_BIT(peer);
+        }
+    }
+    replication->awaiting_ms = options->reconnect_ms;
+}
+
+void replication_tick_awaited(struct replication *replication, uint64_t passed_ms)
+{
+    for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
+        replication->quiet_ms[peer] += passed_ms;
+    }
+    replication->awaiting_ms -= MIN(passed_ms, replication->awaiting_ms);
+    if (replication->awaiting_ms == 0) {
+        replication->awaited = 0;
+    }
+}

@@ -1,0 +1,133 @@
+/* COORDINATION=bully: when a running server stands back, and what it then logs.
+ *
+ *     its machine has lost its address       it acts as if it were paused (own_address.h)
+ *     it holds the data of another chat      the same; after a while it exits (identity.c)
+ *     it has lost the broker or its peers    it does not lead, or leaves the broker (fitness.c) */
+#include "parte5-chat/server/server.h"
+
+#include "common/system/clock.h"
+
+#define FIRST_CONNECT_MS 1000 /* after the start, a connection that works is up by then */
+
+/* ---- another chat ---- */
+
+static void update_identity(struct server *server)
+{
+    struct identity *own = &server->identities[server->self];
+    bool has_writes = server->chat.users != NULL || server->chat.channels != NULL;
+
+    text_copy(own->id.text, sizeof own->id.text, identity_of(&server->chat));
+    if (server->replication.in_sync) {
+        own->standing = STANDING_SERVED;
+    } else if (own->standing == STANDING_BLANK && has_writes) {
+        own->standing = STANDING_STORED;
+    }
+}
+
+/* A log without clients' writes is worth nothing, so the server sets it aside and joins the other chat. */
+static void start_afresh(struct server *server)
+{
+    (void)store_cut(&server->store, CHANGE_NO_SEQ, &server->chat.changes);
+    chat_cut(&server->chat, CHANGE_NO_SEQ);
+    server_restart_rules(server);
+}
+
+/* Returns true if the chat of a peer prevails. Servers that start a little later may still change that. */
+static bool yields_to_another_chat(struct server *server, uint64_t passed_ms)
+{
+    const struct identity *own = &server->identities[server->self];
+    unsigned winner = identity_choose(server->identities, server->members.count);
+    struct error error;
+
+    if (!identity_differs(text_of(own->id.text), text_of(server->identities[winner].id.text))) {
+        server->foreign_ms = 0;
+        return false;
+    }
+    server->foreign_ms += passed_ms;
+    if (own->standing == STANDING_BLANK) {
+        start_afresh(server);
+    } else if (server->foreign_ms >= server->timeout_ms + server->patience_ms) {
+        error_set(&error, ERROR_CONFIG,
+                  "%.120s holds another chat's data. To join the chat of %s, start afresh: move that folder "
+                  "away, and restart this server",
+                  server->store.folder, server->members.items[winner].name);
+        server_exit(server, &error);
+    }
+    return true;
+}
+
+/* A server that has just started takes no clients until it has compared its chat with that of a peer. If the
+ * peers are down or send no greetings, it waits only a moment. */
+static bool has_met_peers(const struct server *server)
+{
+    for (unsigned peer = 1; peer <= server->members.count; peer++) {
+        if (server->links[peer].greetings > 0) {
+            return true;
+        }
+    }
+    return server->members.count == 1 || server->replication.in_sync || server->awake_ms >= FIRST_CONNECT_MS;
+}
+
+/* ---- lost links ---- */
+
+static void log_cut_off(struct server *server)
+{
+    for (unsigned peer = 1; peer <= server->members.count; peer++) {
+        if (!(server->fitness.unreachable & SERVER_BIT(peer))) {
+            continue;
+        }
+        if (!server->links[peer].is_up) {
+            server_log_unreachable(server, server->self, peer);
+        }
+        if (server->links[peer].quiet_ms >= server->timeout_ms) {
+            server_log_unreachable(server, peer, server->self);
+        }
+    }
+    log_say(&server->process.log, LOG_WARNING, "unreachable",
+            "this server is cut off from live servers, so it leaves the clients to them");
+}
+
+static void check_fitness(struct server *server)
+{
+    struct fitness_links links = server_describe_links(server);
+    enum fitness_verdict before = server->fitness.verdict;
+
+    fitness_tick(&server->fitness, &links, server_rules_ms(server));
+    if (server->fitness.verdict == before) {
+        return;
+    }
+    if (!fitness_may_answer(&server->fitness)) {
+        log_cut_off(server);
+    } else if (server->fitness.verdict == FITNESS_FIT) {
+        log_say(&server->process.log, LOG_INFO, "connect", "this server resumes its full service");
+    } else {
+        server_log_no_broker(server);
+    }
+}
+
+/* ---- the verdict ---- */
+
+bool server_check_presence(struct server *server, uint64_t passed_ms)
+{
+    const struct broker_link *broker = &server->broker_link;
+
+    if (server->address.target != NULL) {
+        (void)own_address_check(&server->address, &server->process.log, clock_monotonic_ms());
+    }
+    if (broker->was_lost || broker->down_ms >= FIRST_CONNECT_MS) {
+        replication_miss_broker(&server->replication);
+    }
+    if (server->address.is_lost) {
+        server_use_broker(server, false);
+        return false;
+    }
+    update_identity(server);
+    server_tick_links(server, passed_ms);
+    if (yields_to_another_chat(server, passed_ms)) {
+        server_use_broker(server, false);
+        return false;
+    }
+    check_fitness(server);
+    server_use_broker(server, fitness_may_answer(&server->fitness) && has_met_peers(server));
+    return true;
+}
