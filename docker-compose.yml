@@ -37,10 +37,15 @@ services:
       - -c
       - |
         case $$LANG in
-        pt*) group="Um grupo inicia na pasta da sua parte:" lab="Aqui, rode qualquer comando do lab:" ;;
-        *) group="A group starts in its part's folder:" lab="Here, run any command of the lab:" ;;
+        pt*)
+          group="Inicie um grupo na pasta da sua parte:" lab="Aqui, rode os comandos do lab:"
+          cost="O primeiro uso gera uma imagem grande, o que leva minutos." ;;
+        *)
+          group="Start a group in its part's folder:" lab="Here, run the lab's commands:"
+          cost="Its first use builds a large image, which takes several minutes." ;;
         esac
-        printf '%s\n' "$$group" '  cd parte1-multicast' '  docker compose up' "$$lab" '  docker compose run --rm lab --help'
+        printf '%s\n' "$$group" '  cd parte1-multicast' '  docker compose up' \
+          "$$lab" '  docker compose run --rm core --help' "$$cost"
 
 volumes:
   cache:

@@ -5,6 +5,7 @@
 #   docker compose run --rm shell         a prompt at which the commands of the pages work as they are written
 #   docker compose run --rm grade mutual-exclusion submissions
 #
+# The first use of `core` or `lab` builds a large image, which takes several minutes.
 # The commands run on the clone's current sources, as the clone's owner, and leave their results in the clone.
 # The other Compose files extend these services; `-f common/docker-compose.yml` works, too.
 
@@ -47,18 +48,19 @@ x-sandbox: &sandbox
   security_opt: [seccomp=unconfined, apparmor=unconfined, systempaths=unconfined]
 
 services:
-  lab:
+  lab: &any-command
     <<: *command
     entrypoint: [bash, /ordem/tools/lab-in-container]
     network_mode: bridge
     ports: &page ["${PORT_PREFIX:-0}8800:8800"] # the page of lab live; published only with run --service-ports
-  core: &core
+  core:
+    <<: *any-command
+    image: ordem-core
+    build: &core {<<: *build, target: core}
+  demo:
     <<: *command
     image: ordem-core
-    build: {<<: *build, target: core}
-    entrypoint: [bash, /ordem/tools/lab-in-container]
-  demo:
-    <<: *core
+    build: *core
     entrypoint: [bash, /ordem/tools/lab-in-container, demo, --out, build/report]
   try:
     <<: *command

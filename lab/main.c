@@ -2,6 +2,8 @@
 #include "common/base/words.h"
 #include "common/system/program.h"
 #include "lab/base/arguments.h"
+#include "lab/base/program_image.h"
+#include "lab/compose/client_prompt.h"
 #include "lab/compose/guide.h"
 #include "lab/compose/node_prompt.h"
 #include "lab/compose/race.h"
@@ -21,9 +23,6 @@
 #define IS_COMPLETE true
 #endif
 #define IF_COMPLETE(function) (IS_COMPLETE ? (function) : NULL)
-
-#define LARGE_LAB           "docker compose run --rm lab"
-#define LARGE_LAB_WITH_PORT "docker compose run --rm --service-ports lab"
 
 static int version_command(int argc, char **argv)
 {
@@ -68,7 +67,7 @@ static const struct lab_command commands[] = {
      N_("Starts the members of a part, sends them commands, and judges their logs. Parts 2 to 4 "
         "use the RabbitMQ in AMQP_URL, or else a private one."),
      JUDGE_STATUSES},
-    {"compare", "FILE…", N_("judge logs from anywhere"), NULL, compare_command,
+    {"compare", "FILE…", N_("judge the logs of any program"), NULL, compare_command,
      N_("Judges logs: files, folders, patterns, or - for standard input. As a Compose service, it "
         "judges that group if no logs are given."),
      JUDGE_STATUSES},
@@ -86,6 +85,7 @@ static const struct lab_command commands[] = {
     {"guard", .main = child_command},
     {"guide", .main = guide_command},
     {"prompt", .main = node_prompt_command},
+    {"client", .main = client_prompt_command},
     {"race", .main = race_command},
     {"keep", .main = keeper_command},
     {NULL},
@@ -140,20 +140,30 @@ static int refuse_command(const char *name)
     return lab_refuse(&error);
 }
 
-/* Prints the same command line for the image that has all commands. */
+/* A part's image cannot list the exercises, so a task that is not a part counts as one. */
+static bool needs_course(int argc, char **argv)
+{
+    if (!text_is_one_of(text_of(argv[0]), "try run")) {
+        return text_is_one_of(text_of(argv[0]), "handout grade");
+    }
+    return argc > 1 && argv[1][0] != '-' && part_plan_find(argv[1]) == NULL;
+}
+
+/* Prints the same command line for the smallest image that can run it. */
 static int refer_to_large_image(int argc, char **argv)
 {
     bool serves_page = strcmp(argv[0], "live") == 0;
     struct buffer line = {0};
 
-    buffer_add_text(&line, text_of(serves_page ? LARGE_LAB_WITH_PORT : LARGE_LAB));
+    buffer_add_format(&line, "docker compose run --rm %s%s", serves_page ? "--service-ports " : "",
+                      needs_course(argc, argv) ? "lab" : "core");
     for (int i = 0; i < argc; i++) {
         buffer_add_char(&line, ' ');
         argument_quote(argv[i], &line);
     }
     fprintf(stderr, _("lab: a part's image has no lab %s. On the host, in the part's folder, type:\n"),
             argv[0]);
-    fprintf(stderr, "  %s\n", buffer_string(&line));
+    fprintf(stderr, "  %s\n%s\n", buffer_string(&line), program_build_warning());
     buffer_free(&line);
     return EXIT_CANNOT_TELL;
 }

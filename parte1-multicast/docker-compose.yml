@@ -3,6 +3,7 @@
 #   docker compose up     here, then in other terminals:
 #   docker compose run --rm demo
 #   docker compose run --rm prompt node2
+#   docker compose run --rm compare
 #
 # On a bridge, datagrams hardly ever overtake each other. The demo chooses their order. To make typed commands race:
 #

@@ -2,7 +2,8 @@
 #
 #   docker compose up     here, then in other terminals:
 #   docker compose run --rm demo
-#   docker exec -it kv3_node1 parte3 client --target kv3_node1:50081
+#   docker compose run --rm prompt node2
+#   docker compose run --rm compare
 #   docker kill --signal KILL kv3_sequencer && docker start kv3_sequencer
 #
 # Where Windows reserves ports from 50081 on, PORTS=400 docker compose up publishes 40081 and so on instead.

@@ -4,5 +4,6 @@ services:
   guide:
     command: >-
       guide parte3 sequencer node1 node2 node3
-      --prompt "docker exec -it kv3_node1 parte3 client"
       --compose "docker compose -f docker-compose.cluster.yml"
+  demo:
+    environment: {LAB_COMPOSE: docker compose -f docker-compose.cluster.yml}

@@ -9,13 +9,19 @@ services:
   guide:
     extends: {file: *shared, service: guide}
     image: *image
-    command: guide parte3 sequencer node1 node2 node3 --prompt "docker exec -it kv3_node1 parte3 client"
+    command: guide parte3 sequencer node1 node2 node3
   demo:
     <<: *tool
     extends: {file: *shared, service: demo}
     command: >-
       race parte3 node1 node2 node3 --out ../build/report/parte3
       --target kv3_node1:50081 --target kv3_node2:50082 --target kv3_node3:50083
+  prompt: # types at a node, by default node1: docker compose run --rm prompt node2
+    <<: *tool
+    extends: {file: *shared, service: demo}
+    entrypoint: [sh, /usr/local/bin/as-owner, lab, client, parte3]
+    environment:
+      LAB_NODES: node1=kv3_node1:50081 node2=kv3_node2:50082 node3=kv3_node3:50083
   short:
     <<: *tool
     extends: {file: *shared, service: short}

@@ -2,8 +2,8 @@
 #
 #   docker compose up     here, then in other terminals:
 #   docker compose run --rm demo
-#   docker exec -it kv4_leader parte4 client --target kv4_leader:50071
-#   docker exec -it kv4_follower1 parte4 client --target kv4_follower1:50072
+#   docker compose run --rm prompt follower1
+#   docker compose run --rm compare
 #
 # Where Windows reserves ports from 50071 on, PORTS=400 docker compose up publishes 40071 and so on instead.
 # RabbitMQ's own page: http://localhost:15672 (guest, guest), or 15684 if that port is taken.

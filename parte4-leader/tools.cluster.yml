@@ -4,5 +4,6 @@ services:
   guide:
     command: >-
       guide parte4 leader follower1 follower2
-      --prompt "docker exec -it kv4_leader parte4 client"
       --compose "docker compose -f docker-compose.cluster.yml"
+  demo:
+    environment: {LAB_COMPOSE: docker compose -f docker-compose.cluster.yml}

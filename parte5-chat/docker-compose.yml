@@ -2,7 +2,8 @@
 #
 #   docker compose up     here, then in other terminals:
 #   docker compose run --rm demo
-#   docker compose run --rm client
+#   docker compose run --rm prompt
+#   docker compose run --rm compare
 #   docker stop chat_server1      the primary, until then; then go on typing
 #
 # `docker attach chat_client` is the prompt of the client that is up already (press Enter to see it); Ctrl-P Ctrl-Q leaves

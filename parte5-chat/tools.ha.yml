@@ -4,8 +4,9 @@ services:
   guide:
     command: >-
       guide parte5-ha broker proxy server1 server2 server3
-      --prompt "docker compose -f docker-compose.ha.yml run --rm client"
       --compose "docker compose -f docker-compose.ha.yml"
   demo:
-    environment: {ACCOUNTS: "${ACCOUNTS:-passwords}"}
+    environment: {ACCOUNTS: "${ACCOUNTS:-passwords}", LAB_COMPOSE: docker compose -f docker-compose.ha.yml}
     command: race parte5-ha server1 server2 server3 --out ../build/report/parte5-ha
+  reference: # starts nothing; `up` and `down` remove the container that docker-compose.yml has left
+    extends: {file: ../common/group.yml, service: base}

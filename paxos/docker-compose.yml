@@ -2,9 +2,9 @@
 #
 #   docker compose up     here, then in other terminals:
 #   docker compose run --rm demo
+#   docker compose run --rm prompt
+#   docker compose run --rm compare
 #   curl http://localhost:8001/status
-#   docker exec -it client-1 paxos client --target proposer-1:8080
-#   docker kill --signal KILL acceptor-1 && docker start acceptor-1      (README.md shows how to kill the leader)
 #
 # The page: http://localhost:8501 (the same at 8502 to 8505). The data of acceptors, learners and stores
 # is in volumes: `docker compose down -v` deletes the data.

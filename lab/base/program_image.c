@@ -1,5 +1,7 @@
 #include "lab/base/program_image.h"
 
+#include "common/base/words.h"
+
 #include <stdlib.h>
 
 static const char *variable_or(const char *name, const char *usual)
@@ -14,7 +16,9 @@ bool program_is_missing_in_image(const char *name, struct error *error)
     const char *remedy = variable_or("ORDEM_IMAGE", NULL);
 
     if (remedy != NULL) {
-        error_set(error, ERROR_PROCESS, "this container has no %s. Use this one instead: %s", name, remedy);
+        error_set(error, ERROR_PROCESS,
+                  "this container has no %s. Use a larger image, which takes minutes to build: %s", name,
+                  remedy);
     }
     return remedy != NULL;
 }
@@ -26,5 +30,15 @@ const char *program_lab_for_live(const char *usual)
 
 const char *program_lab_for_runs(const char *usual)
 {
-    return variable_or("LAB_SOURCES", NULL) != NULL ? variable_or("ORDEM_IMAGE", usual) : usual;
+    return program_is_in_part_image() ? variable_or("ORDEM_IMAGE", usual) : usual;
+}
+
+bool program_is_in_part_image(void)
+{
+    return variable_or("LAB_SOURCES", NULL) != NULL;
+}
+
+const char *program_build_warning(void)
+{
+    return _("Its first use builds a large image, which takes several minutes.");
 }

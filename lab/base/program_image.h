@@ -17,4 +17,10 @@ const char *program_lab_for_live(const char *usual);
 /* The same for the word "run". The lab of a part's image (LAB_SOURCES) lacks that command. */
 const char *program_lab_for_runs(const char *usual);
 
+/* True in a part's image. A command that the lab suggests there needs one of the large images. */
+bool program_is_in_part_image(void);
+
+/* The sentence that follows such a suggestion, in the user's language. */
+const char *program_build_warning(void);
+
 #endif

@@ -19,12 +19,13 @@
 #define PATIENCE_MS 60000   /* RabbitMQ needs 10 to 20 seconds to start, and minutes on a busy machine */
 
 #define RUN_DEMO    "run --rm demo"
+#define RUN_PROMPT  "run --rm prompt"
 #define RUN_COMPARE "run --rm compare"
 
 struct guide {
     const struct part_plan *plan;
-    const char *prompt;  /* the command that opens a prompt */
-    const char *compose; /* "docker compose", with the options that select the composition */
+    const char *prompt;  /* the command that opens a prompt, if it is not the service `prompt` */
+    const char *compose; /* "docker compose", with the options that select the Compose project */
     struct arguments members;
 
     const char *folder;
@@ -62,10 +63,27 @@ static bool has_settled(const struct guide *guide)
 {
     const struct readiness *group = &guide->readiness;
     bool corrects_clocks = guide->plan->users == USERS_ZMQ && !guide->plan->shares;
-    int64_t now_us = clock_wall_us();
-    bool is_quiet = now_us >= group->printed_us + QUIET_US && now_us >= group->recovered_us;
+    bool is_quiet = clock_wall_us() >= group->printed_us + QUIET_US;
 
     return is_quiet && (group->has_set_clocks || !corrects_clocks);
+}
+
+static bool has_caught_up(const struct guide *guide)
+{
+    return readiness_has_caught_up(&guide->readiness);
+}
+
+/* Gives up after `limit_ms`. Returns false only after a signal. */
+static bool await(struct guide *guide, bool (*condition)(const struct guide *), uint64_t limit_ms)
+{
+    uint64_t end_ms = guide->host.time_ms + limit_ms;
+
+    while (!condition(guide) && guide->host.time_ms < end_ms) {
+        if (!turn(guide)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* ---- the screen ---- */
@@ -98,7 +116,7 @@ static void print_exited_members(struct guide *guide)
     if (names.length > 0 && !text_equal(buffer_text(&names), buffer_text(&guide->exited))) {
         print_sentence(
             STRING_OF(_("Exited: %s. The last lines of a member's log say why."), buffer_string(&names)));
-        suggest(_("Remove the cause, press Ctrl-C, and start again:"), STRING_OF("%s up", guide->compose));
+        suggest(_("Fix the cause, press Ctrl-C, and start again:"), STRING_OF("%s up", guide->compose));
     }
     buffer_free(&guide->exited);
     guide->exited = names;
@@ -129,8 +147,8 @@ static void print_unready_members(const struct guide *guide)
 static void propose_disagreement(void)
 {
     putchar('\n');
-    print_sentence(_("To make typed commands disagree, start with LAG_MS=3000. Type SET x 1 at node1, and "
-                     "within 3 s SET x 2 at node2. After 3 s, GET x differs."));
+    print_sentence(_("To race by hand, start with LAG_MS=3000. Type SET x 1 in prompt node1 and, within 3 s, "
+                     "SET x 2 in prompt node2. After 3 s, GET x differs."));
 }
 
 static void announce(const struct guide *guide)
@@ -139,7 +157,8 @@ static void announce(const struct guide *guide)
     print_sentence(STRING_OF(_("%s is ready. Ctrl-C stops it."), guide->plan->name));
     print_sentence(_("Open another terminal in this folder."));
     suggest(_("Send racing writes, and compare the replicas:"), STRING_OF("%s " RUN_DEMO, guide->compose));
-    suggest(_("Type commands yourself (HELP lists them):"), guide->prompt);
+    suggest(_("Type commands yourself (HELP lists them):"),
+            guide->prompt != NULL ? guide->prompt : STRING_OF("%s " RUN_PROMPT, guide->compose));
     if (guide->plan->applies == MEMBER_NODE && !guide->plan->agrees) {
         propose_disagreement();
     }
@@ -164,7 +183,7 @@ static bool await_group(struct guide *guide)
         awaited_broker = awaits_broker;
         if (guide->host.time_ms > report_ms) {
             if (awaits_broker) {
-                print_sentence(_("Still waiting for RabbitMQ. On a busy machine, it needs some minutes. The "
+                print_sentence(_("Still waiting for RabbitMQ. On a busy machine, that can take minutes. The "
                                  "nodes start after it."));
             } else if (guide->exited.length == 0) {
                 print_unready_members(guide);
@@ -172,13 +191,7 @@ static bool await_group(struct guide *guide)
             report_ms += PATIENCE_MS;
         }
     }
-    uint64_t end_ms = guide->host.time_ms + SETTLE_MS;
-    while (!has_settled(guide) && guide->host.time_ms < end_ms) {
-        if (!turn(guide)) {
-            return false;
-        }
-    }
-    return true;
+    return await(guide, has_caught_up, PATIENCE_MS) && await(guide, has_settled, SETTLE_MS);
 }
 
 /* The guide stays until it is stopped: `docker compose up --wait` fails if a container exits. Its seat also
@@ -215,9 +228,9 @@ static int read_arguments(struct guide *guide, int argc, char **argv, struct err
         }
     }
     guide->plan = optind + 1 < argc ? part_plan_find(argv[optind]) : NULL;
-    if (letter == '?' || guide->plan == NULL || guide->prompt == NULL) {
+    if (letter == '?' || guide->plan == NULL) {
         return error_set(error, ERROR_CONFIG,
-                         "usage: lab guide PART --prompt COMMAND [--compose COMMAND] MEMBER…");
+                         "usage: lab guide PART [--prompt COMMAND] [--compose COMMAND] MEMBER…");
     }
     arguments_add(&guide->members, (const char *const *)argv + optind + 1);
     return 0;

@@ -3,7 +3,7 @@
 #ifndef ORDEM_GUIDE_H
 #define ORDEM_GUIDE_H
 
-/* lab guide PART --prompt COMMAND [--compose COMMAND] MEMBER…. Returns the exit status. */
+/* lab guide PART [--prompt COMMAND] [--compose COMMAND] MEMBER…. Returns the exit status. */
 int guide_command(int argc, char **argv);
 
 #endif

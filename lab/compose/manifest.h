@@ -1,4 +1,4 @@
-/* Describes a running composition. The guide writes it into the group's folder, and the demo reads it:
+/* Describes a running Compose project. The guide writes it into the group's folder, and the demo reads it:
  *
  *   members  the names of all members, one on each line
  *   sources  the checksums of the sources from which the image was built, as sha256sum prints them

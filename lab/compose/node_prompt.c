@@ -3,7 +3,6 @@
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/command.h"
-#include "common/log/group_folder.h"
 #include "common/system/file.h"
 #include "common/term/line_fifo.h"
 #include "lab/compose/group_log.h"
@@ -35,15 +34,6 @@ static const char *fifo_of(const struct node_prompt *session, char path[PATH_MAX
     return path_format(path, "%s/%s.fifo", session->folder, session->node);
 }
 
-static int check_node(const struct node_prompt *session, struct error *error)
-{
-    if (!group_folder_is_running(session->folder, session->node)) {
-        return error_set(error, ERROR_PROCESS, "%.60s is not running: start the group with docker compose up",
-                         session->node);
-    }
-    return 0;
-}
-
 /* ---- input ---- */
 
 static void on_end(struct prompt *prompt)
@@ -72,7 +62,7 @@ static int run_line(struct node_prompt *session, struct text line, struct error 
         on_end(&session->prompt);
         return 0;
     }
-    if (check_node(session, error) != 0) {
+    if (group_check_member(session->folder, session->node, error) != 0) {
         return error->code;
     }
     return line_fifo_send(fifo_of(session, fifo), line, error);
@@ -113,7 +103,7 @@ static int open_session(struct node_prompt *session, struct error *error)
     char fifo[PATH_MAX];
 
     session->folder = group_log_folder(error);
-    if (session->folder == NULL || check_node(session, error) != 0) {
+    if (session->folder == NULL || group_check_member(session->folder, session->node, error) != 0) {
         return error->code;
     }
     const char *answers = PATH_OF("%s" PROMPT_ANSWERS, fifo_of(session, fifo));

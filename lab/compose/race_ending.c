@@ -1,8 +1,7 @@
 #include "lab/compose/race_ending.h"
 
 #include "common/base/words.h"
-
-#define COMPOSE "docker compose"
+#include "common/config.h"
 
 static const struct ending {
     const char *part, *next_folder;
@@ -19,8 +18,14 @@ static const struct ending {
      N_("Each write needs the leader. Kill it, and run this demo again:"),
      N_("No follower takes over from a dead leader. To start it again:")},
     {"paxos", "parte5-chat", NULL, NULL,
-     N_("Paxos replaces a dead leader. Kill the leader, and run this demo again:"),
+     N_("Paxos also replaces a dead leader. Kill the leader, and run this demo again:"),
      N_("Another proposer leads, so the writes go on. To start the dead one again:")},
+    {"parte5", NULL, NULL, NULL,
+     N_("A backup replaces a dead primary. Kill the primary, and run this demo again:"),
+     N_("The chat goes on without the dead server. To start it again:")},
+    {"parte5-ha", NULL, NULL, NULL,
+     N_("A standby replaces a dead leader. Kill the leader, and run this demo again:"),
+     N_("The chat goes on without the dead server. To start it again:")},
 };
 
 static const struct ending *find_ending(const struct part_plan *plan)
@@ -54,7 +59,9 @@ bool race_lacks_coordinator(const struct readiness *group)
 
 static void suggest(const char *sentence, const char *verb, const char *service)
 {
-    printf("  %s\n    " COMPOSE " %s %s\n", _(sentence), verb, service);
+    const char *compose = config_text("LAB_COMPOSE", "docker compose"); /* with -f, for a second file */
+
+    printf("%s\n  %s %s %s\n", _(sentence), compose, verb, service);
 }
 
 static void suggest_failover(const struct ending *ending, const struct readiness *group)
@@ -85,5 +92,7 @@ void race_ending_print(const struct readiness *group, enum race_outcome outcome)
     } else if (group->plan->leader_alias != NULL) {
         suggest_failover(ending, group);
     }
-    printf(_("  The next part: cd ../%s\n"), ending->next_folder);
+    if (ending->next_folder != NULL) {
+        printf(_("The next part: cd ../%s\n"), ending->next_folder);
+    }
 }

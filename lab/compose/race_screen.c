@@ -3,13 +3,28 @@
 #include "common/base/words.h"
 #include "common/config.h"
 #include "lab/judge/promise.h"
+#include "lab/report/columns.h"
 #include "lab/report/luck.h"
 
+#include <sys/param.h>
 #include <unistd.h>
 
-#define COLUMNS    80 /* without a terminal */
-#define KEY_WIDTH  8
-#define CELL_WIDTH 11
+#define COLUMNS       80 /* without a terminal */
+#define GAP           "  "
+#define REPLICA_WIDTH 22
+
+static const struct {
+    const char *sign;
+    enum style style;
+} marks[] = {[OUTCOME_HOLDS] = {"✓ ", STYLE_GOOD},
+             [OUTCOME_VIOLATED] = {"✗ ", STYLE_BAD},
+             [OUTCOME_UNKNOWN] = {"? ", STYLE_DOUBT}};
+
+struct screen {
+    struct page page;
+    const struct race *race;
+    const struct history *history; /* of the race alone */
+};
 
 static struct page open_page(void)
 {
@@ -21,10 +36,20 @@ static struct page open_page(void)
     return page;
 }
 
-static void print_paragraph(const struct page *page, struct text text)
+static void print_sentence(const struct page *page, enum style style, const char *sentence)
 {
-    fputs("\n  ", page->out);
-    page_print_wrapped(page, text, 2, 2);
+    page_set_style(page, style);
+    page_print_wrapped(page, text_of(sentence), 0, 0);
+    page_set_style(page, STYLE_PLAIN);
+    fputc('\n', page->out);
+}
+
+static void print_finding(const struct page *page, enum outcome outcome, const char *finding)
+{
+    fputs(GAP, page->out);
+    page_set_style(page, marks[outcome].style);
+    page_print_wrapped(page, text_of(STRING_OF("%s%s", marks[outcome].sign, finding)), 2, 4);
+    page_set_style(page, STYLE_PLAIN);
     fputc('\n', page->out);
 }
 
@@ -33,137 +58,262 @@ static bool is_chat(const struct part_plan *plan)
     return plan->users == USERS_ZMQ;
 }
 
-void race_screen_begin(const struct part_plan *plan, const struct fault_settings *network)
+void race_screen_begin(const struct part_plan *plan)
 {
     const struct page page = open_page();
-    struct buffer words = {0};
 
-    if (is_chat(plan)) {
-        buffer_add_string(&words,
-                          _("Users A, B and C publish in one channel at the same moment, five times."));
-    } else {
-        buffer_add_string(&words, _("Clients A, B and C write the same key at the same moment, five times."));
-    }
-    if (network->hold[0] != '\0') {
-        buffer_add_string(&words,
-                          _(" The lab holds the writes, and passes them to each node in another order."));
-    }
-    if (network->delay_max_ms > 0) {
-        buffer_add_format(&words, _(" The network delays each message by %u to %u ms."),
-                          network->delay_min_ms, network->delay_max_ms);
-    }
-    if (network->reorder > 0) {
-        buffer_add_string(&words, _(" It also reorders some."));
-    }
-    fputs("  ", page.out); /* the screen has no room for an empty first line */
-    page_print_wrapped(&page, buffer_text(&words), 2, 2);
-    fputc('\n', page.out);
+    print_sentence(&page, STYLE_STRONG,
+                   STRING_OF("%s: %s", plan->name, is_chat(plan) ? _("a chat") : _(plan->title)));
     fflush(page.out);
-    buffer_free(&words);
 }
 
 /* ---- the replicas, side by side ---- */
 
-/* A store keeps the last value of a key. The chat keeps all messages, in an order. */
-static void write_content(const struct part_plan *plan, const struct tally_replica *replica, unsigned round,
-                          struct buffer *out)
+static void print_replicas(const struct screen *screen,
+                           void (*fill)(struct column *, const struct screen *, const struct tally_replica *))
 {
-    const char *last = tally_last_value(replica, round);
+    const struct tally *tally = &screen->race->tally;
+    struct column columns[RACE_REPLICAS_MAX];
 
-    buffer_clear(out);
-    if (last == NULL) {
-        buffer_add_string(out, "–");
-    } else if (is_chat(plan)) {
-        tally_write_order(replica, round, out);
-    } else {
-        buffer_add_string(out, last);
-    }
-}
-
-static void print_table_head(const struct page *page, const struct part_plan *plan, const struct tally *tally)
-{
-    fputs("\n  ", page->out);
-    page_set_style(page, STYLE_STRONG);
-    page_print_padded(page, is_chat(plan) ? _("round") : _("key"), KEY_WIDTH);
-    page_print_padded(page, _("written"), CELL_WIDTH + 2);
     for (size_t i = 0; i < tally->replica_count; i++) {
-        page_print_padded(page, tally->replicas[i].name, CELL_WIDTH);
-    }
-    page_set_style(page, STYLE_PLAIN);
-    fputc('\n', page->out);
-}
-
-static void print_written(const struct page *page, const struct tally *tally, unsigned round)
-{
-    struct buffer values = {0};
-
-    for (unsigned write = round * RACE_WRITERS; write < (round + 1) * RACE_WRITERS; write++) {
-        if (tally->is_sent[write]) {
-            buffer_add_format(&values, "%s%s", values.length > 0 ? ", " : "", race_value(write));
+        size_t room = COLUMNS / tally->replica_count - strlen(GAP);
+        columns[i] = (struct column){.margin = GAP, .width = MIN(REPLICA_WIDTH, room)};
+        fill(&columns[i], screen, &tally->replicas[i]);
+        if (columns[i].count == 0) {
+            column_add(&columns[i], STYLE_FAINT, text_of(_("(nothing)")));
         }
     }
-    page_print_padded(page, buffer_string(&values), CELL_WIDTH + 2);
-    buffer_free(&values);
+    columns_print(&screen->page, columns, tally->replica_count);
 }
 
-/* Returns true if the replicas differ in this round. */
-static bool print_round(const struct page *page, const struct part_plan *plan, const struct tally *tally,
-                        unsigned round)
+static void add_name(struct column *column, const struct screen *screen, const struct tally_replica *replica)
 {
-    struct buffer first = {0};
-    struct buffer content = {0};
-    bool differs = false;
+    const char *leader = readiness_leader(&screen->race->readiness);
+    bool is_primary = leader != NULL && strcmp(leader, replica->name) == 0;
 
-    fputs("  ", page->out);
-    page_print_padded(page, is_chat(plan) ? STRING_OF("%u", round + 1) : race_key(round), KEY_WIDTH);
-    print_written(page, tally, round);
-    write_content(plan, &tally->replicas[0], round, &first);
-    for (size_t i = 0; i < tally->replica_count; i++) {
-        write_content(plan, &tally->replicas[i], round, &content);
-        differs |= !text_equal(buffer_text(&content), buffer_text(&first));
-        page_print_padded(page, buffer_string(&content), CELL_WIDTH);
+    column_add(column, STYLE_FAINT,
+               text_of(is_primary ? STRING_OF(_("%s (primary)"), leader) : replica->name));
+}
+
+/* Other users may write meanwhile. A copied state counts for the last write that it contains. */
+static bool is_about_key(const struct history *history, const struct event *step, const char *key)
+{
+    if (step->kind == EVENT_RECOVER) { /* the racing writes have the numbers 1 and 2 */
+        return strcmp(key, race_key(step->seq > 2 ? WRITE_THIRD : WRITE_FIRST)) == 0;
     }
-    if (differs && !tally_is_complete(tally, round)) { /* a slow replica may still catch up */
-        page_print(page, STYLE_DOUBT, _("incomplete"));
-    } else if (differs) {
-        page_print(page, STYLE_BAD, _("different"));
-    } else if (tally->replica_count > 1 && tally_last_value(&tally->replicas[0], round) != NULL) {
-        page_print(page, STYLE_GOOD, _("equal"));
+    return step->command != HISTORY_NONE && command_is_set(&history->commands[step->command]) &&
+           text_is(history_text(history, history->commands[step->command].key), key);
+}
+
+static void add_steps(struct column *column, const struct history *history, const char *name, const char *key)
+{
+    uint32_t process = names_find(&history->process_names, text_of(name));
+
+    for (size_t i = 0; process != HISTORY_NONE && i < history->processes[process].event_count; i++) {
+        uint32_t event = history->processes[process].events[i];
+        if (event_is_step(history, event) && is_about_key(history, &history->events[event], key)) {
+            column_add_step(column, history, event);
+        }
     }
-    fputc('\n', page->out);
-    buffer_free(&first);
-    buffer_free(&content);
-    return differs;
+}
+
+static void add_race(struct column *column, const struct screen *screen, const struct tally_replica *replica)
+{
+    add_steps(column, screen->history, replica->name, race_key(WRITE_FIRST));
+}
+
+static void add_third_write(struct column *column, const struct screen *screen,
+                            const struct tally_replica *replica)
+{
+    add_steps(column, screen->history, replica->name, race_key(WRITE_THIRD));
+}
+
+static void add_winner(struct column *column, const struct screen *screen,
+                       const struct tally_replica *replica)
+{
+    const char *value = tally_winner(replica);
+
+    (void)screen;
+    column_add(column, STYLE_STRONG,
+               text_of(value != NULL ? STRING_OF(_("k1 is %s"), value) : _("k1 is unchanged")));
+}
+
+static void add_posts(struct column *column, const struct screen *screen, const struct tally_replica *replica)
+{
+    (void)screen;
+    for (size_t i = 0; i < replica->count; i++) {
+        column_add(column, STYLE_PLAIN,
+                   text_of(STRING_OF(_("store post %s"), race_value(replica->order[i]))));
+    }
+}
+
+/* ---- the race ---- */
+
+static void print_finding_of_race(const struct page *page, const struct race *race)
+{
+    const struct tally *tally = &race->tally;
+    const struct tally_replica *last = tally_last_replica(tally);
+
+    if (!tally_has_arrived(tally, WRITE_FIRST) || !tally_has_arrived(tally, WRITE_SECOND)) {
+        print_finding(page, OUTCOME_UNKNOWN, _("a write is not delivered"));
+    } else if (tally_has_diverged(tally)) {
+        print_finding(page, OUTCOME_VIOLATED,
+                      _("the replicas differ: each applied both writes, but in its own order"));
+    } else if (tally->is_shared) {
+        print_finding(page, OUTCOME_HOLDS,
+                      _("the leader stored both posts on the volume that the servers share"));
+    } else if (tally->replica_count == 1) {
+        print_finding(page, OUTCOME_UNKNOWN,
+                      _("only one replica is running, so there is nothing to compare"));
+    } else if (is_chat(race->plan)) {
+        print_finding(page, OUTCOME_HOLDS, _("the replicas agree: the backups copy the primary's order"));
+    } else if (race->was_reversed && last->has_held_back) {
+        print_finding(page, OUTCOME_HOLDS,
+                      STRING_OF(_("the replicas agree: %s held the early write back until its turn"),
+                                last->name));
+    } else {
+        print_finding(page, OUTCOME_HOLDS, _("the replicas agree"));
+    }
+}
+
+static void print_senders(const struct page *page, const struct race *race)
+{
+    const char *first = race->tally.replicas[0].name;
+    const char *last = tally_last_replica(&race->tally)->name;
+
+    if (!race->was_reversed) {
+        print_sentence(page, STYLE_PLAIN, _("Two clients write k1 = A and k1 = B."));
+    } else if (race->plan->first_takes_sets) {
+        print_sentence(page, STYLE_PLAIN,
+                       STRING_OF(_("The leader numbers k1 = A and k1 = B. %s receives k1 = B first."), last));
+    } else if ((race->plan->abilities & HAS_SEQUENCER) != 0) {
+        print_sentence(page, STYLE_PLAIN,
+                       STRING_OF(_("%s sends k1 = A, and %s sends k1 = B. The sequencer numbers them, but %s "
+                                   "receives #2 first."),
+                                 first, last, last));
+    } else {
+        print_sentence(
+            page, STYLE_PLAIN,
+            STRING_OF(_("%s sends k1 = A, and %s sends k1 = B. Each receives its own write first."), first,
+                      last));
+    }
+}
+
+static void print_race(const struct screen *screen)
+{
+    if (is_chat(screen->race->plan)) {
+        print_sentence(&screen->page, STYLE_PLAIN, _("Two users post A and B in the channel demo at once."));
+        print_replicas(screen, add_name);
+        print_replicas(screen, add_posts);
+    } else {
+        print_senders(&screen->page, screen->race);
+        print_replicas(screen, add_name);
+        print_replicas(screen, add_race);
+        print_replicas(screen, add_winner);
+    }
+    print_finding_of_race(&screen->page, screen->race);
+}
+
+/* ---- the third write ---- */
+
+static void print_loss(const struct screen *screen)
+{
+    const struct page *page = &screen->page;
+    const struct tally_replica *last = tally_last_replica(&screen->race->tally);
+
+    print_sentence(page, STYLE_PLAIN,
+                   STRING_OF(_("Then a client writes k2 = C, and the network loses the packet for %s."),
+                             last->name));
+    print_replicas(screen, add_third_write);
+    if (!last->has_lost[WRITE_THIRD]) {
+        print_finding(page, OUTCOME_UNKNOWN, _("the lab could not stage this loss"));
+    } else if (last->has_applied[WRITE_THIRD]) {
+        print_finding(page, OUTCOME_HOLDS, _("the packet is sent again, so no write is lost"));
+    } else if (screen->race->plan->has_broker) {
+        print_finding(page, OUTCOME_UNKNOWN, _("a write is not delivered"));
+    } else {
+        print_finding(page, OUTCOME_VIOLATED,
+                      STRING_OF(_("%s misses the write: UDP does not send a lost datagram again"),
+                                last->name));
+    }
+}
+
+static void print_write_at_follower(const struct screen *screen)
+{
+    const struct page *page = &screen->page;
+    const char *follower = tally_last_replica(&screen->race->tally)->name;
+
+    print_sentence(page, STYLE_PLAIN, STRING_OF(_("Then a client writes k2 = C at %s."), follower));
+    print_replicas(screen, add_third_write);
+    if (screen->race->was_refused) {
+        print_finding(page, OUTCOME_VIOLATED,
+                      STRING_OF(_("%s refuses: only the leader accepts writes"), follower));
+    } else if (tally_has_arrived(&screen->race->tally, WRITE_THIRD)) {
+        print_finding(page, OUTCOME_HOLDS, STRING_OF(_("%s accepts the write"), follower));
+    } else {
+        print_finding(page, OUTCOME_UNKNOWN, _("a write is not delivered"));
+    }
+}
+
+static void print_failover(const struct screen *screen)
+{
+    const struct page *page = &screen->page;
+    const struct race *race = screen->race;
+
+    if (race->new_leader == NULL) {
+        print_sentence(page, STYLE_PLAIN,
+                       STRING_OF(_("Then a partition isolates the leader, %s."), race->old_leader));
+        print_finding(page, OUTCOME_UNKNOWN,
+                      _("the lab timed out waiting for the election of another leader"));
+        return;
+    }
+    print_sentence(page, STYLE_PLAIN,
+                   STRING_OF(_("Then a partition isolates the leader, %s. A client writes k2 = C."),
+                             race->old_leader));
+    print_replicas(screen, add_third_write);
+    if (tally_has_arrived(&race->tally, WRITE_THIRD)) {
+        print_finding(page, OUTCOME_HOLDS,
+                      STRING_OF(_("a majority elects %s, and the writes go on (failover)"),
+                                race->new_leader));
+    } else {
+        print_finding(page, OUTCOME_UNKNOWN, _("a write is not delivered"));
+    }
+}
+
+static void print_sequel(const struct screen *screen)
+{
+    static void (*const printers[])(const struct screen *) = {[SEQUEL_LOSS] = print_loss,
+                                                              [SEQUEL_FOLLOWER] = print_write_at_follower,
+                                                              [SEQUEL_FAILOVER] = print_failover};
+
+    if (screen->race->sequel != SEQUEL_NONE) {
+        fputc('\n', screen->page.out);
+        printers[screen->race->sequel](screen);
+    }
 }
 
 /* ---- the verdicts ---- */
 
+/* Leaves out a guarantee that the part does not promise, if it held: three writes prove little. */
 static void print_verdicts(const struct page *page, const struct report *report)
 {
-    static const struct {
-        const char *sign;
-        enum style style;
-    } marks[] = {[OUTCOME_HOLDS] = {"✓ ", STYLE_GOOD},
-                 [OUTCOME_VIOLATED] = {"✗ ", STYLE_BAD},
-                 [OUTCOME_UNKNOWN] = {"? ", STYLE_DOUBT}};
     const struct judgement *judgement = &report->judgement;
-    size_t column = page->width;
+    const char *label = _("Verdicts:");
+    size_t column = text_width(text_of(label));
 
-    fprintf(page->out, "\n  %s", _("The verdicts on these writes:"));
+    fprintf(page->out, "\n%s", label);
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         const struct verdict *verdict = &judgement->verdicts[g];
-        size_t width = strlen("  x ") + text_width(text_of(guarantee_title(g)));
-        if (verdict->not_applicable) {
+        size_t width = strlen(GAP "x ") + text_width(text_of(guarantee_title(g)));
+        if (verdict->not_applicable || luck_remark(report, g) != NULL) {
             continue;
         }
         if (column + width >= page->width) {
             fputc('\n', page->out);
             column = 0;
         }
-        fputs("  ", page->out);
-        bool is_lucky = luck_remark(report, g) != NULL;
-        page_print(page, is_lucky ? STYLE_DOUBT : marks[verdict->outcome].style,
-                   marks[verdict->outcome].sign);
+        fputs(GAP, page->out);
+        page_print(page, marks[verdict->outcome].style, marks[verdict->outcome].sign);
         fputs(guarantee_title(g), page->out);
         column += width;
     }
@@ -197,85 +347,41 @@ static enum guarantee find_broken_promise(const struct part_plan *plan, const st
     return GUARANTEE_COUNT;
 }
 
-/* The screen has room for one counterexample. Delays alone cannot cause the first two of this list. */
-static void print_story(const struct page *page, const struct judgement *judgement, enum guarantee broken)
+/* ---- the whole screen ---- */
+
+enum race_outcome race_screen_end(const struct race *race, const struct report *report)
 {
-    const enum guarantee choices[] = {broken, GUARANTEE_NO_DUPLICATES, GUARANTEE_CONVERGENCE,
-                                      GUARANTEE_TOTAL};
+    const struct screen screen = {.page = open_page(), .race = race, .history = &report->history};
+    const struct page *page = &screen.page;
+    enum guarantee broken = find_broken_promise(race->plan, &report->judgement);
+    unsigned missing = race_count_missing(race);
 
-    for (size_t i = 0; i < COUNT_OF(choices); i++) {
-        if (is_violated(judgement, choices[i])) {
-            page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(choices[i]),
-                             buffer_text(&judgement->verdicts[choices[i]].story));
-            return;
-        }
-    }
-}
-
-/* ---- the conclusion ---- */
-
-static const char *describe_replicas(const struct part_plan *plan, const struct tally *tally, bool differ)
-{
-    if (differ) {
-        return plan->agrees ? _("The replicas differ.")
-                            : _("The replicas differ, because each applied the writes in its own order.");
-    }
-    if (tally->is_shared) {
-        return _("The leader stored all messages on the volume that the servers share.");
-    }
-    if (tally->replica_count == 1) {
-        return _("Only one replica runs, so there is nothing to compare.");
-    }
-    if (is_chat(plan)) {
-        return _("All servers hold the same messages, in the same order.");
-    }
-    return _("All replicas hold the same values.");
-}
-
-enum race_outcome race_screen_end(const struct part_plan *plan, const struct tally *tally,
-                                  const struct report *report, bool lacks_coordinator)
-{
-    const struct page page = open_page();
-    enum guarantee broken = find_broken_promise(plan, &report->judgement);
-    unsigned missing = tally_count_sent(tally) - tally_count_arrived(tally);
-    bool differ = false;
-
-    print_table_head(&page, plan, tally);
-    for (unsigned round = 0; round < RACE_ROUNDS; round++) {
-        differ |= print_round(&page, plan, tally, round);
-    }
-    print_verdicts(&page, report);
-    luck_print(&page, report, true, "");
-    print_story(&page, &report->judgement, broken);
-
+    print_race(&screen);
+    print_sequel(&screen);
+    print_verdicts(page, report);
     if (broken != GUARANTEE_COUNT) {
-        print_paragraph(&page, text_of(STRING_OF(_("%s promises \"%s\", and it broke that promise."),
-                                                 plan->name, guarantee_title(broken))));
+        print_sentence(page, STYLE_BAD,
+                       STRING_OF(_("%s promises \"%s\", and it broke that promise."), race->plan->name,
+                                 guarantee_title(broken)));
+        page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(broken),
+                         buffer_text(&report->judgement.verdicts[broken].story));
         return RACE_NOT_AS_PROMISED;
     }
-    if (missing > 0 && lacks_coordinator) {
-        print_paragraph(&page, text_of(STRING_OF(_("%u of %u writes did not reach all replicas."), missing,
-                                                 tally_count_sent(tally))));
-        return RACE_CANNOT_TELL;
-    }
+    fputc('\n', page->out);
     if (missing > 0) {
-        print_paragraph(&page,
-                        text_of(STRING_OF(_("%u of %u writes did not reach all replicas. Either a "
-                                            "member is down or slow, or the rule keeps commands back."),
-                                          missing, tally_count_sent(tally))));
+        race_screen_warn(STRING_OF(_("%u of %u writes did not reach all replicas."), missing,
+                                   tally_count_sent(&race->tally)));
+        if (!race->lacks_coordinator) {
+            race_screen_warn(_("Either a member is down or slow, or the rule holds commands back."));
+        }
         return RACE_CANNOT_TELL;
     }
-    print_paragraph(&page, text_of(describe_replicas(plan, tally, differ)));
-    return differ && plan->agrees ? RACE_NOT_AS_PROMISED : RACE_AS_PROMISED;
+    return race->plan->agrees && tally_has_diverged(&race->tally) ? RACE_NOT_AS_PROMISED : RACE_AS_PROMISED;
 }
 
 void race_screen_warn(const char *sentence)
 {
     const struct page page = open_page();
 
-    fputs("  ", page.out);
-    page_set_style(&page, STYLE_DOUBT);
-    page_print_wrapped(&page, text_of(sentence), 2, 2);
-    page_set_style(&page, STYLE_PLAIN);
-    fputc('\n', page.out);
+    print_sentence(&page, STYLE_DOUBT, sentence);
 }

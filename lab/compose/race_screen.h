@@ -2,9 +2,7 @@
 #ifndef ORDEM_RACE_SCREEN_H
 #define ORDEM_RACE_SCREEN_H
 
-#include "common/net/faults/faults.h"
-#include "lab/compose/tally.h"
-#include "lab/plan/part_plan.h"
+#include "lab/compose/race_script.h"
 #include "lab/report/report.h"
 
 /* The values are the exit statuses, as in `lab demo`. */
@@ -14,12 +12,11 @@ enum race_outcome {
     RACE_CANNOT_TELL      /* some writes did not arrive */
 };
 
-/* Prints what is about to happen. */
-void race_screen_begin(const struct part_plan *plan, const struct fault_settings *network);
+/* Prints the part's title. */
+void race_screen_begin(const struct part_plan *plan);
 
 /* Prints the replicas side by side, the verdicts, and what they mean. */
-enum race_outcome race_screen_end(const struct part_plan *plan, const struct tally *tally,
-                                  const struct report *report, bool lacks_coordinator);
+enum race_outcome race_screen_end(const struct race *race, const struct report *report);
 
 /* Prints a sentence that limits the result. */
 void race_screen_warn(const char *sentence);

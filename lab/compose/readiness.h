@@ -12,12 +12,13 @@ struct readiness {
     const struct part_plan *plan;
     const char *folder; /* the group's */
     const struct arguments *members;
-    int64_t printed_us;   /* the time of the members' latest line above the level debug */
-    int64_t recovered_us; /* the time at which the members are expected to have caught up */
-    bool has_set_clocks;  /* the chat has finished a round of Berkeley's algorithm */
+    int64_t printed_us;  /* the time of the members' latest line above the level debug */
+    bool has_set_clocks; /* the chat has finished a round of Berkeley's algorithm */
 
     /* Private. */
 
+    int64_t recovered_us; /* the time by which a member that asks for a state would have asked again */
+    int64_t earlier_seq;  /* the last number that the sequencer found at its start */
     struct member_report *reports; /* for each member; owned */
     size_t leader;                 /* the member that won the latest election, or SIZE_MAX */
 };
@@ -37,6 +38,9 @@ bool readiness_has_exited(const struct readiness *readiness, size_t member);
 
 /* True if the members have not started yet, because their RabbitMQ does not accept connections. */
 bool readiness_awaits_broker(const struct readiness *readiness);
+
+/* False while a member that runs may still log the commands of an earlier start. */
+bool readiness_has_caught_up(const struct readiness *readiness);
 
 /* The winner of the latest election if it is still ready, or NULL. */
 const char *readiness_leader(const struct readiness *readiness);

@@ -7,18 +7,14 @@
 
 #define NO_WRITE RACE_WRITES
 
-const char *race_key(unsigned round)
+const char *race_key(enum race_write write)
 {
-    static const char *const keys[RACE_ROUNDS] = {"k1", "k2", "k3", "k4", "k5"};
-
-    assert(round < RACE_ROUNDS);
-    return keys[round];
+    return write == WRITE_THIRD ? "k2" : "k1";
 }
 
-const char *race_value(unsigned write)
+const char *race_value(enum race_write write)
 {
-    static const char *const values[RACE_WRITES] = {"A1", "B1", "C1", "A2", "B2", "C2", "A3", "B3",
-                                                    "C3", "A4", "B4", "C4", "A5", "B5", "C5"};
+    static const char *const values[RACE_WRITES] = {"A", "B", "C"};
 
     assert(write < RACE_WRITES);
     return values[write];
@@ -33,7 +29,7 @@ static unsigned find_write(const struct group_log *log)
     struct text value = group_log_text(log, "value");
 
     for (unsigned write = 0; write < RACE_WRITES; write++) {
-        bool has_key = text_is(key, race_key(write / RACE_WRITERS)) || text_is(key, RACE_CHANNEL);
+        bool has_key = text_is(key, race_key(write)) || text_is(key, RACE_CHANNEL);
         if (has_key && text_is(value, race_value(write))) {
             return write;
         }
@@ -107,7 +103,10 @@ bool tally_add(struct tally *tally, const struct group_log *log)
                json_object_int(&log->event, "installed_seq", 1, INT64_MAX, &seq)) {
         install(tally, replica, seq);
     } else if (text_is(group_log_text(log, "fault"), "settings")) {
-        replica->network_changes++;
+        replica->knows_network = true;
+    } else if (write != NO_WRITE) {
+        replica->has_lost[write] |= text_is(group_log_text(log, "fault"), "loss");
+        replica->has_held_back |= text_is(event, "hold");
     }
     return replica->count > before;
 }
@@ -124,7 +123,7 @@ unsigned tally_count_sent(const struct tally *tally)
     return count;
 }
 
-static bool has_arrived(const struct tally *tally, unsigned write)
+bool tally_has_arrived(const struct tally *tally, enum race_write write)
 {
     bool is_everywhere = tally->is_sent[write];
 
@@ -134,46 +133,24 @@ static bool has_arrived(const struct tally *tally, unsigned write)
     return is_everywhere;
 }
 
-unsigned tally_count_arrived(const struct tally *tally)
-{
-    unsigned count = 0;
-
-    for (unsigned write = 0; write < RACE_WRITES; write++) {
-        count += has_arrived(tally, write);
-    }
-    return count;
-}
-
-bool tally_is_complete(const struct tally *tally, unsigned round)
-{
-    for (unsigned write = round * RACE_WRITERS; write < (round + 1) * RACE_WRITERS; write++) {
-        if (tally->is_sent[write] && !has_arrived(tally, write)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-void tally_write_order(const struct tally_replica *replica, unsigned round, struct buffer *out)
-{
-    const char *separator = "";
-
-    for (size_t i = 0; i < replica->count; i++) {
-        if (replica->order[i] / RACE_WRITERS == round) {
-            buffer_add_format(out, "%s%s", separator, race_value(replica->order[i]));
-            separator = " ";
-        }
-    }
-}
-
-const char *tally_last_value(const struct tally_replica *replica, unsigned round)
+const char *tally_winner(const struct tally_replica *replica)
 {
     for (size_t i = replica->count; i > 0; i--) {
-        if (replica->order[i - 1] / RACE_WRITERS == round) {
+        if (replica->order[i - 1] != WRITE_THIRD) {
             return race_value(replica->order[i - 1]);
         }
     }
     return NULL;
+}
+
+bool tally_has_diverged(const struct tally *tally)
+{
+    bool differ = false;
+
+    for (size_t i = 1; i < tally->replica_count; i++) {
+        differ |= tally_winner(&tally->replicas[i]) != tally_winner(&tally->replicas[0]);
+    }
+    return differ && tally_has_arrived(tally, WRITE_FIRST) && tally_has_arrived(tally, WRITE_SECOND);
 }
 
 void tally_free(struct tally *tally)

@@ -4,20 +4,21 @@
 
 #include "lab/compose/group_log.h"
 
-/* In each round, all writers write the same key. A write is numbered round * RACE_WRITERS + writer. */
-#define RACE_WRITERS 3
-#define RACE_ROUNDS  5
-#define RACE_WRITES  (RACE_WRITERS * RACE_ROUNDS)
+/* The first two writes race for one key. The third has another key. */
+enum race_write { WRITE_FIRST, WRITE_SECOND, WRITE_THIRD, RACE_WRITES };
 
 #define RACE_REPLICAS_MAX 5 /* more columns would not fit the screen */
 #define RACE_CHANNEL      "demo"
 
 struct tally_replica {
     const char *name;
+    const char *target; /* where a client reaches it, or NULL */
     bool has_applied[RACE_WRITES];
-    unsigned *order; /* the writes that it applied, with repetitions; owned */
+    bool has_lost[RACE_WRITES]; /* the network lost a packet with that write */
+    bool has_held_back;         /* its rule made a write wait */
+    unsigned *order;            /* the writes that it applied, with repetitions; owned */
     size_t count, capacity;
-    unsigned network_changes; /* how often it has logged new settings of the network */
+    bool knows_network; /* it has logged new settings of the network since the owner cleared this */
 };
 
 /* Initialise with zeros, and name the replicas. */
@@ -29,9 +30,9 @@ struct tally {
     int64_t seq[RACE_WRITES]; /* the place in the total order; 0 if unknown */
 };
 
-/* Round 0 writes the key "k1". Its writers send the values "A1", "B1" and "C1". Both results are static. */
-const char *race_key(unsigned round);
-const char *race_value(unsigned write);
+/* The writes are k1 = A, k1 = B and k2 = C. Both results are static. */
+const char *race_key(enum race_write write);
+const char *race_value(enum race_write write);
 
 /* Counts the log's latest line. Returns true if a replica has applied one more write. */
 bool tally_add(struct tally *tally, const struct group_log *log);
@@ -39,17 +40,19 @@ bool tally_add(struct tally *tally, const struct group_log *log);
 /* The number of writes that were sent. */
 unsigned tally_count_sent(const struct tally *tally);
 
-/* The number of sent writes that all replicas have applied. */
-unsigned tally_count_arrived(const struct tally *tally);
+/* True if all replicas have applied the write. */
+bool tally_has_arrived(const struct tally *tally, enum race_write write);
 
-/* True if all replicas have applied all sent writes of a round. */
-bool tally_is_complete(const struct tally *tally, unsigned round);
+/* The value of the racing write that a replica applied last, or NULL. */
+const char *tally_winner(const struct tally_replica *replica);
 
-/* Appends the values that a replica applied in a round, in its order: "B1 A1 C1". */
-void tally_write_order(const struct tally_replica *replica, unsigned round, struct buffer *out);
+/* True if all replicas have applied both racing writes, and end with different values. */
+bool tally_has_diverged(const struct tally *tally);
 
-/* The last value that a replica applied in a round, or NULL. */
-const char *tally_last_value(const struct tally_replica *replica, unsigned round);
+static inline const struct tally_replica *tally_last_replica(const struct tally *tally)
+{
+    return &tally->replicas[tally->replica_count - 1];
+}
 
 void tally_free(struct tally *tally);
 

@@ -81,17 +81,13 @@ int writer_open(struct writer *writer, uv_loop_t *loop, const struct writer_opti
     return start_client(writer, loop, options, error);
 }
 
-bool writer_send(struct writer *writer, const char *key, const char *value)
+void writer_send(struct writer *writer, const char *key, const char *value)
 {
-    if (writer->plan == NULL) {
-        return false;
-    }
     if (writer->plan->users == USERS_ZMQ) {
         type(writer, STRING_OF("pub " RACE_CHANNEL " %s", value));
     } else {
         type(writer, STRING_OF("SET %s %s", key, value));
     }
-    return true;
 }
 
 void writer_close(struct writer *writer)

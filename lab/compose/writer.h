@@ -25,8 +25,8 @@ struct writer {
 int writer_open(struct writer *writer, uv_loop_t *loop, const struct writer_options *options,
                 struct error *error);
 
-/* Types a SET, or a publication of `value`. Returns false if the writer was not opened. */
-bool writer_send(struct writer *writer, const char *key, const char *value);
+/* Types a SET, or a publication of `value`. */
+void writer_send(struct writer *writer, const char *key, const char *value);
 
 /* Stops the client. Run the loop until `is_running` is false. */
 void writer_close(struct writer *writer);

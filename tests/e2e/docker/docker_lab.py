@@ -38,7 +38,7 @@ SOLUTIONS = [
 
 
 class Clone(Composition):
-    """The composition in the top folder."""
+    """The composition in the repository root."""
 
     def __init__(self, folder):
         super().__init__(folder, [])
@@ -191,7 +191,9 @@ def lab_story():
         before = clone.files()
         try:
             status, output = clone.compose("up")
-            check("`up` in the top folder says where groups start", "cd parte1-multicast" in output, output)
+            check(
+                "`up` in the repository root says where groups start", "cd parte1-multicast" in output, output
+            )
             status, output = clone.compose("--progress", "plain", "build", "lab")
             if not check("the image is built", status == 0, output[-4000:]):
                 return
@@ -248,6 +250,11 @@ def core_story():
             check("the saved run fails again", status == 1, output[-3000:])
             status, output = core("demo parte2 parte3")
             check("core compares two parts", status == 0, output[-3000:])
+            live = part.command("run", "--rm", "--service-ports", "core", "live")
+            with Terminal("", *live[1:]) as teacher:
+                check("core serves lab live", eventually(lambda: "<html" in page_at("/")), teacher.text)
+                teacher.keys("\x03")
+                teacher.ends()
             _, output = core("-c 'which gcc java node'", "--entrypoint=sh")
             check("its image lacks Java and Node.js", re.findall(r"/bin/(\w+)", output) == ["gcc"], output)
             if HAS_COURSE:

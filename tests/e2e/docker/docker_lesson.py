@@ -5,6 +5,7 @@ Prints TAP. `make test-docker` runs it; FOLDERS=parte1,paxos selects folders.
 It is skipped without Docker and Compose v2.
 """
 import contextlib
+import math
 import os
 import re
 import sys
@@ -21,21 +22,22 @@ from containers import (
     fresh_clone,
     main,
     other_user,
+    plain,
     run,
     state,
 )
 from host_shell import Shell
-from race_screen import WRITTEN
 
-# For each folder: a container's name, the replicas, and how often the demo runs.
+# For each folder: a container's name, a node for the prompt, and how often the demo runs.
 FOLDERS = {
-    "parte1-multicast": ("kv_node1", 3, 5),
-    "parte2-multipub": ("kv2_node1", 3, 5),
-    "parte3-sequencer": ("kv3_node1", 3, 2),
-    "parte4-leader": ("kv4_leader", 3, 2),
-    "paxos": ("proposer-1", 2, 2),
-    "parte5-chat": ("chat_broker", 3, 2),
+    "parte1-multicast": ("kv_node1", "node2", 5),
+    "parte2-multipub": ("kv2_node1", "node2", 5),
+    "parte3-sequencer": ("kv3_node1", "node2", 2),
+    "parte4-leader": ("kv4_leader", "follower1", 2),
+    "paxos": ("proposer-1", "proposer-2", 2),
+    "parte5-chat": ("chat_broker", "server2", 2),
 }
+ROWS_MAX = 130
 # For each part: a service that the test stops, and its name in the logs.
 STOPPED = {
     "parte1": ("node2", "node2"),
@@ -52,27 +54,28 @@ def demo(composition, line="docker compose run --rm demo"):
         return shell.race_screen()
 
 
-def shows_the_lesson(name, screen, replicas):
-    if not screen.fits() or "A, B and C" not in screen.text or "?" in screen.verdicts.values():
-        return False
-    if name in ("parte1", "parte2"):
-        return screen.shows_disagreement()
-    if name == "parte5":
-        return screen.shows_agreement() and [sorted(cells[0].split()) for cells in screen.cells] == WRITTEN
-    return screen.shows_agreement(replicas)
+def count_rows(composition):
+    """The rows that the members' lines have taken in a terminal of 80 columns."""
+    lines = plain(composition.compose("logs", "--no-color")[1]).splitlines()
+    return sum(math.ceil(len(line) / 80) for line in lines)
 
 
 def demos_show_the_lesson(composition, name, line):
-    _, replicas, runs = FOLDERS[composition.folder.name]
+    _, _, runs = FOLDERS[composition.folder.name]
     screens, seconds = [], []
+    rows_before = count_rows(composition)
     for _ in range(runs):
         begun = time.monotonic()
         screens.append(demo(composition, line))
         seconds.append(time.monotonic() - begun)
 
-    wrong = [screen for screen in screens if not shows_the_lesson(name, screen, replicas)]
+    wrong = [screen for screen in screens if not screen.shows_lesson(name)]
     check(f"{name}: {line} shows the lesson on one screen, in {runs} of {runs} runs", not wrong, wrong[:1])
     comment(f"the demo took {min(seconds):.1f} to {max(seconds):.1f} s")
+    rows = (count_rows(composition) - rows_before) // runs
+    comment(f"each demo added {rows} rows to the terminal of up")
+    if name not in ("paxos", "parte5"):  # the others also log as time passes
+        check(f"{name}: the demo does not flood that terminal", rows <= ROWS_MAX, rows)
     named = re.search(r"The report: (\S+)", screens[-1].text)
     report = named and composition.folder / named[1]
     check(
@@ -182,13 +185,10 @@ def short_program(composition, name):
 
 def restarts_change_nothing(composition, name):
     """The group has just started on the data of the earlier demos."""
-    _, replicas, _ = FOLDERS[composition.folder.name]
     service, member = STOPPED[name]
 
     screen = demo(composition)
-    check(
-        f"{name}: after Ctrl-C and up, the demo is the same", shows_the_lesson(name, screen, replicas), screen
-    )
+    check(f"{name}: after Ctrl-C and up, the demo is the same", screen.shows_lesson(name), screen)
 
     composition.compose("stop", service)
     screen = demo(composition)
@@ -196,9 +196,7 @@ def restarts_change_nothing(composition, name):
 
     composition.compose("restart")
     screen = demo(composition)
-    check(
-        f"{name}: right after restart, the demo is the same", shows_the_lesson(name, screen, replicas), screen
-    )
+    check(f"{name}: right after restart, the demo is the same", screen.shows_lesson(name), screen)
 
 
 def edits_show(composition):
@@ -226,7 +224,7 @@ def edits_show(composition):
     screen = demo(composition)
     check(
         "parte3: with the right rule again, the demo is the same",
-        shows_the_lesson("parte3", screen, 3),
+        screen.shows_lesson("parte3"),
         screen,
     )
 
@@ -257,11 +255,25 @@ def use_folder(composition):
         check(f"{name}: the network is restored", restored)
 
         prompt_opens(composition, name, commands[1])
+        prompt_opens(
+            composition, name, f"docker compose run --rm prompt {FOLDERS[composition.folder.name][1]}"
+        )
         with Shell(composition.folder, commands[2]) as shell:
             wanted = 1 if name in ("parte1", "parte2") else 0
             check(f"{name}: {commands[2]} exits with {wanted}", shell.ends() == wanted, shell.text())
         saved_log_is_judged(composition, name)
         stops(up, name, container)
+
+    if name == "parte3":
+        with Shell(composition.folder, "docker compose up") as up:
+            up.guides_commands()
+            time.sleep(3)
+            check(
+                f"{name}: on the old data, the guide also comes last",
+                up.text().endswith("--rm compare"),
+                up.text(),
+            )
+            stops(up, name, container)
 
     composition.compose("up", "--detach", "--wait")
     restarts_change_nothing(composition, name)

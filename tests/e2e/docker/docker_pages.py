@@ -341,7 +341,6 @@ def story():
         suggested = " ".join(command for _, command in student.suggested)
         kinds = [
             "prompt",
-            "client",
             "rm compare",
             "lab compare",
             "--again",

@@ -16,7 +16,6 @@ from containers import (
     ENVIRONMENT,
     PATIENCE,
     PROJECT,
-    ROOT,
     Composition,
     Terminal,
     check,
@@ -117,13 +116,6 @@ def check_setup(composition, ports):
     silent = [port for port in ports if not speaks_zmtp(port)]
     check(f"ports {', '.join(map(str, ports))} are published on this machine", not silent, silent)
 
-    commands = re.findall(r"^docker .*", (ROOT / "parte5-chat/README.md").read_text(encoding="utf-8"), re.M)
-    names = set(re.findall(r"\bchat_\w+", "\n".join(commands)))
-    check(
-        "the README's docker commands name only containers that exist",
-        names and names <= set(composition.containers),
-        names,
-    )
     check("one server leads", eventually(leader), [log_of(container)[-500:] for container in SERVERS])
 
 
@@ -388,11 +380,19 @@ def shared(composition):
     )
 
     status, output = composition.compose("run", "--rm", "-T", "demo")
-    check("the demo works with accounts, too", status == 0 and "stored all messages" in output, output)
+    check("the demo works with accounts, too", status == 0 and "stored both posts" in output, output)
     volume_is_removed(composition)
     down_with_an_open_client(composition)
     check_shutdown(composition)
 
 
+def second_file_replaces_the_first(_):
+    status, output = SHARED.compose("up", "--detach")
+    check("the second file finds no orphan", status == 0 and "orphan" not in output, output[-3000:])
+    status, output = SHARED.compose("down", "--volumes")
+    is_left = f"{PROJECT}_group" in run("docker", "volume", "ls", "--quiet")[1].split()
+    check("its down -v removes the volume group", status == 0 and not is_left, output)
+
+
 if __name__ == "__main__":
-    sys.exit(main((REPLICATED, replicated), (SHARED, shared)))
+    sys.exit(main((REPLICATED, replicated), (SHARED, shared), (REPLICATED, second_file_replaces_the_first)))

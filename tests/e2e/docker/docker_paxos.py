@@ -14,7 +14,7 @@ import threading
 import urllib.error
 import urllib.request
 
-from containers import ENTER, PROJECT, ROOT, Composition, Terminal, check, eventually, main, plain, run, state
+from containers import ENTER, PROJECT, Composition, Terminal, check, eventually, main, plain, run, state
 
 # The host port to which each container's port 8080 is published.
 PORTS = {
@@ -126,12 +126,6 @@ def check_setup():
         "ports 8501-8505 are the clients' pages",
         all("<html" in str(page) for page in pages.values()),
         {name: str(page)[:100] for name, page in pages.items()},
-    )
-
-    commands = re.findall(r"^docker .*", (ROOT / "paxos/README.md").read_text(encoding="utf-8"), re.M)
-    names = set(re.findall(r"\b(?:proposer|acceptor|learner|cluster-store|client)-\d\b", "\n".join(commands)))
-    check(
-        "the README's docker commands name only containers that exist", names and names <= set(PORTS), names
     )
 
 

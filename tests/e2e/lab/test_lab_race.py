@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The services demo, guide and lab of the compositions, against groups of real processes without Docker."""
+"""The services demo, prompt, compare and guide of the Compose projects, against real processes without Docker."""
 
 import contextlib
 import hashlib
@@ -18,16 +18,16 @@ from ordem import LIMIT, ROOT, TimeOut, environment_without, lab, program, wait_
 from parte1_group import Group
 from paxos import Cluster
 from rabbitmq import shared_broker
-from race_screen import WRITTEN, RaceScreen
+from race_screen import RaceScreen
 from replica_group import Store
 from repository_copy import copied_repository, type_in
 from tap import main
 from terminal import Terminal
 
 NODES = ["node1", "node2", "node3"]
-PAXOS_MEMBERS = "proposer-1\nproposer-2\nproposer-3\nlearner-1\nlearner-2\n"  # as the guide lists them
-# The lab chooses the order at each node, so a rule without an order always ends with these values.
-STAGED_VALUES = [line.split() for line in ("C1 A1 B1", "A2 B2 C2", "B3 C3 A3", "C4 A4 B4", "A5 B5 C5")]
+SERVERS = ["server1", "server2", "server3"]
+IN_IMAGE = {"LAB_SOURCES": "list", "ORDEM_IMAGE": "large lab"}
+FAULT_LINES_MAX = 25  # of one demo in parts 1 to 4; each takes up to three rows in the terminal of `up`
 
 
 class Folder(tempfile.TemporaryDirectory):
@@ -42,6 +42,11 @@ class Folder(tempfile.TemporaryDirectory):
     def events(self, kind):
         lines = (self.path / "log.jsonl").read_text().split("\n")[:-1]
         return [event for event in map(json.loads, filter(None, lines)) if event["event"] == kind]
+
+    def list_members(self):
+        """As the guide does."""
+        names = {event["node"] for event in self.events("start")}
+        (self.path / "members").write_text("".join(f"{name}\n" for name in sorted(names)))
 
     def arguments(self, part, replicas, targets):
         options = [word for target in targets for word in ("--target", target)]
@@ -77,9 +82,13 @@ def multicast(**settings):
         yield Multicast(folder, group)
 
 
+def addresses_of(nodes):
+    return [f"127.0.0.1:{node.port()}" for node in nodes]
+
+
 def start_nodes(store):
     nodes = [store.start(name) for name in NODES]
-    return nodes, [f"127.0.0.1:{node.port()}" for node in nodes]
+    return nodes, addresses_of(nodes)
 
 
 def check_as_first(screen, first):
@@ -96,7 +105,7 @@ def stop_all(members):
 
 def check_against_stores(screen, stores):
     """The screen is made from logs. It must show what the nodes answer."""
-    assert screen.cells == [[store[f"k{number}"] for store in stores] for number in range(1, 6)], screen
+    assert screen.winners == [store["k1"] for store in stores], screen
 
 
 # Tier: edit
@@ -104,28 +113,30 @@ def test_the_nodes_of_parte1_disagree_each_time_and_the_network_is_restored():
     with multicast(NET_DELAY_MS="0-1") as group:
         for language in ("C.UTF-8", "C.UTF-8", "pt_BR.UTF-8"):
             screen = group.race(LC_ALL=language)
-            assert screen.fits() and screen.is_complete(3) and screen.cells == STAGED_VALUES, screen
-            assert screen.shows_disagreement() or "diferentes" in screen.text, screen
-            assert "lab run parte1 --loss 0.1 --duplicate 0.1 --reorder 0.1\n" in screen.text, screen
+            assert screen.status == 0 and screen.fits() and screen.winners == ["B", "B", "A"], screen
+            assert screen.shows_lesson("parte1") or "as réplicas divergem" in screen.text, screen
+            assert "FIFO" not in screen.text, "a guarantee that held by luck is shown"
 
-        for node in group.nodes:
-            changes = [e["delay_ms"] for e in node.events("fault") if e["fault"] == "settings"]
-            assert changes == ["0-1"] + ["0-0", "0-1"] * 3
+        def delays(node):
+            return [event["delay_ms"] for event in node.events("fault") if event["fault"] == "settings"]
+
+        expected = ["0-1"] + ["0-0", "0-0", "0-0", "0-1"] * 3
+        wait_until(lambda: all(delays(node) == expected for node in group.nodes), "the restored network")
 
         stores = [{key: value for _, key, value in node.delivered()} for node in group.nodes]
         check_against_stores(screen, stores)
+        assert [store.get("k2") for store in stores] == ["C", "C", None]
         assert "<html" in (group.folder.path / "report/report.html").read_text()
 
 
 def test_the_nodes_of_parte2_disagree():
     with Folder() as folder, Store("parte2", shared_broker(), **folder.settings) as store:
         nodes, targets = start_nodes(store)
-        screen = folder.race("parte2", NODES, targets, LAB_SOURCES="list", ORDEM_IMAGE="large lab")
-        assert screen.fits() and screen.shows_disagreement() and "✓ FIFO" in screen.text, screen
-        assert screen.cells == STAGED_VALUES, screen
-        assert (
-            "not promised by parte2: causal order. To break it: large lab run parte2 --race" in screen.words
-        )
+        screen = folder.race("parte2", NODES, targets, **IN_IMAGE)
+        assert screen.shows_lesson("parte2") and screen.verdicts["delivery"] == "✓", screen
+        assert "large lab" not in screen.text and len(folder.events("fault")) <= FAULT_LINES_MAX, screen
+        out = lab("compare", **folder.settings, **IN_IMAGE)[1]
+        assert re.search(r"large lab run parte2 .*\n.* builds a large image", out), out
         check_against_stores(screen, [node.store() for node in nodes])
 
 
@@ -137,10 +148,10 @@ def test_the_nodes_of_parte2_disagree_although_one_gets_the_writes_late():
         with subprocess.Popen(command, env=os.environ | folder.settings, stdout=subprocess.PIPE) as demo:
             wait_until(lambda: folder.events("send"), "the first write")
             nodes[2].process.send_signal(signal.SIGSTOP)
-            time.sleep(1)  # part of the scenario: longer than all five rounds need
+            time.sleep(1)  # part of the scenario: longer than the whole race needs
             nodes[2].process.send_signal(signal.SIGCONT)
             text = demo.communicate(timeout=LIMIT)[0].decode()
-        assert RaceScreen(demo.returncode, text).cells == STAGED_VALUES, text
+        assert RaceScreen(demo.returncode, text).shows_lesson("parte2"), text
 
 
 def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
@@ -148,7 +159,7 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
         sequencer = store.start("sequencer", "sequencer")
         nodes, targets = start_nodes(store)
         screen = folder.race("parte3", NODES, targets)
-        assert screen.fits() and screen.shows_agreement() and "✓ total order" in screen.text, screen
+        assert screen.shows_lesson("parte3") and len(folder.events("fault")) <= FAULT_LINES_MAX, screen
         assert screen.words.endswith(
             "docker compose kill sequencer The next part: cd ../parte4-leader"
         ), screen
@@ -164,10 +175,10 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
         assert status == 2 and "has run before" in out and out.endswith("docker compose down -v\n\n"), out
 
         sequencer.kill()
-        (folder.path / "members").write_text("".join(f"{name}\n" for name in ["sequencer", *NODES]))
+        folder.list_members()
         screen = folder.race("parte3", NODES, targets, is_served=False)
-        assert screen.status == 2 and "15 of 15 writes did not reach" in screen.words, screen
-        assert screen.cells == [["–"] * 3] * 5 and "not judged: sequencer." in screen.words, screen
+        assert screen.status == 2 and "2 of 2 writes did not reach" in screen.words, screen
+        assert screen.winners == [] and "not judged: sequencer." in screen.words, screen
         assert screen.fits() and "docker compose start sequencer" in screen.text, screen
 
 
@@ -181,7 +192,7 @@ def long_a_node_that_gets_no_processor_breaks_no_promise():
         finally:
             nodes[2].process.send_signal(signal.SIGCONT)
         assert screen.status == 2 and "✗" not in screen.text and "down or slow" in screen.words, screen
-        assert screen.fits() and "different" not in screen.text, screen
+        assert screen.fits() and "differ" not in screen.text, screen
 
 
 # No sanitizer: the copy is built without sanitizers.
@@ -209,45 +220,45 @@ def test_the_demo_shows_a_broken_rule():
             broken = race_with(f"{clone}/build/parte3")
             check_as_first(race_with("parte3"), first)
             numbers = [event["seq"] for event in folder.events("send") if event["node"] == "sequencer"]
-            assert numbers == list(range(1, 46)), "the broken rule has made the sequencer skip numbers"
+            assert numbers == list(range(1, 7)), "the broken rule has made the sequencer skip numbers"
 
     assert broken.status == 1 and broken.fits() and "?" not in broken.verdicts.values(), broken
     assert "✗ total order: " in broken.words and 'promises "total order"' in broken.words, broken
-    assert broken.verdicts["convergence"] == "✗" and broken.cells == STAGED_VALUES, broken
+    assert broken.verdicts["convergence"] == "✗" and broken.winners == ["B", "B", "A"], broken
     assert "docker compose kill" not in broken.text, broken
 
 
-def test_the_nodes_of_parte4_agree():
+def test_the_nodes_of_parte4_agree_and_a_follower_refuses_a_write():
     names = ["leader", "follower1", "follower2"]
     with Folder() as folder, Store("parte4", shared_broker(), **folder.settings) as store:
         nodes = [store.start(name, name.rstrip("12")) for name in names]
-        screen = folder.race("parte4", names, [f"127.0.0.1:{nodes[0].port()}"])
-        assert screen.fits() and screen.shows_agreement(), screen
+        screen = folder.race("parte4", names, addresses_of(nodes))
+        assert screen.shows_lesson("parte4") and all("k2" not in node.store() for node in nodes), screen
         check_against_stores(screen, [node.store() for node in nodes])
 
         stop_all(nodes)
         nodes = [store.start(name, name.rstrip("12")) for name in names]
-        check_as_first(folder.race("parte4", names, [f"127.0.0.1:{nodes[0].port()}"]), screen)
+        check_as_first(folder.race("parte4", names, addresses_of(nodes)), screen)
 
-        service = re.search(r"docker compose kill (\S+)\n  The next part: cd ../paxos\n$", screen.text)[1]
+        service = re.search(r"docker compose kill (\S+)\nThe next part: cd ../paxos\n$", screen.text)[1]
         assert f"\n  {service}:\n" in pathlib.Path(ROOT, "parte4-leader/docker-compose.yml").read_text()
         nodes[0].kill()
-        screen = folder.race("parte4", names, [f"127.0.0.1:{nodes[0].port()}"], is_served=False)
+        screen = folder.race("parte4", names, addresses_of(nodes), is_served=False)
         assert screen.status == 2 and screen.fits() and f"compose start {service}\n" in screen.text, screen
 
 
-def test_the_learners_of_paxos_agree():
+def test_the_learners_of_paxos_agree_across_a_failover():
     with Folder() as folder, Cluster(learners=2, **folder.settings) as cluster:
         cluster.start().leader()
-        (folder.path / "members").write_text(PAXOS_MEMBERS)
+        folder.list_members()
         proposers = cluster.environment()["PROPOSERS"]
         screen = folder.race("paxos", ["learner-1", "learner-2"], PROPOSERS=proposers)
-        assert screen.fits() and screen.shows_agreement(2), screen
-        assert len(folder.events("invoke")) >= 15  # the prompts log into the group, too
+        assert screen.shows_lesson("paxos"), screen
+        assert len(folder.events("invoke")) >= 3  # the prompts log into the group, too
 
         stop_all(cluster.all())
         cluster.start().leader()
-        (folder.path / "members").write_text(PAXOS_MEMBERS)
+        folder.list_members()
         check_as_first(folder.race("paxos", ["learner-1", "learner-2"], PROPOSERS=proposers), screen)
 
 
@@ -255,7 +266,7 @@ def long_paxos_survives_the_kill_that_its_demo_proposes():
     learners = ["learner-1", "learner-2"]
     with Folder() as folder, Cluster(learners=2, **folder.settings) as cluster:
         cluster.start().leader()
-        (folder.path / "members").write_text(PAXOS_MEMBERS)
+        folder.list_members()
         addresses = cluster.environment()["PROPOSERS"]
         screen = folder.race("paxos", learners, PROPOSERS=addresses)
         leader = re.search(r"docker compose kill (\S+)\n", screen.text)[1]
@@ -264,24 +275,30 @@ def long_paxos_survives_the_kill_that_its_demo_proposes():
         (pid,) = (event["pid"] for event in folder.events("start") if event["node"] == leader)
         next(member for member in cluster.all() if member.process.pid == pid).kill()
         screen = folder.race("paxos", learners, PROPOSERS=addresses)
-        assert screen.fits() and screen.shows_agreement(2), screen
+        assert screen.shows_lesson("paxos"), screen
         assert screen.words.endswith(f"compose start {leader} The next part: cd ../parte5-chat"), screen
 
 
-def test_the_servers_of_the_chat_hold_the_same_messages():
+def test_the_chat_survives_the_kill_that_its_demo_proposes():
     with Folder() as folder, Chat(**folder.settings) as chat:
 
-        def race():
-            screen = folder.race("parte5", ["server1", "server2", "server3"], **chat.addresses())
-            assert screen.fits() and screen.is_complete(3) and screen.differing_rows == 0, screen
-            assert [sorted(cells[0].split()) for cells in screen.cells] == WRITTEN, screen
-            assert "✓ identical data" in screen.text and set(screen.verdicts.values()) == {"✓"}, screen
+        def race(**settings):
+            return folder.race("parte5", SERVERS, **chat.addresses(), **settings)
 
-        race()
-        chat.kill(3)
-        chat.start_server(3)
+        screen = race()
+        assert screen.shows_lesson("parte5") and "✓ identical data" in screen.text, screen
+        primary = int(re.search(r"server(\d) \(primary\)", screen.text)[1])
+        assert screen.words.endswith(f"docker compose kill server{primary}"), screen
+
+        chat.kill(primary)
+        screen = race(LAB_COMPOSE="compose -f other")  # the users and the channel exist
+        assert screen.fits() and screen.shows_agreement() and "(primary)" in screen.text, screen
+        assert screen.words.endswith(f"compose -f other start server{primary}"), screen
+
+        chat.start_server(primary)
         chat.wait_until_in_sync()
-        race()  # the users and the channel exist
+        screen = race()
+        assert screen.shows_lesson("parte5"), screen
 
 
 def test_a_node_that_is_down_is_named_and_counts_again_after_its_restart():
@@ -289,14 +306,12 @@ def test_a_node_that_is_down_is_named_and_counts_again_after_its_restart():
         first = group.race()
         group.nodes[1].kill()
         screen = group.race()
-        assert screen.status == 0 and screen.written == [[a, c] for a, _, c in WRITTEN], screen
-        assert all(len(cells) == 2 for cells in screen.cells) and screen.fits(), screen
+        assert screen.status == 0 and screen.winners == ["B", "A"] and screen.fits(), screen
         assert "Down, and not judged: node2." in screen.words and "Down" not in first.words, screen
 
         group.start("node2")
         screen = group.race()
-        assert screen.shows_disagreement() and screen.verdicts["delivery"] == "✓", screen
-        assert "?" not in screen.verdicts.values(), screen
+        assert screen.shows_lesson("parte1") and screen.verdicts == first.verdicts, screen
 
 
 def test_the_demo_warns_if_a_source_differs_from_that_of_the_image():
@@ -335,6 +350,30 @@ def test_the_prompt_of_parte1_shows_answers_and_leaves_the_node_running():
         assert status == 2 and "node9 is not running" in err, err
 
 
+def test_the_prompt_of_a_part_with_a_client_reaches_the_named_node():
+    with Folder() as folder, Store("parte2", shared_broker(), **folder.settings) as store:
+        nodes, targets = start_nodes(store)
+        listed = " ".join(f"{name}={target}" for name, target in zip(NODES, targets))
+
+        def prompt(*arguments):
+            return lab(
+                "client", "parte2", *arguments, input=b"SET x 1\n", LAB_NODES=listed, **folder.settings
+            )
+
+        for arguments, node in ([], "node1"), (["--wait"], "node1"), (["node3", "--wait"], "node3"):
+            status, out, err = prompt(*arguments)
+            assert status == 0 and json.loads(out)["node"] == node, out + err
+
+        nodes[1].kill()
+        for argument, words in (
+            ("node2", "is not running"),
+            ("node9", "node1, node2, node3"),
+            ("--no", "usage"),
+        ):
+            status, _, err = prompt(argument)
+            assert status == 2 and words in err, err
+
+
 def test_a_signal_restores_the_network_and_a_second_demo_is_refused():
     with multicast() as group:
         folder = group.folder
@@ -361,7 +400,8 @@ def test_without_a_group_the_commands_say_how_to_start_one():
     for arguments in (
         ["race"],
         ["race", "parte9", "node1", "--out", "nowhere"],
-        ["guide", "parte1", "node1"],
+        ["guide", "parte1"],
+        ["client", "parte1"],
     ):
         status, _, err = lab(*arguments)
         assert status == 2 and "usage" in err, (arguments, err)
@@ -392,7 +432,7 @@ def test_compare_judges_the_group_since_its_start_whatever_the_log_level():
 def test_the_guide_ends_with_the_next_commands_once_all_members_are_ready():
     with Folder() as folder, Group(**folder.settings) as group:
         screen = folder.path / "guide.txt"
-        command = [program("lab"), "guide", "parte1", *NODES, "--prompt", "the prompt"]
+        command = [program("lab"), "guide", "parte1", *NODES]
         with (
             open(screen, "w") as out,
             subprocess.Popen(command, env=group.environment(), stdout=out) as guide,
@@ -410,7 +450,7 @@ def test_the_guide_ends_with_the_next_commands_once_all_members_are_ready():
         assert guide.returncode == 0 and max(map(len, lines)) <= 61
         assert [line.strip() for line in lines if line.startswith("  ")] == [
             "docker compose run --rm demo",
-            "the prompt",
+            "docker compose run --rm prompt",
             "docker compose run --rm compare",
         ]
         assert (folder.path / "members").read_text().split() == NODES
@@ -419,7 +459,7 @@ def test_the_guide_ends_with_the_next_commands_once_all_members_are_ready():
 def test_the_guide_names_a_member_that_has_exited():
     with Folder() as folder, Group(**folder.settings) as group:
         screen = folder.path / "guide.txt"
-        command = [program("lab"), "guide", "parte1", *NODES, "--prompt", "the prompt"]
+        command = [program("lab"), "guide", "parte1", *NODES]
         with (
             open(screen, "w") as out,
             subprocess.Popen(command, env=group.environment(), stdout=out) as guide,
@@ -439,7 +479,7 @@ def long_the_guide_tells_a_slow_broker_from_members_that_do_not_start():
         (slow.path / "rabbitmq2.broker").touch()
         (refused.path / "rabbitmq.broker").write_text("ready\n")
         for folder in slow, refused:
-            command = [program("lab"), "guide", "parte2", *NODES, "--prompt", "the prompt"]
+            command = [program("lab"), "guide", "parte2", *NODES]
             out = stack.enter_context(open(folder.path / "guide.txt", "w"))
             guide = stack.enter_context(
                 subprocess.Popen(command, env=os.environ | folder.settings, stdout=out)

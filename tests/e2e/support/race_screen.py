@@ -1,31 +1,29 @@
-"""Reads the screen of `lab race`, which is the service `demo` of the compositions."""
+"""Reads the screen of `lab race`, which is the service `demo` of the Compose projects."""
 
 import re
 
-VALUE = r"[ABC]\d"
-WRITTEN = [[f"{writer}{number}" for writer in "ABC"] for number in range(1, 6)]
+# What only this part's demo shows.
+POINTS = {
+    "parte1": r"lost k2 = C ✗ node3 misses the write",
+    "parte2": r"lost k2 = C deliver k2 = C ✓ the packet is sent again",
+    "parte3": r"hold #2 k1 = B .* node3 held the early write back",
+    "parte4": r"✗ follower2 refuses",
+    "paxos": r"isolates the leader, (proposer-\d).* k2 = C ✓ a majority elects (?!\1)",
+    "parte5": r"server\d \(primary\).*( store post [AB]){6} ✓ .* compose kill server\d",
+}
 
 
 class RaceScreen:
-    """The exit status and the table of one demo. A row of the table is a round in which A, B and C write one
-    key."""
+    """The exit status and the text of one demo."""
 
     def __init__(self, status, text):
         self.status = status
         self.text = text
         self.words = " ".join(text.split())
-        rows = [re.split(r"  +", line.strip()) for line in text.splitlines() if re.match(r"  k?\d  ", line)]
-
-        # For each round: the values that were written, and the cell of each replica.
-        self.written = [row[1].split(", ") for row in rows]
-        self.cells = [[cell for cell in row[2:] if re.match(f"{VALUE}|–", cell)] for row in rows]
-        self.verdicts = {
-            title: sign
-            for line in text.splitlines()
-            if re.match("  [✓✗?] [^:]*$", line)
-            for sign, title in re.findall(r"([✓✗?]) (.*?)(?=  |$)", line)
-        }
-        self.differing_rows = sum(len(set(cells)) > 1 for cells in self.cells)
+        self.winners = re.findall(r"k1 (?:is|vale) ([AB])\b", text)  # for each replica
+        verdicts = re.search(r"^Verdicts:(.*\n(?:  .*\n)*)", text, re.M)
+        signs = re.findall(r"([✓✗?]) (.*?)(?=  |\n)", verdicts[1]) if verdicts else []
+        self.verdicts = {title: sign for sign, title in signs}
 
     def __repr__(self):
         return f"exit status {self.status}:\n{self.text}"
@@ -35,20 +33,17 @@ class RaceScreen:
         lines = self.text.splitlines()
         return len(lines) <= 23 and max(map(len, lines)) <= 80
 
-    def is_complete(self, replicas):
-        """Returns true if each replica ends each round with values of that round."""
-        if self.status != 0 or self.written != WRITTEN:
-            return False
-        for values, cells in zip(WRITTEN, self.cells):
-            shown = set(" ".join(cells).split())
-            if len(cells) != replicas or not shown <= set(values):
-                return False
-        return True
+    def shows_disagreement(self):
+        names_violations = self.verdicts.get("total order") == self.verdicts.get("convergence") == "✗"
+        differ = self.winners == ["B", "B", "A"] and "✗ the replicas differ" in self.text
+        return self.status == 0 and differ and names_violations and "?" not in self.text
 
-    def shows_disagreement(self, replicas=3):
-        marked_rows = len(re.findall(r"  different$", self.text, re.M))
-        names_violations = "✗ total order" in self.text and "✗ convergence" in self.text
-        return self.is_complete(replicas) and self.differing_rows == marked_rows > 0 and names_violations
+    def shows_agreement(self):
+        agree = len(set(self.winners)) <= 1 and "✓ the replicas agree" in self.text
+        return self.status == 0 and agree and set(self.verdicts.values()) == {"✓"}
 
-    def shows_agreement(self, replicas=3):
-        return self.is_complete(replicas) and self.differing_rows == 0 and "✗" not in self.text
+    def shows_lesson(self, part):
+        """Returns true if one screen shows the point of this part, and that of no other."""
+        shown = [name for name, point in POINTS.items() if re.search(point, self.words)]
+        has_result = self.shows_disagreement() if part in ("parte1", "parte2") else self.shows_agreement()
+        return self.fits() and has_result and shown == [part]

@@ -1,0 +1,101 @@
+#include "lab/compose/client_prompt.h"
+
+#include "common/base/words.h"
+#include "common/config.h"
+#include "common/system/file.h"
+#include "lab/base/arguments.h"
+#include "lab/compose/group_log.h"
+#include "lab/plan/run_programs.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#define EXIT_NOT_STARTED 2
+
+/* Paxos's service also takes a whole command line, as in `prompt client --json`. */
+#define PAXOS_COMMANDS "client members"
+
+struct node {
+    char name[CONFIG_NODE_ID_MAX + 1];
+    char address[256]; /* or "" */
+};
+
+/* `wanted` is the name of a node or of its container. NULL selects the first node. */
+static int find_node(const char *wanted, struct node *node, struct error *error)
+{
+    struct buffer names = {0};
+
+    for (struct text rest = text_of(config_text("LAB_NODES", "")); rest.length > 0;) {
+        struct text entry = text_take(&rest, ' ');
+        text_copy(node->name, sizeof node->name, text_take(&entry, '='));
+        text_copy(node->address, sizeof node->address, entry);
+        if (wanted == NULL || strcmp(node->name, wanted) == 0 || text_is(text_take(&entry, ':'), wanted)) {
+            buffer_free(&names);
+            return 0;
+        }
+        buffer_add_format(&names, "%s%s", names.length > 0 ? ", " : "", node->name);
+    }
+    if (names.length == 0) {
+        error_set(error, ERROR_CONFIG, "LAB_NODES is not set: this command runs only as a Compose service");
+    } else {
+        error_set(error, ERROR_CONFIG, "the node must be one of %s", buffer_string(&names));
+    }
+    buffer_free(&names);
+    return ERROR_CONFIG;
+}
+
+static int add_target(struct arguments *words, const char *wanted, struct error *error)
+{
+    const char *folder = group_log_folder(error);
+    struct node node = {0};
+
+    if (folder == NULL || find_node(wanted, &node, error) != 0 ||
+        group_check_member(folder, node.name, error) != 0) {
+        return error->code;
+    }
+    if (node.address[0] == '\0') {
+        fputs(_("In the chat, the broker chooses the server for each request.\n"), stderr);
+    } else {
+        arguments_add(words, LIST_OF("--target", node.address));
+    }
+    return 0;
+}
+
+/* `given` ends with NULL. The clients of Paxos and the chat find a server themselves. */
+static int add_arguments(struct arguments *words, const struct part_plan *plan, char **given,
+                         struct error *error)
+{
+    const char *node = given[0] != NULL && given[0][0] != '-' ? given[0] : NULL;
+
+    if (node != NULL && plan->users == USERS_HTTP && text_is_one_of(text_of(node), PAXOS_COMMANDS)) {
+        arguments_add(words, (const char *const *)given);
+        return 0;
+    }
+    arguments_add(words, LIST_OF("client"));
+    if ((node != NULL || plan->users == USERS_GRPC) && add_target(words, node, error) != 0) {
+        return error->code;
+    }
+    arguments_add(words, (const char *const *)(node != NULL ? given + 1 : given));
+    return 0;
+}
+
+int client_prompt_command(int argc, char **argv)
+{
+    const struct part_plan *plan = argc > 1 ? part_plan_find(argv[1]) : NULL;
+    struct arguments words = {0};
+    struct error error;
+    char program[PATH_MAX];
+
+    if (plan == NULL || plan->users == USERS_TYPE) {
+        error_set(&error, ERROR_CONFIG, "usage: lab client PART [NODE] [OPTION…]");
+    } else if (run_find_program(plan, program, sizeof program, &error) == 0) {
+        arguments_add(&words, LIST_OF(program));
+        if (add_arguments(&words, plan, argv + 2, &error) == 0) {
+            execv(program, (char *const *)words.items);
+            error_set_errno(&error, ERROR_PROCESS, errno, "%.200s", program);
+        }
+    }
+    arguments_free(&words);
+    fprintf(stderr, "lab: %s\n", error.words);
+    return EXIT_NOT_STARTED;
+}
