@@ -548,12 +548,24 @@ void diagram_write_html(const struct diagram *diagram, const char *title, struct
     layout_free(&drawing.layout);
 }
 
+#define PAGE_STYLE                                                                                           \
+    "body{font:16px system-ui,sans-serif;overflow-wrap:anywhere}"                                            \
+    "body>p{white-space:pre-wrap}.verdict{color:#b02a05;font-weight:600}"
+
+/* The last rows show the failure. So a picture gets tighter rows, and then a smaller font, if it can fit on a
+ * projector that way. */
+#define SCREEN_ROWS 36
+#define FITTING_STYLE                                                                                        \
+    "@media screen and (min-width:60em){h2{font-size:1.25em}h2,body>p{margin:.4em 0}"                        \
+    "body .sequence .picture{--leading:1.25;line-height:var(--leading);"                                     \
+    "font-size:clamp(13px,(100vh - 110px)/var(--rows)/var(--leading),1em)}}"
+
 void diagram_write_page(const struct diagram *diagram, const char *heading, const char *paragraph,
                         struct buffer *out)
 {
-    html_add_head(out, heading,
-                  "body{font:16px system-ui,sans-serif;overflow-wrap:anywhere}"
-                  "body>p{white-space:pre-wrap}.verdict{color:#b02a05;font-weight:600}");
+    bool can_fit = diagram->event_count <= SCREEN_ROWS;
+
+    html_add_head(out, heading, can_fit ? PAGE_STYLE FITTING_STYLE : PAGE_STYLE);
     html_add_element(out, "h2", heading);
     buffer_add_string(out, diagram->is_failure ? "\n<p class=\"verdict\">✗ " : "\n<p>");
     add_text(out, paragraph);

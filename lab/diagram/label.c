@@ -303,11 +303,20 @@ static enum rank rank_of(const struct label *label, const struct part *part, uin
     return differences != 0 ? RANK_VARIES : RANK_CONSTANT;
 }
 
+static bool is_remark(const struct part *part)
+{
+    return part->name.length == 0 && is_enclosed(part->value, "(", ")");
+}
+
+/* A remark displaces no field, or two messages of one type would show different fields. */
 static bool fits(const struct writer *writer)
 {
     struct buffer scratch = {0};
     struct writer trial = *writer;
 
+    for (size_t i = 0; i < trial.count; i++) {
+        trial.parts[i].is_shown = trial.parts[i].is_shown && !is_remark(&trial.parts[i]);
+    }
     trial.out = &scratch;
     write_shown_parts(&trial);
     buffer_free(&scratch);

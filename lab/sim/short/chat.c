@@ -209,13 +209,15 @@ static size_t oldest_for(unsigned server)
     return packet;
 }
 
-/* Only at the level cut do two clients post. Returns false for an impossible step. */
+/* Only at the level cut do two clients post at once. Returns false for an impossible step. */
 static bool try_step(struct cluster_step step)
 {
     unsigned server = step.to % world.count;
-    unsigned client = world.level->cuts ? step.from % CLIENTS : 0;
+    bool has_two_users = world.level->cuts || condition_holds(CONDITION_SEVERAL_NAMES);
+    unsigned client = has_two_users ? step.from % CLIENTS : 0;
+    bool may_post = clients_can_post(client) && (world.level->cuts || is_all_answered());
 
-    if (step.kind == DO_POST && clients_can_post(client)) {
+    if (step.kind == DO_POST && may_post) {
         clients_post(client);
     } else if (step.kind == DO_RECEIVE && oldest_for(server) < world.packet_count) {
         receive(oldest_for(server));
@@ -288,7 +290,11 @@ static void end_calmly(void)
     await_answers();
     pass_time(1000 * MS, NULL);
     if (!recorder.failed) {
-        clients_ask_for_history();
+        clients_ask_for_history(USUAL_CHANNEL);
+        await_answers();
+    }
+    if (!recorder.failed && condition_holds(CONDITION_SEVERAL_NAMES)) {
+        clients_ask_for_history(OTHER_CHANNEL);
         await_answers();
     }
     if (!recorder.failed) {

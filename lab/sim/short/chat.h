@@ -45,7 +45,7 @@ unsigned clients_next_server(void);
 /* A client waits for one answer at a time. The last post is kept for the end of the run. */
 bool clients_can_post(unsigned client);
 void clients_post(unsigned client);
-void clients_ask_for_history(void);
+void clients_ask_for_history(const char *channel);
 
 /* Returns the time at which a client asks again, or NO_TIMER if all have their answers. */
 uint64_t clients_next_asking_us(void);

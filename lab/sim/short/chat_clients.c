@@ -3,10 +3,11 @@
 
 #include <assert.h>
 
-#define POSTS_MAX  20
-#define ASK_AGAIN  (2000 * MS) /* as a short client does */
-#define HISTORY    POSTS_MAX   /* the number of the request for the history; that of a post is its index */
-#define NO_REQUEST (HISTORY + 1)
+#define POSTS_MAX 20
+#define ASK_AGAIN (2000 * MS) /* as a short client does */
+
+/* The number of a post's request is its index. These follow. */
+enum { HISTORY = POSTS_MAX, OTHER_HISTORY, NO_REQUEST };
 
 static const char *const client_names[CLIENTS] = {"ana", "bia"};
 
@@ -39,7 +40,28 @@ static char text_of_post(unsigned post)
     return (char)('A' + post);
 }
 
+static const char *channel_of(unsigned request)
+{
+    if (request < HISTORY) {
+        return conditions_channel(request);
+    }
+    return request == HISTORY ? USUAL_CHANNEL : OTHER_CHANNEL;
+}
+
 /* ---- judging the history ---- */
+
+/* Returns a bit for each post of the channel. */
+static uint32_t posts_of_channel(const char *channel)
+{
+    uint32_t posts = 0;
+
+    for (unsigned post = 0; post < chat.post_count; post++) {
+        if (strcmp(channel_of(post), channel) == 0) {
+            posts |= 1U << post;
+        }
+    }
+    return posts;
+}
 
 /* Returns post_count for a post that no client has typed. */
 static unsigned post_in(const cJSON *item)
@@ -61,8 +83,9 @@ static void cite_with_history(unsigned post)
     recorder_cite(recorder_now());
 }
 
-static void judge_history(const cJSON *answer, const char *server)
+static void judge_history(const cJSON *answer, const char *server, const char *channel)
 {
+    const uint32_t of_channel = posts_of_channel(channel);
     const cJSON *items = cJSON_GetObjectItemCaseSensitive(answer, "messages");
     const cJSON *item;
     uint32_t listed = 0;
@@ -82,18 +105,24 @@ static void judge_history(const cJSON *answer, const char *server)
                                content_quote(content_string(item, "user"), user));
             return;
         }
+        if ((of_channel & 1U << post) == 0) {
+            cite_with_history(post);
+            recorder_violation(FAILURE_DISAGREEMENT,
+                               _("%s has the post %c in the channel %s, but it was sent to %s"), server,
+                               text_of_post(post), channel, channel_of(post));
+        }
         if ((listed & 1U << post) != 0) {
             cite_with_history(post);
             recorder_violation(FAILURE_DISAGREEMENT, _("The history of %s has the post %c twice"), server,
                                text_of_post(post));
         }
-        if ((chat.posts[post].earlier & ~listed) != 0 && too_early == POSTS_MAX) {
+        if ((chat.posts[post].earlier & of_channel & ~listed) != 0 && too_early == POSTS_MAX) {
             too_early = post;
         }
         listed |= 1U << post;
     }
-    if ((chat.acknowledged & ~listed) != 0) {
-        unsigned lost = (unsigned)__builtin_ctz(chat.acknowledged & ~listed);
+    if ((chat.acknowledged & of_channel & ~listed) != 0) {
+        unsigned lost = (unsigned)__builtin_ctz(chat.acknowledged & of_channel & ~listed);
         cite_with_history(lost);
         recorder_violation(FAILURE_DISAGREEMENT,
                            _("The post %c was acknowledged, and the history of %s lacks it"),
@@ -138,8 +167,8 @@ static void on_answer(unsigned server, unsigned request, struct text bytes)
     tell_answer(server, request, bytes);
     if (client->request == request && is_ok) {
         client->request = NO_REQUEST;
-        if (request == HISTORY) {
-            judge_history(answer, name_of(server));
+        if (request >= HISTORY) {
+            judge_history(answer, name_of(server), channel_of(request));
         } else {
             chat.acknowledged |= 1U << request;
             chat.posts[request].moment = recorder_now();
@@ -173,13 +202,13 @@ static char *write_request(unsigned request)
 {
     cJSON *message = cJSON_CreateObject();
 
-    cJSON_AddStringToObject(message, "service", request == HISTORY ? "history" : "publish");
+    cJSON_AddStringToObject(message, "service", request >= HISTORY ? "history" : "publish");
     cJSON *data = cJSON_AddObjectToObject(message, "data");
     cJSON_AddStringToObject(data, "user", client_names[client_of(request)]);
-    cJSON_AddStringToObject(data, "channel", "geral");
+    cJSON_AddStringToObject(data, "channel", channel_of(request));
     cJSON_AddNumberToObject(data, "clock", 1);
     cJSON_AddStringToObject(data, "request_id", STRING_OF("00000000-0000-4000-8000-%012u", request + 1));
-    if (request != HISTORY) {
+    if (request < HISTORY) {
         cJSON_AddStringToObject(data, "message", conditions_text(request));
     }
     char *json = cJSON_PrintUnformatted(message);
@@ -237,9 +266,9 @@ void clients_post(unsigned client)
     ask(client);
 }
 
-void clients_ask_for_history(void)
+void clients_ask_for_history(const char *channel)
 {
-    chat.clients[0].request = HISTORY;
+    chat.clients[0].request = strcmp(channel, USUAL_CHANNEL) == 0 ? HISTORY : OTHER_HISTORY;
     ask(0);
 }
 
@@ -260,7 +289,7 @@ void clients_fail_with_stall(void)
 {
     unsigned request = chat.clients[next_client()].request;
 
-    if (request == HISTORY) {
+    if (request >= HISTORY) {
         recorder_violation(FAILURE_STALL, _("No server answers the request for the history within a minute"));
     } else {
         recorder_cite(chat.posts[request].moment);

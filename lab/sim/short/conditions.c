@@ -9,7 +9,7 @@
 static const unsigned percent_of[CONDITIONS] = {
     [CONDITION_SPACES] = 15,        [CONDITION_PUNCTUATION] = 10,      [CONDITION_LONG_TEXTS] = 8,
     [CONDITION_SHARED_FOLDER] = 15, [CONDITION_PREFETCH] = 30,         [CONDITION_EARLY_ANSWER] = 30,
-    [CONDITION_LATE_SERVER] = 40,   [CONDITION_KILL_IN_RECOVERY] = 20,
+    [CONDITION_LATE_SERVER] = 40,   [CONDITION_KILL_IN_RECOVERY] = 20, [CONDITION_SEVERAL_NAMES] = 25,
 };
 
 static bool holds[CONDITIONS];
@@ -85,6 +85,22 @@ const char *conditions_text(unsigned number)
 {
     typed.bytes[0] = (char)('A' + number);
     return buffer_string(&typed);
+}
+
+/* The first one has the other name, so that the smallest failing run needs no second. */
+static bool has_other_name(unsigned number)
+{
+    return holds[CONDITION_SEVERAL_NAMES] && number % 2 == 0;
+}
+
+const char *conditions_key(unsigned number)
+{
+    return has_other_name(number) ? OTHER_KEY : USUAL_KEY;
+}
+
+const char *conditions_channel(unsigned number)
+{
+    return has_other_name(number) ? OTHER_CHANNEL : USUAL_CHANNEL;
 }
 
 unsigned conditions_number_of(const char *text)

@@ -16,6 +16,7 @@ enum condition {
     CONDITION_EARLY_ANSWER,     /* the other processes answer while `main` still runs */
     CONDITION_LATE_SERVER,      /* after all servers are killed, one starts seconds after the others */
     CONDITION_KILL_IN_RECOVERY, /* a process that restarts is killed again while `main` changes a file */
+    CONDITION_SEVERAL_NAMES,    /* SETs have two keys; posts have two channels and two users */
     CONDITIONS
 };
 
@@ -30,6 +31,15 @@ bool condition_holds(enum condition condition);
 /* Returns the value or the post with this number. It begins with a letter, A for 0, and is valid until the
  * next call. */
 const char *conditions_text(unsigned number);
+
+/* Return the key of the SET with this number, and the channel of the post. */
+const char *conditions_key(unsigned number);
+const char *conditions_channel(unsigned number);
+
+#define USUAL_KEY     "x"
+#define OTHER_KEY     "nome"
+#define USUAL_CHANNEL "geral"
+#define OTHER_CHANNEL "sala"
 
 /* Returns the number of a text's first letter. It may be any number, if the text was never typed. */
 unsigned conditions_number_of(const char *text);

@@ -3,6 +3,7 @@
 #include "common/base/buffer.h"
 #include "common/base/words.h"
 #include "common/memory.h"
+#include "lab/sim/short/conditions.h"
 
 #include <msgpack.h>
 #include <stdio.h>
@@ -12,7 +13,7 @@
 static const char *const kind_fields[] = {"control", "service", "kind", "command_type"};
 
 /* The fields that the shared code fills in, and that tell a reader nothing. */
-#define HIDDEN_FIELDS "message_uuid timestamp sender_id ordem_local process clock request_id channel"
+#define HIDDEN_FIELDS "message_uuid timestamp sender_id ordem_local process clock request_id"
 
 /* ---- parsing ---- */
 
@@ -103,6 +104,11 @@ const char *content_kind(const cJSON *message)
     return content_string(message, kind_field_of(message));
 }
 
+bool content_is_heartbeat(const cJSON *message)
+{
+    return text_is_one_of(text_of(content_string(message, "service")), "heartbeat coordinator");
+}
+
 /* ---- words ---- */
 
 static void add_object(struct buffer *out, const cJSON *message);
@@ -167,6 +173,9 @@ static bool is_hidden(const cJSON *message, const cJSON *field)
     if (is_paxos && (text_is(name, "from") || is_zero)) {
         return true;
     }
+    if (text_is(name, "channel")) {
+        return !condition_holds(CONDITION_SEVERAL_NAMES);
+    }
     if (is_chat && text_is_one_of(name, "rank description")) {
         return true;
     }
@@ -182,7 +191,7 @@ static void add_number(struct buffer *out, const cJSON *message)
         separate(out);
         buffer_add_char(out, '#');
         add_value(out, seq);
-    } else if (text_is_one_of(text_of(content_string(message, "service")), "heartbeat coordinator")) {
+    } else if (content_is_heartbeat(message)) {
         buffer_add_string(out, " #0"); /* the chat omits a 0 */
     }
 }

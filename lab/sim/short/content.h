@@ -18,6 +18,9 @@ const char *content_string(const cJSON *message, const char *field);
 /* Returns a word such as SET, prepare or heartbeat; "" if the message has none. */
 const char *content_kind(const cJSON *message);
 
+/* True for the heartbeat of a server of the chat. */
+bool content_is_heartbeat(const cJSON *message);
+
 /* Describes a value or a post: A, "A bom dia", or "Aaaaaaaa…" (600 bytes) */
 const char *content_quote(const char *text, char words[CONTENT_WORDS_SIZE]);
 

@@ -66,6 +66,9 @@ static void prepare(struct trial *trial, unsigned number)
     }
     trial->task = (struct cluster_task){wanted.name, .properties = trial->properties};
     trial->engine = (struct cluster_engine){run_one, {trial->level->runs}, .scripted_stages = 1};
+    if (wanted.part->is_chat) {
+        trial->engine.legend = N_("Heartbeats that cause no reaction are left out.");
+    }
     trial->search = cluster_search_new((struct cluster_search){.engine = &trial->engine,
                                                                .task = &trial->task,
                                                                .limits = &limits,
@@ -112,9 +115,11 @@ static void print_level(const struct trial *trial)
 static void print_story(const struct trial *trial)
 {
     const char *level = trial->level->name;
+    const char *arrows = _("An arrow is the moment at which a message arrives.");
+    const char *legend = trial->engine.legend;
 
     cluster_print_smallest(trial->search, cluster_find_shown(trial->search), level,
-                           _("An arrow is the moment at which a message arrives."),
+                           legend != NULL ? STRING_OF("%s\n  %s", arrows, _(legend)) : arrows,
                            STRING_OF("--short --again %s", level));
     if (wanted.level[0] == '\0' && wanted.part->levels[1].name != NULL) {
         cluster_print_command(trial->search, _("One level: "), STRING_OF("--short --level %s", level));

@@ -10,9 +10,8 @@
 
 #include <sys/param.h> /* MAX, MIN */
 
-#define DUEL_PERCENT 70    /* of the runs of Paxos */
-#define TIMERS_MAX   20000 /* of one wait; so timers of less than 10 ms get less than a minute */
-#define KEY          "x"
+#define DUEL_PERCENT 70          /* of the runs of Paxos */
+#define TIMERS_MAX   20000       /* of one wait; so timers of less than 10 ms get less than a minute */
 #define RESTART_TIME (1000 * MS) /* so a repair may tell its lives apart by time(NULL) */
 #define LAST_SET     1000        /* the id of the SET that follows the faults */
 
@@ -62,11 +61,13 @@ static void fail_with_disagreement(unsigned process, unsigned set, unsigned plac
     recorder_cite(recorder_now());
     if (first == process) {
         recorder_violation(FAILURE_DISAGREEMENT,
-                           _("Delivery %u of %s is SET x %c, and was SET x %c before its restart"), place,
-                           name_of(process), value_of(set), value_of(other));
+                           _("Delivery %u of %s is SET %s %c, but was SET %s %c before its restart"), place,
+                           name_of(process), conditions_key(set), value_of(set), conditions_key(other),
+                           value_of(other));
     } else {
-        recorder_violation(FAILURE_DISAGREEMENT, _("Delivery %u is SET x %c at %s, but was SET x %c at %s"),
-                           place, value_of(set), name_of(process), value_of(other), name_of(first));
+        recorder_violation(FAILURE_DISAGREEMENT, _("Delivery %u is SET %s %c at %s, but was SET %s %c at %s"),
+                           place, conditions_key(set), value_of(set), name_of(process), conditions_key(other),
+                           value_of(other), name_of(first));
     }
 }
 
@@ -78,8 +79,8 @@ static void judge_delivery(unsigned process, unsigned set)
     if (delivered->place != 0 && delivered->place < place) {
         recorder_cite(delivered->deliveries[process]);
         recorder_cite(recorder_now());
-        recorder_violation(FAILURE_DISAGREEMENT, _("%s delivers SET x %c twice"), name_of(process),
-                           value_of(set));
+        recorder_violation(FAILURE_DISAGREEMENT, _("%s delivers SET %s %c twice"), name_of(process),
+                           conditions_key(set), value_of(set));
     } else if (place <= stores.sequence_length && stores.sequence[place - 1] != set) {
         fail_with_disagreement(process, set, place);
     } else if (place > stores.sequence_length) {
@@ -98,8 +99,9 @@ static void on_act(unsigned process, const struct act *act, struct text bytes)
         return;
     }
     cJSON *command = content_parse(bytes);
+    const char *key = content_string(command, "key");
     bool counts = strcmp(content_string(command, "command_type"), "SET") == 0 &&
-                  strcmp(content_string(command, "key"), KEY) == 0;
+                  text_is_one_of(text_of(key), USUAL_KEY " " OTHER_KEY);
     unsigned set = set_with(content_string(command, "value"));
     char words[CONTENT_WORDS_SIZE];
 
@@ -113,6 +115,11 @@ static void on_act(unsigned process, const struct act *act, struct text bytes)
         recorder_cite(recorder_now());
         recorder_violation(FAILURE_DISAGREEMENT, _("%s delivers a value that was never typed"),
                            name_of(process));
+    } else if (counts && strcmp(key, conditions_key(set)) != 0) {
+        recorder_cite(stores.sets[set].typing);
+        recorder_cite(recorder_now());
+        recorder_violation(FAILURE_DISAGREEMENT, _("%s delivers SET %s %c, but the user typed the key %s"),
+                           name_of(process), key, value_of(set), conditions_key(set));
     } else if (counts) {
         judge_delivery(process, set);
     }
@@ -259,11 +266,12 @@ static void finish(struct cluster_step step, struct cluster_step scheduled_kill,
 static enum step_end type_set(struct cluster_step step)
 {
     const char *name = name_of(step.to);
+    const char *key = conditions_key(stores.set_count);
     const char *value = conditions_text(stores.set_count);
-    const char *line = STRING_OF("SET " KEY " %s\n", value);
+    const char *line = STRING_OF("SET %s %s\n", key, value);
     char words[CONTENT_WORDS_SIZE];
 
-    TELL(name, _("%s reads SET x %s from its keyboard"), name, content_quote(value, words));
+    TELL(name, _("%s reads SET %s %s from its keyboard"), name, key, content_quote(value, words));
     stores.sets[stores.set_count++] = (struct set){step.message, step.to, .typing = recorder_now()};
     stores.last_progress_us = mailbox->now_us;
     return world_dispatch(step.to, (struct step_event){ON_LINE}, text_of(line));
@@ -415,8 +423,8 @@ static void fail_with_stall(void)
     story_tell_unread_queue();
     if (behind == NO_PROCESS) {
         recorder_cite(stores.sets[find_owed_set()].typing);
-        recorder_violation(FAILURE_STALL, _("No node delivers SET x %c, although no fault follows it"),
-                           value_of(find_owed_set()));
+        recorder_violation(FAILURE_STALL, _("No node delivers SET %s %c, although no fault follows it"),
+                           conditions_key(find_owed_set()), value_of(find_owed_set()));
         return;
     }
     unsigned set = stores.sequence[stores.delivered[behind]];
@@ -425,11 +433,11 @@ static void fail_with_stall(void)
     recorder_cite(stores.sets[set].deliveries[first]);
     if (first == behind) {
         recorder_violation(FAILURE_STALL,
-                           _("In the end %s lacks SET x %c, which it had delivered before its restart"),
-                           name_of(behind), value_of(set));
+                           _("In the end %s lacks SET %s %c, which it had delivered before its restart"),
+                           name_of(behind), conditions_key(set), value_of(set));
     } else {
-        recorder_violation(FAILURE_STALL, _("In the end %s lacks SET x %c, which %s has delivered"),
-                           name_of(behind), value_of(set), name_of(first));
+        recorder_violation(FAILURE_STALL, _("In the end %s lacks SET %s %c, which %s has delivered"),
+                           name_of(behind), conditions_key(set), value_of(set), name_of(first));
     }
 }
 

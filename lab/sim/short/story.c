@@ -124,15 +124,31 @@ void story_tell_message(const char *from, const char *to, const char *words)
     }
 }
 
-void story_tell_arrival(const struct packet *packet, unsigned to)
+/* The chat's servers send heartbeats all the time. One that answers a message is an acknowledgement. */
+static bool is_routine(const struct packet *packet, unsigned to)
+{
+    cJSON *message = content_parse(packet->bytes);
+    bool is_heartbeat = content_is_heartbeat(message);
+
+    cJSON_Delete(message);
+    return is_heartbeat && packet->cause != to;
+}
+
+void story_tell_arrival(const struct packet *packet, unsigned to, bool has_effect)
 {
     bool is_old = packet->life != world.processes[packet->from].lives;
+    const char *from = name_of(packet->from);
     char words[CONTENT_WORDS_SIZE];
 
-    if (recorder.on) {
-        content_words(packet->bytes, words);
-        tell_message(name_of(packet->from), name_of(to),
-                     is_old ? STRING_OF(_("%s (sent before the restart)"), words) : words, packet->sent);
+    if (!recorder.on) {
+        return;
+    }
+    content_words(packet->bytes, words);
+    const char *line = is_old ? STRING_OF(_("%s (sent before the restart)"), words) : words;
+    if (!has_effect && is_routine(packet, to)) {
+        recorder_message(RECORD_DETAIL, from, name_of(to), text_of(line), packet->sent);
+    } else {
+        tell_message(from, name_of(to), line, packet->sent);
     }
 }
 

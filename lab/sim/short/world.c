@@ -367,7 +367,9 @@ void world_kill(unsigned process)
     disconnect(process);
 }
 
-static enum step_end take_step(unsigned process, unsigned cause, struct step_event event, struct text input)
+/* `packet` is NULL for another event than its arrival. */
+static enum step_end take_step(unsigned process, const struct packet *packet, struct step_event event,
+                               struct text input)
 {
     event.dies_at = world.dies_at;
     world.dies_at = 0;
@@ -375,13 +377,15 @@ static enum step_end take_step(unsigned process, unsigned cause, struct step_eve
     world.runs_timer = event.kind == ON_TIMER;
     if (world.runs_timer) {
         story_tell_timer(process);
+    } else if (packet != NULL) {
+        story_tell_arrival(packet, process, end != STEP_DONE || world_step_had_effect());
     }
-    return finish_step(process, cause, end, false);
+    return finish_step(process, packet != NULL ? packet->from : NO_PROCESS, end, false);
 }
 
 enum step_end world_dispatch(unsigned process, struct step_event event, struct text input)
 {
-    return take_step(process, NO_PROCESS, event, input);
+    return take_step(process, NULL, event, input);
 }
 
 enum step_end world_receive(size_t packet)
@@ -392,13 +396,14 @@ enum step_end world_receive(size_t packet)
 
     world.packet_count--;
     memmove(&world.packets[packet], &world.packets[packet + 1], (world.packet_count - packet) * sizeof taken);
-    story_tell_arrival(&taken, to);
 
     /* A datagram may be older than its receiver, which has not joined the group again. */
     bool is_heard = world_listener(to, taken.address) != NULL;
     struct step_event event = {ON_MESSAGE, listener};
-    enum step_end end = is_heard ? take_step(to, taken.from, event, taken.bytes) : STEP_DONE;
-    if (is_heard && end == STEP_DONE && !world_step_had_effect()) {
+    enum step_end end = is_heard ? take_step(to, &taken, event, taken.bytes) : STEP_DONE;
+    if (!is_heard) {
+        story_tell_arrival(&taken, to, false);
+    } else if (end == STEP_DONE && !world_step_had_effect()) {
         story_tell_silence(&taken, to);
     }
     free((void *)taken.bytes.bytes);

@@ -147,7 +147,7 @@ void story_tell(const char *actor, const char *sentence);
 void story_tell_if_news(const char *actor, const char *sentence);
 
 void story_tell_message(const char *from, const char *to, const char *words);
-void story_tell_arrival(const struct packet *packet, unsigned to);
+void story_tell_arrival(const struct packet *packet, unsigned to, bool has_effect);
 void story_tell_loss(const struct packet *packet, bool is_shown);
 void story_tell_idle_delivery(unsigned process, struct text bytes); /* of a command that is not judged */
 void story_tell_unread_queue(void); /* if a message waits in a queue without a consumer */

@@ -10,6 +10,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from browser import visit
+from diagrams import check_diagrams
 from ordem import ROOT, Skip, lab, scratch_folder, wait_until
 from short_group import compile_short, head_of
 from short_tasks import TASKS, Terminals
@@ -112,6 +114,24 @@ def long_each_mistake_is_found():
 def long_edited_copies_of_1_6_0_get_the_verdicts_in_their_names():
     wrong = [patch.name for patch in RELEASED if holds(patch, task_of(patch)[1]) != (".right" in patch.name)]
     assert wrong == [], wrong
+
+
+def long_the_pictures_of_two_usual_mistakes_fit_a_projector_with_all_their_fields():
+    script = """return [[...document.querySelectorAll(".event")].at(-1).getBoundingClientRect().bottom,
+                        [...document.querySelectorAll("summary")].map((label) => label.textContent)]"""
+    for name in ("parte5.restart.wrong-forgets-ids", "paxos.restart.wrong-repeats-a-ballot"):
+        (patch,) = (each for each in RELEASED if each.stem == name)
+        with scratch_folder() as folder:
+            source = Path(folder, "short.c")
+            source.write_text(patched(patch))
+            options = ["--rule", str(source), "--level", "restart", "--json"]
+            _, out, _ = lab("try", task_of(patch)[0], *options, LC_ALL="pt_BR.UTF-8")
+        picture = Path(ROOT, json.loads(out)["guarantees"]["restart"]["picture"])
+        browser = visit(picture.as_uri(), 1280, 720)
+        browser.picture(name, whole=False)
+        bottom, shortened = browser.run(script)
+        assert bottom <= 720 and not any("accept" in label for label in shortened), (name, bottom, shortened)
+        check_diagrams({name: picture.read_text(encoding="utf-8")})
 
 
 def long_each_model_survives_the_failure_that_the_page_causes_by_hand():

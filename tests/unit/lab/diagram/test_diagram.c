@@ -135,6 +135,14 @@ static void a_label_keeps_the_field_in_which_its_neighbour_differs(void **state)
     assert_string_equal(shorten(text, "Vote term=2", 1), "Append (more)");
 }
 
+static void a_remark_displaces_no_field(void **state)
+{
+    (void)state;
+    const char *late = "accept #1 ballot=11 (SET x A) (sent before the restart)";
+
+    assert_string_equal(shorten(late, "accept #1 ballot=11 (SET x B)", 40), late);
+}
+
 static void a_list_becomes_cells(void **state)
 {
     (void)state;
@@ -181,5 +189,5 @@ UNIT_MAIN(TEST(a_message_that_is_overtaken_crosses_the_other),
           TEST(a_message_in_transit_ends_at_its_receiver),
           TEST(a_failing_run_folds_the_messages_that_never_arrived),
           TEST(a_failure_has_a_cross_and_names_its_steps), TEST(only_the_last_events_are_drawn),
-          TEST(a_label_keeps_the_field_in_which_its_neighbour_differs), TEST(a_list_becomes_cells),
-          TEST(odd_texts_stay_as_they_are), TEST(markup_in_texts_is_escaped))
+          TEST(a_label_keeps_the_field_in_which_its_neighbour_differs), TEST(a_remark_displaces_no_field),
+          TEST(a_list_becomes_cells), TEST(odd_texts_stay_as_they_are), TEST(markup_in_texts_is_escaped))
